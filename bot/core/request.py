@@ -71,6 +71,6 @@ class Inbox(Protocol):
         """The route of a request that was accepted; "" for one that is not known."""
         ...
 
-    async def give_back(self, request_id: str) -> None:
-        """Release an unanswered request, so that another worker can claim it at once."""
+    async def give_back(self, *request_ids: str) -> None:
+        """Release unanswered requests, so that another worker can claim them at once."""
         ...

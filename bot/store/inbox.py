@@ -122,9 +122,9 @@ class SqlInbox:
             stored = (await connection.execute(select(inbox.c.content).where(inbox.c.id == request_id))).scalar()
         return self._database.value(Request, stored).route if stored else ""
 
-    async def give_back(self, request_id: str) -> None:
+    async def give_back(self, *request_ids: str) -> None:
         async with self._database.write() as transaction:
-            row = update(inbox).where(inbox.c.id == request_id, _ours(self._database))
+            row = update(inbox).where(inbox.c.id.in_(request_ids), _ours(self._database))
             await transaction.execute(row.values(state=_WAITING, owner="", lease_until=0))
 
 

@@ -2,7 +2,7 @@
 
 import asyncio
 from collections.abc import Callable, Collection, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime, timedelta
 
 import pytest
@@ -40,6 +40,13 @@ class Box:
     messages: list[tuple[Outgoing, ...]] = field(default_factory=list)
     happened: list[str] = field(default_factory=list)
     on_due: Callable[[], None] = lambda: None
+    outages: int = 0
+
+    def record(self, what: str) -> None:
+        if self.outages:
+            self.outages -= 1
+            raise StoreUnavailable("The database is gone.")
+        self.happened.append(what)
 
     async def accept(self, requests: Sequence[Request]) -> tuple[Request, ...]:
         return tuple(requests)
@@ -51,13 +58,13 @@ class Box:
         return None
 
     async def finish(self, request_id: str) -> None:
-        self.happened.append(f"finished {request_id}")
+        self.record(f"finished {request_id}")
 
     async def route(self, request_id: str) -> str:
         return ""
 
-    async def give_back(self, request_id: str) -> None:
-        self.happened.append(f"gave back {request_id}")
+    async def give_back(self, *request_ids: str) -> None:
+        self.happened.append(f"gave back {', '.join(request_ids)}")
 
     async def post(self, message: Message) -> None:
         self.happened.append(f"said {message.reply.headline}")
@@ -67,7 +74,7 @@ class Box:
         return self.messages.pop(0) if self.messages else ()
 
     async def posted(self, outgoing: Outgoing, handle: str) -> None:
-        self.happened.append(f"posted as {handle}")
+        self.record(f"posted as {handle}")
 
     async def handle(self, key: str) -> str:
         return ""
@@ -265,3 +272,44 @@ async def test_what_is_posted_slowly_holds_up_nothing_else() -> None:
     door.open.set()
     await stop(running)
     assert box.happened == ["posted as ts"] * 3
+
+
+async def test_a_worker_that_drains_gives_back_its_queue_at_once_and_finishes_the_rest() -> None:
+    box, road = Box(requests=[tuple(replace(ASKED, id=f"r{number}") for number in (1, 2, 3))]), Road()
+    made = InboxWorker(box, box, road, Quick(), at_once=4, keep_every=1.0, said=lambda: None, report=fail)
+    working = asyncio.create_task(made.run())
+    await eventually(lambda: road.begun == 1)
+
+    draining = asyncio.create_task(made.drain(5.0))
+    await eventually(lambda: box.happened)
+    road.open.set()
+    await draining
+    await stop(working)
+
+    assert (box.happened, road.begun) == (["gave back r2, r3", "finished r1"], 1)
+
+
+async def test_a_request_is_not_answered_again_when_the_store_failed_after_its_answer() -> None:
+    box, road = Box(requests=[(ASKED,)], outages=1), Road()
+    road.open.set()
+    working = worker(box, road)
+    await eventually(lambda: not box.outages)
+
+    box.requests.append((ASKED,))
+    await eventually(lambda: box.happened)
+    await stop(working)
+
+    assert (box.happened, road.begun) == (["finished r1"], 1)
+
+
+async def test_a_message_is_not_posted_again_when_the_store_failed_after_its_post() -> None:
+    box, door = Box(messages=[(SAID,)], outages=1), Door()
+    door.open.set()
+    sending = asyncio.create_task(OutboxWorker(box, door, Quick(), fail, trouble=no_trouble, lease=LEASE).run())
+    await eventually(lambda: not box.outages)
+
+    box.messages.append((replace(SAID, again=True),))
+    await eventually(lambda: box.happened)
+    await stop(sending)
+
+    assert (box.happened, door.posts) == (["posted as ts"], 1)

@@ -225,8 +225,8 @@ class MemoryInbox:
         asked = self.memory.requests.get(request_id)
         return asked.request.route if asked else ""
 
-    async def give_back(self, request_id: str) -> None:
-        if (asked := self._mine(request_id)) is not None:
+    async def give_back(self, *request_ids: str) -> None:
+        for asked in filter(None, map(self._mine, request_ids)):
             asked.state, asked.lease = "waiting", Lease()
 
     def _mine(self, request_id: str) -> Asked | None:

@@ -31,7 +31,6 @@ from bot.demo.seed_people import BOT
 
 CHECKOUT: Final = Path(__file__).parents[2]
 APPS: Final = tuple(f"app{number}" for number in range(6))
-_UNDER_WAY: Final = 5
 _MOST_COMMANDS: Final = 6_000
 
 
@@ -139,11 +138,10 @@ class Site:
         found = await settled(self.database, within=900)
         private, shown = sum(said.private for said, _, _ in found.said.values()), len(self.slack.record.ephemerals())
         again = shown - private - sum(bool(one.payload) for one in self.typed)
-        # Slack cannot be asked whether a private answer has arrived, so one that was under way is sent again.
         print(f"{len(found.actions)} actions; {again} of {private} private answers sent again")  # noqa: T201 - figures
         return [
             *(f"{one} was accepted and has no answer" for one in self.accepted - set(found.said)),
-            *([f"{private} private answers are shown as {shown}"] if not 0 <= again <= _UNDER_WAY else []),
+            *([f"{private} private answers are shown as {shown}"] if again else []),
             *endings(found),
             *(line for cluster in self.world.clusters.values() for line in writes(cluster, APPS, found)),
             *told_otherwise(self.slack, found),

@@ -126,3 +126,18 @@ async def test_whoever_comes_whenever_nobody_is_too_early_and_everybody_has_a_tu
     assert len(taken) == 40
     assert all(later - earlier >= 1.2 - 1e-5 for earlier, later in pairwise(taken))
     assert not [at for at in taken for begun, length in pauses if begun < at < begun + length - 1e-5]
+
+
+async def test_a_message_that_keeps_losing_its_turn_is_retried_later_and_not_sent_after_its_lease() -> None:
+    class Crowded(Hour):
+        async def sleep(self, seconds: float) -> None:
+            await super().sleep(seconds)
+            if self.passed < 60:
+                rates.pause_whispers(0.1)
+
+    rates = RateLimits(hour := Crowded())
+    await rates.whisper("first")
+
+    with pytest.raises(TooManyRequests):
+        await rates.whisper("second")
+    assert hour.passed <= 2

@@ -4,7 +4,7 @@ The worker also renews this process's leases, and resumes work that other proces
 """
 
 import asyncio
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from typing import Final, Protocol
@@ -70,6 +70,9 @@ class InboxWorker:
         self._called = asyncio.Event()
         self._in_hand: set[str] = set()  # the ids of the requests that are being answered
         self._tasks: set[asyncio.Task[None]] = set()
+        self._queued: dict[str, asyncio.Task[None]] = {}  # those that wait for their share, by request id
+        self._dropped: list[str] = []  # claimed, and to be given back
+        self._unrecorded: set[str] = set()  # answered, but not yet marked so in the store
         self._shares = FairShares(at_once)
         self._draining = False
 
@@ -82,11 +85,17 @@ class InboxWorker:
         self._in_hand.add(request.id)
         task = asyncio.create_task(self._answer(request), name=f"answer {request.id}")
         self._tasks.add(task)
+        self._queued[request.id] = task
         task.add_done_callback(self._answered)
 
     async def drain(self, within: float) -> None:
-        """Claim no more requests, and wait up to this many seconds for those under way."""
+        """Give back the requests that have not begun, and wait up to this many seconds for the others.
+
+        A request that is cut off between its reply and its end would be answered again by the next process.
+        """
         self._draining = True
+        await asyncio.sleep(0)  # those that have a free share begin now
+        await self._give_back(list(self._queued.values()))
         if self._tasks:
             await asyncio.wait(self._tasks, timeout=within)
 
@@ -97,9 +106,17 @@ class InboxWorker:
                 group.create_task(self._patiently(self._claim), name="claim")
                 group.create_task(self._patiently(self._keep), name="keep")
         finally:
-            for task in self._tasks:
-                task.cancel()
-            await asyncio.gather(*self._tasks, return_exceptions=True)
+            await self._give_back(list(self._tasks))
+
+    async def _give_back(self, tasks: Sequence["asyncio.Task[None]"]) -> None:
+        """Cancel these tasks, and release their requests in one transaction."""
+        for task in tasks:
+            task.cancel()
+        await asyncio.gather(*tasks, return_exceptions=True)
+        dropped, self._dropped = self._dropped, []
+        if dropped:
+            with suppress(StoreUnavailable):  # their leases run out
+                await self._inbox.give_back(*dropped)
 
     async def _patiently(self, step: Callable[[], Awaitable[None]]) -> None:
         """Repeat a step for ever, and wait while the store is unavailable."""
@@ -121,7 +138,10 @@ class InboxWorker:
         for request in requests:
             if request.id in self._in_hand:
                 continue  # its lease expired and we claimed it again; it is still running here
-            self.begin(request)
+            if self._draining:
+                self._dropped.append(request.id)
+            else:
+                self.begin(request)
         await asyncio.sleep(0)  # let requests over their share start waiting and free their slots
         if len(requests) < free or not free:
             await sleep_or_wake(self._clock, _IDLE, self._called)
@@ -135,11 +155,14 @@ class InboxWorker:
         try:
             # If this fails, the request is retried when its lease expires, which avoids a busy loop.
             async with self._shares.place(request.actor_id, request.channel):
-                if await self._road.handle(request, self._posting):
+                self._queued.pop(request.id, None)
+                if request.id in self._unrecorded or await self._road.handle(request, self._posting):
+                    self._unrecorded.add(request.id)
                     await self._inbox.finish(request.id)
+                    self._unrecorded.discard(request.id)
         except asyncio.CancelledError:
-            with suppress(StoreUnavailable):
-                await self._inbox.give_back(request.id)
+            self._queued.pop(request.id, None)
+            self._dropped.append(request.id)
             raise
         except (StoreUnavailable, Superseded):
             return

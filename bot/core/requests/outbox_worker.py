@@ -70,6 +70,8 @@ class OutboxWorker:
         self._lease = lease
         self._called = asyncio.Event()
         self._posting: set[asyncio.Task[None]] = set()
+        # The handles of what is posted, by key and version, until the store has them: it may fail just then.
+        self._unrecorded: dict[tuple[str, int], str] = {}
 
     def call(self) -> None:
         """Wake the worker: a message waits."""
@@ -113,10 +115,10 @@ class OutboxWorker:
     async def _post(self, outgoing: Outgoing, taken: datetime) -> None:
         if self._clock.now() - taken >= self._lease:
             return
-        key = outgoing.message.key
+        key, version = outgoing.message.key, outgoing.version
         try:
             try:
-                handle = await self._door.post(outgoing)
+                handle = self._unrecorded.get((key, version)) or await self._door.post(outgoing)
             except TooManyRequests as error:
                 await self._outbox.failed(outgoing, error.retry_after)
             except TimedOut as error:
@@ -134,9 +136,11 @@ class OutboxWorker:
                     self._report(key, error)
                 await self._outbox.failed(outgoing, _TRY_AGAIN)
             else:
+                self._unrecorded[key, version] = handle
                 await self._outbox.posted(outgoing, handle)
+                self._unrecorded.pop((key, version), None)
         except StoreUnavailable:
-            return  # its lease runs out, and it is posted again then
+            return  # its lease runs out, and it is taken again then
         except Exception as bug:  # noqa: BLE001 - what became of it cannot be noted: its lease runs out
             self._report(key, bug)
 

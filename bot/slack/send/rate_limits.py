@@ -107,7 +107,9 @@ class RateLimits:
         return self._posts.setdefault(channel, RateLimiter(self._clock, self._post_every))
 
     async def _turn(self, turns: RateLimiter, who: str) -> None:
+        """Limit the whole wait: a message can lose its turn many times, and must not be sent after its lease."""
+        began = self._clock.now()
         while seconds := turns.take(who):
-            if seconds > _PATIENCE:
+            if (self._clock.now() - began).total_seconds() + seconds > _PATIENCE:
                 raise TooManyRequests("Slack's rate limit is reached.", retry_after=seconds)
             await self._clock.sleep(seconds)
