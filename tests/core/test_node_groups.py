@@ -3,8 +3,10 @@
 from datetime import timedelta
 
 import pytest
+from rigs.apiserver import eventually
 from rigs.rollouts import BEGAN, event, pod, revision, workload
 
+from bot.app import SystemClock
 from bot.core.rollouts.diagnosis import diagnose
 from bot.core.rollouts.node_groups import node_groups
 
@@ -81,10 +83,13 @@ def test_a_status_that_cannot_be_read_says_nothing(status: str) -> None:
     assert node_groups(status) == ""
 
 
-async def test_why_names_the_groups_where_a_pod_waits_for_a_node(demo) -> None:
+async def test_why_names_the_groups_where_a_pod_waits_for_a_node(demo, monkeypatch) -> None:
     bot, world = demo
     manifest = {"metadata": {"name": "cluster-autoscaler-status", "namespace": "kube-system"}, "data": {"status": YAML}}
     world.clusters["dev"].store.create("configmaps", manifest)
-    await bot.says("resources mailer cpu=900")
+    await bot.says("resources mailer cpu=900", settle=False)  # the follow gives a node a minute to appear
+    await eventually(lambda: "Unschedulable" in str(world.clusters["dev"].store.list("pods")))
+    later = SystemClock().now() + timedelta(minutes=2)
+    monkeypatch.setattr(SystemClock, "now", lambda _: later)
 
     assert "Node groups: `workers-a` 5 of 5 nodes (full)" in (await bot.says("why mailer")).text
