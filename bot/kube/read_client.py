@@ -69,25 +69,17 @@ class ReadClient:
     async def made(self, address: Address, kind: type[T], make: Callable[[T], R], *, query: Query = ()) -> list[R]:
         """Apply `make` to each object of a collection, reading 500 at a time from one consistent snapshot.
 
-        Objects are decoded one by one, and other tasks run in between: of 5,000 pods only the values are kept, and
-        the event loop is never held for long. Where the moment expires between two pages the list is read again in one
-        piece, as client-go's pager does.
+        Only the values are kept. Where the moment expires between two pages the list is read again in one piece,
+        as client-go's pager does.
         """
         whole = address.request("list", query=query)
 
         async def values(page: Page[msgspec.Raw]) -> list[R]:
-            items, page.items = page.items or [], None  # they keep the text of the page alive
-            made, worked = [], 0
-            for item in items:
-                if (worked := worked + len(item)) > _AT_A_STRETCH:
-                    worked = 0
-                    await asyncio.sleep(0)
-                made.append(make(self._decoded(item, kind, whole)))
-            return made
+            return [make(item) async for item in self.items(page, kind, address)]
 
         found: list[R] = []
         try:
-            async with aclosing(self.pages(address, msgspec.Raw, query=query)) as pages:
+            async with aclosing(self.pages(address, query=query)) as pages:
                 async for page in pages:
                     found += await values(page)
         except Expired:
@@ -96,12 +88,22 @@ class ReadClient:
             return await values(await self.read(whole, Page[msgspec.Raw]))
         return found
 
-    async def pages(self, address: Address, kind: type[T], *, query: Query = ()) -> AsyncGenerator[Page[T], None]:
+    async def items(self, page: Page[msgspec.Raw], kind: type[T], address: Address) -> AsyncGenerator[T, None]:
+        """Take the objects out of a page and decode them one by one. Other tasks run in between."""
+        items, page.items = page.items or [], None  # they keep the text of the page alive
+        request, worked = address.request("list"), 0
+        for item in items:
+            if (worked := worked + len(item)) > _AT_A_STRETCH:
+                worked = 0
+                await asyncio.sleep(0)
+            yield self._decoded(item, kind, request)
+
+    async def pages(self, address: Address, *, query: Query = ()) -> AsyncGenerator[Page[msgspec.Raw], None]:
         """A collection as of one moment, 500 objects at a time. Raises Expired where that moment is forgotten."""
         token = ""
         while True:
             step = (("limit", PAGE), ("continue", token)) if token else (("limit", PAGE),)
-            page = await self.read(address.request("list", query=(*query, *step)), Page[kind])  # type: ignore[valid-type]  # as above
+            page = await self.read(address.request("list", query=(*query, *step)), Page[msgspec.Raw])
             yield page
             token = page.metadata.next
             if not token:

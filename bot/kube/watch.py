@@ -223,9 +223,9 @@ async def _attempt(
     if not version:
         yield Anew()
         if not streamed:
-            async with aclosing(caller.pages(watched.address, watched.shape, query=watched.query)) as pages:
+            async with aclosing(caller.pages(watched.address, query=watched.query)) as pages:
                 async for page in pages:
-                    for item in page.items or []:
+                    async for item in caller.items(page, watched.shape, watched.address):
                         yield Seen(item, _version(item))
                     version = page.metadata.resource_version
             yield Whole(version)
