@@ -1,5 +1,6 @@
 """Replies on a terminal: each part as a rich renderable. All text is untrusted: no markup, no escapes are honoured."""
 
+import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import zip_longest
@@ -42,6 +43,7 @@ _MARKS: Final[Mapping[Tone, tuple[str, str]]] = {
     Tone.WAIT: ("… ", "cyan"),
 }
 _SIGNS: Final[Mapping[Sign, str]] = {Sign.GONE: "red", Sign.NEW: "green", Sign.SAME: "dim", Sign.WHERE: "dim"}
+_NEW_LINE: Final = Segment.line()
 _BAR: Final = 12
 _INDENT: Final = 2
 _UNBOUNDED: Final = 10_000
@@ -77,13 +79,14 @@ class _Indented:
 
     def __rich_console__(self, console: Console, options: ConsoleOptions) -> RenderResult:
         width = max(1, options.max_width - _INDENT)
-        for line in console.render_lines(self.shown, options.update(width=width), pad=False):
+        for line in Segment.split_lines(console.render(self.shown, options.update(width=width))):
             while line and not line[-1].text.strip():
                 line.pop()
             if line:
-                last = line.pop()
-                yield from (Segment(" " * _INDENT), *line, Segment(last.text.rstrip(), last.style))
-            yield Segment.line()
+                line[-1] = Segment(line[-1].text.rstrip(), line[-1].style)
+                line[0] = Segment(" " * _INDENT + line[0].text, line[0].style)
+                yield from line
+            yield _NEW_LINE
 
 
 @dataclass(frozen=True, slots=True)
@@ -143,12 +146,35 @@ def bar(done: int, total: int, text: str) -> Line:
 
 
 def _fields(items: tuple[tuple[str, str], ...]) -> RenderableType:
-    grid = Grid.grid(padding=(0, 2, 0, 0))
-    grid.add_column(style="dim", overflow="fold")
-    grid.add_column(overflow="fold")
-    for label, value in items:
-        grid.add_row(Line(sanitize(label)), Line(sanitize(value)))
-    return grid
+    return _Labelled([(sanitize(label), "dim", sanitize(value), "") for label, value in items], gap=2)
+
+
+@dataclass(frozen=True, slots=True)
+class _Labelled:
+    """Rows of (label, its style, text, its style), with the texts wrapped in one column."""
+
+    rows: Sequence[tuple[str, str, str, str]]
+    gap: int
+
+    def __rich_console__(self, console: Console, options: ConsoleOptions) -> RenderResult:
+        widest = max((cell_len(row[0]) for row in self.rows), default=0)
+        longest = max((cell_len(line) for row in self.rows for line in row[2].split("\n")), default=0)
+        room = options.max_width - self.gap
+        left = max(1, min(widest, max(room // 2, room - longest)))
+        for label, label_style, text, style in self.rows:
+            sides = _wrapped(label, left, console), _wrapped(text, max(1, room - left), console)
+            for before, line in zip_longest(*sides, fillvalue=""):
+                yield Segment(set_cell_size(before, left + self.gap), console.get_style(label_style))
+                yield from (Segment(line, console.get_style(style)), Segment.line())
+
+
+def _wrapped(text: str, width: int, console: Console) -> list[str]:
+    """Break a text into lines. Only wide characters, tabs and line breaks need rich, which is much slower."""
+    if text.isprintable() and cell_len(text) <= width:
+        return [text]
+    if text.isprintable() and cell_len(text) == len(text) and max(map(len, text.split(" "))) <= width:
+        return re.findall(rf"(.{{1,{width}}})(?: +|$)", text)
+    return [line.plain for line in Line(text).wrap(console, width)]
 
 
 @dataclass(frozen=True, slots=True)
@@ -163,7 +189,9 @@ class _Grid:
         if not widths:
             return
         # Where only the last column is too wide, and it stays the widest, only its words wrap.
-        longest_word = max((cell_len(word) for row in rows for cell in row[-1:] for word in cell.split()), default=0)
+        longest_word = max(
+            map(cell_len, {word for row in rows for cell in row[-1:] for word in cell.split()}), default=0
+        )
         for least in (widths[-1], max(longest_word, *widths[:-1], 1)):
             for gap in (2, 1):
                 left = options.max_width - sum(widths[:-1]) - gap * (len(widths) - 1)
@@ -201,12 +229,12 @@ def _aligned(rows: list[list[str]], widths: list[int], gap: int, console: Consol
     header = console.get_style("dim")
     for at, row in enumerate(rows):
         last = row[-1] if len(row) == len(widths) else ""
-        wrapped = Line(last).wrap(console, widths[-1]) if cell_len(last) > widths[-1] else [last]
+        wrapped = _wrapped(last, widths[-1], console)
         before = [*row[: len(widths) - 1], *[""] * (len(widths) - 1 - len(row))]
         for words in wrapped:
             cells = [set_cell_size(cell, width) for cell, width in zip(before, widths, strict=False)]
-            yield Segment((" " * gap).join([*cells, str(words)]).rstrip(), None if at else header)
-            yield Segment.line()
+            yield Segment((" " * gap).join([*cells, words]).rstrip(), None if at else header)
+            yield _NEW_LINE
             before = [""] * len(before)
 
 
@@ -236,12 +264,7 @@ def _diff(title: str, lines: tuple[tuple[Sign, str], ...]) -> RenderableType:
 
 def _hanging(lines: Sequence[tuple[str, str, str]]) -> RenderableType:
     """Render (mark, text, style) lines with a hanging indent."""
-    grid = Grid.grid(padding=(0, 1, 0, 0))
-    grid.add_column(width=1)
-    grid.add_column(overflow="fold")
-    for mark, text, style in lines:
-        grid.add_row(Line(mark, style), Line(sanitize(text), style))
-    return grid
+    return _Labelled([(mark, style, sanitize(text), style) for mark, text, style in lines], gap=1)
 
 
 def _buttons(items: tuple[Button, ...], numbers: Mapping[str, int]) -> RenderableType:
@@ -251,4 +274,13 @@ def _buttons(items: tuple[Button, ...], numbers: Mapping[str, int]) -> Renderabl
         number = numbers.get(button.id)
         label = f"[{number}] {button.label}" if number else f"[{button.label}]"
         shown.append(Line(_one_line(label), "bold red" if button.style is Style.DANGER else "bold"))
-    return Columns(shown, padding=(0, 2))
+    return _Row(shown)
+
+
+@dataclass(frozen=True, slots=True)
+class _Row:
+    items: Sequence[Line]
+
+    def __rich_console__(self, console: Console, options: ConsoleOptions) -> RenderResult:
+        row = Line("  ").join(self.items)
+        yield row if 0 < row.cell_len <= options.max_width else Columns(self.items, padding=(0, 2))

@@ -18,10 +18,7 @@ from bot.slack.render.render import render
 
 COUNT: Final = 3_000
 WARM_UP: Final = 100
-_NOTE: Final = (
-    "In processor time, which is the time on the clock of a machine that does nothing else. At a terminal the slowest "
-    "are tables whose cells must be folded, which the library lays out."
-)
+_NOTE: Final = "In processor time, which is the time on the clock of a machine that does nothing else."
 # What people type in a day, typing errors and phones' corrections included.
 LINES: Final = (
     "", "myapp", "pods", "pods myapp", "ps", "pods -A", "status myapp", "rollout status myapp", "get svc", "get pods",
