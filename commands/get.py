@@ -32,6 +32,9 @@ class GetArgs(WidePlaceArgs):
     kind: Annotated[KindWords, Arg(help="any kind the cluster serves: pods, ing, certificates…; deploy,svc; all")]
     name: Annotated[ObjectName | None, Arg(help="only this one")] = None
     selector: Annotated[Selector | None, Opt("-l", help="only those with these labels", metavar="app=web")] = None
+    field_selector: Annotated[
+        Selector | None, Opt(help="only those with these fields", metavar="status.phase=Pending")
+    ] = None
     wide: Annotated[bool, Opt("-w", help="more columns")] = False
     output: Annotated[
         Literal["wide", "yaml", "json", "name"] | None, Opt("-o", help="the objects themselves, without secrets")
@@ -44,7 +47,7 @@ class GetArgs(WidePlaceArgs):
     examples=("get ingresses", "get svc myapp -n shop", "get pods -l app=myapp --wide", "get deploy myapp -o yaml"),
 )
 async def get(ctx: Context, args: GetArgs) -> Reply:
-    if args.name and args.selector:
+    if args.name and (args.selector or args.field_selector):
         raise UsageError("Say a name or a selector, not both.")
     words = _ALL if args.kind.lower() == "all" else tuple(dict.fromkeys(args.kind.split(",")))
     if len(words) > 1:
@@ -54,7 +57,7 @@ async def get(ctx: Context, args: GetArgs) -> Reply:
     if args.name and kind.namespaced and namespace is None:
         raise UsageError("A name needs one namespace: use `-n` instead of `-A`.")
     try:
-        table = await ctx.reader.objects.table(kind, namespace, name=args.name or "", selector=args.selector or "")
+        table = await _table(ctx, kind, args)
     except NotFound as error:
         if not args.name:
             raise
@@ -79,19 +82,22 @@ async def get(ctx: Context, args: GetArgs) -> Reply:
     return Reply(headline, parts=(*parts, *_show(ctx, kind, args.name)), place=place)
 
 
+async def _table(ctx: Context, kind: ServedKind, args: GetArgs) -> ServerTable:
+    return await ctx.reader.objects.table(
+        kind,
+        ctx.namespace if kind.namespaced else None,
+        name=args.name or "",
+        selector=args.selector or "",
+        fields=args.field_selector or "",
+    )
+
+
 async def _several(ctx: Context, words: Sequence[str], args: GetArgs) -> Reply:
     """A table for each kind, in the order in which they were named; kinds without objects are left out."""
     if args.output not in (None, "wide"):
         raise UsageError(f"`-o {args.output}` takes one kind at a time.")
     kinds = await asyncio.gather(*(ctx.reader.objects.find_kind(word) for word in words))
-    tables = await asyncio.gather(
-        *(
-            ctx.reader.objects.table(
-                kind, ctx.namespace if kind.namespaced else None, name=args.name or "", selector=args.selector or ""
-            )
-            for kind in kinds
-        )
-    )
+    tables = await asyncio.gather(*(_table(ctx, kind, args) for kind in kinds))
     parts: list[Part] = []
     found = [(kind, table) for kind, table in zip(kinds, tables, strict=True) if table.rows]
     for kind, table in found:
@@ -125,7 +131,7 @@ async def _objects(ctx: Context, kind: ServedKind, table: ServerTable, output: s
 
 async def _elsewhere(ctx: Context, kind: ServedKind, args: GetArgs) -> tuple[Part, ...]:
     """Suggest other namespaces that have such objects. Best effort: errors and slow answers are ignored."""
-    if not kind.namespaced or ctx.namespace is None:
+    if not kind.namespaced or ctx.namespace is None or args.field_selector:
         return ()
     try:
         async with asyncio.timeout(3):
@@ -148,4 +154,5 @@ def _show(ctx: Context, kind: ServedKind, name: str | None) -> tuple[Part, ...]:
 
 
 def _with(args: GetArgs) -> str:
-    return f" with {args.selector}" if args.selector else ""
+    selectors = " and ".join(filter(None, (args.selector, args.field_selector)))
+    return f" with {selectors}" if selectors else ""

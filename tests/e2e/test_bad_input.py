@@ -93,7 +93,7 @@ LINES = (
     Bad(f"scale myapp {'9' * 40}", "is not valid for <n>: it must be from 0 to 1000.", "Usage: /k8s scale"),
     Bad(f"scale myapp {'9' * 5000}", "This line is too long", "A command is one short line"),
     Bad("scale myapp 2.5", "`2.5` is not valid for <n>: it must be a whole number.", "Usage: /k8s scale"),
-    Bad("scale myapp three", "`three` is not valid for <n>: it must be a whole number.", "Usage: /k8s scale"),
+    Bad("scale myapp many", "`many` is not valid for <n>: it must be a whole number.", "Usage: /k8s scale"),
     Bad("scale myapp ٣", "is not valid for <n>: it must be a whole number.", "Usage: /k8s scale"),
     Bad("scale myapp 5 --current 9", "Expected replicas to be 9, was 3.", "Scale from 3 to 5"),
     # it is there, and its state forbids it

@@ -65,3 +65,10 @@ async def test_a_drain_and_an_apply_are_understood_with_the_options_of_kubectl(b
 
     assert drain.reply.headline == "Drain dev-worker-1"
     assert apply.reply.headline == "Send the YAML to apply."
+
+
+async def test_a_field_selector_narrows_a_list(bot: Bot) -> None:
+    answer = await bot.says("kubectl get pods --field-selector spec.nodeName=dev-worker-1 -o wide")
+
+    assert "pods with spec.nodeName=dev-worker-1" in answer.text
+    assert "dev-worker-2" not in answer.text

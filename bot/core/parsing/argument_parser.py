@@ -116,8 +116,15 @@ class ArgumentParser:
 
     def _cut(self, words: Sequence[Token]) -> tuple[list[Token], _Said]:
         """Split the words into positionals and option values. A flag gives one empty text per use."""
+        argv = list(self._argv(words))
+        # click needs longer than all the rest, so it is asked only where there is an option that it may know.
+        first = next((word for word in argv if word.startswith("-")), "").partition("=")[0]
+        if not first:
+            return list(map(_loose, argv)), {}
+        if first.startswith("--") and first != "--" and first not in self.spellings:
+            raise click.NoSuchOption(first)
         try:
-            found = self._click.make_context(self.command.name, list(self._argv(words))).params
+            found = self._click.make_context(self.command.name, argv).params
         except click.BadOptionUsage as error:
             raise UsageError(f"`{error.option_name}` needs a value.") from None
         said: _Said = {}

@@ -9,6 +9,7 @@ from bot.core.text.tokenizer import Token
 
 END: Final = "!?.,;:…)"
 _EMOJI: Final = re.compile(r":[a-z0-9_+-]+:")
+_SPAN: Final = re.compile(r"[0-9]+[mhd]")
 _LONGEST_OPENER: Final = max(len(opener.split()) for opener in OPENERS)
 
 
@@ -17,6 +18,7 @@ def cleaned(words: Sequence[Token]) -> tuple[Token, ...]:
     said = [word for word in words if word.quoted or not _EMOJI.fullmatch(word.text)]
     ended = [word if word.quoted else Token(word.text.rstrip(END)) for word in said]
     kept = [word for word in ended if word.quoted or any(map(str.isalnum, word.text))]
+    kept = _shortened(kept)
     while len(kept) > 1:
         start = [word.text.lower() for word in kept[:_LONGEST_OPENER]]
         sizes = range(min(_LONGEST_OPENER, len(kept) - 1), 0, -1)
@@ -29,6 +31,12 @@ def cleaned(words: Sequence[Token]) -> tuple[Token, ...]:
         else:
             break
     return tuple(kept)
+
+
+def _shortened(words: Sequence[Token]) -> list[Token]:
+    """Write `last 2h` as `2h`."""
+    pairs = zip(words, (*words[1:], Token("")), strict=False)
+    return [word for word, after in pairs if not (word.text in ("last", "past") and _SPAN.fullmatch(after.text))]
 
 
 def commands_of(words: Sequence[Token]) -> list[tuple[Token, ...]]:

@@ -235,7 +235,11 @@ class CommandParser:
         near = _nearest_to(words, family or self.registry.names)
         meant = [(*_split(name), *words[len(_split(name)) :]) for name in near]
         command, behind = self.find(rest)
-        turned = self._choices([(*_split(command.name), first, *behind)]) if command is not None else ()
+        turned = (
+            self._choices([(*_split(command.name), first, *behind)])
+            if command and "app" in command.args.model_fields
+            else ()
+        )
         if family:
             ways = listed([name.partition(" ")[2] for name in family], "or")
             message = f"`{first.text.lower()}` must be followed by {ways}, not by `{short(rest[0].text)}`."

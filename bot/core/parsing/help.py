@@ -1,6 +1,7 @@
 """Help, read from the registry and the commands' own models: never written twice."""
 
 from collections.abc import Iterable, Iterator
+from functools import lru_cache
 from typing import Final, TypeAlias, assert_never
 
 from bot.core.command import Action, Command, Decision, Query, Registry
@@ -20,6 +21,7 @@ _FIRST: Final = (("What can I do here?", "hello"), ("What runs here?", "apps"), 
 _Row: TypeAlias = tuple[str, str]
 
 
+@lru_cache(maxsize=1)
 def overview(registry: Registry, prefix: str = "/k8s") -> Reply:
     """Every command with its summary, grouped by what people do."""
     groups = {group: [command for command in registry if _group(command) == group] for group in _GROUPS}

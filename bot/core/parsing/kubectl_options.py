@@ -17,6 +17,9 @@ _REWRITES: Final = tuple(
         (r"\b(top .*) --sort-by[= ]cpu\b", r"\1"),
         (r"\b(logs .*) tail (?:-n ?|-)([0-9]+)$", r"\1 --tail \2"),
         (r"\bevents(.*) --for[= ](\S+)", r"events \2\1"),
+        (r"\b(get ev\w*\b.*) --field-selector[= ]type=Warning(?= |$)", r"\1 --warnings"),
+        (r"\bget (\w+)/(\S+)(?= .*(-o|--output))", r"get \1 \2"),
+        (r"\bdiff (?=-f)", "apply --dry-run "),
         (r"\bauth can-i --list\b", "can"),
         (r"\b(auth whoami|config (get-contexts|current-context))$", "whoami"),
         (r"\bedit (cm|configmaps?)[ /]", "config edit "),
@@ -25,18 +28,19 @@ _REWRITES: Final = tuple(
         (r"\bset env ([^=]*?) (\w+)-(?= -|$)", r"env unset \1 \2"),
     )
 )
+_VERB: Final = re.compile(r"(get|rollout|set|auth|create|edit|diff|logs|top|config) |events .*--for")
 _AMOUNTS: Final = re.compile(r" --(requests|limits)[= ](\S+)")
 
 
 def with_our_options(words: Sequence[Token]) -> tuple[Token, ...]:
-    """Rewrite a line that begins with `kubectl`. Everything from a quoted word on stays as it is."""
-    if len(without_tool(words)) == len(words):
+    """Rewrite a line that begins with `kubectl` or one of its verbs. All from a quoted word on stays as it is."""
+    if len(without_tool(words)) == len(words) and not _VERB.match(" ".join(word.text for word in words)):
         return tuple(words)
     end = next((at for at, word in enumerate(words) if word.quoted or " " in word.text), len(words))
     line = " ".join(word.text for word in words[:end])
     for pattern, replacement in _REWRITES:
         line = pattern.sub(replacement, line)
-    if " set resources " in line:
+    if "set resources " in line:
         line = _resources(line)
     return (*map(Token, line.split()), *words[end:])
 

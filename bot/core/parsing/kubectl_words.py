@@ -45,6 +45,8 @@ def translated(words: Sequence[Token]) -> tuple[Token, ...]:
             return (Token("events"), *said[2:])
         case ["get", target, *options] if "/" in target and not options:
             return (Token("show"), *said[1:])
+        case ["bump" | "put" | "update" | "upgrade", *rest] if _COUNTED.search(" ".join(rest)):
+            return _replicas((Token("scale"), *said[1:]))
         case ["top", "po" | "pod", *_]:
             return (Token("top"), Token("pods"), *said[2:])
         case ["top", "no" | "node", *_]:
@@ -72,6 +74,7 @@ def translated(words: Sequence[Token]) -> tuple[Token, ...]:
 
 
 _STEPS: Final = frozenset({"by", "more", "fewer", "less"})
+_COUNTED: Final = re.compile(r"(?=.*\b(pods?|replicas?|instances?|copies)\b).*(?<!\S)[0-9]+(?!\S)")
 _WIDE: Final = re.compile("(-o|--output)[=\0]?wide")
 _FILTER: Final = re.compile("-l|--selector|-o|--output|--field-selector")
 
@@ -116,7 +119,11 @@ def _replicas(words: Sequence[Token]) -> tuple[Token, ...]:
     """`scale --replicas=4 deployment web` is `scale deploy/web 4`; `+2`, `by 2` and `2 more` are `2 --more`."""
     said, options = _parted(words[1:], "--replicas")
     texts = [word.text.lower() for word in said]
-    plain = [Token(word.text.removeprefix("+")) for word in said if word.text.lower() not in _STEPS]
+    plain = [
+        Token(word.text.removeprefix("+"))
+        for word, after in zip(said, (*texts[1:], ""), strict=False)
+        if word.text.lower() not in _STEPS and not (word.text.lower() == "to" and after.isdecimal())
+    ]
     numbers = [word for word in plain if word.text.isdecimal()]
     fewer = "fewer" in texts or "less" in texts or ("by" in texts and "down" in texts)
     more = "by" in texts or "more" in texts or any(text.startswith("+") for text in texts)

@@ -17,21 +17,53 @@ _SPAN: Final = re.compile(
     re.IGNORECASE | re.ASCII,
 )
 _SHAPES: Final = {
-    "span": re.compile(r"([0-9]+[mhd]|today|yesterday)"),
-    "time": re.compile(r"([0-9]{1,2}:[0-9]{2}|[0-9]{1,2}[ap]m)"),
-    "days": re.compile(r"(daily|(?:week|mon|tues|wednes|thurs|fri|satur|sun)day)s?"),
+    "span": re.compile(r"([0-9]+[mhd]|today|yesterday)(?:'s)?"),
+    "time": re.compile(r"((?:[a-zA-Z]{3}-|[0-9-]{10}T)?[0-9]{1,2}:[0-9]{2})"),
+    "date": re.compile(r"([0-9]{4}-[0-9]{2}-[0-9]{2})"),
+    "zone": re.compile(r"(UTC|[A-Z][a-z]+/[A-Z]\w+)"),
+    "percent": re.compile(r"([0-9]{1,3})%"),
+    "everywhere": re.compile(r"(-A)"),
+    "days": re.compile(r"(daily|(?:week|mon|tues|wednes|thurs|fri|satur|sun)days?)", re.IGNORECASE),
     "number": re.compile(r"x?([0-9]{1,4})x?"),
     "size": re.compile(r"([0-9]+[MG]i)"),
     "version": re.compile(r"(v[0-9][\w.+-]*|[0-9]+\.[0-9][\w.+-]*)"),
     "variable": re.compile(r"([A-Z][A-Z0-9_]*=\S*)"),
     "setting": re.compile(r"([a-z][\w.-]*=\S*)"),
     "person": re.compile(r"(@\S+)"),
+    "key": re.compile(r"([A-Z][A-Z0-9]*_[A-Z0-9_]+|DEBUG)"),
+    "property": re.compile(r"([a-z][\w-]+\.[a-z][\w.-]+)"),
+    "id": re.compile(r"((?=.*[0-9])(?=.*[a-z])[a-z0-9]{6}(?:[a-z0-9]{2})?)"),
+    "name": re.compile(r"([a-z][a-z0-9]*(?:-[a-z0-9]+)+)"),
 }
+"""The first shape that fits a word says what it is."""
+_LABELS: Final = ("min", "max", "revision")  # each names the next number
+_SETTING: Final = r"([A-Z][A-Z0-9_]{2,}|[a-z][\w-]+\.[a-z][\w.-]+)"
+_SPELLINGS: Final = tuple(
+    (re.compile(pattern), replacement)
+    for pattern, replacement in (
+        (rf"\b(?i:turn on|switch on|enable)(?: the)? {_SETTING}", r"set \1=true"),
+        (rf"\b(?i:turn off|switch off|disable)(?: the)? {_SETTING}", r"set \1=false"),
+        (rf"\b((?i:set|change|update)\b.*) {_SETTING}((?: (?:of|for|on|in) \S+)?) to (\S+)", r"\1 \2=\4\3"),
+        (r"(?i)^never mind\b", "nvm"),
+        (r"(?i)\b((across |in )?(all|every|across) namespaces?|cluster[- ]wide)\b", "-A"),
+        (r"(?i)\b(min|max)imum\b", r"\1"),
+        (r"\b([0-9]+) ?[gG][bB]?\b", r"\1Gi"),
+        (r"\b([0-9]+) ?[mM][bB]\b", r"\1Mi"),
+        (r"(?i)\bevery (day|morning)\b", "every daily"),
+        (r"(?i)\b(from|to|until|till) (mon|tue|wed|thu|fri|sat|sun)[a-z]* (?:at )?(?=[0-9]+:)", r"\1 \2-"),
+        (r"\b([0-9]{4}-[0-9]{2}-[0-9]{2}) (?=[0-9]+:)", r"\1T"),
+    )
+)
+_AM_PM: Final = re.compile(r"\b([0-9]{1,2})(:[0-9]{2})? ?([ap])m\b")
+_JOB: Final = re.compile(r"(?!the )(?<!\S)(?:(?:cron)?job ([a-z][\w-]+)|(?<= )([a-z][\w-]+) (?:cron ?)?job)")
 
 
 @dataclass(frozen=True, slots=True)
 class Sentence:
-    """`facts` holds the values of each kind, such as `app` or `span`; `words` are all others, in small letters."""
+    """`facts` holds the values of each kind, such as `app` or `span`; `words` are all others, in small letters.
+
+    The fact `rest` is the text after the last value, and `source` the cluster that an app is promoted from.
+    """
 
     facts: Mapping[str, Sequence[str]]
     words: tuple[str, ...]
@@ -46,14 +78,32 @@ def read_sentence(words: Sequence[Token], names: KnownNames) -> Sentence:
         facts["reason"].append(" ".join(reason).removeprefix("of "))
     texts = [*texts[:end], *(text for text in reason if names.place(text.lower()))]
     digits = " ".join(str(_NUMBERS.index(text)) if text in _NUMBERS else text for text in texts)
-    said = ["", *_SPAN.sub(_span, digits).split(), ""]
-    others = []
+    line = _AM_PM.sub(_time, _SPAN.sub(_span, digits))
+    for pattern, replacement in _SPELLINGS:
+        line = pattern.sub(replacement, line)
+    said, label = ["", *line.split(), ""], ""
+    others: list[str] = []
+    rest: list[str] = []
     for before, word, after in zip(said, said[1:], said[2:], strict=False):
         found = _facts(before.lower(), word, after.lower(), names)
+        if label and word.isdecimal():
+            found, label = [(label, word)], ""
+        label = word.lower() if word.lower() in _LABELS else label
         for kind, value in found:
             facts[kind] += [] if value in facts[kind] else [value]
-        others += [] if found else [word.lower().replace("'", "")]
+        others += word.split("-") if ("name", word) in found else [] if found else [word.lower().replace("'", "")]
+        rest = [] if found else [*rest, word]
+    if facts and rest and not reason:
+        facts["rest"] = [" ".join(rest).removeprefix("for ")]
+    if job := _JOB.search(line):
+        facts["job"] = facts.pop("name", [job[1] or job[2]])
+    earlier = (*names.clusters.get("staging", ()), *names.clusters.get("development", ()))
+    facts["source"] = [one for one in earlier if one not in facts.get("cluster", ())][:1]
     return Sentence(dict(facts), tuple(others))
+
+
+def _time(found: re.Match[str]) -> str:
+    return f"{int(found[1]) % 12 + 12 * (found[3] == 'p'):02}{found[2] or ':00'}"
 
 
 def _span(found: re.Match[str]) -> str:
@@ -64,12 +114,14 @@ def _span(found: re.Match[str]) -> str:
 def _facts(before: str, word: str, after: str, names: KnownNames) -> list[tuple[str, str]]:
     text = word.lower().removesuffix("'s")
     cluster, _, namespace = text.partition("/")
-    if cluster in names.clusters and (text, after) != ("production", "ready"):
+    if cluster in names.clusters and not (text == "production" and after in ("ready", "readiness")):
         return [*(("cluster", one) for one in names.clusters[cluster]), *([("namespace", namespace)] * bool(namespace))]
     if text in names.namespaces and (text not in names.apps or before == "in" or "namespace" in (before, after)):
         return [("namespace", text)]
     if text in names.apps:
         return [("app", text)]
+    if names.pod_owner(text):
+        return [("pod", text)]
     if before in ("did", "has") and after in ("do", "done") and text not in ("i", "we", "you", "it", "that"):
         return [("person", f"@{text.removeprefix('@')}")]
-    return [(kind, found[1]) for kind, shape in _SHAPES.items() if (found := shape.fullmatch(word))]
+    return [(kind, found[1]) for kind, shape in _SHAPES.items() if (found := shape.fullmatch(word))][:1]

@@ -11,7 +11,7 @@ def _phrases(text: str) -> frozenset[str]:
 POLITE: Final = _phrases(
     """please, pls, plz, plss, thanks, thx, ty, cheers, asap, quickly, urgent, urgently, now, hey, hi, hello, yo,
     so, just, bot, steersman, again, everyone, team, folks, guys, real quick, quick, sorry, um, uh, and, then,
-    oops, ugh, hmm"""
+    oops, ugh, hmm, actually"""
 )
 """Words around a command that say nothing about it."""
 
@@ -84,18 +84,20 @@ rollout resume: resume, unpause, continue
 scale 0 | rollout pause: stop, shut down, turn off, halt
 rollout resume | rollout restart | scale 1: start, turn on
 rollout restart | scale 0: kill
-env set: set env
+env set: set env, set an environment variable, set a variable
 resources: set resources
 config set: set config
 why: what is wrong, whats wrong, what's wrong, wrong with, why is, why does, why did, why are, what happened
 why: what's up with, whats up with, diagnose, debug, troubleshoot, investigate, root cause, explain
 why: who changed, who deployed, who broke, who touched, who restarted, who scaled, whats going on, what's going on
-rollout status: is, are, did, has, how is, hows, how's, how are, health, check, state
-logs: log, tail, output, stdout, errors, error log, error logs
+rollout status: is, are, did, has, how is, hows, how's, how are, health, check, check if, check whether, state
+locks: show active freezes, show active locks
+logs: get logs, get log, log, tail, output, stdout, errors, error log, error logs
+rollout history: previous deployments, previous releases, past deployments, deploy history, deployment history
 rollout history: revisions, past versions, previous versions, old versions
 app: where is, open
 config diff: compare config, compare settings, compare configuration
-versions: compare versions, compare dev and prod, compare prod and dev, compare clusters
+versions: version drift, compare versions, compare dev and prod, compare prod and dev, compare clusters
 versions: which version, what version, version, compare, what version is, which version is
 images: which image, what image, image
 top: usage, memory, cpu, ram, load, metrics
@@ -104,6 +106,9 @@ hpa: replicas, autoscaler, how many replicas, how many pods
 env get: variables, env vars, environment variables, envs
 config get: settings, configuration, configmap
 events: event
+events --warnings: warnings, warning events
+audit: audit log, audit logs, audit trail
+get resourcequotas: show resource quotas
 digest: whats broken, what is broken, what's broken, anything broken, broken, everything ok, all ok, everything fine
 digest: any problems, any issues, problems, issues, whats down, what is down, what's down, overview, summary, report
 digest: unhealthy apps, broken apps, failing apps
@@ -112,6 +117,7 @@ alerts: incidents, incident, outage, alarms, whats firing, firing
 digest: whats failing, what is failing, what's failing, what is wrong, whats wrong, what's wrong, unhealthy
 get ns: namespaces, which namespaces
 get svc: services
+apps: what is deployed, whats deployed, what's deployed
 apps: applications, what is running, what's running, whats running, deployments, list
 changes: what changed, whats changed, what's changed, whats new, recent changes
 nodes: machines, node, cluster-info
@@ -119,13 +125,14 @@ can: what can i do, what am i allowed to do
 can: can i, am i allowed to, may i, can-i
 who-can: who can, who may, who is allowed to, who has rights to, who has permission to
 whoami: who am i, my roles, my rights, my permissions
+approvals: do i need to approve, show request, show approval
 approvals: approve, deny, pending approvals, waiting approvals, what waits for me, requests, pending
 pods: pending pods, restarts
 check: production ready, ready for production
 top nodes: how full are the nodes
-logs --previous: crashed logs, crash logs, previous logs
+logs --previous: crashed logs, crash logs, previous logs, prev logs
 locks: who locked, freezes
-help: commands, what can you do, what do you do, man, halp
+help: list commands, show commands, commands, what can you do, what do you do, man, halp
 """
 
 

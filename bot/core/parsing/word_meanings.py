@@ -8,8 +8,9 @@ from typing import Final
 from rapidfuzz import process
 from rapidfuzz.distance import OSA
 
-from bot.core.args import KIND_WORDS
+from bot.core.args import KIND_WORDS, AppRef
 from bot.core.command import Command, Query
+from bot.core.parsing.command_parser import Parsed
 from bot.core.parsing.place_words import PREPOSITIONS
 from bot.core.text.tokenizer import Token
 
@@ -35,6 +36,13 @@ class KnownNames:
 
     def place(self, word: str) -> bool:
         return word in self.clusters or word in self.namespaces
+
+    def lacks(self, parsed: Parsed) -> bool:
+        """Return whether a command names an app or a place that is not known."""
+        app, args = getattr(parsed.args, "app", None), parsed.args
+        if isinstance(app, AppRef) and app.name not in self.apps and not (args.names_incident or args.names_config_map):
+            return True
+        return any("/" not in word and not self.place(word.lower()) for word in parsed.where.words)
 
     def nearest(self, word: str) -> str:
         """The name that a word misspells or abbreviates, "" where there is none."""
@@ -81,6 +89,22 @@ def unknown_words(words: Sequence[Token], names: KnownNames, known: Container[st
     return [one for one in words if not (is_name(one, names) or one.text.lower() in known or VALUE.fullmatch(one.text))]
 
 
+def with_whole_names(words: Sequence[Token], names: KnownNames) -> list[Token]:
+    """Join `cart worker` where there is an app `cart-worker`, and the second word means nothing else."""
+    joined = list(words[:1])
+    for word in words[1:]:
+        name = f"{joined[-1].text}-{word.text}".lower()
+        if (
+            len(joined) > 1
+            and name in names.apps
+            and not (word.quoted or is_name(word, names) or VALUE.fullmatch(word.text))
+        ):
+            joined[-1] = Token(name)
+        else:
+            joined.append(word)
+    return joined
+
+
 def with_kinds(words: Sequence[Token], noise: frozenset[str]) -> list[Token]:
     """`deployment web` as `deployment/web`; a kind without a name behind it, as in `the web deployment`, is dropped."""
     joined: list[Token] = []
@@ -116,7 +140,8 @@ def known_meanings(
     sure = only_place or text not in names.apps or isinstance(command, Query)
     if model.takes_cluster:
         yield from (WordMeaning(cluster=cluster, sure=sure) for cluster in names.clusters.get(text, ()))
-    if model.takes_namespace and text in names.namespaces:
+    is_filter = text in names.apps and not only_place and command.name in ("audit", "changes", "who-can")
+    if model.takes_namespace and text in names.namespaces and not is_filter:
         yield WordMeaning(namespace=text, sure=sure)
 
 

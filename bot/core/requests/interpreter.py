@@ -107,6 +107,8 @@ class RequestInterpreter:
         try:
             parsed = self.grammar.parse(line)
         except UsageError as error:
+            if self.free_text.is_mistyped_option(self.grammar.words(line), error):
+                raise
             again = self.grammar.parse_about(line, topic.name) if topic and topic.name else None
             return again or await self._read_freely(line, actor, request, topic, error)
         if request.button:
@@ -117,8 +119,15 @@ class RequestInterpreter:
             return await self._waiting(parsed, parsed.args.id.lower())
         words, policy = self.grammar.words(line), self._policy()
         if self.free_text.spoken(parsed, words, cluster_names(policy, policy.clusters_of(actor))):
-            found = self.free_text.readings(words, await self._names(actor, request, topic), guess=False)
-            return found[0].parsed if len(found) == 1 and found[0].sure else parsed
+            names = await self._names(actor, request, topic)
+            found = self.free_text.readings(words, names, guess=False)
+            if len(found) != 1 or not found[0].sure:
+                return parsed
+            app = _app(found[0].parsed)  # `show cm config` is about no app called cm
+            is_object = (
+                parsed.command.name in ("get", "show") and isinstance(app, AppRef) and app.name not in names.apps
+            )
+            return parsed if is_object else found[0].parsed
         if not (word := self.free_text.stray_word(parsed)):
             return parsed
         return self.free_text.without_stray(parsed, word, await self._names(actor, request, topic))

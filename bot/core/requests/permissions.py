@@ -72,8 +72,9 @@ class PolicyPermissions:
             yield f"{terms(decision)} ({decision.reason.rstrip('.')})" if decision.reason else terms(decision)
         elif stricter:
             yield "at once"
-        for way in bypass_options(self.policy, self.actor, command, place, least_risk(command)):
-            yield f"at once {way}"
+        if isinstance(decision, Ask):
+            for way in bypass_options(self.policy, self.actor, command, place, least_risk(command)):
+                yield f"at once {way}"
         for app, differs in stricter.items():
             yield f"{app}: {terms(differs) if isinstance(differs, Confirm | Ask) else 'nobody could approve it'}"
 

@@ -1,0 +1,249 @@
+"""Find a command or its synonym in a line, and give every other word a meaning by the known names."""
+
+import re
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, replace
+from itertools import islice, product
+from typing import Final, TypeAlias
+
+from bot.core.command import Command, Query
+from bot.core.errors import HelpWanted, UsageError
+from bot.core.parsing.cleaning import END, cleaned
+from bot.core.parsing.command_parser import CommandParser, Parsed
+from bot.core.parsing.keywords import clear_match, is_keyword
+from bot.core.parsing.kubectl_options import with_our_options
+from bot.core.parsing.kubectl_words import translated
+from bot.core.parsing.object_args import ObjectArgs
+from bot.core.parsing.place_words import PREPOSITIONS
+from bot.core.parsing.vocabulary import ASIDE, EARLIER, NOISE, REFUSALS, SYNONYMS, WEAK
+from bot.core.parsing.word_meanings import (
+    VALUE,
+    KnownNames,
+    WordMeaning,
+    arranged,
+    has_app_slot,
+    is_name,
+    known_meanings,
+    unknown_words,
+    with_kinds,
+    with_whole_names,
+)
+from bot.core.text.tokenizer import Token
+
+_NUMBER: Final = re.compile(r"[0-9]+(\.[0-9]+)*")
+_AMOUNT: Final = re.compile(r"[0-9]+([mhd]|[MG]i?B?)|\w+=.*", re.IGNORECASE)
+_MAY_COUNT: Final = re.compile(r"\b(bump|put|pods?|replicas?|instances?|copies)\b")
+_STEP: Final = re.compile(r"\b(up|down) [0-9]+\b")
+_ARTICLES: Final = frozenset({"the", "a", "an", "me", "my", "our"})
+LONGEST_SENTENCE: Final = 40  # words; what is longer is a paste
+LONGEST_PHRASE: Final = 5
+_MOST_READINGS: Final = 32
+FILTERED: Final = ("audit", "changes")  # they would take a whole sentence for names
+_HOW_TO: Final = re.compile(r"\bhow (?:to|(?:do|can) (?:i|we)) (.+)|^(?:what|how) does (.+) (?:do|mean|work)$")
+
+
+@dataclass(frozen=True, slots=True)
+class Reading:
+    """What a line may mean. `sure`: every word was understood, so it may run without asking."""
+
+    parsed: Parsed
+    sure: bool
+
+
+_Found: TypeAlias = tuple[tuple[str, ...], Sequence[Token], Sequence[Token]]
+
+
+class WordReader:
+    """Reads a line word by word, for the commands of one registry."""
+
+    def __init__(self, grammar: CommandParser) -> None:
+        self._grammar = grammar
+        registry = grammar.registry
+        self.phrases: dict[tuple[str, ...], tuple[tuple[str, ...], ...]] = {}
+        for phrase in dict.fromkeys([*registry.names, *SYNONYMS]):
+            meanings = (*(((phrase,),) if registry.find(phrase) else ()), *SYNONYMS.get(phrase, ()))
+            served = [tuple(line for line in lines if grammar.find(tokens(line))[0]) for lines in meanings]
+            if some := tuple(filter(None, served)):
+                self.phrases[tuple(phrase.split())] = some
+
+    def readings(self, words: Sequence[Token], names: KnownNames, *, guess: bool = True) -> tuple[Reading, ...]:
+        """What the line may mean: several readings where a word means several things, none where it means nothing."""
+        said = translated(with_our_options(with_whole_names(cleaned(words), names)))
+        if len(said) > LONGEST_SENTENCE:
+            return ()
+        if not (asked := _HOW_TO.search(" ".join(word.text.lower().rstrip(END) for word in words if not word.quoted))):
+            typed = " ".join(word.text.lower() for word in words if not word.quoted)
+            return tuple(each for one in self._readings(said, names, guess=guess) for each in self._doubted(one, typed))
+        if any(word.text.lower() in names.apps for word in said):  # to ask how to change it is not to change it
+            found = self._readings(said, names, guess=guess)
+            return tuple(replace(one, sure=one.sure and isinstance(one.parsed.command, Query)) for one in found)
+        lines, _, _ = next(self._commands(tokens(asked[1] or asked[2]), names), (("",), (), ()))
+        command, _ = self._grammar.find(tokens(lines[0]))
+        return (Reading(self._grammar.parse(f"help {command.name if command else ''}"), sure=True),)
+
+    def _doubted(self, reading: Reading, typed: str) -> tuple[Reading, ...]:
+        """Ask where a number can mean two things: `bump web to 5`, `scale web up 2`."""
+        parsed, unsure = reading.parsed, replace(reading, sure=False)
+        version = getattr(parsed.args, "version", "") or ""
+        if _AMOUNT.fullmatch(version) or (version.isdecimal() and _MAY_COUNT.search(typed)):
+            return (unsure,)
+        if parsed.command.name == "scale" and (step := _STEP.search(typed)):
+            relative = self._grammar.changed(parsed, more=step[1] == "up", fewer=step[1] == "down")
+            return (reading,) if relative.said == parsed.said else (Reading(relative, sure=False), unsure)
+        return (reading,)
+
+    def _readings(self, said: Sequence[Token], names: KnownNames, *, guess: bool) -> tuple[Reading, ...]:
+        for lenient in (False, True) if guess else (False,):
+            for lines, before, after in self._commands(said, names):
+                found = {
+                    reading.parsed.said: reading
+                    for line in lines
+                    for reading in self._read(line, before, after, names, lenient=lenient)
+                }
+                if found:
+                    return tuple(found.values())
+            if not lenient and (clear := clear_match(self._grammar, said, names)):
+                return (Reading(clear, sure=True),)
+        bare = self._read("deploy", (), said, names, lenient=False) if guess else ()  # `cart 1.4.1`
+        named = [one for one in bare if getattr(one.parsed.args, "version", "") and not names.lacks(one.parsed)]
+        return tuple(replace(one, sure=False) for one in named)
+
+    def _commands(self, words: Sequence[Token], names: KnownNames) -> Iterator[_Found]:
+        """Find the commands that the line may name, with the words before and after each. Vague verbs come last."""
+        end = next((at for at, word in enumerate(words) if word.text.startswith("-") and not word.quoted), len(words))
+        head = ["" if word.quoted else word.text.lower() for word in words[:end]]
+        weak: list[_Found] = []
+        named = False
+        at = 0
+        while at < len(head):
+            longest = min(LONGEST_PHRASE, len(head) - at)
+            length = next((size for size in range(longest, 0, -1) if tuple(head[at : at + size]) in self.phrases), 0)
+            if length:
+                named = True
+                meanings = self.phrases[tuple(head[at : at + length])]
+                found = [(lines, words[:at], words[at + length :]) for lines in meanings]
+                if " ".join(head[at : at + length]) in WEAK:
+                    weak += found
+                else:
+                    yield from found
+            at += length or 1
+        yield from weak
+        if named:
+            return
+        if any(word in names.apps or names.pod_owner(word) for word in head):
+            yield ("app",), (), words
+        elif any(map(names.place, head)):
+            yield ("apps",), (), words
+
+    def _read(
+        self, line: str, before: Sequence[Token], after: Sequence[Token], names: KnownNames, *, lenient: bool
+    ) -> Iterator[Reading]:
+        command, extra = self._grammar.find(tokens(line))
+        if command is None:
+            return
+        behind, options = self._without_options(command, after)
+        loose = (*before, *behind)
+        if "kind" in command.args.model_fields or issubclass(command.args, ObjectArgs):
+            yield from self._about_object(command, (*extra, *after), names) if not before else ()
+            return
+        reads = isinstance(command, Query)
+        known = self._noise(command) | PREPOSITIONS
+        if self._grammar.names_command(command) and unknown_words(before, names, known | ASIDE):
+            return
+        if command.name in FILTERED and len(unknown_words(loose, names, known)) > 1:
+            return
+        if not reads and (any(word.text.lower() in REFUSALS for word in loose) or unknown_words(before, names, known)):
+            return  # too uncertain for a change: the words before its command may mean something else
+        emergency = any(word.text.startswith("--break-glass") for word in options)  # never about an app that is assumed
+        topic = (names.topic, *names.topic_at) if names.topic and has_app_slot(command) and not emergency else ()
+        for chosen in islice(product(*self._meanings(command, loose, names, lenient=lenient)), _MOST_READINGS):
+            sure = all(word.sure for word in chosen)
+            for said, assumed in arranged(chosen, extra, topic, has_app=has_app_slot(command)):
+                try:
+                    parsed = self._grammar.parse_as(command, (*said, *options))
+                except (UsageError, HelpWanted):
+                    continue
+                yield Reading(replace(parsed, assumed=assumed), sure)
+                break
+
+    def _noise(self, command: Command) -> frozenset[str]:
+        """Return the filler words to ignore for this command."""
+        if self._grammar.names_command(command) or self._grammar.takes_words(command):
+            return NOISE | {"nodes"}  # in `can i deploy` and `audit yesterday` the other words say something
+        return NOISE | (ASIDE if isinstance(command, Query) else EARLIER if command.name == "undo" else frozenset())
+
+    def _about_object(self, command: Command, words: Sequence[Token], names: KnownNames) -> Iterator[Reading]:
+        """Commands for objects of any kind take their words as they are: `delete service web` is about no app."""
+        said = [word for word in words if word.quoted or word.text.lower() not in _ARTICLES]
+        match [word.text.lower() for word in said]:
+            case [pod] if names.pod_owner(pod):
+                said = [Token(f"pod/{pod}")]
+            case [*_, before, place] if before not in PREPOSITIONS and len(names.clusters.get(place, ())) == 1:
+                said[-1:] = tokens(f"--cluster {names.clusters[place][0]}")
+        try:
+            yield Reading(self._grammar.parse_as(command, said), sure=True)
+        except (UsageError, HelpWanted):
+            return
+
+    def _without_options(self, command: Command, words: Sequence[Token]) -> tuple[list[Token], list[Token]]:
+        """Separate the options, each with its value, from the other words."""
+        loose, options = [], []
+        coming = iter(words)
+        for word in coming:
+            if word.quoted or not word.text.startswith("-") or word.text[1:].isdecimal():
+                loose.append(word)
+                continue
+            options.append(word)
+            if self._grammar.takes_value(command, word.text):
+                options += islice(coming, 1)
+        return loose, options
+
+    def _meanings(
+        self, command: Command, words: Sequence[Token], names: KnownNames, *, lenient: bool
+    ) -> Iterator[Sequence[WordMeaning]]:
+        """What each word may be. `lenient` takes the nearest name for an unknown one, and drops what is near none."""
+        noise = self._noise(command) - ({"since"} if self._grammar.takes_value(command, "--since") else set())
+        numbered = command.name == "deploy" and any(word.text.lower() in ("version", "tag") for word in words)
+        joined = with_kinds(words, noise) if has_app_slot(command) else words
+        coming = iter(
+            [word for word in joined if word.quoted or is_name(word, names) or word.text.lower() not in noise]
+        )
+        for word in coming:
+            preposition = "" if word.quoted or word.text.lower() not in PREPOSITIONS else word.text.lower()
+            if preposition and (word := next(coming, Token(""))) == Token(""):
+                return
+            text = word.text.lower()
+            known = () if word.quoted else tuple(known_meanings(text, names, command, only_place=bool(preposition)))
+            app, colon, tag = text.partition(":")
+            if text == "since" and preposition == "" and (when := next(coming, None)):
+                yield (WordMeaning(option=("--since", when.text)),)
+            elif lenient and known and text in names.apps and not has_app_slot(command):
+                yield (*known, WordMeaning(sure=False))
+            elif known:
+                yield known
+            elif preposition == "to" and self._grammar.takes_value(command, "--to"):
+                yield (WordMeaning(option=("--to", word.text)),)
+            elif word.quoted:
+                yield (WordMeaning(value=word.text, quoted=True),)
+            elif text == "everywhere" and command.args.takes_everywhere:
+                yield (WordMeaning(option=("-A",)),)
+            elif command.name == "deploy" and colon and app in names.apps:
+                yield (WordMeaning(app=app, value=tag), WordMeaning(value=word.text))
+            elif numbered and _NUMBER.fullmatch(text):
+                yield (WordMeaning(value=f"v{text}"), WordMeaning(value=text))
+            elif VALUE.fullmatch(word.text) or (command.name == "env unset" and word.text.isupper()):
+                yield (WordMeaning(value=word.text),)
+            elif lenient:
+                near = names.nearest(text)
+                meant = known_meanings(near, names, command) if near else (WordMeaning(),)
+                yield tuple(replace(one, sure=False) for one in meant)
+            elif is_keyword(text) and (preposition or has_app_slot(command)):
+                yield ()  # `is prod frozen` is about no app called frozen
+            elif preposition:
+                yield (WordMeaning(option=(preposition, word.text)),)
+            else:
+                yield (WordMeaning(app=word.text) if has_app_slot(command) else WordMeaning(value=word.text),)
+
+
+def tokens(line: str) -> tuple[Token, ...]:
+    return tuple(map(Token, line.split()))
