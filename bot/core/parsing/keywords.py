@@ -99,7 +99,7 @@ def offers(
     best = matches(grammar, words, names)
     unknown = [word for word in unknown_words(rest, names) if not in_schedule(word.text)]
     if command and len(unknown) <= 1:  # a command with one mistake, not a sentence
-        reasoned = [one for one in best if one.parsed.command is command and getattr(one.parsed.args, "reason", "")]
+        reasoned = [one for one in best if one.parsed.command is command and getattr(one.parsed.args, "reason", None)]
         best = [one for one in best if one.whole or (guess and not guessed and one in reasoned)]
         best = [one for one in best if type(one.parsed.command) is type(command)][:1]
     offered = [
