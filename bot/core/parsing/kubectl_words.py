@@ -45,8 +45,6 @@ def translated(words: Sequence[Token]) -> tuple[Token, ...]:
             return (Token("events"), *said[2:])
         case ["get", target, *options] if "/" in target and not options:
             return (Token("show"), *said[1:])
-        case ["bump" | "put" | "update" | "upgrade", *rest] if _COUNTED.search(" ".join(rest)):
-            return _replicas((Token("scale"), *said[1:]))
         case ["top", "po" | "pod", *_]:
             return (Token("top"), Token("pods"), *said[2:])
         case ["top", "no" | "node", *_]:
@@ -74,7 +72,6 @@ def translated(words: Sequence[Token]) -> tuple[Token, ...]:
 
 
 _STEPS: Final = frozenset({"by", "more", "fewer", "less"})
-_COUNTED: Final = re.compile(r"(?=.*\b(pods?|replicas?|instances?|copies)\b).*(?<!\S)[0-9]+(?!\S)")
 _WIDE: Final = re.compile("(-o|--output)[=\0]?wide")
 _FILTER: Final = re.compile("-l|--selector|-o|--output|--field-selector")
 
