@@ -11,7 +11,7 @@ class ConfirmArgs(DecisionArgs):
 
 
 class CancelArgs(DecisionArgs):
-    """Drop a change of yours that waits; nothing is written."""
+    """Drop a change of yours that waits, or stop a drain."""
 
 
 class ApproveArgs(DecisionArgs):

@@ -1,12 +1,16 @@
 """Whatever a reply suggests, as a button or as a line in its text, can be done: it parses, and its names exist."""
 
+import os
+import random
 import re
 from collections.abc import Iterator
 
+import pytest
 from rigs.chat import Answer, Bot, as_text
-from rigs.interpreted_lines import understood
+from rigs.interpreted_lines import rows, understood
 
 from bot.core.command import Query
+from bot.core.policy.engine import Confirm
 
 CHANGES = (
     "deploy myapp", "deploy myapp v2", "scale myapp 4", "undo myapp", "restart cart", "deploy myapp v-bad", "why myapp",
@@ -49,3 +53,53 @@ async def test_whatever_is_suggested_can_be_done(bot: Bot) -> None:
 
     assert len(tried) > 100
     assert {line: found for line, found in tried.items() if found.startswith("SAY ")} == {}
+
+
+def with_a_slip(line: str, chance: random.Random) -> str:
+    """The line with a letter left out of one word, or with an unknown name for it."""
+    words = line.split()
+    at = chance.randrange(len(words))
+    cut = chance.randrange(len(words[at]))
+    words[at] = chance.choice([words[at][:cut] + words[at][cut + 1 :], "nosuch", "no-such-1"])
+    return " ".join(words)
+
+
+@pytest.mark.parametrize("seed", range(40 if os.environ.get("STEERSMAN_SOAK") else 1))
+async def test_no_button_after_a_mistake_leads_to_a_name_that_does_not_exist(bot: Bot, monkeypatch, seed) -> None:
+    monkeypatch.setattr(bot.pipeline._actions, "judge", lambda *_: Confirm("so that the cluster stays as it is"))
+    lines = [typed for name in ("people_lines.tsv", "model_lines.tsv") for typed, _ in rows(name)]
+    lines += [line for command in bot.pipeline._registry for line in command.examples if "--break-glass" not in line]
+    chance, pressed = random.Random(seed), {}  # noqa: S311 - seeded test data
+
+    for typed in [with_a_slip(line, chance) for line in chance.sample(lines, 200)]:
+        for button in (await bot.says(typed, by="bob")).reply.buttons():
+            if button.line not in pressed and not button.form and button.label != "Confirm":
+                pressed[button.line] = typed, (await bot.presses(button.id, by="bob")).text
+
+    dead_end = re.compile(r"^\S+ \S* (There is no |Something went wrong|.* has no \w+ `)|\nUsage: ")
+    assert len(pressed) > 50
+    assert {line: found for line, found in pressed.items() if dead_end.search(found[1])} == {}
+
+
+async def test_a_sentence_with_an_unknown_name_is_told_so_and_offered_no_other_change(bot: Bot) -> None:
+    for typed, said, buttons in (
+        ("grow data-db-9 to 50Gi", "There is no persistentvolumeclaim `data-db-9`", []),
+        ("kill pod search-6c8d9f7b5-k2p9x", "There is no pod `search-6c8d9f7b5-k2p9x`", ["pods"]),
+        ("lgtm 2w7j5n", "There is no action `2w7j5n`", []),
+        ("pls restart nosuch thing", "There is no app `nosuch`", []),
+        ("mute nosuch for 2h", "There is no app `nosuch`", []),
+        ("mute myap for 2h", "There is no app `myap`", ["silence 2h --app myapp"]),
+        ("deplyo myap v2", "There is no command `deplyo`", ["deploy myapp v2"]),
+        ("exec myapp-7d9f8b6c5d-x2x4z", "I do not open a shell", ["logs myapp"]),
+    ):
+        answer = await bot.says(typed, by="bob")
+
+        assert said in answer.reply.headline
+        assert [button.line for button in answer.reply.buttons()] == buttons
+
+
+async def test_a_wish_to_stop_a_drain_is_not_offered_a_drain(bot: Bot) -> None:
+    answer = await bot.says("cancel the drain of dev-worker-1", by="bob")
+
+    assert "[drain " not in answer.text
+    assert "stop a drain" in (await bot.clicks("help cancel", by="bob")).text

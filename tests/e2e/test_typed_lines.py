@@ -1,7 +1,23 @@
 """Lines as people type them mean the commands that they stand for, at the place that was meant and at no other."""
 
+import re
+
 from rigs.chat import Bot
-from rigs.interpreted_lines import misunderstood, rows
+from rigs.interpreted_lines import misunderstood, rows, understood
+
+from bot.core.command import Query
+
+KINDS = {
+    word: spellings.split()[0]
+    for spellings in (
+        "po pod pods", "ing ingress ingresses", "netpol networkpolicies", "sts statefulset statefulsets",
+        "cm configmap configmaps", "rs replicasets", "cj cronjob cronjobs", "svc service services",
+        "pvc persistentvolumeclaim persistentvolumeclaims", "deploy deployment deployments", "ds daemonset daemonsets",
+        "no node nodes", "ns namespaces", "pdb poddisruptionbudgets", "hpa horizontalpodautoscalers", "ep endpoints",
+        "sa serviceaccounts", "sc storageclasses", "pv persistentvolumes", "quota resourcequota resourcequotas",
+    )
+    for word in spellings.split()
+}  # fmt: skip
 
 
 async def test_lines_as_people_type_them_are_understood(bot: Bot) -> None:
@@ -15,6 +31,30 @@ async def test_of_what_people_type_nearly_all_is_understood(bot: Bot) -> None:
     assert await misunderstood(bot, "people_lines.tsv") == []
     assert len(lines) >= 300
     assert sum(not means.startswith("SAY ") for means in lines) / len(lines) >= 0.95
+
+
+async def test_nearly_all_lines_of_other_writers_are_understood_and_none_makes_a_wrong_change(bot: Bot) -> None:
+    async def meaning(line: str) -> str:
+        """Reasons are free text, `deploy/web` is the app web, and `po` is `pod`."""
+        found = re.sub(
+            r"^(get|show|delete) (\w+)",
+            lambda said: f"{said[1]} {KINDS.get(said[2], said[2])}",
+            await understood(bot, line),
+        )
+        return re.sub(r' --reason ("[^"]*"|\S+)|\b(deploy|deployment|sts|ds)/', "", found).replace(
+            "--output wide", "--wide"
+        )
+
+    grammar, lines, missed = bot.pipeline._understanding.grammar, list(rows("model_lines.tsv")), {}
+    for typed, means in lines:
+        got = await meaning(typed)
+        offered = [await meaning(line) for line in got[4:].split(" | ")] if got.startswith("ASK ") else []
+        if {await meaning(line) for line in means.split(" | ")}.isdisjoint([got, *offered]):
+            missed[typed] = got
+
+    runs = [got for got in missed.values() if not got.startswith(("ASK ", "SAY "))]
+    assert [line for line in runs if not isinstance(grammar.parse(line).command, Query)] == []
+    assert len(missed) <= 0.05 * len(lines), missed
 
 
 async def test_the_name_of_a_place_is_never_shipped_as_a_version_on_a_guess(demo) -> None:

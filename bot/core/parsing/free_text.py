@@ -33,6 +33,16 @@ _SHORT: Final = 3  # words: a command and its name or place
 _MOST_CHOICES: Final = 8
 
 
+class Unsure(Ambiguous):
+    """A line was not fully understood; `choices` are its possible meanings."""
+
+    def __init__(self, choices: Sequence[Choice]) -> None:
+        if len(choices) == 1:
+            super().__init__("I am not sure what you mean.", hint="Did you mean this?", choices=choices)
+        else:
+            super().__init__("This can mean several things.", hint="Which one do you mean?", choices=choices)
+
+
 class FreeTextReader:
     """Decides whether a line runs, is answered with buttons, or is not understood."""
 
@@ -62,10 +72,8 @@ class FreeTextReader:
             raise Ambiguous("Which app do you mean?", choices=choices)
         if len(found) == 1 and found[0].sure:
             return found[0].parsed
-        if found := tuple(one for one in found if not names.lacks(one.parsed)):
-            message = "I am not sure what you mean." if len(found) == 1 else "This can mean several things."
-            hint = "Did you mean this?" if len(found) == 1 else "Which one do you mean?"
-            raise Ambiguous(message, hint=hint, choices=[_choice(reading.parsed) for reading in found[:_MOST_CHOICES]])
+        if not all(names.lacks(one.parsed) for one in found) or (found and not self._grammar.find(words)[0]):
+            raise Unsure([_choice(reading.parsed) for reading in found[:_MOST_CHOICES]])
         command, rest = self._grammar.find(translated(with_our_options(words)))
         if len(without_tool(words)) == len(words):
             return None
@@ -111,8 +119,9 @@ class FreeTextReader:
         message, hint, line = answer
         said = [part for word in words for part in re.split("[/:]", word.text.lower())]
         about = next((word for word in said if word in names.apps or names.pod_owner(word)), "")
-        found = self.readings(tokens(f"{line} {about}"), names)
-        return UsageError(message, hint=hint, choices=[_choice(reading.parsed) for reading in found[:1]])
+        found = [self.readings(tokens(f"{line} {name}"), names) for name in (about, names.pod_owner(about) or about)]
+        choices = dict.fromkeys(_choice(readings[0].parsed) for readings in found if readings)
+        return UsageError(message, hint=hint, choices=list(choices))
 
     def spoken(self, parsed: Parsed, words: Sequence[Token], places: Container[str]) -> bool:
         """Whether a line that a command takes is rather a sentence: `can you restart myapp`, `show the apps`.

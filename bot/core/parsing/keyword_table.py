@@ -37,6 +37,7 @@ secret keys {name}: key secret
 expand {name} {size}: expand grow resize increase extend bump bigger larger volume disk pvc
 uncordon {name}: uncordon schedulable node|worker+back
 cordon {name} --reason={rest}?: cordon unschedulable stop|no+schedule
+help cancel: drain+stop|cancel|abort
 drain {name} --reason={rest}?: drain evacuate node|worker+empty|evict|maintenance
 job run {job}: run trigger start kick rerun
 job suspend {job}: suspend pause disable stop
@@ -64,7 +65,7 @@ unlock {app}: unlock lock+release|remove|lift|drop|free done+with
 lock {app} --for={span}? --reason={rest}?: lock reserve claim block
 freeze --for={span} --reason={rest}?: freeze block|stop|no+deploy|change|deployment
 freeze --until={time} --zone={zone}? --reason={rest}?: freeze+until|till block|stop|no+deploy|change|deployment
-freeze --from={time} --until={time2} --zone={zone}? --weekly: freeze+every|weekly
+freeze --from={time} --until={time2} --zone={zone}? --weekly: freeze+every|weekly|week
 freeze --from={time} --until={time2} --zone={zone}?: freeze
 alerts off: alert|notification+off|disable|stop|unsubscribe
 alerts here critical --mention={person}?: critical+alert|notification+SEND critical+notify|only

@@ -6,7 +6,7 @@ This is for lines that cannot be read word by word. A change that is found here 
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from itertools import compress
+from itertools import compress, pairwise
 from typing import Final
 
 from bot.core.command import Query
@@ -15,7 +15,7 @@ from bot.core.parsing.command_parser import CommandParser, Parsed
 from bot.core.parsing.keyword_table import GROUPS, TABLE
 from bot.core.parsing.place_words import PREPOSITIONS
 from bot.core.parsing.sentence import Sentence, read_sentence
-from bot.core.parsing.vocabulary import ASIDE, NEGATIONS, NOISE, POLITE, QUESTIONS, SMALL_WORDS
+from bot.core.parsing.vocabulary import APP_VERBS, ASIDE, NEGATIONS, NOISE, POLITE, QUESTIONS, SMALL_WORDS
 from bot.core.parsing.word_meanings import KnownNames, unknown_words
 from bot.core.schedules.typed import in_schedule
 from bot.core.text.tokenizer import Token
@@ -24,6 +24,7 @@ _ENDING: Final = re.compile(r"(?<=\w{3})(ings?|ed|es|(?<!s)s|e)$")
 _DOUBLED: Final = re.compile(r"([gp])\1$")
 _FACT: Final = re.compile(r"\{(\w+)\}")
 _OPTIONAL_FACTS: Final = frozenset({"days", "rest", "source", "job"})  # a command need not use them
+_STOPPING: Final = frozenset({"stop", "cancel", "abort"})
 _MOST_OFFERS: Final = 3
 _SWITCHES: Final = ("csv", "details", "wide")
 _FILLERS: Final = NOISE | ASIDE | POLITE | PREPOSITIONS | QUESTIONS | SMALL_WORDS
@@ -68,14 +69,17 @@ def matches(grammar: CommandParser, words: Sequence[Token], names: KnownNames) -
     facts = {
         f"{kind}{at + 1 if at else ''}": one for kind, some in sentence.facts.items() for at, one in enumerate(some)
     }
+    unknown = "" if facts.keys() & {"app", "name", "pod", "id", "job"} else _unknown_object(sentence, words)
     found = []
     for line, keywords in _lines(sentence):
-        if not (filled := _filled(grammar, line, facts, sentence.words, options)):
+        named = {"app": unknown} if unknown and _stem(sentence.words[0]) in keywords else {}
+        if not (filled := _filled(grammar, line, named | facts, sentence.words, options)):
             continue
         parsed, used = filled
         reads, unused = isinstance(parsed.command, Query), facts.keys() - used - _OPTIONAL_FACTS
         # `resources` without amounts only shows them.
-        if reads or line == "resources {app}" or not (unused or _forbids_changes(sentence, words)):
+        opposite = _stem(next(iter(sentence.words), "")) in _STOPPING - keywords  # `stop the drain` is no drain
+        if reads or line == "resources {app}" or not (unused or opposite or _forbids_changes(sentence, words)):
             explained = all(_stem(word) in keywords or word in _FILLERS for word in sentence.words)
             whole = bool(keywords) and explained and not unused
             found.append(Match(parsed, len(keywords) + len(used - {"rest"}) if keywords else 0, whole))
@@ -120,6 +124,13 @@ def _lines(sentence: Sentence) -> Iterator[tuple[str, set[str]]]:
     if PREPOSITIONS.issuperset(sentence.words):
         yield "scale {app} {number}", set()
     yield "why {app}", set()
+
+
+def _unknown_object(sentence: Sentence, words: Sequence[Token]) -> str:
+    """Return the unknown word right after a verb that takes an app: `mute nosuch for 2h` is not about all apps."""
+    verb, word = (*sentence.words, "", "")[:2]
+    adjacent = (verb, word) in pairwise(one.text.lower() for one in words)
+    return word if verb in APP_VERBS and adjacent and not (is_keyword(word) or word in _FILLERS) else ""
 
 
 def _forbids_changes(sentence: Sentence, words: Sequence[Token]) -> bool:

@@ -18,7 +18,6 @@ _REWRITES: Final = tuple(
         (r"\b(logs .*) tail (?:-n ?|-)([0-9]+)$", r"\1 --tail \2"),
         (r"\bevents(.*) --for[= ](\S+)", r"events \2\1"),
         (r"\b(get ev\w*\b.*) --field-selector[= ]type=Warning(?= |$)", r"\1 --warnings"),
-        (r"\bget (\w+)/(\S+)(?= .*(-o|--output))", r"get \1 \2"),
         (r"\bdiff (?=-f)", "apply --dry-run "),
         (r"\bauth can-i --list\b", "can"),
         (r"\b(auth whoami|config (get-contexts|current-context))$", "whoami"),

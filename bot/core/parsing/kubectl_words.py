@@ -17,6 +17,7 @@ _NOT_SERVED: Final[Mapping[str, tuple[str, str, str]]] = {
     "proxy": ("I forward no ports.", "A Service shows by which address an app is reached.", "get services"),
     "cp": ("I copy no files from or to a pod.", "Its log shows what it writes.", "logs"),
     "debug": ("I start no debug containers.", "`why` looks for the cause of a failure.", "why"),
+    "patch": ("I do not take patches.", "Use `scale`, `deploy` or `env set`, or send YAML with `apply`.", "help apply"),
     "ssh": ("I do not open shells.", "`nodes` shows the state of the nodes.", "nodes"),
 }
 """What will never be served from a chat: why, what is nearest, and its line."""
@@ -45,6 +46,8 @@ def translated(words: Sequence[Token]) -> tuple[Token, ...]:
             return (Token("events"), *said[2:])
         case ["get", target, *options] if "/" in target and not options:
             return (Token("show"), *said[1:])
+        case ["get", target, *_] if "/" in target:
+            return (said[0], *map(Token, target.split("/", 1)), *said[2:])
         case ["top", "po" | "pod", *_]:
             return (Token("top"), Token("pods"), *said[2:])
         case ["top", "no" | "node", *_]:

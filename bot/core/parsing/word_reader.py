@@ -178,7 +178,9 @@ class WordReader:
         match [word.text.lower() for word in said]:
             case [pod] if names.pod_owner(pod):
                 said = [Token(f"pod/{pod}")]
-            case [*_, before, place] if before not in PREPOSITIONS and len(names.clusters.get(place, ())) == 1:
+            case [*_, before, _] if before in PREPOSITIONS or self._grammar.takes_value(command, before):
+                pass
+            case [*_, _, place] if len(names.clusters.get(place, ())) == 1:
                 said[-1:] = tokens(f"--cluster {names.clusters[place][0]}")
         try:
             yield Reading(self._grammar.parse_as(command, said), sure=True)

@@ -8,6 +8,7 @@ from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from datetime import timedelta
+from functools import partial
 from typing import Final, assert_never
 
 from bot.core.actions.action_request import ActionRequest
@@ -22,13 +23,16 @@ from bot.core.clock import Clock
 from bot.core.cluster import Clusters
 from bot.core.command import Action, Context, Decision, DecisionArgs, Query, Registry
 from bot.core.errors import (
+    Ambiguous,
     Forbidden,
     HelpWanted,
     Judge,
+    NotFound,
     SteersmanError,
     StoreUnavailable,
     Superseded,
     TimedOut,
+    UsageError,
 )
 from bot.core.ledger import ActionRecord, Ledger, Record, State
 from bot.core.locks import Holds
@@ -42,6 +46,7 @@ from bot.core.policy.engine import Policy
 from bot.core.reply import SECRET_FORM, Button, Buttons, Reply
 from bot.core.request import Conversation, Request
 from bot.core.requests.interpreter import RequestInterpreter
+from bot.core.requests.suggestions import SuggestionCheck
 from bot.core.requests.typed_secrets import refuse_typed_secret
 from bot.core.responder import Responder
 from bot.core.rollouts.watcher import Limits as FollowLimits
@@ -203,7 +208,7 @@ class Pipeline:
 
     async def _answer(self, request: Request, voice: Responder) -> None:
         # What is refused is recorded with as much as is known by then.
-        actor, place = Actor(request.actor_id, request.actor_id), Place("", "")
+        actor, place, topic = Actor(request.actor_id, request.actor_id), Place("", ""), None
         line = f"the button {request.button}" if request.button else request.text
         try:
             actor = await self._directory.person(request.actor_id)
@@ -235,6 +240,17 @@ class Pipeline:
             message = await voice.message(reply, private=True)
             await self._ledger.note(denied, request.id, (message,))
             await voice.deliver(message)
+        except (Ambiguous, NotFound, UsageError) as error:
+            raise await self._checked(error, actor, request, topic.place if topic else None) from None
+
+    async def _checked(
+        self, error: SteersmanError, actor: Actor, request: Request, thread: Place | None
+    ) -> SteersmanError:
+        """Return the error with only those buttons that would work for this person."""
+        context = partial(
+            self._understanding.context, actor=actor, channel=request.channel, now=self._clock.now(), thread=thread
+        )
+        return await SuggestionCheck(self._understanding.grammar, context).checked(error)
 
     async def _run(
         self,
@@ -266,8 +282,9 @@ class Pipeline:
             raise  # the caller records denials and handles the others
         except SteersmanError as error:
             with_hinted(self._understanding.grammar, parsed, error)
+            shown = await self._checked(error, context.actor, request, context.place if context.namespace else None)
             await voice.reply_privately(
-                error_reply(error, context.place if isinstance(parsed.args, ClusterArgs) else None)
+                error_reply(shown, context.place if isinstance(parsed.args, ClusterArgs) else None)
             )
 
     async def _recall(self, record: ActionRecord, request_id: str) -> ActionRequest:
