@@ -35,6 +35,7 @@ from bot.core.schedules.subscriptions import Subscriptions
 from bot.kube.clusters import KubeClusters, Options, connect
 from bot.kube.credentials import Source
 from bot.kube.kubeconfig import contexts
+from bot.kube.transport import AT_ONCE
 from bot.policyfile.load import load
 from bot.policyfile.problem import BadPolicy, Problem
 from bot.rbac.selfaudit import ask_again, named_namespaces, refuse_overprivileged
@@ -78,7 +79,7 @@ async def pipeline_on(
 
 @asynccontextmanager
 async def clusters_on(
-    settings: Settings, sources: Mapping[str, Source], guarded: Policy | None
+    settings: Settings, sources: Mapping[str, Source], guarded: Policy | None, *, at_once: int = AT_ONCE
 ) -> AsyncIterator[KubeClusters]:
     """Open these clusters. If none can be opened, raise the first one's error.
 
@@ -86,7 +87,7 @@ async def clusters_on(
     then; one that cannot be asked is barred until it answers.
     """
     async with AsyncExitStack() as stack:
-        clusters = await open_clusters(settings, sources)
+        clusters = await open_clusters(settings, sources, at_once=at_once)
         stack.push_async_callback(clusters.close)
         if guarded is not None:
             await stack.enter_async_context(_guarded(settings, clusters, guarded))
@@ -129,7 +130,7 @@ async def pipeline_with(
         await pipeline.close()
 
 
-async def open_clusters(settings: Settings, sources: Mapping[str, Source]) -> KubeClusters:
+async def open_clusters(settings: Settings, sources: Mapping[str, Source], *, at_once: int = AT_ONCE) -> KubeClusters:
     """Open these clusters; the caller must close them. If none can be opened, raise the first one's error."""
     clusters = await connect(
         sources,
@@ -139,6 +140,7 @@ async def open_clusters(settings: Settings, sources: Mapping[str, Source]) -> Ku
             agent=f"steersman/{metadata.version('steersman')}",
             manager=settings.field_manager,
             deadline=settings.request_timeout_seconds,
+            at_once=at_once,
         ),
     )
     if len(clusters.failures) == len(sources):

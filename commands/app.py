@@ -8,13 +8,13 @@ from itertools import groupby
 from operator import attrgetter
 from typing import Final
 
+from bot.core.apps import apps_of
 from bot.core.args import AppArgs, WidePlaceArgs
 from bot.core.command import Context, list_, query
 from bot.core.ledger import ActionRecord
-from bot.core.listing import counted, listing
+from bot.core.listing import ROWS, counted, listing
 from bot.core.objects.events import events_of
 from bot.core.objects.lookup import PermittedReads
-from bot.core.parsing.place_resolver import apps_of
 from bot.core.plan import Place
 from bot.core.pod import Event
 from bot.core.reply import Button, Buttons, Note, Part, Reply, Table, Text, Tone, fields
@@ -61,6 +61,7 @@ async def apps(ctx: Context, args: AppsArgs) -> Reply:
         return await _none(ctx, reads)
     sights = await _sights(ctx, workloads, reads)
     stuck = _stuck(sights)
+    healths = [app_health(app, stuck) for app in found]
     everywhere = ctx.namespace is None
     rows = [
         (
@@ -68,14 +69,16 @@ async def apps(ctx: Context, args: AppsArgs) -> Reply:
             app.name,
             version(app),
             ready(app),
-            app_health(app, stuck).word,
+            how.word,
             age(change.at, ctx.now) if (change := last_change(app, ())) else "",
         )
-        for app in found
+        for app, how in zip(found[:ROWS], healths, strict=False)
     ]
     columns = ("App", "Version", "Ready", "State", "Changed")
-    parts = listing(("Namespace", *columns) if everywhere else columns, rows, "Name a namespace: `apps in shop`.")
-    troubled = [app for app in found if not app_health(app, stuck).fine]
+    parts = listing(
+        ("Namespace", *columns) if everywhere else columns, rows, "Name a namespace: `apps in shop`.", total=len(found)
+    )
+    troubled = [app for app, how in zip(found, healths, strict=True) if not how.fine]
     buttons = tuple(Button(app.name, f"app {app.name} {_at(app.place)}") for app in troubled[:_MOST_BUTTONS])
     return Reply(
         await _headline(ctx, found, troubled, stuck, whole=not reads.notes),
@@ -126,8 +129,14 @@ async def card(ctx: Context, args: AppCardArgs) -> Reply:
 
 
 async def _apps(ctx: Context, namespace: str | None) -> tuple[App, ...]:
-    by_place = groupby(sorted(await ctx.reader.workloads.list(namespace), key=_PLACE), _PLACE)
+    found = await ctx.reader.workloads.list(namespace, manifest_if=_needs_manifest)
+    by_place = groupby(sorted(found, key=_PLACE), _PLACE)
     return tuple(app for place, workloads in by_place for app in apps_of(place, workloads))
+
+
+def _needs_manifest(workload: Workload) -> bool:
+    """The manifest names the default among several containers, and explains faults."""
+    return len(workload.containers) > 1 or health(workload) >= Health.PAUSED
 
 
 async def _none(ctx: Context, reads: PermittedReads) -> Reply:

@@ -7,6 +7,7 @@ from dataclasses import dataclass, replace
 from datetime import datetime
 from typing import Annotated, Final
 
+from bot.core.apps import app_name, match
 from bot.core.args import AppRef, Arg, WidePlaceArgs
 from bot.core.command import Context, list_, query
 from bot.core.config_maps.uses import config_maps_of
@@ -16,7 +17,6 @@ from bot.core.ledger import Record, Span, State
 from bot.core.listing import counted, listing
 from bot.core.objects.lookup import PermittedReads
 from bot.core.objects.managed_fields import OURSELVES, describe_fields, edits
-from bot.core.parsing.place_resolver import app_name, match
 from bot.core.reply import Button, Buttons, Reply, Tone
 from bot.core.rights import FIND
 from bot.core.text.durations import age

@@ -3,12 +3,12 @@
 import asyncio
 from typing import Annotated
 
+from bot.core.apps import apps_of
 from bot.core.args import AppRef, Arg, PlaceArgs
 from bot.core.command import Context, list_, query
 from bot.core.image import Image
 from bot.core.listing import counted, listing
 from bot.core.objects.lookup import PermittedReads
-from bot.core.parsing.place_resolver import apps_of
 from bot.core.pod import ContainerState, Pod
 from bot.core.reply import Note, Reply, Tone
 from bot.core.rights import FIND, unlisted

@@ -4,12 +4,12 @@ from dataclasses import replace
 from datetime import timedelta
 from typing import Annotated, Final
 
+from bot.core.apps import app_names
 from bot.core.args import AppRef, Arg, ChangeArgs, Duration, Opt, PlaceArgs
 from bot.core.command import Context, action, list_
 from bot.core.errors import Choice, NotFound, UsageError
 from bot.core.lock_messages import at, lifting_line, lock_refusal
 from bot.core.locks import ChangeLock, HoldKind, Waiting, drop, lock_id, put, sentence
-from bot.core.parsing.place_resolver import app_names
 from bot.core.parsing.usage import line
 from bot.core.people import Actor
 from bot.core.plan import Absent, Plan, Risk

@@ -3,6 +3,7 @@
 from dataclasses import replace
 from typing import Annotated, Final
 
+from bot.core.apps import app_names
 from bot.core.args import Arg, ChangeArgs, DataKey, Opt, PlaceArgs
 from bot.core.command import Context, action, create, get, patch, query
 from bot.core.config_maps.former import data_path
@@ -15,7 +16,6 @@ from bot.core.objects.diff import bare
 from bot.core.objects.managed_fields import OURSELVES, tool
 from bot.core.objects.secret_keys import SECRETS, SecretKeys, read_secret_keys
 from bot.core.parsing.object_args import ObjectName
-from bot.core.parsing.place_resolver import app_names
 from bot.core.plan import (
     ACTION_ID,
     Absent,

@@ -5,12 +5,12 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Annotated
 
+from bot.core.apps import apps_of, match
 from bot.core.args import AppRef, Arg, Args, Name
 from bot.core.cluster import Reader
 from bot.core.command import Context, query
 from bot.core.errors import Forbidden, NotFound, SteersmanError
 from bot.core.listing import counted, listing
-from bot.core.parsing.place_resolver import apps_of, match
 from bot.core.plan import Place
 from bot.core.reply import Button, Buttons, Note, Part, Reply, Tone
 from bot.core.rights import FIND, unlisted

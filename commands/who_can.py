@@ -4,12 +4,12 @@ import asyncio
 from collections.abc import Sequence
 from typing import Annotated
 
+from bot.core.apps import app_name, match
 from bot.core.args import AppRef, Arg, PlaceArgs
 from bot.core.cluster import Reader
 from bot.core.command import Command, Context, Decision, query
 from bot.core.errors import NotFound, SteersmanError, UsageError
 from bot.core.listing import listing
-from bot.core.parsing.place_resolver import app_name, match
 from bot.core.plan import Place
 from bot.core.reply import Note, Reply, Tone
 from bot.core.rights import FIND, for_whom

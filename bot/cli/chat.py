@@ -52,6 +52,8 @@ from bot.store.engine import Store, open_store
 if TYPE_CHECKING:
     from bot.demo.clusters import DemoClusters
 
+_DEMO_REQUESTS: Final = 2
+"""Requests at once to a simulated cluster. It runs in this event loop, so more connections only cost memory."""
 _HASTY: Final = replace(Timing().shortened(30), every=timedelta(seconds=5))
 """The demo's alerts come after seconds where others wait for minutes."""
 
@@ -115,7 +117,7 @@ async def demo_bot(settings: Settings, tempo: Tempo, directory: PolicyDirectory 
             people = directory or PolicyDirectory(demo_policy())
             async with (
                 local_store(Path(folder) / "demo.db") as store,
-                clusters_on(settings, sources, people.policy) as clusters,
+                clusters_on(settings, sources, people.policy, at_once=_DEMO_REQUESTS) as clusters,
                 pipeline_with(
                     settings,
                     clusters,

@@ -79,6 +79,9 @@ class _Indented:
 
     def __rich_console__(self, console: Console, options: ConsoleOptions) -> RenderResult:
         width = max(1, options.max_width - _INDENT)
+        if isinstance(self.shown, _Grid) and (lines := self.shown.aligned(width, console)):
+            yield from _segments(lines, console, " " * _INDENT)
+            return
         for line in Segment.split_lines(console.render(self.shown, options.update(width=width))):
             while line and not line[-1].text.strip():
                 line.pop()
@@ -183,21 +186,29 @@ class _Grid:
 
     table: Table
 
-    def __rich_console__(self, console: Console, options: ConsoleOptions) -> RenderResult:
+    def aligned(self, width: int, console: Console) -> list[list[str]]:
+        """Return the lines of each row; nothing if more than the last column would have to wrap."""
         rows = [[_one_line(cell) for cell in row] for row in (self.table.columns, *self.table.rows)]
         widths = [max(map(cell_len, column)) for column in zip_longest(*rows, fillvalue="")]
         if not widths:
-            return
+            return []
         # Where only the last column is too wide, and it stays the widest, only its words wrap.
         longest_word = max(
             map(cell_len, {word for row in rows for cell in row[-1:] for word in cell.split()}), default=0
         )
         for least in (widths[-1], max(longest_word, *widths[:-1], 1)):
             for gap in (2, 1):
-                left = options.max_width - sum(widths[:-1]) - gap * (len(widths) - 1)
+                left = width - sum(widths[:-1]) - gap * (len(widths) - 1)
                 if left >= least:
-                    yield from _aligned(rows, [*widths[:-1], left], gap, console)
-                    return
+                    return [_row_lines(row, [*widths[:-1], left], gap, console) for row in rows]
+        return []
+
+    def __rich_console__(self, console: Console, options: ConsoleOptions) -> RenderResult:
+        if not self.table.columns and not any(self.table.rows):
+            return
+        if lines := self.aligned(options.max_width, console):
+            yield from _segments(lines, console)
+            return
         unbounded = options.update(max_width=_UNBOUNDED)
         for gap in (2, 1):
             grid = self._with_gaps(gap)
@@ -221,21 +232,18 @@ class _Grid:
             yield _Indented(_fields(tuple((label, cell) for label, cell in rest if cell)))
 
 
-def _aligned(rows: list[list[str]], widths: list[int], gap: int, console: Console) -> Iterator[Segment]:
-    """Rows in columns of these widths, the header first, the last column wrapped.
+def _row_lines(row: list[str], widths: list[int], gap: int, console: Console) -> list[str]:
+    """Put a row in columns of these widths, the last one wrapped. Ten times as fast as a Grid."""
+    *cells, last = *row, *[""] * (len(widths) - len(row))
+    before = "".join([set_cell_size(cell, width + gap) for cell, width in zip(cells, widths, strict=False)])
+    first, *more = _wrapped(last, widths[-1], console)
+    return [before + first, *[" " * cell_len(before) + words for words in more]]
 
-    Ten times as fast as a Grid, which measures each cell four times.
-    """
-    header = console.get_style("dim")
-    for at, row in enumerate(rows):
-        last = row[-1] if len(row) == len(widths) else ""
-        wrapped = _wrapped(last, widths[-1], console)
-        before = [*row[: len(widths) - 1], *[""] * (len(widths) - 1 - len(row))]
-        for words in wrapped:
-            cells = [set_cell_size(cell, width) for cell, width in zip(before, widths, strict=False)]
-            yield Segment((" " * gap).join([*cells, words]).rstrip(), None if at else header)
-            yield _NEW_LINE
-            before = [""] * len(before)
+
+def _segments(rows: list[list[str]], console: Console, indent: str = "") -> Iterator[Segment]:
+    """Yield the header, then all other rows as one segment: rich's time grows with the number of segments."""
+    for some, style in ((rows[:1], console.get_style("dim")), (rows[1:], None)):
+        yield Segment("".join([f"{indent}{line}".rstrip() + "\n" for row in some for line in row]), style)
 
 
 def _cell(text: str) -> Line:

@@ -97,8 +97,17 @@ class Gone:
 class Workloads(Protocol):
     async def get(self, kind: Kind, namespace: str, name: str) -> Workload: ...
 
-    async def list(self, namespace: str | None) -> tuple[Workload, ...]:
-        """All Deployments, StatefulSets and DaemonSets of a namespace; None = all within reach. Sorted by name."""
+    async def list(
+        self, namespace: str | None, *, manifest_if: Callable[[Workload], bool] | None = None
+    ) -> tuple[Workload, ...]:
+        """All Deployments, StatefulSets and DaemonSets of a namespace; None = all within reach. Sorted by name.
+
+        With `manifest_if`, only the workloads that it accepts get their `manifest`, which makes long lists faster.
+        """
+        ...
+
+    async def named(self, kind: Kind, namespace: str, name: str) -> tuple[Workload, ...]:
+        """The workload of this name, or none. Unlike `get`, it needs only the right to list."""
         ...
 
     async def revisions(self, workload: Workload) -> tuple[Revision, ...]:

@@ -19,12 +19,16 @@ SLICES: Final = ServedKind(
 _NOTHING: Final = frozenset({"", "<none>"})
 
 
-def listing(columns: Sequence[str], rows: Sequence[Sequence[str]], narrow: str) -> tuple[Part, ...]:
-    """Return a table of the first rows. If rows are left out, add the hint `narrow` on how to filter them."""
-    table = Table(tuple(columns), tuple(tuple(row) for row in rows[:ROWS]), len(rows))
-    if len(rows) <= ROWS:
+def listing(columns: Sequence[str], rows: Sequence[Sequence[str]], narrow: str, *, total: int = 0) -> tuple[Part, ...]:
+    """Return a table of the first rows. If rows are left out, add the hint `narrow` on how to filter them.
+
+    `total` is the number of all rows, where only the first are given.
+    """
+    total = total or len(rows)
+    table = Table(tuple(columns), tuple(tuple(row) for row in rows[:ROWS]), total)
+    if total <= ROWS:
         return (table,)
-    return (table, Note(f"The first {ROWS} of {len(rows)}. {narrow}"))
+    return (table, Note(f"The first {ROWS} of {total}. {narrow}"))
 
 
 def shown(table: ServerTable, *, wide: bool) -> tuple[tuple[str, ...], tuple[tuple[str, ...], ...]]:

@@ -119,7 +119,11 @@ def secrets_in(*objects: JsonValue) -> frozenset[str]:
     """Return the values that `masked` hides in these objects, and those of Secrets, except for ordinary words."""
     found: set[str] = set()
     for value in objects:
-        _masked(value, found)
+        if isinstance(value, Mapping) and isinstance(metadata := value.get("metadata"), Mapping):
+            # managedFields are half of an object, and hold only the names of fields.
+            _masked({**value, "metadata": {**metadata, "managedFields": None}}, found)
+        else:
+            _masked(value, found)
     return frozenset(one for secret in found if not _WORD.fullmatch(one := secret.strip()))
 
 

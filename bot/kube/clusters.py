@@ -16,7 +16,7 @@ from bot.kube.discovery import Discovery
 from bot.kube.pod_watch import PodWatch
 from bot.kube.read_client import ReadClient
 from bot.kube.reader import ClusterReader, reader
-from bot.kube.transport import Transport
+from bot.kube.transport import AT_ONCE, Transport
 from bot.kube.watch import Pace
 from bot.kube.writer import ClusterWriter
 
@@ -30,6 +30,7 @@ class Options:
     agent: str = "steersman"
     manager: str = "steersman"
     deadline: float = 30.0
+    at_once: int = AT_ONCE
 
 
 class KubeClusters:
@@ -49,6 +50,7 @@ class KubeClusters:
                 agent=options.agent,
                 deadline=options.deadline,
                 clock=options.clock,
+                at_once=options.at_once,
             )
             for name, source in sources.items()
         }

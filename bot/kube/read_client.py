@@ -96,7 +96,7 @@ class ReadClient:
             if (worked := worked + len(item)) > _AT_A_STRETCH:
                 worked = 0
                 await asyncio.sleep(0)
-            yield self._decoded(item, kind, request)
+            yield item if kind is msgspec.Raw and isinstance(item, kind) else self._decoded(item, kind, request)
 
     async def pages(self, address: Address, *, query: Query = ()) -> AsyncGenerator[Page[msgspec.Raw], None]:
         """A collection as of one moment, 500 objects at a time. Raises Expired where that moment is forgotten."""

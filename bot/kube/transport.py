@@ -27,7 +27,7 @@ _PATIENCE: Final = 10.0  # the longest Retry-After that a person is made to wait
 _THROTTLED: Final = 3
 _REOPEN: Final = timedelta(seconds=10)  # between two attempts to open a cluster that could not be opened
 _LONGEST_LINE: Final = 32 * 1024 * 1024  # etcd refuses objects over 1.5 MB; what sends more is not an API server
-_AT_ONCE: Final = 32  # each connection costs nearly half a megabyte of buffers
+AT_ONCE: Final = 32  # each connection costs nearly half a megabyte of buffers
 
 
 class Transport:
@@ -41,6 +41,7 @@ class Transport:
         agent: str,
         deadline: float,
         clock: Clock,
+        at_once: int = AT_ONCE,
     ) -> None:
         self.cluster = cluster
         self._opening = opening
@@ -48,7 +49,7 @@ class Transport:
         self._deadline = deadline
         self._clock = clock
         self._lock = asyncio.Lock()
-        self._seats = asyncio.Semaphore(_AT_ONCE)
+        self._seats = asyncio.Semaphore(at_once)
         self._opened: tuple[Credentials, aiohttp.ClientSession] | None = None
         self._failure: tuple[datetime, SteersmanError] | None = None
         self._closed = False

@@ -1,7 +1,8 @@
 """Deployments, StatefulSets and DaemonSets: read, listed, and watched."""
 
-from collections.abc import AsyncIterator, Mapping
+from collections.abc import AsyncIterator, Callable, Mapping
 from contextlib import aclosing
+from dataclasses import replace
 from datetime import datetime
 from functools import partial
 from typing import Any
@@ -116,11 +117,13 @@ class ClusterWorkloads:
         manifest = await self._caller.read(address.request("get", name), dict[str, Any])
         return workload(kind, self._caller.cluster, manifest)
 
-    async def list(self, namespace: str | None) -> tuple[Workload, ...]:
+    async def list(
+        self, namespace: str | None, *, manifest_if: Callable[[Workload], bool] | None = None
+    ) -> tuple[Workload, ...]:
         async def of_kind(kind: Kind) -> tuple[Workload, ...]:
             async def inside(where: str) -> tuple[Workload, ...]:
-                make = partial(workload, kind, self._caller.cluster)
-                return tuple(await self._caller.made(Address("apps/v1", kind.resource, where), dict[str, Any], make))
+                make = partial(_listed, kind, self._caller.cluster, manifest_if)
+                return tuple(await self._caller.made(Address("apps/v1", kind.resource, where), msgspec.Raw, make))
 
             if namespace:
                 return await inside(namespace)
@@ -129,6 +132,11 @@ class ClusterWorkloads:
         # A role may cover Deployments only: the kinds that a person may not list are not theirs to see.
         kinds = await ask_permitted(tuple(Kind), of_kind)
         return tuple(sorted((item for _, items in kinds for item in items), key=_by_name))
+
+    async def named(self, kind: Kind, namespace: str, name: str) -> tuple[Workload, ...]:
+        query = (("fieldSelector", f"metadata.name={name}"),)
+        found = await self._caller.objects(Address("apps/v1", kind.resource, namespace), query=query)
+        return tuple(workload(kind, self._caller.cluster, manifest) for manifest in found)
 
     async def revisions(self, workload: Workload) -> tuple[Revision, ...]:
         return await revisions.read(self._caller, workload)
@@ -161,7 +169,26 @@ def workload(kind: Kind, cluster: str, manifest: Mapping[str, JsonValue]) -> Wor
     try:
         read = msgspec.convert(manifest, _Workload)
     except msgspec.ValidationError as error:
-        raise Unavailable(f"{cluster} sent a {kind.kind} that cannot be read.") from error
+        raise _unreadable(kind, cluster) from error
+    return _value(kind, cluster, read, manifest)
+
+
+def _listed(kind: Kind, cluster: str, manifest_if: Callable[[Workload], bool] | None, raw: msgspec.Raw) -> Workload:
+    """Decode one item of a list. Its manifest costs several times as much as all its other fields."""
+    try:
+        if manifest_if is None:
+            return workload(kind, cluster, msgspec.json.decode(raw))
+        found = _value(kind, cluster, msgspec.json.decode(raw, type=_Workload), {})
+        return replace(found, manifest=msgspec.json.decode(raw)) if manifest_if(found) else found
+    except (msgspec.DecodeError, UnicodeDecodeError):
+        raise _unreadable(kind, cluster) from None  # the decoder's message may quote the body
+
+
+def _unreadable(kind: Kind, cluster: str) -> Unavailable:
+    return Unavailable(f"{cluster} sent a {kind.kind} that cannot be read.")
+
+
+def _value(kind: Kind, cluster: str, read: _Workload, manifest: Mapping[str, JsonValue]) -> Workload:
     meta, spec = read.metadata, read.spec
     status = read.status.value(kind)
     labels, annotations, managers = meta.labels or {}, meta.annotations or {}, meta.managed_fields or []

@@ -7,10 +7,11 @@ from typing import cast
 
 import pytest
 
+from bot.core.apps import apps_of, match
 from bot.core.args import AppRef, Where
 from bot.core.cluster import Access, Reader, Right
 from bot.core.errors import Ambiguous, Forbidden, Judge, NotFound, Unavailable, UsageError
-from bot.core.parsing.place_resolver import PlaceQuery, UnknownApp, apps_of, match, resolve
+from bot.core.parsing.place_resolver import PlaceQuery, UnknownApp, resolve
 from bot.core.plan import Place
 from bot.core.workload import Kind, Status, Strategy, Workload
 
@@ -53,7 +54,10 @@ class ClusterOf:
     async def can(self, right: Right, namespace: str, name: str = "") -> Access:
         return Access(right.resource not in self.unlisted, "")
 
-    async def list(self, namespace: str | None) -> tuple[Workload, ...]:
+    async def named(self, kind, namespace, name) -> tuple[Workload, ...]:
+        return tuple(one for one in await self.list(namespace) if (one.kind, one.name) == (kind, name))
+
+    async def list(self, namespace: str | None, *, manifest_if=None) -> tuple[Workload, ...]:
         self.reads.append(namespace)
         if self._broken:
             raise Unavailable(f"{self.cluster} is down.")

@@ -175,7 +175,10 @@ class Held:
     def events(self) -> "HeldEvents":
         return HeldEvents()
 
-    async def list(self, namespace: str | None) -> tuple[Workload, ...]:
+    async def named(self, kind, namespace, name) -> tuple[Workload, ...]:
+        return tuple(one for one in await self.list(namespace) if (one.kind, one.name) == (kind, name))
+
+    async def list(self, namespace: str | None, *, manifest_if=None) -> tuple[Workload, ...]:
         if self.fails:
             raise self.fails
         return tuple(one for one in self.there if namespace in (None, one.place.namespace))

@@ -75,7 +75,10 @@ class ShelfWorkloads:
     async def get(self, kind: Kind, namespace: str, name: str) -> Workload:
         return next(one for one in self.shelf.there if (one.kind, one.name) == (kind, name))
 
-    async def list(self, namespace: str | None) -> tuple[Workload, ...]:
+    async def named(self, kind, namespace, name) -> tuple[Workload, ...]:
+        return tuple(one for one in await self.list(namespace) if (one.kind, one.name) == (kind, name))
+
+    async def list(self, namespace: str | None, *, manifest_if=None) -> tuple[Workload, ...]:
         await self.shelf.answering("workloads")
         return tuple(one for one in self.shelf.there if namespace in (None, one.place.namespace))
 

@@ -2,8 +2,8 @@
 
 from bot.core.actions.action_request import ActionRequest
 from bot.core.actions.proposal import Proposal
+from bot.core.apps import app_names
 from bot.core.ledger import ActionRecord, State
-from bot.core.parsing.place_resolver import app_names
 
 
 def new_record(action_id: str, call: ActionRequest, offer: Proposal) -> ActionRecord:

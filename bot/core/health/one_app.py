@@ -2,11 +2,11 @@
 
 from collections.abc import Iterator
 
+from bot.core.apps import match
 from bot.core.args import AppRef
 from bot.core.health.problem import Subject
 from bot.core.health.snapshots.cluster import Facts
 from bot.core.health.snapshots.workloads import WorkloadSnapshot
-from bot.core.parsing.place_resolver import match
 
 
 def subjects_of(facts: Facts, app: AppRef) -> frozenset[Subject]:

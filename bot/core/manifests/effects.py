@@ -7,9 +7,9 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import Final
 
+from bot.core.apps import APP_LABELS
 from bot.core.json_values import Json, items, mapping, number, pick, text
 from bot.core.manifests.fields import REPLICAS
-from bot.core.parsing.place_resolver import APP_LABELS
 from bot.core.plan import ClusterWrite, Effect, Followed, ObjectRef, Risk
 from bot.core.reply import Note, Tone
 from bot.core.rollouts import change_warnings

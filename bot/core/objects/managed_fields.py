@@ -4,6 +4,7 @@ import json
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
+from functools import lru_cache
 from typing import Final
 
 from bot.core.json_values import Json, JsonValue, items, mapping, split_path, text, time
@@ -82,6 +83,7 @@ def edits(manifest: Json) -> tuple[FieldsEdit, ...]:
     return tuple(sorted(found, key=lambda edit: edit.at.timestamp() if edit.at else 0.0, reverse=True))
 
 
+@lru_cache(maxsize=256)
 def tool(manager: str) -> str:
     """`kubectl-set` → `kubectl set`: kubectl names its managers after its commands; other tools name themselves."""
     if manager.startswith("kubectl-"):

@@ -57,14 +57,19 @@ def is_keyword(word: str) -> bool:
     return _stem(word) in _KEYWORDS
 
 
-def matches(grammar: CommandParser, words: Sequence[Token], names: KnownNames) -> list[Match]:
-    """Return the commands that a line may be about, the best first. Options at its end stay as they are."""
+def matches(grammar: CommandParser, words: Sequence[Token], names: KnownNames, *, strict: bool = False) -> list[Match]:
+    """Return the commands that a line may be about, the best first. Options at its end stay as they are.
+
+    With `strict`, a line that has an unknown word matches nothing.
+    """
     end = next((at for at, word in enumerate(words) if re.match("--?[a-zA-Z]", word.text)), len(words))
     words, options = words[:end], words[end:]
     if len(words) <= 1 or any(word.quoted for word in words):
         return []
     sentence = read_sentence(words, names)
     if sentence.words[:1] in (("dont",), ("never",)) or sentence.words[:2] == ("do", "not"):
+        return []
+    if strict and not all(word in _FILLERS or is_keyword(word) for word in sentence.words):
         return []
     facts = {
         f"{kind}{at + 1 if at else ''}": one for kind, some in sentence.facts.items() for at, one in enumerate(some)
@@ -89,7 +94,7 @@ def matches(grammar: CommandParser, words: Sequence[Token], names: KnownNames) -
 def clear_match(grammar: CommandParser, words: Sequence[Token], names: KnownNames) -> Parsed | None:
     """Return the query that explains every word and fits best, unless the line begins as a change."""
     command, _ = grammar.find(words)
-    found = matches(grammar, words, names) if command is None or isinstance(command, Query) else []
+    found = matches(grammar, words, names, strict=True) if command is None or isinstance(command, Query) else []
     if not found or not found[0].whole or not isinstance(found[0].parsed.command, Query):
         return None
     return found[0].parsed if all(other.score < found[0].score for other in found[1:]) else None

@@ -4,11 +4,13 @@ If no place is given, use the channel's default, then the only match, then ask w
 production only in a production channel. Nothing is read at a place until the policy has allowed it.
 """
 
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 from typing import Final
 
 from bot.core.alerts.incident import Incident
+from bot.core.apps import app_name, app_names, match
 from bot.core.args import AppRef, Where
 from bot.core.config_maps.uses import config_maps_of
 from bot.core.errors import Ambiguous, Choice, Forbidden, NotFound, SteersmanError, UsageError
@@ -20,8 +22,6 @@ from bot.core.rights import unlisted
 from bot.core.text.suggest import did_you_mean, nearest
 from bot.core.workload import App, Workload
 
-APP_LABELS = ("app.kubernetes.io/part-of", "app.kubernetes.io/name", "app")
-"""The labels that name an app, the widest first."""
 _MOST_CHOICES: Final = 8
 
 
@@ -56,6 +56,9 @@ class PlaceQuery:
     cluster_is_whole: bool = False
     names_config_map: bool = False
 
+    def may_match(self, workload: Workload) -> bool:
+        return self.names_config_map or (self.app is not None and self.app.name in app_names(workload))
+
     def match(self, workloads: Sequence[Workload]) -> tuple[Workload, ...]:
         """Return the workloads that the app means; where it may be a ConfigMap and is no app, those that read it."""
         if self.app is None:
@@ -77,40 +80,6 @@ async def resolve(wish: PlaceQuery, grounds: ResolverScope) -> Target:
     if wish.app is not None:
         return await _find_app(wish, wish.app, said, grounds)
     return Target(await _find_place(wish, said, grounds))
-
-
-def apps_of(place: Place, workloads: Iterable[Workload]) -> tuple[App, ...]:
-    """Group workloads into apps by the first label of `APP_LABELS` that they carry, else their own name."""
-    grouped: dict[str, list[Workload]] = {}
-    for workload in workloads:
-        grouped.setdefault(app_name(workload), []).append(workload)
-    return tuple(App(name, place, tuple(members)) for name, members in sorted(grouped.items()))
-
-
-def app_name(workload: Workload) -> str:
-    """The app that a workload belongs to."""
-    return next((workload.labels[label] for label in APP_LABELS if workload.labels.get(label)), workload.name)
-
-
-def app_names(workload: Workload) -> tuple[str, ...]:
-    """Return all names by which rules and locks can name a workload's app."""
-    return (*(workload.labels[label] for label in APP_LABELS if workload.labels.get(label)), workload.name)
-
-
-def match(ref: AppRef, workloads: Sequence[Workload]) -> tuple[Workload, ...]:
-    """Return the workloads that a reference means.
-
-    By kind and name; else the app as `apps_of` groups it, so that every command means the same workloads; else by one
-    of the narrower app labels, else by name.
-    """
-    if ref.kind is not None:
-        return tuple(workload for workload in workloads if workload.kind is ref.kind and workload.name == ref.name)
-    if whole := tuple(workload for workload in workloads if app_name(workload) == ref.name):
-        return whole
-    for label in APP_LABELS:
-        if found := tuple(workload for workload in workloads if workload.labels.get(label) == ref.name):
-            return found
-    return tuple(workload for workload in workloads if workload.name == ref.name)
 
 
 @dataclass(frozen=True, slots=True)
@@ -223,7 +192,11 @@ async def _find_app(wish: PlaceQuery, ref: AppRef, said: _Said, grounds: Resolve
     if near is not None:
         grounds.permit(near)
         reader = await grounds.reader(near.cluster)
-        workloads = await reader.workloads.list(near.namespace)
+        if ref.kind is not None:
+            with suppress(Forbidden):  # the whole list below explains a refusal or a missing name
+                if found := await reader.workloads.named(ref.kind, near.namespace, ref.name):
+                    return Target(near, App(ref.name, near, found))
+        workloads = await reader.workloads.list(near.namespace, manifest_if=wish.may_match)
         if found := wish.match(workloads):
             return Target(near, App(ref.name, near, found))
         if said.namespace:
@@ -268,7 +241,7 @@ async def _search(
 
     async def look(cluster: str) -> list[App]:
         reader = await grounds.reader(cluster)
-        workloads = await reader.workloads.list(namespace or None)
+        workloads = await reader.workloads.list(namespace or None, manifest_if=wish.may_match)
         places = dict.fromkeys(workload.place for workload in workloads)
         return [
             App(name, place, found)

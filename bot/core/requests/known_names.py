@@ -4,8 +4,8 @@ import asyncio
 from collections.abc import Collection
 from typing import Final
 
+from bot.core.apps import app_names
 from bot.core.fan_out import ask_all
-from bot.core.parsing.place_resolver import app_names
 from bot.core.parsing.word_meanings import KnownNames
 from bot.core.policy.engine import Policy
 from bot.core.policy.rules import Environment
@@ -26,7 +26,7 @@ async def known_names(scope: RequestScope, within: float) -> KnownNames:
     async def look(cluster: str) -> tuple[Collection[str], Collection[Workload]]:
         reader = await scope.reader(cluster)
         async with asyncio.timeout(within):
-            return await asyncio.gather(reader.namespaces(), reader.workloads.list(None))
+            return await asyncio.gather(reader.namespaces(), reader.workloads.list(None, manifest_if=lambda _: False))
 
     found, _ = await ask_all(scope.seen, look)
     workloads = [workload for _, listed in found.values() for workload in listed]

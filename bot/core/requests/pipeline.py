@@ -18,6 +18,7 @@ from bot.core.actions.replies import bug_reply, error_reply
 from bot.core.actions.runner import ActionRunner
 from bot.core.actions.submit import ActionSubmitter, ResumeContext
 from bot.core.alerts.store import Alerts
+from bot.core.apps import app_name
 from bot.core.args import ClusterArgs
 from bot.core.clock import Clock
 from bot.core.cluster import Clusters
@@ -39,7 +40,6 @@ from bot.core.locks import Holds
 from bot.core.parsing.command_parser import Parsed
 from bot.core.parsing.corrections import with_hinted
 from bot.core.parsing.help import command_help
-from bot.core.parsing.place_resolver import app_name
 from bot.core.people import Actor, Directory, TimelyDirectory
 from bot.core.plan import Place
 from bot.core.policy.engine import Policy
@@ -281,8 +281,10 @@ class Pipeline:
         except (Forbidden, StoreUnavailable, Superseded):
             raise  # the caller records denials and handles the others
         except SteersmanError as error:
-            with_hinted(self._understanding.grammar, parsed, error)
-            shown = await self._checked(error, context.actor, request, context.place if context.namespace else None)
+            shown = error
+            if not error.choices:  # a command's own choices name what it has just read
+                with_hinted(self._understanding.grammar, parsed, error)
+                shown = await self._checked(error, context.actor, request, context.place if context.namespace else None)
             await voice.reply_privately(
                 error_reply(shown, context.place if isinstance(parsed.args, ClusterArgs) else None)
             )

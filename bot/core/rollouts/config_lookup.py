@@ -7,13 +7,13 @@ from typing import Annotated, ClassVar, Final
 
 from pydantic import BeforeValidator
 
+from bot.core.apps import app_name, match
 from bot.core.args import AppArgs, AppRef, Arg
 from bot.core.cluster import ServedKind
 from bot.core.command import Context
 from bot.core.config_maps.config_map import ConfigMap, config_map_ref
 from bot.core.config_maps.uses import config_maps_of
 from bot.core.errors import Choice, NotFound, SteersmanError
-from bot.core.parsing.place_resolver import app_name, match
 from bot.core.plan import ObjectRef
 from bot.core.text.suggest import did_you_mean, listed, nearest
 from bot.core.text.tokenizer import quote

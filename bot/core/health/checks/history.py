@@ -7,12 +7,12 @@ from dataclasses import dataclass
 from datetime import datetime
 from typing import Final
 
+from bot.core.apps import app_name
 from bot.core.cluster import Reader
 from bot.core.health.checks.fixes import FIXABLE, fixable
 from bot.core.health.checks.inventory import Inventory
 from bot.core.health.checks.reading import read_inventories
 from bot.core.health.checks.score import assess_apps, change, score
-from bot.core.parsing.place_resolver import app_name
 from bot.core.samples import HOUR, Points, SampledHour, Score, hour_of
 
 _WINS: Final = 3

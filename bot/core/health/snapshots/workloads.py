@@ -5,10 +5,10 @@ from dataclasses import dataclass, replace
 from datetime import datetime
 from typing import Final
 
+from bot.core.apps import APP_LABELS
 from bot.core.health.snapshots.objects import IGNORE
 from bot.core.json_values import Json, items, mapping, text
 from bot.core.objects.managed_fields import CONTROLLERS, OURSELVES, edits
-from bot.core.parsing.place_resolver import APP_LABELS
 from bot.core.workload import Kind, Workload
 
 _NO_TOOLS: Final = CONTROLLERS | {OURSELVES}
