@@ -32,8 +32,8 @@ from rigs.real import Real
 
 from bot.core.reply import Tone
 
-ROUNDS: Final = 5
-SLOW_ROUNDS: Final = 3
+ROUNDS: Final = 3
+SLOW_ROUNDS: Final = 2
 EVENTS: Final = 2_500
 APPS: Final = 100
 WATCHED: Final = 10_000
@@ -103,7 +103,6 @@ async def _among_pods(cluster: Real, folder: Path, binary: str) -> AsyncIterator
         yield figure
     yield await _bytes(cluster, binary)
     await crowd(cluster.api, namespaces, PODS, WATCHED - PODS)
-    await calm()
     for figure in await _watched(folder):
         yield figure
 

@@ -5,8 +5,9 @@ The local Slack, the rig before it and the embedded cluster share the machine wi
 
 import asyncio
 import os
+import sys
 from collections.abc import AsyncIterator
-from contextlib import asynccontextmanager
+from contextlib import asynccontextmanager, suppress
 from pathlib import Path
 from typing import Final
 
@@ -20,7 +21,7 @@ from rigs.slack_bot import POLICY, bot_process, environment_for
 from rigs.slack_receiver_rig import command_envelope
 
 RATE: Final = 200  # a second
-SECONDS: Final = 20
+SECONDS: Final = 10
 MANY: Final = 10_000
 FEW: Final = 128
 AT_ONCE: Final = 64
@@ -31,6 +32,8 @@ WARM: Final = 1_000
 async def measure() -> AsyncIterator[Figure]:
     async with _unlimited() as (slack, _):
         yield await _paced(slack)
+    async with _unlimited() as (slack, _), _busy():
+        yield await _paced(slack, ", while other programs keep every core busy")
     async with slack_rig() as slack, serving("world") as folder:
         (folder / "policy.yaml").write_text(POLICY)
         yield await _whole(slack, folder)
@@ -67,7 +70,21 @@ async def _unlimited() -> AsyncIterator[tuple[SlackRig, Replica]]:
                 await bot.kill()
 
 
-async def _paced(slack: SlackRig) -> Figure:
+@asynccontextmanager
+async def _busy() -> AsyncIterator[None]:
+    """Run one computing process for each core, a minute at most."""
+    spin = "import signal\nsignal.alarm(60)\nwhile True: pass"
+    others = [await asyncio.create_subprocess_exec(sys.executable, "-c", spin) for _ in range(os.cpu_count() or 1)]
+    try:
+        yield
+    finally:
+        for other in others:
+            with suppress(ProcessLookupError):
+                other.kill()
+            await other.wait()
+
+
+async def _paced(slack: SlackRig, when: str = "") -> Figure:
     """Commands at a steady rate, whether the ones before them are answered or not."""
     loop = asyncio.get_running_loop()
     began, sent = loop.time(), []
@@ -78,7 +95,9 @@ async def _paced(slack: SlackRig) -> Figure:
     took = [delivery.ack_ms / 1000 for delivery in deliveries if delivery.acked]
     lost = len(deliveries) - len(took)
     detail = f"{len(took):,} commands, worst {Unit.MILLISECONDS.show(max(took))}, {lost} not within 3 s"
-    return Figure(f"acknowledgement at {RATE} commands/s, p99", Unit.MILLISECONDS, percentile(took, 99), 0.5, detail)
+    return Figure(
+        f"acknowledgement at {RATE} commands/s{when}, p99", Unit.MILLISECONDS, percentile(took, 99), 0.5, detail
+    )
 
 
 async def _memory(slack: SlackRig, bot: Replica) -> Figure:
