@@ -11,6 +11,7 @@ from typing import Final
 from bot.core.apps import apps_of
 from bot.core.args import AppArgs, WidePlaceArgs
 from bot.core.command import Context, list_, query
+from bot.core.fan_out import both
 from bot.core.ledger import ActionRecord
 from bot.core.listing import ROWS, counted, listing
 from bot.core.objects.events import events_of
@@ -55,7 +56,8 @@ async def apps(ctx: Context, args: AppsArgs) -> Reply:
     found = await _apps(ctx, ctx.namespace)
     workloads = [workload for app in found for workload in app.workloads]
     reads = PermittedReads()
-    if refusal := await unlisted(ctx.reader, workloads, ctx.namespace or ""):
+    refusal, newest = await both(unlisted(ctx.reader, workloads, ctx.namespace or ""), _newest_change(ctx, found))
+    if refusal:
         reads.add(refusal)
     if not found:
         return await _none(ctx, reads)
@@ -81,7 +83,7 @@ async def apps(ctx: Context, args: AppsArgs) -> Reply:
     troubled = [app for app, how in zip(found, healths, strict=True) if not how.fine]
     buttons = tuple(Button(app.name, f"app {app.name} {_at(app.place)}") for app in troubled[:_MOST_BUTTONS])
     return Reply(
-        await _headline(ctx, found, troubled, stuck, whole=not reads.notes),
+        _headline(ctx, found, troubled, stuck, whole=not reads.notes) + ("" if troubled else newest),
         Tone.WARN if troubled else Tone.PLAIN if reads.notes else Tone.GOOD,
         (*parts, *reads.notes, *((Buttons(buttons),) if buttons else ())),
         str(ctx.place),
@@ -170,7 +172,7 @@ def _worst(app: App, stuck: list[str]) -> Workload:
     return max(app.workloads, key=lambda workload: (workload.uid in stuck, health(workload)))
 
 
-async def _headline(ctx: Context, found: tuple[App, ...], troubled: list[App], stuck: list[str], *, whole: bool) -> str:
+def _headline(ctx: Context, found: tuple[App, ...], troubled: list[App], stuck: list[str], *, whole: bool) -> str:
     """`whole`: all apps and their pods were seen, so that the place may be called fine."""
     where = ctx.place.namespace or ctx.place.cluster
     count = counted(len(found), "app")
@@ -179,14 +181,19 @@ async def _headline(ctx: Context, found: tuple[App, ...], troubled: list[App], s
         return f"{where}: {len(troubled)} of {count} in trouble: {names}."
     up = " up" if all(app_health(app) is Health.UP for app in found) else ""
     where = f"{where} is fine" if whole else where
+    return f"{where}: {count}{up}."
+
+
+async def _newest_change(ctx: Context, found: tuple[App, ...]) -> str:
+    """Return the sentence that follows the headline of a healthy place, or ""."""
     changed = [(change, app) for app in found if (change := last_change(app, ()))]
     if not changed:
-        return f"{where}: {count}{up}."
+        return ""
     edit, newest = max(changed, key=lambda pair: pair[0].at)
     change = last_change(newest, await _changes(ctx, newest)) or edit
     # Of several versions the change brought one, and the table has them all.
     what = f"{newest.name} {version(newest)}" if len(versions(newest)) == 1 else newest.name
-    return f"{where}: {count}{up}. Last change: {what}, {change.when(ctx.now)}."
+    return f" Last change: {what}, {change.when(ctx.now)}."
 
 
 async def _sights(ctx: Context, workloads: Iterable[Workload], reads: PermittedReads) -> dict[str, RolloutSnapshot]:

@@ -25,6 +25,7 @@ _SECRET_WORDS: Final = frozenset(
     {"password", "passwd", "passphrase", "pwd", "pass", "secret", "token", "apikey", "credential", "credentials", "jwt"}
 )
 _STEMS: Final = (*_SECRET_WORDS, "key")
+_ANY_STEM: Final = re.compile("|".join(sorted(_STEMS)))
 _KEY_KINDS: Final = frozenset({"api", "access", "private", "encryption", "signing", "secret"})
 # `secretName`, `tokenPath`, `passwordFile`: these say where a secret is, not what it is.
 _ABOUT: Final = frozenset(
@@ -68,6 +69,8 @@ _BETWEEN: Final = frozenset("\\\"'+|>")
 
 def secretive(key: str) -> bool:
     """Return whether a name suggests a secret value: DB_PASSWORD, apiKey and jwt.secret do, secretName does not."""
+    if not _ANY_STEM.search(key.lower()):
+        return False
     found = [word.lower() for word in _WORDS.findall(key)]
     if not found or found[-1] in _ABOUT:
         return False
@@ -152,13 +155,15 @@ def copies(annotation: str) -> bool:
 
 
 def _masked(value: JsonValue, found: set[str]) -> JsonValue:
+    if isinstance(value, str):
+        return _hidden(value, found)
     if isinstance(value, Mapping):
         return _masked_object(value, found)
-    if isinstance(value, Sequence) and not isinstance(value, str):
+    if isinstance(value, Sequence):
         if value and all(isinstance(item, str) for item in value):
             return _hidden_words([str(item) for item in value], found)
         return [_masked(item, found) for item in value]
-    return _hidden(value, found) if isinstance(value, str) else value
+    return value
 
 
 def _masked_object(value: Json, found: set[str]) -> dict[str, JsonValue]:
@@ -175,7 +180,7 @@ def _masked_object(value: Json, found: set[str]) -> dict[str, JsonValue]:
 def _masked_item(key: str, item: JsonValue, found: set[str], *, named: bool, of_secret: bool) -> JsonValue:
     if isinstance(item, str) and item and (secretive(key) or (named and key == "value")):
         return _hide(item, found)
-    if isinstance(item, Mapping) and (key == "stringData" or (of_secret and key == "data")):
+    if (key == "stringData" or (of_secret and key == "data")) and isinstance(item, Mapping):
         return {name: _hide(_decoded(each) if key == "data" else each, found) for name, each in item.items()}
     return _masked(item, found)
 

@@ -1,0 +1,29 @@
+"""Commands read and decode only what their answer needs, and the answer stays the same."""
+
+from rigs.whole_bot import deployment, small_world, whole_bot
+
+from bot.demo import admission
+
+
+async def test_a_workload_that_is_named_with_its_kind_is_found_by_one_request() -> None:
+    async with small_world("web", "other") as world, whole_bot(world) as whole:
+        answer = await whole.bot.says("show deploy/web")
+
+        lists = [one for one in whole.dev.calls if one.path.endswith(("deployments", "statefulsets", "daemonsets"))]
+        assert answer.reply.headline.startswith("Deployment web")
+        assert [one.query["fieldSelector"] for one in lists] == ["metadata.name=web"]
+
+
+async def test_the_list_of_apps_counts_all_and_shows_the_version_of_the_default_container() -> None:
+    first = deployment("a", 0)
+    template = first["spec"]["template"]
+    template["metadata"]["annotations"] = {"kubectl.kubernetes.io/default-container": "main"}
+    template["spec"]["containers"].append({"name": "main", "image": "main:v7"})
+    async with small_world() as world, whole_bot(world) as whole:
+        for manifest in (first, *(deployment(f"b{number}", 0) for number in range(50))):
+            admission.create(world.clusters["dev"].store, "deployments.apps", manifest)
+
+        answer = await whole.bot.says("apps")
+
+    assert "\na  v7  " in answer.text
+    assert "The first 50 of 51." in answer.text
