@@ -51,8 +51,10 @@ demo: $(DEMO_READY)  ## the guided tour: two clusters, no Slack, nothing to inst
 demo-slack: $(TEST_READY)  ## the same in a browser, in a third party's local Slack (needs npm and Linux on x64)
 	@exec $(BIN)/python tests/rigs/slack_demo.py $(ARGS)
 
+# Tests wait a third of their time. The real control plane uses that time; without it, more workers do.
+WORKERS = $(if $(findstring --real=never,$(ARGS)),4,2)
 test: $(TEST_READY)  ## every test (ARGS="-k deploy" for some of them)
-	@$(BIN)/python -m pytest -n 2 --dist loadgroup --inline-snapshot=disable $(ARGS)
+	@$(BIN)/python -m pytest -n $(WORKERS) --dist loadgroup --inline-snapshot=disable $(ARGS)
 
 controlplane:  ## build the real control plane that some tests run on (needs Go; once, about seven minutes)
 	@tests/rigs/controlplane/build.sh >&2

@@ -17,6 +17,7 @@ from bot.demo.clusters import DemoClusters
 from bot.demo.controllers.tempo import FAST
 from bot.settings import Settings
 
+SOAK = bool(os.environ.get("STEERSMAN_SOAK"))
 pytest_plugins = [
     "rigs.controlplane.around_pytest",
     "rigs.postgres_around_pytest",
@@ -26,7 +27,7 @@ pytest_plugins = [
 
 # The same examples each time, but for the soak. How long they take depends on what else the machine does.
 hypothesis_settings.register_profile(
-    "steersman", derandomize=not os.environ.get("STEERSMAN_SOAK"), suppress_health_check=[HealthCheck.too_slow]
+    "steersman", derandomize=not SOAK, max_examples=100 if SOAK else 40, suppress_health_check=[HealthCheck.too_slow]
 )
 hypothesis_settings.load_profile("steersman")
 

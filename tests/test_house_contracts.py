@@ -83,9 +83,9 @@ BREACHES = [
 ]
 
 
-def lint_imports(root: Path) -> tuple[int, str]:
+def lint_imports(root: Path, *options: str) -> tuple[int, str]:
     ran = subprocess.run(
-        [Path(sys.executable).with_name("lint-imports"), "--no-logo", "--no-cache"],
+        [Path(sys.executable).with_name("lint-imports"), "--no-logo", "--no-cache", *options],
         cwd=root,
         capture_output=True,
         text=True,
@@ -115,7 +115,7 @@ def test_a_forbidden_import_breaks_its_contract(scratch: Path, contract: str, fi
     with (scratch / file).open("a") as source:
         source.write(f"\n{line}\n")
 
-    code, said = lint_imports(scratch)
+    code, said = lint_imports(scratch, "--contract", contract)
 
     assert code == 1
     assert re.search(rf"^{re.escape(CONTRACTS[contract]['name'])} BROKEN", said, re.MULTILINE), said

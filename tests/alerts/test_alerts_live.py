@@ -57,6 +57,14 @@ async def crashing(seen: Watched) -> None:
     )
 
 
+async def look_until(seen: Watched, word: str, every: timedelta) -> None:
+    """Look up to five times: on a busy machine the watch of pods lags behind the cluster."""
+    for _ in range(5):
+        await seen.look(every)
+        if any(word in text for text in seen.texts()):
+            return
+
+
 async def test_a_broken_app_is_one_message_that_ends_well(seen: Watched) -> None:
     await deploy(seen, "myapp:v-bad")
     await seen.look()
@@ -70,7 +78,7 @@ async def test_a_broken_app_is_one_message_that_ends_well(seen: Watched) -> None
 
     await deploy(seen, "myapp:v3")
     await seen.look()
-    await seen.look(6 * MINUTE)
+    await look_until(seen, "resolved", 6 * MINUTE)
     (text,) = seen.texts()
     assert "deploy/myapp: resolved after" in text
 
@@ -155,7 +163,7 @@ async def test_log_lines_reach_the_thread_without_secrets_and_notify_no_one(seen
     await deploy(seen, "myapp:v-crash")
     await crashing(seen)
 
-    await seen.look(3 * MINUTE)
+    await look_until(seen, "deploy/myapp", 3 * MINUTE)
 
     assert "<!channel>" in seen.thread("~details")
     for shown in (render(message.reply) for message in seen.posted):

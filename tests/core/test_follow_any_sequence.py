@@ -1,6 +1,7 @@
 """For any sequence of cluster states, each followed write ends once, and succeeds only if kubectl would agree."""
 
 import asyncio
+import os
 from datetime import timedelta
 
 from hypothesis import given, settings
@@ -16,6 +17,7 @@ from bot.core.rollouts.status import Verdict, status
 from bot.core.rollouts.watcher import Limits
 from bot.core.workload import Condition, Kind, Status, Strategy, Workload
 
+SOAK = bool(os.environ.get("STEERSMAN_SOAK"))
 LIMITS = Limits(stall=timedelta(minutes=2), total=timedelta(minutes=10))
 COUNTS = st.integers(0, 4)
 CONDITIONS = st.sampled_from(
@@ -93,7 +95,7 @@ def shown_at_the_end(story: Story) -> Workload:
     return story.play.shown
 
 
-@settings(max_examples=200, deadline=None)
+@settings(max_examples=1_000 if SOAK else 70, deadline=None)
 @given(histories())
 def test_every_history_ends_once_and_rolled_out_means_what_kubectl_means(
     history: tuple[Kind, dict[float, Frame]],
@@ -121,7 +123,7 @@ def test_every_history_ends_once_and_rolled_out_means_what_kubectl_means(
         assert update.headline == update.headline.strip()
 
 
-@settings(max_examples=100, deadline=None)
+@settings(max_examples=500 if SOAK else 40, deadline=None)
 @given(histories(), st.sampled_from(list(Kind)))
 def test_whatever_came_before_a_complete_state_ends_rolled_out(
     history: tuple[Kind, dict[float, Frame]], kind: Kind

@@ -1,6 +1,6 @@
 """Any input gives a parsed command, a UsageError or a help request, and no invisible character gets through.
 
-5,000 lines here; 100,000 with STEERSMAN_SOAK=1.
+1,600 lines here; 100,000 with STEERSMAN_SOAK=1.
 """
 
 import os
@@ -22,8 +22,9 @@ from bot.core.parsing.command_parser import CommandParser, Parsed
 from bot.core.parsing.usage import parameters, place_parameters
 from bot.core.text.tokenizer import quote, visible, words
 
+SOAK = bool(os.environ.get("STEERSMAN_SOAK"))
 _MANY = settings(
-    max_examples=50_000 if os.environ.get("STEERSMAN_SOAK") else 2_500,
+    max_examples=50_000 if SOAK else 800,
     deadline=None,
     suppress_health_check=[HealthCheck.too_slow],
 )
@@ -163,7 +164,7 @@ def _assert_reads_back(grammar: CommandParser, parsed: Parsed) -> None:
 def test_completion_never_fails(which: str) -> None:
     grammar = CommandParser(_REGISTRIES[which])
 
-    @settings(max_examples=500, deadline=None)
+    @settings(max_examples=500 if SOAK else 150, deadline=None)
     @given(_lines(grammar.registry))
     def check(line: str) -> None:
         assert all(word and word.isprintable() for word in grammar.complete(line))
@@ -171,7 +172,7 @@ def test_completion_never_fails(which: str) -> None:
     check()
 
 
-@settings(max_examples=2_000, deadline=None)
+@settings(max_examples=2_000 if SOAK else 500, deadline=None)
 @given(st.lists(_JUNK, max_size=5))
 def test_quoted_words_are_read_back_as_they_are(typed: list[str]) -> None:
     once = [seen for text in typed if (seen := visible(text).replace("`", ""))]

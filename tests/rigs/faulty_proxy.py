@@ -8,6 +8,7 @@ import json
 import ssl
 from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import dataclass, field
+from functools import lru_cache
 from typing import Self, TypeAlias
 
 import aiohttp
@@ -21,6 +22,12 @@ from bot.demo.objects import Json
 from bot.demo.server import EmbeddedCluster
 
 _OF_ONE_LINK = frozenset({"connection", "content-length", "date", "host", "server", "transfer-encoding"})
+
+
+@lru_cache(maxsize=4)
+def _trusting(authority: str) -> ssl.SSLContext:
+    """One context for all calls: with a new one, aiohttp opens a new connection."""
+    return ssl.create_default_context(cadata=authority)
 
 
 @dataclass(frozen=True)
@@ -75,7 +82,7 @@ class Passage:
         headers = CIMultiDict(
             (name, value) for name, value in self.request.headers.items() if name.lower() not in _OF_ONE_LINK
         )
-        tls = ssl.create_default_context(cadata=self.cluster.ca_pem)
+        tls = _trusting(self.cluster.ca_pem)
         url = URL(self.cluster.url + self.request.path_qs, encoded=True)
         return self.behind.request(self.call.method, url, headers=headers, data=self.call.body, ssl=tls)
 

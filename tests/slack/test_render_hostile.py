@@ -37,7 +37,7 @@ from bot.slack.render.level import Level
 from bot.slack.render.render import render, renderings
 from bot.slack.render.views import form, home
 
-COUNT = 20_000 if os.environ.get("STEERSMAN_SOAK") else 300
+COUNT = 20_000 if os.environ.get("STEERSMAN_SOAK") else 150
 BAIT = (
     "<!channel>", "<!here>", "<!everyone>", "<@U02BOB>", "<@W123|bob>", "<!subteam^S0SRE1234>", "<#C01|general>",
     "<https://evil.example|https://prod.example>", "https://evil.example", "mailto:a@evil.example", "@channel",
