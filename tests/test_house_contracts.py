@@ -95,8 +95,9 @@ def lint_imports(root: Path, *options: str) -> tuple[int, str]:
     return ran.returncode, ran.stdout + ran.stderr
 
 
-@pytest.fixture
-def scratch(tmp_path: Path) -> Path:
+@pytest.fixture(scope="module")
+def scratch(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    tmp_path = tmp_path_factory.mktemp("contracts")
     for package in ("bot", "commands"):
         shutil.copytree(ROOT / package, tmp_path / package, ignore=shutil.ignore_patterns("__pycache__"))
     shutil.copy(ROOT / "pyproject.toml", tmp_path)
@@ -115,7 +116,12 @@ def test_a_forbidden_import_breaks_its_contract(scratch: Path, contract: str, fi
     with (scratch / file).open("a") as source:
         source.write(f"\n{line}\n")
 
-    code, said = lint_imports(scratch, "--contract", contract)
+    try:
+        code, said = lint_imports(scratch, "--contract", contract)
+    finally:
+        (scratch / file).unlink()
+        if (ROOT / file).exists():
+            shutil.copy(ROOT / file, scratch / file)
 
     assert code == 1
     assert re.search(rf"^{re.escape(CONTRACTS[contract]['name'])} BROKEN", said, re.MULTILINE), said

@@ -50,7 +50,7 @@ async def crashing(seen: Watched) -> None:
     store = seen.world.clusters["dev"].store
     await eventually(
         lambda: any(
-            one["restartCount"] >= 3
+            one["restartCount"] >= 3 and "waiting" in one["state"]
             for pod in store.list("pods", "shop")
             for one in pod["status"].get("containerStatuses") or ()
         )
@@ -176,7 +176,7 @@ async def test_a_crash_after_a_deploy_offers_to_take_that_deploy_back(seen: Watc
         seen.observer = replace(seen.observer, ledger=whole.ledger)
         await whole.bot.says("deploy myapp v-crash")
         await crashing(seen)
-        await seen.look(3 * MINUTE)
+        await look_until(seen, "deploy/myapp", 3 * MINUTE)
         [undo] = {button.line for one in seen.posted for button in one.reply.buttons() if button.label == "Undo"}
 
         await whole.bot.says(undo)

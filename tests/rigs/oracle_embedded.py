@@ -36,7 +36,7 @@ _MASTERS: Final = "system:masters"
 class Api:
     """The plain API of one cluster as its administrator, for what a test does and sees beside the two actors."""
 
-    look_every = 0.03
+    look_every = 0.06
 
     def __init__(self, cluster: EmbeddedCluster, session: aiohttp.ClientSession) -> None:
         self._cluster = cluster
