@@ -39,9 +39,11 @@ async def deploy(seen: Watched, image: str, app: str = "myapp") -> None:
 
     def settled() -> bool:
         pods = [pod for pod in store.list("pods", "shop") if pod["spec"]["containers"][0]["image"] == image]
-        stuck = any(one["state"].get("waiting") for pod in pods for one in pod["status"].get("containerStatuses") or ())
+        states = [one["state"] for pod in pods for one in pod["status"].get("containerStatuses") or ()]
+        if "bad" in image or "crash" in image:
+            return any(one.get("waiting", {}).get("reason", "").endswith("BackOff") for one in states)
         status = store.get("deployments.apps", "shop", app)["status"]
-        return stuck if "bad" in image or "crash" in image else status.get("updatedReplicas") == status["replicas"] == 3
+        return len(pods) == status.get("updatedReplicas") == status.get("readyReplicas") == status["replicas"] == 3
 
     await eventually(settled)
 
