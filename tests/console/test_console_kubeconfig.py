@@ -157,7 +157,7 @@ async def test_a_follow_that_a_console_left_is_taken_up_by_the_next(world: DemoC
             screen.sees("runs v1 again")
             if "rolled back to" not in screen.text:  # the deploy hears of the undo before its end, or after
                 screen.sees("rolled back to")
-            screen.types(CTRL_D)
+            screen.types(f"quit{ENTER}")  # the terminal drops a Ctrl-D that comes while a late message is printed
             screen.ends()
 
     await asyncio.to_thread(leaves)

@@ -43,7 +43,7 @@ async def deploy(cluster: Real, space: str, image: str, *, replicas: int = 3) ->
         pods = [pod for pod in found if pod["spec"]["containers"][0]["image"] == image]
         states = [one for pod in pods for one in pod["status"].get("containerStatuses") or ()]
         if "crash" in image:
-            return sum(one["restartCount"] >= 3 for one in states) > 0
+            return any(one["restartCount"] >= 3 and "waiting" in one["state"] for one in states)
         status = (await cluster.api.get("deployments.apps", space, "web"))["status"]  # it lags behind the pods
         counted = all(status.get(key) == replicas for key in ("replicas", "updatedReplicas", "availableReplicas"))
         return counted and len(found) == len(pods) == replicas == sum(one["ready"] for one in states)
