@@ -85,6 +85,7 @@ async def test_a_sentence_with_an_unknown_name_is_told_so_and_offered_no_other_c
     for typed, said, buttons in (
         ("grow data-db-9 to 50Gi", "There is no persistentvolumeclaim `data-db-9`", []),
         ("kill pod search-6c8d9f7b5-k2p9x", "There is no pod `search-6c8d9f7b5-k2p9x`", ["pods"]),
+        ("freeze prdo for 2h", "There is no cluster `prdo`", ["freeze --for 2h --cluster prod"]),
         ("lgtm 2w7j5n", "There is no action `2w7j5n`", []),
         ("pls restart nosuch thing", "There is no app `nosuch`", []),
         ("mute nosuch for 2h", "There is no app `nosuch`", []),

@@ -15,7 +15,7 @@ from bot.core.parsing.command_parser import CommandParser, Parsed
 from bot.core.parsing.keyword_table import GROUPS, TABLE
 from bot.core.parsing.place_words import PREPOSITIONS
 from bot.core.parsing.sentence import Sentence, read_sentence
-from bot.core.parsing.vocabulary import APP_VERBS, ASIDE, NEGATIONS, NOISE, POLITE, QUESTIONS, SMALL_WORDS
+from bot.core.parsing.vocabulary import ASIDE, NEGATIONS, NOISE, POLITE, QUESTIONS, SMALL_WORDS, VERB_OBJECTS
 from bot.core.parsing.word_meanings import KnownNames, unknown_words
 from bot.core.schedules.typed import in_schedule
 from bot.core.text.tokenizer import Token
@@ -77,7 +77,7 @@ def matches(grammar: CommandParser, words: Sequence[Token], names: KnownNames, *
     unknown = "" if facts.keys() & {"app", "name", "pod", "id", "job"} else _unknown_object(sentence, words)
     found = []
     for line, keywords in _lines(sentence):
-        named = {"app": unknown} if unknown and _stem(sentence.words[0]) in keywords else {}
+        named = {VERB_OBJECTS[sentence.words[0]]: unknown} if unknown and _stem(sentence.words[0]) in keywords else {}
         if not (filled := _filled(grammar, line, named | facts, sentence.words, options)):
             continue
         parsed, used = filled
@@ -132,10 +132,10 @@ def _lines(sentence: Sentence) -> Iterator[tuple[str, set[str]]]:
 
 
 def _unknown_object(sentence: Sentence, words: Sequence[Token]) -> str:
-    """Return the unknown word right after a verb that takes an app: `mute nosuch for 2h` is not about all apps."""
+    """Return the unknown word right after a verb that takes a name: `mute nosuch for 2h` is not about all apps."""
     verb, word = (*sentence.words, "", "")[:2]
     adjacent = (verb, word) in pairwise(one.text.lower() for one in words)
-    return word if verb in APP_VERBS and adjacent and not (is_keyword(word) or word in _FILLERS) else ""
+    return word if verb in VERB_OBJECTS and adjacent and not (is_keyword(word) or word in _FILLERS) else ""
 
 
 def _forbids_changes(sentence: Sentence, words: Sequence[Token]) -> bool:

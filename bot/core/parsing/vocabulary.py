@@ -56,8 +56,9 @@ REFUSALS: Final = _phrases(
 NEGATIONS: Final = _phrases("not, never, dont, shouldnt, except, unless, but, if, later, tomorrow, tonight")
 """No change is offered for a sentence that holds one of these words."""
 
-APP_VERBS: Final = _phrases("restart, reboot, bounce, revert, rollback, scale, lock, unlock, mute, snooze, unmute")
-"""The word after one of these names an app, even if there is no such app."""
+_APP_VERBS: Final = _phrases("restart, reboot, bounce, revert, rollback, scale, lock, unlock, mute, snooze, unmute")
+VERB_OBJECTS: Final = dict.fromkeys(_APP_VERBS, "app") | {"freeze": "cluster"}
+"""What the word after each of these verbs names, even if there is no such thing."""
 
 QUESTIONS: Final = _phrases("what, whats, which, who, whos, why, when, where, is, are, was, were, did, does, has, any")
 """A sentence that begins with one of these words asks for facts, not for a change."""
