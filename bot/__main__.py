@@ -222,10 +222,12 @@ def run(file: Path) -> int:
     from functools import partial
 
     with importing():
-        from bot.cli.run import run_bot
         from bot.settings import read_settings
 
-    return run_bot(read_settings(), file, partial(click.echo, err=True), click.echo)
+        settings = read_settings()  # a wrong one is reported without waiting for the other imports
+        from bot.cli.run import run_bot
+
+    return run_bot(settings, file, partial(click.echo, err=True), click.echo)
 
 
 @cli.command()

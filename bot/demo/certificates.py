@@ -50,6 +50,7 @@ def issue(name: str, now: datetime) -> Authority:
     private = key.private_bytes(pem, serialization.PrivateFormat.PKCS8, serialization.NoEncryption())
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.num_tickets = 0  # no client resumes a session
+    context.set_ecdh_curve("prime256v1")  # as its keys; a system that prefers a larger curve triples each handshake
     # The ssl module reads keys from files only: one that nobody else can read, gone at the end of the block.
     with tempfile.TemporaryDirectory(prefix="steersman-demo-") as folder:
         chain = Path(folder) / "serving.pem"

@@ -55,7 +55,7 @@ def annotations_of(obj: Json) -> Mapping[str, str]:
 
 def stamp(moment: datetime) -> str:
     """Write a time as metav1.Time does: UTC, whole seconds, ``2026-11-23T08:00:00Z``."""
-    return moment.astimezone(UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
+    return moment.astimezone(UTC).isoformat(timespec="seconds").replace("+00:00", "Z")
 
 
 def moment(text: str) -> datetime:

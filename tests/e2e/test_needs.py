@@ -61,12 +61,7 @@ LINES = (
     "changes",
     "hpa myapp",
     "vpa cart-web",
-    "env get myapp",
     "env set myapp LOG_LEVEL=debug",
-    "env unset myapp LOG_LEVEL",
-    "resources myapp cpu=200m",
-    "image pin myapp",
-    "changes",
     "changes myapp 7d",
     "changes -A",
     "undo myapp",
@@ -122,32 +117,48 @@ LINES = (
 )
 
 
-@pytest.mark.parametrize("line", LINES)
-async def test_a_command_asks_for_nothing_that_it_does_not_declare(line: str, bot: Bot, world: DemoClusters) -> None:
+def command_of(line: str):
+    words = line.split()
+    return REGISTRY.find(" ".join(words[:2])) or REGISTRY.find(words[0])
+
+
+QUERIES = [line for line in LINES if isinstance(command_of(line), Query)]
+
+
+def undeclared(line: str, world: DemoClusters) -> set:
+    """The rights that were used since `forget`, and that the line's command does not declare."""
+    command = command_of(line)
+    asked = {right for cluster in world.clusters.values() for entry in cluster.audit if (right := right_of(entry))}
+    if command.name in ("get", "show"):  # the kind that is asked for is the person's own word
+        asked = {right for right in asked if right.verb not in ("get", "list")}
+    return asked - set(command.needs)
+
+
+def forget(world: DemoClusters) -> None:
     for cluster in world.clusters.values():
         cluster.audit.clear()
-    command = REGISTRY.find(_command(line))
-    assert command is not None
+
+
+async def test_a_query_asks_for_nothing_that_it_does_not_declare(bot: Bot, world: DemoClusters) -> None:
+    for line in QUERIES:
+        forget(world)
+
+        await bot.says(line, by="bob")
+
+        assert undeclared(line, world) == set(), line
+
+
+@pytest.mark.parametrize("line", [line for line in LINES if line not in QUERIES])
+async def test_a_change_asks_for_nothing_that_it_does_not_declare(line: str, bot: Bot, world: DemoClusters) -> None:
+    forget(world)
 
     await bot.says(line, by="bob")
     await bot.pipeline.close()
 
-    asked = {right for cluster in world.clusters.values() for entry in cluster.audit if (right := right_of(entry))}
-    undeclared = asked - set(command.needs)
-    if command.name in ("get", "show"):  # the kind that is asked for is the person's own word
-        undeclared = {right for right in undeclared if right.verb not in ("get", "list")}
-    assert undeclared == set()
+    assert undeclared(line, world) == set()
 
 
 def test_every_command_that_asks_a_cluster_is_tried() -> None:
-    tried = {parsed for line in LINES for parsed in [_command(line)]}
+    tried = {command_of(line).name for line in LINES}
 
     assert {command.name for command in REGISTRY if isinstance(command, Query) or command.needs} <= tried
-
-
-def _command(line: str) -> str:
-    words = line.split()
-    two = REGISTRY.find(" ".join(words[:2])) if len(words) > 1 else None
-    found = two or REGISTRY.find(words[0])
-    assert found is not None
-    return found.name

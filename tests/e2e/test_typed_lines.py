@@ -34,12 +34,15 @@ async def test_of_what_people_type_nearly_all_is_understood(bot: Bot) -> None:
 
 
 async def test_nearly_all_lines_of_other_writers_are_understood_and_none_makes_a_wrong_change(bot: Bot) -> None:
+    known: dict[str, str] = {}
+
     async def meaning(line: str) -> str:
         """Reasons are free text, `deploy/web` is the app web, and `po` is `pod`."""
+        known[line] = known.get(line) or await understood(bot, line)
         found = re.sub(
             r"^(get|show|delete) (\w+)",
             lambda said: f"{said[1]} {KINDS.get(said[2], said[2])}",
-            await understood(bot, line),
+            known[line],
         )
         return re.sub(r' --reason ("[^"]*"|\S+)|\b(deploy|deployment|sts|ds)/', "", found).replace(
             "--output wide", "--wide"

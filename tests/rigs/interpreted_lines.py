@@ -40,7 +40,7 @@ async def understood(bot: Bot, line: str, *, by: str = "alice", button: str = ""
 
 async def misunderstood(bot: Bot, name: str) -> list[str]:
     """The lines of a data file that mean something else to the bot than what stands beside them."""
-    wrong = []
+    wrong, in_full = [], {}
     for typed, means in rows(name):
         got = await understood(bot, typed)
         if means.startswith("ASK "):
@@ -48,7 +48,8 @@ async def misunderstood(bot: Bot, name: str) -> list[str]:
         elif means.startswith("SAY "):
             right = got.startswith("SAY ") and means[4:] in got
         else:
-            right = got == (means := await understood(bot, means))
+            in_full[means] = in_full.get(means) or await understood(bot, means)
+            right = got == (means := in_full[means])
         if not right:
             wrong.append(f"{typed}: {got}, not {means}")
     return wrong

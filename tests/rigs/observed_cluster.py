@@ -19,6 +19,7 @@ from bot.core.people import Actor
 from bot.core.plan import Place
 from bot.core.severity import Severity
 from bot.demo.controllers.tempo import Tempo
+from bot.demo.kinds import stored
 
 ALICE: Final = Actor("U1", "alice")
 USUAL: Final = Tempo(back_off=10, back_off_cap=300, node_grace=50, toleration=1)
@@ -40,7 +41,7 @@ class Observed:
         self.settings: list[Setting] = []
         self.timing = Timing()
         self.tellings: list[Telling] = []
-        self.edit: Callable[[Objects], object] = lambda found: None
+        self.edit: Callable[[Objects], object] | None = None
         self.change: Change | None = None
         self.blind = ""
         self._blind_since = self.lab.now
@@ -77,7 +78,10 @@ class Observed:
         self.tellings.extend(told.tellings)
 
     def snapshot(self) -> ClusterSnapshot:
-        found = objects(self.lab.store)
+        store = self.lab.store
+        if self.edit is None:
+            return snapshot({"certificates": [], **{kind.plural: store.list(kind.resource) for kind in stored()}})
+        found = objects(store)
         self.edit(found)
         return snapshot(found)
 

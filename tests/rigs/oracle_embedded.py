@@ -36,7 +36,7 @@ _MASTERS: Final = "system:masters"
 class Api:
     """The plain API of one cluster as its administrator, for what a test does and sees beside the two actors."""
 
-    look_every = 0.06
+    look_every = 0.03
 
     def __init__(self, cluster: EmbeddedCluster, session: aiohttp.ClientSession) -> None:
         self._cluster = cluster
@@ -54,10 +54,8 @@ class Api:
         await self._ask("PATCH", path, body, _STRATEGIC)
 
     async def list(self, resource: str, namespace: str) -> Sequence[Json]:
-        found = await self._ask("GET", _path(_version(resource), resource, namespace))
-        items: Sequence[Json] = found["items"]
-        # A list leaves out what each of its items is.
-        return [{"kind": found["kind"].removesuffix("List"), **item} for item in items]
+        """Read the store itself: a case waits by listing all kinds again and again."""
+        return self._cluster.store.list(resource, namespace)
 
     async def drop(self, namespace: str) -> None:
         await self._ask("DELETE", f"{_path('v1', 'namespaces', '')}/{namespace}")

@@ -6,15 +6,13 @@ from datetime import datetime, timedelta
 from random import Random
 from typing import Final
 
-from rigs.assessed_health import app, snapshot
+from rigs.assessed_health import app
 from rigs.observed_cluster import HOUR, Observed
 from rigs.virtual_cluster import DEPLOYMENTS
 
 from bot.core.alerts.incident import Incident
 from bot.core.alerts.telling import Card
-from bot.core.health.snapshots.cluster import ClusterSnapshot
 from bot.demo.faults import set_faults
-from bot.demo.kinds import stored
 
 MINUTE: Final = timedelta(minutes=1)
 _NODES: Final = 10
@@ -54,10 +52,6 @@ class Life(Observed):
         self.lab.wait(HOUR)
         self.alerts()
         self.look()
-
-    def snapshot(self) -> ClusterSnapshot:
-        store = self.lab.store
-        return snapshot({"certificates": [], **{kind.plural: store.list(kind.resource) for kind in stored()}})
 
     def day(self) -> None:
         """Live through a day, and until what broke late in it is over."""

@@ -34,7 +34,7 @@ from bot.core.reply import (
 from bot.core.text.sanitize import sanitize
 from bot.slack.render import limits
 from bot.slack.render.level import Level
-from bot.slack.render.render import render, renderings
+from bot.slack.render.render import Rendered, render, renderings
 from bot.slack.render.views import form, home
 
 COUNT = 20_000 if os.environ.get("STEERSMAN_SOAK") else 150
@@ -99,9 +99,10 @@ def meant(reply: Reply) -> set[str]:
     }
 
 
-def assert_sound(reply: Reply) -> None:
+def assert_sound(reply: Reply) -> list[Rendered]:
     """Every rendering of it is within the limits, legible, and alive only where the reply mentions somebody."""
-    for rendered in renderings(reply):
+    every = list(renderings(reply))
+    for rendered in every:
         payload = rendered.payload()
         assert set(alive(payload)) <= meant(reply)
         assert not block_errors(payload["blocks"])
@@ -110,6 +111,7 @@ def assert_sound(reply: Reply) -> None:
         assert len(rendered.text.source) <= limits.TEXT
         assert rendered.text.source
         assert all(sanitize(text) == text for text in strings(payload))
+    return every
 
 
 @settings(max_examples=COUNT, deadline=None, suppress_health_check=[HealthCheck.too_slow])
@@ -152,9 +154,7 @@ def test_a_megabyte_of_it_is_cut_and_the_whole_is_in_the_file(bait: str) -> None
         (Text(huge), Code(huge), Table(("A", "B", "C"), ((huge, huge, huge),)), Diff("d", ((Sign.NEW, huge),))),
     )
 
-    assert_sound(reply)
-
-    for rendered in renderings(reply):
+    for rendered in assert_sound(reply):
         assert rendered.overflow is not None
         assert rendered.overflow.content.decode().count("x") >= 6 * sanitize(huge).count("x")
 

@@ -6,6 +6,7 @@ click neither prints nor exits here. Every error is worded here: neither click's
 import re
 from collections import Counter
 from collections.abc import Container, Iterator, Mapping, Sequence
+from functools import cached_property
 from typing import Final, TypeAlias
 
 import click
@@ -61,8 +62,11 @@ class ArgumentParser:
         counts = Counter(spelling for option in self.options for spelling in option.spellings)
         if twice := [spelling for spelling, count in counts.items() if count > 1]:
             raise ValueError(f"two options of `{command.name}` are called {listed(twice)}")
-        self._click = click.Command(
-            command.name,
+
+    @cached_property
+    def _click(self) -> click.Command:
+        return click.Command(
+            self.command.name,
             params=[
                 *(_option(f"option{at}", option) for at, option in enumerate(self.options)),
                 click.Argument(["words"], nargs=-1, type=click.UNPROCESSED),

@@ -3,6 +3,7 @@
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
+from functools import cached_property
 from itertools import islice, product
 from typing import Final, TypeAlias
 
@@ -58,13 +59,18 @@ class WordReader:
 
     def __init__(self, grammar: CommandParser) -> None:
         self._grammar = grammar
-        registry = grammar.registry
-        self.phrases: dict[tuple[str, ...], tuple[tuple[str, ...], ...]] = {}
+
+    @cached_property
+    def phrases(self) -> dict[tuple[str, ...], tuple[tuple[str, ...], ...]]:
+        """The words that name a command, each with the lines that they may mean."""
+        grammar, registry = self._grammar, self._grammar.registry
+        phrases: dict[tuple[str, ...], tuple[tuple[str, ...], ...]] = {}
         for phrase in dict.fromkeys([*registry.names, *SYNONYMS]):
             meanings = (*(((phrase,),) if registry.find(phrase) else ()), *SYNONYMS.get(phrase, ()))
             served = [tuple(line for line in lines if grammar.find(tokens(line))[0]) for lines in meanings]
             if some := tuple(filter(None, served)):
-                self.phrases[tuple(phrase.split())] = some
+                phrases[tuple(phrase.split())] = some
+        return phrases
 
     def readings(self, words: Sequence[Token], names: KnownNames, *, guess: bool = True) -> tuple[Reading, ...]:
         """What the line may mean: several readings where a word means several things, none where it means nothing."""

@@ -6,7 +6,7 @@ A re-wording of pkg/controller/podautoscaler/horizontal.go: the conditions and e
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from datetime import timedelta
+from datetime import datetime, timedelta
 
 from bot.demo.cells import selector as selector_text
 from bot.demo.controllers.conditions import Conditions, turned
@@ -28,6 +28,8 @@ from bot.demo.store import Event, Store
 _OWN = "horizontalpodautoscalers.autoscaling"
 _KNOWN = {(kind.group, kind.kind) for kind in KINDS}
 _SCALED = {(kind.group, kind.kind): kind for kind in KINDS if "scale" in kind.subresources}
+_WATCHED = {_OWN, "pods", *(kind.resource for kind in _SCALED.values())}
+_IDLE = timedelta(seconds=2)  # the shortest time between two looks at a namespace in which nothing has changed
 
 
 class AutoscalerController:
@@ -36,8 +38,11 @@ class AutoscalerController:
         self._tempo = tempo
         self._events = Recorder(store, "horizontal-pod-autoscaler")
         self._pasts: dict[Key, Past] = {}
+        self._looked: dict[str, dict[str, datetime]] = {}  # by namespace and name, since the namespace last changed
 
     def concerns(self, event: Event) -> Iterable[Key]:
+        if event.resource in _WATCHED:
+            self._looked.pop(namespace_of(event.object), None)
         if event.resource == _OWN and event.type == "ADDED":
             yield namespace_of(event.object), name_of(event.object)
 
@@ -47,6 +52,11 @@ class AutoscalerController:
         if scaler is None:
             self._pasts.pop(key, None)
             return None
+        namespace, name = key
+        looked = self._looked.setdefault(namespace, {})
+        if name in looked and self._store.now - looked[name] < _IDLE:
+            return self._tempo.autoscale
+        looked[name] = self._store.now
         target = self._target(scaler)
         if isinstance(target, str):
             why = f"the HPA controller was unable to get the target's current scale: {target}"

@@ -79,7 +79,8 @@ def limit(spec: Json, past: Past, replicas: int, wanted: int, now: datetime) -> 
     behaviour = spec.get("behavior")
     past.forget(now)
     steady, why = _steadied(behaviour, past, replicas, wanted, now)
-    past.asked.append((now, wanted))
+    # A window takes the highest or lowest size in it, so only the last time of each size matters.
+    past.asked = [*((at, size) for at, size in past.asked if size != wanted), (now, wanted)]
     allowed, bound = _bounded(spec, past, replicas, steady, now)
     return Limited(allowed, allowed != steady, _READY if steady == wanted else why, bound)
 

@@ -10,8 +10,7 @@ from __future__ import annotations
 import asyncio
 import heapq
 import logging
-from collections.abc import Callable, Iterable, Iterator, Sequence
-from contextlib import contextmanager
+from collections.abc import Callable, Iterable, Sequence
 from datetime import datetime, timedelta
 from typing import Protocol
 
@@ -36,7 +35,10 @@ class Controller(Protocol):
 
 
 class Loop:
-    """Runs the controllers of one store; ``failures`` counts unexpected exceptions."""
+    """Runs the controllers of one store; ``failures`` counts unexpected exceptions.
+
+    It goes on after a failure, as real controllers do: one strange object must not stop the cluster.
+    """
 
     def __init__(self, store: Store, controllers: Sequence[Controller], *, retry: float) -> None:
         self._store = store
@@ -90,9 +92,12 @@ class Loop:
 
     def _absorb(self, event: Event) -> None:
         for index, controller in enumerate(self._controllers):
-            with self._recovering(index, event.resource):
+            try:
                 for key in controller.concerns(event):
                     self._queued[index, key] = None
+            except Exception:
+                self.failures += 1
+                log.exception("%s failed on %s", type(controller).__name__, event.resource)
 
     def _work(self, has_time: Callable[[], bool]) -> None:
         """Work off what is queued now, at least one key, for as long as there is time."""
@@ -109,21 +114,15 @@ class Loop:
 
     def _reconcile(self, item: tuple[int, Key]) -> float | None:
         index, key = item
-        with self._recovering(index, key):
-            try:
-                return self._controllers[index].reconcile(key)
-            except ApiError as refusal:
-                log.debug("%s %s will be tried again: %s", type(self._controllers[index]).__name__, key, refusal)
-        return self._retry
-
-    @contextmanager
-    def _recovering(self, index: int, what: object) -> Iterator[None]:
-        """Go on after a failure: one strange object must not stop the cluster; the real controllers recover as well."""
+        controller = self._controllers[index]
         try:
-            yield
+            return controller.reconcile(key)
+        except ApiError as refusal:
+            log.debug("%s %s will be tried again: %s", type(controller).__name__, key, refusal)
         except Exception:
             self.failures += 1
-            log.exception("%s failed on %s", type(self._controllers[index]).__name__, what)
+            log.exception("%s failed on %s", type(controller).__name__, key)
+        return self._retry
 
     def _next(self) -> datetime | None:
         """Return when the next timer is due, forgetting those that were replaced."""

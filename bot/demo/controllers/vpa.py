@@ -29,7 +29,7 @@ _BOUNDS = {"lowerBound": 0.5, "target": 0.9, "upperBound": 0.95}
 class RecommendationController:
     def __init__(self, store: Store, tempo: Tempo) -> None:
         self._store = store
-        self._every = 4 * tempo.autoscale  # a minute
+        self._every = max(4 * tempo.autoscale, 5.0)  # a minute; a day of use changes slowly at any tempo
 
     def concerns(self, event: Event) -> Iterable[Key]:
         if event.resource == _OWN and event.type == "ADDED":

@@ -2,7 +2,8 @@
 
 import re
 from collections.abc import Iterator
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
+from functools import cache
 from typing import Final
 
 from bot.core.json_values import Json
@@ -56,31 +57,23 @@ def renderings(reply: Reply, since: Level = Level.NATIVE) -> Iterator[Rendered]:
         reply = reply.plus(Note(f"Requested by @{reply.requester}."))
     reply, draft = handed_out(reply)
     file = File(draft.name, f"{draft.text}\n".encode()) if draft else None
+    overflow = cache(lambda: file or File(_name(reply), whole(reply).encode()))
+    notice = f"Cut to fit into one message: the full text is in the file `{_name(reply)}`."
     before: tuple[Json, ...] = ()
     for level in Level:
         if level < since or level is Level.TEXT:
             continue
-        rendered = _at(reply, level)
-        if rendered.blocks != before and not limits.faults(rendered.blocks):
-            yield replace(rendered, overflow=file or rendered.overflow)
-        before = rendered.blocks
+        blocks, complete = arranged(reply, level, notice)
+        if blocks != before and not limits.faults(blocks):
+            yield Rendered(level, sentence(reply), blocks, file if complete else overflow())
+        before = blocks
     text, complete = in_words(reply, limits.TEXT)
-    yield Rendered(Level.TEXT, text, (), file or (None if complete else _file(reply)))
+    yield Rendered(Level.TEXT, text, (), file if complete else overflow())
 
 
 def render(reply: Reply, since: Level = Level.NATIVE) -> Rendered:
     """The reply at the richest level from `since` on."""
     return next(renderings(reply, since))
-
-
-def _at(reply: Reply, level: Level) -> Rendered:
-    name = _name(reply)
-    blocks, complete = arranged(reply, level, f"Cut to fit into one message: the full text is in the file `{name}`.")
-    return Rendered(level, sentence(reply), blocks, None if complete else _file(reply))
-
-
-def _file(reply: Reply) -> File:
-    return File(_name(reply), whole(reply).encode())
 
 
 def _name(reply: Reply) -> str:
