@@ -11,7 +11,6 @@ from typing import Final
 from bot.core.apps import apps_of
 from bot.core.args import AppArgs, WidePlaceArgs
 from bot.core.command import Context, list_, query
-from bot.core.fan_out import both
 from bot.core.ledger import ActionRecord
 from bot.core.listing import ROWS, counted, listing
 from bot.core.objects.events import events_of
@@ -38,10 +37,10 @@ from bot.core.rollouts.snapshot import RolloutSnapshot, take_snapshot
 from bot.core.rollouts.status import status
 from bot.core.text.durations import age, ago
 from bot.core.text.suggest import listed
-from bot.core.workload import App, Autoscaler, Workload
+from bot.core.workload import App, Autoscaler, Kind, Workload
 
 _MOST_BUTTONS: Final = 4
-_PLACE: Final = attrgetter("place")
+_NAMESPACE: Final = attrgetter("ref.namespace")
 _MOST_EXAMINED: Final = 5
 _RECENT: Final = timedelta(hours=1)
 """As long as a cluster remembers events."""
@@ -53,17 +52,19 @@ class AppsArgs(WidePlaceArgs):
 
 @query("apps", needs=(*FIND, *REVISIONS, *PODS), examples=("apps", "apps in shop", "apps -A"))
 async def apps(ctx: Context, args: AppsArgs) -> Reply:
-    found = await _apps(ctx, ctx.namespace)
-    workloads = [workload for app in found for workload in app.workloads]
+    kinds: list[Kind] = []
+    workloads = await ctx.reader.workloads.list(ctx.namespace, manifest_if=_unwell, on_listed=kinds.append)
+    found = _apps(workloads)
     reads = PermittedReads()
-    refusal, newest = await both(unlisted(ctx.reader, workloads, ctx.namespace or ""), _newest_change(ctx, found))
-    if refusal:
+    if refusal := await unlisted(ctx.reader, workloads, ctx.namespace or "", kinds):
         reads.add(refusal)
     if not found:
         return await _none(ctx, reads)
-    sights = await _sights(ctx, workloads, reads)
-    stuck = _stuck(sights)
-    healths = [app_health(app, stuck) for app in found]
+    healths = [app_health(app) for app in found]
+    unwell = (one for app, how in zip(found, healths, strict=True) if how is not Health.UP for one in app.workloads)
+    if stuck := _stuck(await _sights(ctx, unwell, reads)):
+        healths = [app_health(app, stuck) for app in found]
+    edits = [last_change(app, ()) for app in found]
     everywhere = ctx.namespace is None
     rows = [
         (
@@ -72,9 +73,9 @@ async def apps(ctx: Context, args: AppsArgs) -> Reply:
             version(app),
             ready(app),
             how.word,
-            age(change.at, ctx.now) if (change := last_change(app, ())) else "",
+            age(edit.at, ctx.now) if edit else "",
         )
-        for app, how in zip(found[:ROWS], healths, strict=False)
+        for app, how, edit in zip(found[:ROWS], healths, edits, strict=False)
     ]
     columns = ("App", "Version", "Ready", "State", "Changed")
     parts = listing(
@@ -82,8 +83,9 @@ async def apps(ctx: Context, args: AppsArgs) -> Reply:
     )
     troubled = [app for app, how in zip(found, healths, strict=True) if not how.fine]
     buttons = tuple(Button(app.name, f"app {app.name} {_at(app.place)}") for app in troubled[:_MOST_BUTTONS])
+    newest = "" if troubled else await _newest_change(ctx, found, edits)
     return Reply(
-        _headline(ctx, found, troubled, stuck, whole=not reads.notes) + ("" if troubled else newest),
+        _headline(ctx, healths, troubled, stuck, whole=not reads.notes) + newest,
         Tone.WARN if troubled else Tone.PLAIN if reads.notes else Tone.GOOD,
         (*parts, *reads.notes, *((Buttons(buttons),) if buttons else ())),
         str(ctx.place),
@@ -130,21 +132,24 @@ async def card(ctx: Context, args: AppCardArgs) -> Reply:
     return Reply(f"{subject} is {how.word}: {numbers}.", how.tone, parts, str(app.place))
 
 
-async def _apps(ctx: Context, namespace: str | None) -> tuple[App, ...]:
-    found = await ctx.reader.workloads.list(namespace, manifest_if=_needs_manifest)
-    by_place = groupby(sorted(found, key=_PLACE), _PLACE)
-    return tuple(app for place, workloads in by_place for app in apps_of(place, workloads))
+def _apps(workloads: Iterable[Workload]) -> tuple[App, ...]:
+    groups = (list(some) for _, some in groupby(sorted(workloads, key=_NAMESPACE), _NAMESPACE))
+    return tuple(app for group in groups for app in apps_of(group[0].place, group))
 
 
-def _needs_manifest(workload: Workload) -> bool:
-    """The manifest names the default among several containers, and explains faults."""
-    return len(workload.containers) > 1 or health(workload) >= Health.PAUSED
+def _unwell(workload: Workload) -> bool:
+    """Whether a workload is examined for faults, which needs its manifest."""
+    return health(workload) >= Health.PAUSED
 
 
 async def _none(ctx: Context, reads: PermittedReads) -> Reply:
     """Reply that the place has no apps, and point to namespaces that do."""
-    elsewhere = await PermittedReads().get(_apps(ctx, None), ()) if ctx.namespace else ()
-    counts = Counter(app.place.namespace for app in elsewhere).most_common(_MOST_BUTTONS)
+    elsewhere = (
+        await PermittedReads().get(ctx.reader.workloads.list(None, manifest_if=lambda _: False), ())
+        if ctx.namespace
+        else ()
+    )
+    counts = Counter(app.place.namespace for app in _apps(elsewhere)).most_common(_MOST_BUTTONS)
     if not counts:
         return Reply(
             f"There are no apps in {ctx.place} that you may see.",
@@ -172,21 +177,21 @@ def _worst(app: App, stuck: list[str]) -> Workload:
     return max(app.workloads, key=lambda workload: (workload.uid in stuck, health(workload)))
 
 
-def _headline(ctx: Context, found: tuple[App, ...], troubled: list[App], stuck: list[str], *, whole: bool) -> str:
+def _headline(ctx: Context, healths: list[Health], troubled: list[App], stuck: list[str], *, whole: bool) -> str:
     """`whole`: all apps and their pods were seen, so that the place may be called fine."""
     where = ctx.place.namespace or ctx.place.cluster
-    count = counted(len(found), "app")
+    count = counted(len(healths), "app")
     if troubled:
         names = listed([_trouble(app, stuck) for app in troubled[:_MOST_BUTTONS]])
         return f"{where}: {len(troubled)} of {count} in trouble: {names}."
-    up = " up" if all(app_health(app) is Health.UP for app in found) else ""
+    up = " up" if all(how is Health.UP for how in healths) else ""
     where = f"{where} is fine" if whole else where
     return f"{where}: {count}{up}."
 
 
-async def _newest_change(ctx: Context, found: tuple[App, ...]) -> str:
+async def _newest_change(ctx: Context, found: tuple[App, ...], edits: Sequence[LastChange | None]) -> str:
     """Return the sentence that follows the headline of a healthy place, or ""."""
-    changed = [(change, app) for app in found if (change := last_change(app, ()))]
+    changed = [(edit, app) for app, edit in zip(found, edits, strict=True) if edit]
     if not changed:
         return ""
     edit, newest = max(changed, key=lambda pair: pair[0].at)
@@ -201,7 +206,7 @@ async def _sights(ctx: Context, workloads: Iterable[Workload], reads: PermittedR
 
     Pods show a fault long before the progress deadline passes, and show which version still serves.
     """
-    unwell = [workload for workload in workloads if health(workload) >= Health.PAUSED][:_MOST_EXAMINED]
+    unwell = [workload for workload in workloads if _unwell(workload)][:_MOST_EXAMINED]
     sights = await asyncio.gather(
         *(
             reads.get(take_snapshot(ctx.reader, workload, now=ctx.now, since=ctx.now - _RECENT, reads=reads), None)
@@ -216,7 +221,7 @@ def _stuck(sights: dict[str, RolloutSnapshot]) -> list[str]:
 
 
 async def _changes(ctx: Context, app: App) -> list[ActionRecord]:
-    found = await asyncio.gather(*(ctx.ledger.changes(workload.ref) for workload in app.workloads))
+    found = await asyncio.gather(*(ctx.ledger.changes(workload.ref, newest=1) for workload in app.workloads))
     return [action for some in found for action in some]
 
 

@@ -98,11 +98,16 @@ class Workloads(Protocol):
     async def get(self, kind: Kind, namespace: str, name: str) -> Workload: ...
 
     async def list(
-        self, namespace: str | None, *, manifest_if: Callable[[Workload], bool] | None = None
+        self,
+        namespace: str | None,
+        *,
+        manifest_if: Callable[[Workload], bool] | None = None,
+        on_listed: Callable[[Kind], None] | None = None,
     ) -> tuple[Workload, ...]:
         """All Deployments, StatefulSets and DaemonSets of a namespace; None = all within reach. Sorted by name.
 
         With `manifest_if`, only the workloads that it accepts get their `manifest`, which makes long lists faster.
+        `on_listed` is told each kind that the cluster let this person list in the whole place, even if it has none.
         """
         ...
 
@@ -175,10 +180,12 @@ class Events(Protocol):
         *,
         without: Sequence[str] = (),
         warnings: bool = False,
+        skip: Callable[[tuple[str, str]], bool] | None = None,
     ) -> tuple[Event, ...]:
         """Return the events of a namespace, newest last; for None, of all namespaces within reach.
 
         `about` keeps those of these (kind, name) pairs, `without` skips these reasons, `warnings` keeps only warnings.
+        `skip` is asked about the (kind, name) of each event as it arrives.
         """
         ...
 

@@ -25,7 +25,7 @@ _SECRET_WORDS: Final = frozenset(
     {"password", "passwd", "passphrase", "pwd", "pass", "secret", "token", "apikey", "credential", "credentials", "jwt"}
 )
 _STEMS: Final = (*_SECRET_WORDS, "key")
-_ANY_STEM: Final = re.compile("|".join(sorted(_STEMS)))
+_ANY_STEM: Final = re.compile("|".join(sorted(_STEMS)))  # faster than `in` for a name, slower for a long text
 _KEY_KINDS: Final = frozenset({"api", "access", "private", "encryption", "signing", "secret"})
 # `secretName`, `tokenPath`, `passwordFile`: these say where a secret is, not what it is.
 _ABOUT: Final = frozenset(

@@ -107,12 +107,14 @@ async def refused(reader: Reader, rights: Iterable[Right], namespace: str) -> fr
     return frozenset(right for right, allowed in answers if not allowed)
 
 
-async def unlisted(reader: Reader, found: Iterable[Workload], namespace: str) -> Forbidden | None:
+async def unlisted(
+    reader: Reader, found: Iterable[Workload], namespace: str, listed: Iterable[Kind] = ()
+) -> Forbidden | None:
     """Explain which workload kinds this person may not list; None if there are none.
 
-    Lists skip such kinds silently. Only kinds without any result are checked; "" means the whole cluster.
+    Lists skip such kinds silently. Kinds that have a result or were `listed` are not checked; "" is the whole cluster.
     """
-    there = {workload.kind for workload in found}
+    there = {*listed, *(workload.kind for workload in found)}
     absent = {list_(f"{kind.resource}.apps"): kind.resource for kind in Kind if kind not in there}
     try:
         lacking = await refused(reader, absent, namespace)

@@ -139,6 +139,8 @@ class Workload:
     edits: tuple[Edit, ...]
     manifest: Json = field(repr=False, compare=False)
     progress_deadline: int | None = None
+    default_container: str = ""
+    """The container that the pod template's annotation names for kubectl; "" for none."""
 
     @property
     def name(self) -> str:

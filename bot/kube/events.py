@@ -1,7 +1,7 @@
 """Read Kubernetes events in time order."""
 
 import re
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
 from datetime import datetime
 from typing import Final
@@ -83,6 +83,7 @@ class ClusterEvents:
         *,
         without: Sequence[str] = (),
         warnings: bool = False,
+        skip: Callable[[tuple[str, str]], bool] | None = None,
     ) -> tuple[Event, ...]:
         """Ask once, however many objects are meant.
 
@@ -98,8 +99,8 @@ class ClusterEvents:
         query: Query = (("fieldSelector", ",".join(terms)),) if terms else ()
 
         def kept(item: _Event) -> _Occurrence | None:
-            subject = item.involved_object
-            return _occurrence(item) if not wanted or (subject.kind, subject.name) in wanted else None
+            subject = item.involved_object.kind, item.involved_object.name
+            return None if (wanted and subject not in wanted) or (skip and skip(subject)) else _occurrence(item)
 
         async def inside(where: str) -> Sequence[_Occurrence]:
             made = await self._caller.made(Address("v1", "events", where), _Event, kept, query=query)

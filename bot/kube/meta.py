@@ -8,6 +8,7 @@ import msgspec
 T = TypeVar("T")
 
 LONG_AGO: Final = datetime.min.replace(tzinfo=UTC)  # for objects without a timestamp
+DEFAULT_CONTAINER: Final = "kubectl.kubernetes.io/default-container"
 
 
 class OwnerReference(msgspec.Struct, rename="camel", gc=False):

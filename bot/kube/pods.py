@@ -11,7 +11,7 @@ from bot.core.masking import hidden
 from bot.core.objects.log_lines import newest_lines
 from bot.core.pod import ContainerState, LogRequest, Pod, Terminated, Waiting
 from bot.core.text.sanitize import sanitize
-from bot.kube.meta import Meta
+from bot.kube.meta import DEFAULT_CONTAINER, Meta
 from bot.kube.read_client import ReadClient
 from bot.kube.request import Address
 
@@ -19,7 +19,6 @@ from bot.kube.request import Address
 # was cut: fewer lines are asked for then.
 _MOST: Final = 1024 * 1024
 _FEWER: Final = 4
-_DEFAULT_CONTAINER: Final = "kubectl.kubernetes.io/default-container"
 
 
 class _Waiting(msgspec.Struct, gc=False):
@@ -188,7 +187,7 @@ def _pod(item: _Pod) -> Pod:
         message=hidden(status.message),
         scheduling_gates=tuple(gate.name for gate in spec.scheduling_gates or []),
         readiness_gates=_missing(ready, "ReadinessGatesNotReady"),
-        default_container=(meta.annotations or {}).get(_DEFAULT_CONTAINER, ""),
+        default_container=(meta.annotations or {}).get(DEFAULT_CONTAINER, ""),
     )
 
 

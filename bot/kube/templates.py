@@ -3,6 +3,7 @@
 import msgspec
 
 from bot.core.workload import Container
+from bot.kube.meta import DEFAULT_CONTAINER
 
 
 class _Container(msgspec.Struct, rename="camel", gc=False):
@@ -18,10 +19,19 @@ class _PodSpec(msgspec.Struct, rename="camel", gc=False):
     init_containers: list[_Container] | None = None
 
 
+class _Meta(msgspec.Struct, gc=False):
+    annotations: dict[str, str] | None = None
+
+
 class Template(msgspec.Struct, gc=False):
     """A pod template, as far as it is shown and matched."""
 
+    metadata: _Meta | None = None
     spec: _PodSpec = msgspec.field(default_factory=_PodSpec)
+
+    @property
+    def default_container(self) -> str:
+        return (self.metadata.annotations or {}).get(DEFAULT_CONTAINER, "") if self.metadata else ""
 
     @property
     def containers(self) -> tuple[Container, ...]:

@@ -118,12 +118,19 @@ class ClusterWorkloads:
         return workload(kind, self._caller.cluster, manifest)
 
     async def list(
-        self, namespace: str | None, *, manifest_if: Callable[[Workload], bool] | None = None
+        self,
+        namespace: str | None,
+        *,
+        manifest_if: Callable[[Workload], bool] | None = None,
+        on_listed: Callable[[Kind], None] | None = None,
     ) -> tuple[Workload, ...]:
         async def of_kind(kind: Kind) -> tuple[Workload, ...]:
             async def inside(where: str) -> tuple[Workload, ...]:
                 make = partial(_listed, kind, self._caller.cluster, manifest_if)
-                return tuple(await self._caller.made(Address("apps/v1", kind.resource, where), msgspec.Raw, make))
+                found = await self._caller.made(Address("apps/v1", kind.resource, where), msgspec.Raw, make)
+                if on_listed and where == (namespace or ""):
+                    on_listed(kind)
+                return tuple(found)
 
             if namespace:
                 return await inside(namespace)
@@ -217,4 +224,5 @@ def _value(kind: Kind, cluster: str, read: _Workload, manifest: Mapping[str, Jso
         ),
         manifest=manifest,
         progress_deadline=spec.progress_deadline_seconds,
+        default_container=spec.template.default_container,
     )

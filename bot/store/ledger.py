@@ -6,7 +6,7 @@ from dataclasses import replace
 from datetime import datetime
 from typing import Any, Final
 
-from sqlalchemy import ColumnElement, Row, and_, exists, insert, or_, select, update
+from sqlalchemy import ColumnElement, Integer, Row, and_, bindparam, exists, insert, or_, select, update
 from sqlalchemy.ext.asyncio import AsyncConnection
 
 from bot.core.codec import dumps
@@ -22,6 +22,14 @@ from bot.store.tables import actions, buttons, fates, micros, moment, targets
 _UNDECIDED_ROWS: Final = actions.c.state.in_([state.value for state in State if state.undecided])
 _WROTE_ROWS: Final = actions.c.state.in_([state.value for state in WROTE])
 _HELD_ROWS: Final = actions.c.state.in_([state.value for state in State if state.held])
+_ON_TARGET: Final = and_(targets.c.action == actions.c.seq, targets.c.target == bindparam("target"))
+_NEWEST_CHANGES: Final = (
+    select(actions)
+    .join(targets, _ON_TARGET)
+    .where(_WROTE_ROWS)
+    .order_by(targets.c.action.desc())
+    .limit(bindparam("count", type_=Integer))
+)
 
 
 class SqlLedger:
@@ -180,19 +188,16 @@ class SqlLedger:
 
     async def _last_changes(self, target: str, count: int) -> tuple[ActionRecord, ...]:
         """Of the actions that changed an object, return those that ran last, without reading all."""
-        here = and_(targets.c.action == actions.c.seq, targets.c.target == target)
         read = count
         while True:
-            newest = (
-                select(actions).join(targets, here).where(_WROTE_ROWS).order_by(targets.c.action.desc()).limit(read)
-            )
             async with self._database.read() as connection:
-                rows = list(await connection.execute(newest))
+                rows = list(await connection.execute(_NEWEST_CHANGES, {"target": target, "count": read}))
                 since = rows[-1].created if len(rows) == read else 0
                 if since:
                     # An older one can have run later if it waited for a decision: at most until it expired.
                     waited = and_(_WROTE_ROWS, actions.c.expires > since, actions.c.seq < rows[-1].seq)
-                    rows += await connection.execute(select(actions).where(waited, exists().where(here)))
+                    older = select(actions).where(waited, exists().where(_ON_TARGET))
+                    rows += await connection.execute(older, {"target": target})
             wrote = sorted((action for action in map(self._read, rows) if action.wrote), key=lambda one: one.ran)
             if not since or (len(wrote) >= count and micros(wrote[-count].ran) >= since):
                 return tuple(wrote[-count:])

@@ -1,5 +1,8 @@
 """Commands read and decode only what their answer needs, and the answer stays the same."""
 
+import asyncio
+
+import pytest
 from rigs.whole_bot import deployment, small_world, whole_bot
 
 from bot.demo import admission
@@ -27,3 +30,34 @@ async def test_the_list_of_apps_counts_all_and_shows_the_version_of_the_default_
 
     assert "\na  v7  " in answer.text
     assert "The first 50 of 51." in answer.text
+
+
+async def test_the_list_of_apps_asks_about_no_right_that_its_lists_have_proved() -> None:
+    async with small_world("web") as world, whole_bot(world) as whole:
+        answer = await whole.bot.says("apps -A")
+
+    assert answer.reply.headline.startswith("dev is fine: 1 app up.")
+    assert [one.path for one in whole.dev.calls if one.path.endswith("accessreviews")] == []
+
+
+@pytest.mark.parametrize(("first", "second"), [("events", "pods"), ("pods", "events")])
+async def test_an_app_has_only_its_own_events_whichever_answer_comes_first(first: str, second: str) -> None:
+    answered = asyncio.Event()
+
+    async def at_once(passage):
+        response = await passage.onward()
+        answered.set()
+        return response
+
+    async def later(passage):
+        await answered.wait()
+        return await passage.onward()
+
+    async with small_world("web", "other", replicas=1) as world, whole_bot(world) as whole:
+        whole.dev.strike(lambda call: call.path.endswith(first), at_once)
+        whole.dev.strike(lambda call: call.path.endswith(second), later)
+
+        answer = await whole.bot.says("events web")
+
+    assert "pod/web-" in answer.text
+    assert "other" not in answer.text

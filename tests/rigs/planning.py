@@ -96,6 +96,7 @@ def workload(
         owner=owner,
         edits=(),
         manifest=manifest,
+        default_container=(template_annotations or {}).get("kubectl.kubernetes.io/default-container", ""),
     )
 
 
@@ -178,7 +179,7 @@ class Held:
     async def named(self, kind, namespace, name) -> tuple[Workload, ...]:
         return tuple(one for one in await self.list(namespace) if (one.kind, one.name) == (kind, name))
 
-    async def list(self, namespace: str | None, *, manifest_if=None) -> tuple[Workload, ...]:
+    async def list(self, namespace: str | None, *, manifest_if=None, on_listed=None) -> tuple[Workload, ...]:
         if self.fails:
             raise self.fails
         return tuple(one for one in self.there if namespace in (None, one.place.namespace))

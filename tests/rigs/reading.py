@@ -78,7 +78,7 @@ class ShelfWorkloads:
     async def named(self, kind, namespace, name) -> tuple[Workload, ...]:
         return tuple(one for one in await self.list(namespace) if (one.kind, one.name) == (kind, name))
 
-    async def list(self, namespace: str | None, *, manifest_if=None) -> tuple[Workload, ...]:
+    async def list(self, namespace: str | None, *, manifest_if=None, on_listed=None) -> tuple[Workload, ...]:
         await self.shelf.answering("workloads")
         return tuple(one for one in self.shelf.there if namespace in (None, one.place.namespace))
 
@@ -170,6 +170,7 @@ class ShelfEvents:
         *,
         without: Sequence[str] = (),
         warnings: bool = False,
+        skip=None,
     ) -> tuple[Event, ...]:
         await self.shelf.answering("events")
         chosen = (one for one in self.shelf.happened if one.reason not in without and (one.warning or not warnings))

@@ -68,6 +68,17 @@ async def test_an_old_button_that_is_shown_again_is_as_new(sql: SqlStores) -> No
     assert await store.ledger.button(stored.id) == stored
 
 
+async def test_a_button_is_as_old_as_its_own_message(sql: SqlStores) -> None:
+    ledger = store_on(sql.database, outbox=True).ledger
+    for key in ("m1", "m2"):
+        await ledger.store_buttons((Button("Undo", "undo myapp"),), key)
+
+    async with sql.database.read() as connection:
+        first, second = await connection.scalars(select(buttons.c.touched).order_by(buttons.c.id))
+
+    assert first < second
+
+
 async def test_more_than_one_transaction_holds_goes_too(sql: SqlStores) -> None:
     store = store_on(sql.database, outbox=True)
     for start in range(0, 2_500, 500):

@@ -8,6 +8,7 @@ from collections.abc import Iterable
 from dataclasses import replace
 
 from bot.core.cluster import Reader
+from bot.core.fan_out import both
 from bot.core.masking import secrets_in, without
 from bot.core.objects.lookup import PermittedReads
 from bot.core.pod import Event
@@ -24,10 +25,18 @@ async def events_of(
     known = list(workloads)
     if not known:
         return ()
-    found = await asyncio.gather(*(subjects(reader, workload, reads) for workload in known))
-    events = await reader.events.list(namespace, [subject for some in found for subject in some], warnings=warnings)
+    about: set[tuple[str, str]] = set()
+
+    async def find() -> None:
+        about.update(*await asyncio.gather(*(subjects(reader, workload, reads) for workload in known)))
+
+    def unrelated(subject: tuple[str, str]) -> bool:
+        return bool(about) and subject not in about
+
+    # Both at once. Events that arrive before their subjects are known are filtered afterwards.
+    _, events = await both(find(), reader.events.list(namespace, warnings=warnings, skip=unrelated))
     secrets = secrets_in(*(workload.manifest for workload in known))
-    return tuple(replace(event, message=without(event.message, secrets)) for event in events)
+    return tuple(replace(one, message=without(one.message, secrets)) for one in events if (one.kind, one.name) in about)
 
 
 async def subjects(reader: Reader, workload: Workload, reads: PermittedReads) -> tuple[tuple[str, str], ...]:

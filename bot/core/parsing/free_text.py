@@ -48,9 +48,8 @@ class FreeTextReader:
 
     def __init__(self, grammar: CommandParser) -> None:
         self._grammar = grammar
-        reader = WordReader(grammar)
-        self._phrases = reader.phrases
-        self.readings = reader.readings
+        self._reader = WordReader(grammar)
+        self.readings = self._reader.readings
 
     def meant(self, words: Sequence[Token], names: KnownNames, *, guess: bool = True) -> Parsed | None:
         """The one command that the words mean, None where they mean none; without `guess`, every word must be known.
@@ -117,7 +116,8 @@ class FreeTextReader:
     def _refusal(self, answer: tuple[str, str, str], words: Sequence[Token], names: KnownNames) -> UsageError:
         """Return the refusal of an unsupported command, with the nearest alternative for the named app."""
         message, hint, line = answer
-        said = [part for word in words for part in re.split("[/:]", word.text.lower())]
+        named = () if line.startswith("help ") else words  # help takes no app
+        said = [part for word in named for part in re.split("[/:]", word.text.lower())]
         about = next((word for word in said if word in names.apps or names.pod_owner(word)), "")
         found = [self.readings(tokens(f"{line} {name}"), names) for name in (about, names.pod_owner(about) or about)]
         choices = dict.fromkeys(_choice(readings[0].parsed) for readings in found if readings)
@@ -132,7 +132,7 @@ class FreeTextReader:
         said = [word.text.lower().rstrip(END) for word in words[:end]]
         named = len(self._grammar.find(words)[1])
         sizes = range(min(LONGEST_PHRASE, len(said)), len(words) - named, -1)
-        if _SPOKEN.intersection(said) or any(tuple(said[:size]) in self._phrases for size in sizes):
+        if _SPOKEN.intersection(said) or any(tuple(said[:size]) in self._reader.phrases for size in sizes):
             return True
         if parsed.command.name in ("get", "show") and len(said) > 2 and said[2] in _ABOUT_APPS:
             return True

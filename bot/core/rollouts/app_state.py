@@ -126,6 +126,8 @@ def versions(app: App) -> tuple[str, ...]:
 
 def main_container(workload: Workload, app: str) -> Container:
     """The container that a deploy would change, else the first."""
+    if len(workload.containers) == 1:
+        return workload.containers[0]
     return obvious(workload, app) or next(container for container in workload.containers if not container.init)
 
 

@@ -3,15 +3,12 @@
 from collections import Counter
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
-from typing import Final, TypeAlias
+from typing import TypeAlias
 
 from bot.core.errors import Ambiguous, Choice, NotFound, Refused
 from bot.core.image import Image
-from bot.core.json_values import pick
 from bot.core.text.suggest import did_you_mean, listed, nearest
 from bot.core.workload import App, Container, Kind, Workload
-
-_DEFAULT_CONTAINER: Final = 'spec.template.metadata.annotations."kubectl.kubernetes.io/default-container"'
 
 LineFor: TypeAlias = Callable[[str, str], str]
 """The same command line again, for another app or workload and with a container ("" for none)."""
@@ -98,9 +95,8 @@ def obvious(workload: Workload, app: str) -> Container | None:
     An app's own files may come from an init container that is named like it, beside a general runtime.
     """
     regular = [container for container in workload.containers if not container.init]
-    default = pick(workload.manifest, _DEFAULT_CONTAINER)
     for candidates in (regular, workload.containers):
-        for name in (default, app, workload.name):
+        for name in (workload.default_container, app, workload.name):
             if named := next((container for container in candidates if container.name == name), None):
                 return named
     return regular[0] if len(regular) == 1 else None
