@@ -106,7 +106,8 @@ def test_the_script_of_the_readme_ends_well_and_shows_the_main_job() -> None:
     assert "image cannot be pulled" in bad
     assert "v2 still serves 3/3" in bad
     assert "runs v2 again" in undo
-    assert [line.split()[:2] for line in history.splitlines()[3:6]] == [["1", "v1"], ["3", "v-bad"], ["4", "v2"]]
+    table = history.partition("Revisions of myapp")[2]  # the end of the bad deploy may be printed before it
+    assert [line.split()[:2] for line in table.splitlines()[2:5]] == [["1", "v1"], ["3", "v-bad"], ["4", "v2"]]
     lines = ran.stdout.splitlines()
     assert "\x1b" not in ran.stdout
     assert [line for line in lines if line != line.rstrip() or len(line) > 100] == []

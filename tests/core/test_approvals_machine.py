@@ -121,16 +121,20 @@ async def test_from_every_state_every_step_keeps_the_rules(quorum: int) -> None:
     waiting: list[tuple[str, ...]] = [()]
     while waiting:
         way = waiting.pop(0)
+        room = None
         for step in STEPS:
-            room = Room(quorum)
-            await room.begins()
-            for taken in way:
-                await room.takes(taken)
+            if room is None:
+                room = Room(quorum)
+                await room.begins()
+                for taken in way:
+                    await room.takes(taken)
             before = await room.state()
             await room.takes(step)
             after = await room.state()
             ends.add((await room.record()).state)
             _moves(before, after)
+            if after != before or step == "beside":  # otherwise the room serves the next step too
+                room = None
             if after not in seen:
                 seen.add(after)
                 waiting.append((*way, step))

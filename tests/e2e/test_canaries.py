@@ -39,7 +39,8 @@ class Aviary:
 
     def assert_nothing_got_out(self) -> None:
         texts = [(where, read()) for where, read in self.surfaces]
-        telling = [(where, line[:400]) for where, text in texts for line in text.splitlines() if FLOCK.found_in(line)]
+        lines = {(where, line) for where, text in texts for line in text.splitlines()}
+        telling = [(where, line[:400]) for where, line in lines if FLOCK.found_in(line)]
         assert telling == []
         assert [(where, names) for where, text in texts if (names := FLOCK.found_in(text))] == []
 

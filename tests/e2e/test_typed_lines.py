@@ -2,10 +2,12 @@
 
 import re
 
+import pytest
 from rigs.chat import Bot
 from rigs.interpreted_lines import misunderstood, rows, understood
 
 from bot.core.command import Query
+from bot.kube.transport import Transport
 
 KINDS = {
     word: spellings.split()[0]
@@ -20,10 +22,24 @@ KINDS = {
 }  # fmt: skip
 
 
+@pytest.fixture
+def remembered_reads(monkeypatch) -> None:
+    """Send each read once: a thousand lines look up the same names, and none of them is run."""
+    send, answers = Transport.send, {}
+
+    async def remembered(transport, request, identity):
+        key = transport.cluster, request.target, request.accept, request.body, repr(identity)
+        answers[key] = answers.get(key) or await send(transport, request, identity)
+        return answers[key]
+
+    monkeypatch.setattr(Transport, "send", remembered)
+
+
 async def test_lines_as_people_type_them_are_understood(bot: Bot) -> None:
     assert await misunderstood(bot, "typed_lines.tsv") == []
 
 
+@pytest.mark.usefixtures("remembered_reads")
 async def test_of_what_people_type_nearly_all_is_understood(bot: Bot) -> None:
     """At least 95 of 100 lines run, or are answered with a button for what was meant; the others change nothing."""
     lines = [means for _, means in rows("people_lines.tsv")]
@@ -33,6 +49,7 @@ async def test_of_what_people_type_nearly_all_is_understood(bot: Bot) -> None:
     assert sum(not means.startswith("SAY ") for means in lines) / len(lines) >= 0.95
 
 
+@pytest.mark.usefixtures("remembered_reads")
 async def test_nearly_all_lines_of_other_writers_are_understood_and_none_makes_a_wrong_change(bot: Bot) -> None:
     known: dict[str, str] = {}
 
