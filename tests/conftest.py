@@ -11,6 +11,7 @@ from hypothesis import settings as hypothesis_settings
 from rigs.cached_history import remember
 from rigs.cached_tables import migrate_once
 from rigs.chat import Bot
+from rigs.warm_start import warm_command
 
 from bot.cli.chat import demo_pipeline
 from bot.demo.clusters import DemoClusters
@@ -38,7 +39,7 @@ def pytest_sessionstart() -> None:
         os.environ.pop(name, None)
     remember()
     migrate_once()
-    gc.set_threshold(20_000, 5, 5)  # at its usual pace the collector takes a twelfth of the tests' time
+    gc.set_threshold(50_000, 5, 10)  # at its usual pace the collector takes a twelfth of the tests' time
 
 
 def pytest_collection_finish() -> None:
@@ -51,6 +52,13 @@ def _logs_as_at_the_start() -> Iterator[None]:
     """What a test set up for its logs, perhaps on a stream that is closed by now, is not the next one's."""
     yield
     structlog.reset_defaults()
+
+
+@pytest.fixture(scope="session")
+def steersman() -> Iterator[list[str]]:
+    """The command, for tests that need a process of its own and are not about its start."""
+    with warm_command() as command:
+        yield command
 
 
 @pytest.fixture

@@ -1,6 +1,7 @@
 """Every import contract of pyproject.toml is broken on a scratch copy and must say so; the real tree keeps them all."""
 
 import ast
+import os
 import re
 import shutil
 import subprocess
@@ -83,10 +84,11 @@ BREACHES = [
 ]
 
 
-def lint_imports(root: Path, *options: str) -> tuple[int, str]:
+def lint_imports(root: Path) -> tuple[int, str]:
     ran = subprocess.run(
-        [Path(sys.executable).with_name("lint-imports"), "--no-logo", "--no-cache", *options],
+        [Path(sys.executable).with_name("lint-imports"), "--no-logo", "--no-cache"],
         cwd=root,
+        env={**os.environ, "COLUMNS": "500"},
         capture_output=True,
         text=True,
         timeout=60,
@@ -96,12 +98,19 @@ def lint_imports(root: Path, *options: str) -> tuple[int, str]:
 
 
 @pytest.fixture(scope="module")
-def scratch(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    tmp_path = tmp_path_factory.mktemp("contracts")
+def report(tmp_path_factory: pytest.TempPathFactory) -> dict[str, str]:
+    """What is said about each broken contract, by its name, of a copy with all the bad lines."""
+    scratch = tmp_path_factory.mktemp("contracts")
     for package in ("bot", "commands"):
-        shutil.copytree(ROOT / package, tmp_path / package, ignore=shutil.ignore_patterns("__pycache__"))
-    shutil.copy(ROOT / "pyproject.toml", tmp_path)
-    return tmp_path
+        shutil.copytree(ROOT / package, scratch / package, ignore=shutil.ignore_patterns("__pycache__"))
+    shutil.copy(ROOT / "pyproject.toml", scratch)
+    for _, file, line in BREACHES:
+        with (scratch / file).open("a") as source:
+            source.write(f"\n{line}\n")
+    code, said = lint_imports(scratch)
+    assert code == 1, said
+    _, *sections = re.split(r"^(.+)\n-+\n", said, flags=re.MULTILINE)
+    return dict(zip(sections[::2], sections[1::2], strict=True))
 
 
 def test_the_tree_keeps_every_contract() -> None:
@@ -112,19 +121,14 @@ def test_the_tree_keeps_every_contract() -> None:
 
 
 @pytest.mark.parametrize(("contract", "file", "line"), BREACHES)
-def test_a_forbidden_import_breaks_its_contract(scratch: Path, contract: str, file: str, line: str) -> None:
-    with (scratch / file).open("a") as source:
-        source.write(f"\n{line}\n")
+def test_a_forbidden_import_breaks_its_contract(report: dict[str, str], contract: str, file: str, line: str) -> None:
+    importer = file.removesuffix(".py").removesuffix("/__init__").replace("/", ".")
+    module = line.split()[1]
+    target = module if module.startswith("bot.") else module.partition(".")[0]
+    # By itself, not as a link of a longer chain. A new module breaks its contract by having no place.
+    breach = rf"{importer} -> {target}\S* \(l\..*\)\n(?! )" if (ROOT / file).exists() else rf"{importer}$"
 
-    try:
-        code, said = lint_imports(scratch, "--contract", contract)
-    finally:
-        (scratch / file).unlink()
-        if (ROOT / file).exists():
-            shutil.copy(ROOT / file, scratch / file)
-
-    assert code == 1
-    assert re.search(rf"^{re.escape(CONTRACTS[contract]['name'])} BROKEN", said, re.MULTILINE), said
+    assert re.search(rf"^- +{breach}", report[CONTRACTS[contract]["name"]], re.MULTILINE)
 
 
 def test_every_contract_is_proved_by_a_breach() -> None:

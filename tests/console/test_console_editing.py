@@ -1,15 +1,12 @@
 """The form of `config edit` at a terminal: the text is edited in place until it can be saved."""
 
-import sys
-
 from rigs.pty import terminal
 
-DEMO = [sys.executable, "-m", "bot", "demo"]
 ENTER, BACKSPACE, CTRL_C, SAVE = "\r", "\x7f", "\x03", "\x1b\r"
 
 
-def test_a_text_is_edited_in_place_until_it_can_be_saved() -> None:
-    with terminal(DEMO, {}) as screen:
+def test_a_text_is_edited_in_place_until_it_can_be_saved(steersman) -> None:
+    with terminal([*steersman, "demo"], {}) as screen:
         screen.sees("Press Enter to run")
         screen.types("config edit myapp" + ENTER)
         screen.sees("[2] Edit feature-flags.properties")
@@ -25,8 +22,8 @@ def test_a_text_is_edited_in_place_until_it_can_be_saved() -> None:
         screen.sees("myapp restarted with the edited feature-flags.properties")
 
 
-def test_ctrl_c_leaves_the_text_as_it_is() -> None:
-    with terminal(DEMO, {}) as screen:
+def test_ctrl_c_leaves_the_text_as_it_is(steersman) -> None:
+    with terminal([*steersman, "demo"], {}) as screen:
         screen.sees("Press Enter to run")
         screen.types("config edit myapp nginx.conf" + ENTER)
         screen.sees("[1] Edit nginx.conf")

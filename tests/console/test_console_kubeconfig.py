@@ -15,7 +15,7 @@ from bot.core.ledger import Record
 from bot.demo.clusters import DemoClusters
 from bot.demo.objects import Json
 
-STEERSMAN = [sys.executable, "-m", "bot", "console"]
+STEERSMAN = [sys.executable, "-m", "bot"]
 ENTER, CTRL_D = "\r", "\x04"
 
 
@@ -40,10 +40,11 @@ def image(world: DemoClusters, cluster: str = "dev") -> str:
     return str(containers[0]["image"])
 
 
-async def runs(folder: Path, script: str, *options: str) -> tuple[int, str, str]:
+async def runs(command: list[str], folder: Path, script: str, *options: str) -> tuple[int, str, str]:
     """Exit code, output and errors of a console with a script; the clusters go on meanwhile."""
     process = await asyncio.create_subprocess_exec(
-        *STEERSMAN,
+        *command,
+        "console",
         *options,
         stdin=asyncio.subprocess.PIPE,
         stdout=asyncio.subprocess.PIPE,
@@ -54,9 +55,9 @@ async def runs(folder: Path, script: str, *options: str) -> tuple[int, str, str]
     return process.returncode or 0, out.decode(), err.decode()
 
 
-async def test_at_a_terminal_no_changes_nothing_and_yes_writes(world: DemoClusters, folder: Path) -> None:
+async def test_at_a_terminal_no_changes_nothing_and_yes_writes(steersman, world: DemoClusters, folder: Path) -> None:
     def a_person() -> int:
-        with terminal([*STEERSMAN, "--context", "dev"], environ(folder)) as screen:
+        with terminal([*steersman, "console", "--context", "dev"], environ(folder)) as screen:
             screen.sees("dev/shop · as the kubeconfig's own user · every write is confirmed")
             screen.types("deploy myapp v2" + ENTER)
             screen.sees("+ image: myapp:v2")
@@ -83,9 +84,11 @@ async def test_at_a_terminal_no_changes_nothing_and_yes_writes(world: DemoCluste
     assert [record.kind for record in await audit(folder)] == ["CANCELLED", *["STARTED", "DONE"] * 2]
 
 
-async def test_what_was_typed_before_the_question_does_not_answer_it(world: DemoClusters, folder: Path) -> None:
+async def test_what_was_typed_before_the_question_does_not_answer_it(
+    steersman, world: DemoClusters, folder: Path
+) -> None:
     def a_hasty_person() -> None:
-        with terminal([*STEERSMAN, "--context", "dev"], environ(folder)) as screen:
+        with terminal([*steersman, "console", "--context", "dev"], environ(folder)) as screen:
             screen.sees("▸")
             screen.types(f"deploy myapp v2{ENTER}y{ENTER}")
             screen.sees("Apply? [y/N]")
@@ -98,7 +101,7 @@ async def test_what_was_typed_before_the_question_does_not_answer_it(world: Demo
 
 
 async def test_a_script_without_yes_changes_nothing_and_says_so(world: DemoClusters, folder: Path) -> None:
-    code, out, err = await runs(folder, "deploy myapp v2\nstatus myapp\n@bob whoami\n", "--context", "dev")
+    code, out, err = await runs(STEERSMAN, folder, "deploy myapp v2\nstatus myapp\n@bob whoami\n", "--context", "dev")
 
     assert (code, err) == (0, "")
     assert "Not applied: a script confirms nothing by itself. Run it with --yes." in out
@@ -108,8 +111,10 @@ async def test_a_script_without_yes_changes_nothing_and_says_so(world: DemoClust
     assert await audit(folder) == []
 
 
-async def test_a_script_with_yes_writes_and_each_write_is_in_the_audit(world: DemoClusters, folder: Path) -> None:
-    code, out, err = await runs(folder, "deploy myapp v2\nscale myapp 5\n", "--context", "dev", "--yes")
+async def test_a_script_with_yes_writes_and_each_write_is_in_the_audit(
+    steersman, world: DemoClusters, folder: Path
+) -> None:
+    code, out, err = await runs(steersman, folder, "deploy myapp v2\nscale myapp 5\n", "--context", "dev", "--yes")
 
     assert (code, err) == (0, "")
     assert "[1] Confirm" not in out
@@ -123,17 +128,17 @@ async def test_a_script_with_yes_writes_and_each_write_is_in_the_audit(world: De
     ]
     assert written[0].diff == ("deployment/myapp", "- image: myapp:v1", "+ image: myapp:v2")
 
-    await runs(folder, "deploy myapp v3\n", "--context", "dev", "--yes")
+    await runs(steersman, folder, "deploy myapp v3\n", "--context", "dev", "--yes")
 
     assert (await audit(folder))[:4] == written
     assert (await audit(folder))[4].detail == "Deploy myapp v3"
     assert (folder / "state" / "dev.db").stat().st_mode & 0o777 == 0o600
 
 
-async def test_without_an_audit_nothing_is_written(world: DemoClusters, folder: Path) -> None:
+async def test_without_an_audit_nothing_is_written(steersman, world: DemoClusters, folder: Path) -> None:
     (folder / "state").write_text("a file where the folder should be")
 
-    code, out, err = await runs(folder, "deploy myapp v2\n", "--context", "dev", "--yes")
+    code, out, err = await runs(steersman, folder, "deploy myapp v2\n", "--context", "dev", "--yes")
 
     assert (code, out) == (2, "")
     assert str(folder / "state") in err
@@ -141,9 +146,11 @@ async def test_without_an_audit_nothing_is_written(world: DemoClusters, folder: 
     assert image(world) == "myapp:v1"
 
 
-async def test_a_follow_that_a_console_left_is_taken_up_by_the_next(world: DemoClusters, folder: Path) -> None:
+async def test_a_follow_that_a_console_left_is_taken_up_by_the_next(
+    steersman, world: DemoClusters, folder: Path
+) -> None:
     def leaves() -> None:
-        with terminal([*STEERSMAN, "--context", "dev", "--yes"], environ(folder)) as screen:
+        with terminal([*steersman, "console", "--context", "dev", "--yes"], environ(folder)) as screen:
             screen.sees("▸")
             screen.types(f"deploy myapp v-bad{ENTER}")
             screen.sees("cannot be pulled")
@@ -151,7 +158,7 @@ async def test_a_follow_that_a_console_left_is_taken_up_by_the_next(world: DemoC
             screen.ends()
 
     def comes_back() -> None:
-        with terminal([*STEERSMAN, "--context", "dev", "--yes"], environ(folder)) as screen:
+        with terminal([*steersman, "console", "--context", "dev", "--yes"], environ(folder)) as screen:
             screen.sees("cannot be pulled")
             screen.types(f"undo myapp{ENTER}")
             screen.sees("runs v1 again")
@@ -168,18 +175,20 @@ async def test_a_follow_that_a_console_left_is_taken_up_by_the_next(world: DemoC
     assert endings == {"deploy": "FAILED", "undo": "DONE"}  # the deploy heard of the undo
 
 
-async def test_two_consoles_work_side_by_side(world: DemoClusters, folder: Path) -> None:
+async def test_two_consoles_work_side_by_side(steersman, world: DemoClusters, folder: Path) -> None:
     both = await asyncio.gather(
-        runs(folder, "deploy myapp v2\n", "--context", "dev", "--yes"),
-        runs(folder, "scale search 3\n", "--context", "dev", "--yes"),
+        runs(steersman, folder, "deploy myapp v2\n", "--context", "dev", "--yes"),
+        runs(steersman, folder, "scale search 3\n", "--context", "dev", "--yes"),
     )
 
     assert [(code, err) for code, _, err in both] == [(0, "")] * 2
     assert sorted(record.kind for record in await audit(folder)) == ["DONE", "DONE", "STARTED", "STARTED"]
 
 
-async def test_what_the_cluster_forbids_this_user_is_refused_by_the_cluster(world: DemoClusters, folder: Path) -> None:
-    code, out, _ = await runs(folder, "deploy myapp v2\n", "--context", "prod", "--yes")
+async def test_what_the_cluster_forbids_this_user_is_refused_by_the_cluster(
+    steersman, world: DemoClusters, folder: Path
+) -> None:
+    code, out, _ = await runs(steersman, folder, "deploy myapp v2\n", "--context", "prod", "--yes")
 
     assert code == 0
     assert "The cluster refused: alice may not patch deployments" in out
@@ -198,32 +207,32 @@ async def test_what_the_cluster_forbids_this_user_is_refused_by_the_cluster(worl
     ],
     ids=["anonymous", "as another user", "a plugin that is not there"],
 )
-async def test_a_context_that_is_nobodys_own_is_refused(folder: Path, user: Json, words: str) -> None:
+async def test_a_context_that_is_nobodys_own_is_refused(steersman, folder: Path, user: Json, words: str) -> None:
     kubeconfig = yaml.safe_load((folder / "config").read_text())
     for entry in kubeconfig["users"]:
         entry["user"] = user
     (folder / "config").write_text(yaml.safe_dump(kubeconfig))
 
-    code, out, err = await runs(folder, "pods\n", "--context", "dev")
+    code, out, err = await runs(steersman, folder, "pods\n", "--context", "dev")
 
     assert (code, out) == (2, "")
     assert words in err
     assert "Traceback" not in err
 
 
-async def test_a_context_that_is_not_there_is_answered_with_those_that_are(folder: Path) -> None:
-    code, out, err = await runs(folder, "pods\n", "--context", "dve")
+async def test_a_context_that_is_not_there_is_answered_with_those_that_are(steersman, folder: Path) -> None:
+    code, out, err = await runs(steersman, folder, "pods\n", "--context", "dve")
 
     assert (code, out) == (2, "")
     assert "dve" in err
     assert "dev" in err
 
 
-async def test_a_cluster_that_is_down_is_said_in_a_sentence(folder: Path) -> None:
+async def test_a_cluster_that_is_down_is_said_in_a_sentence(steersman, folder: Path) -> None:
     text = (folder / "config").read_text()
     (folder / "config").write_text(re.sub(r"(https://[^:]+):\d+", r"\1:9", text))
 
-    code, out, err = await runs(folder, "pods\n", "--context", "dev")
+    code, out, err = await runs(steersman, folder, "pods\n", "--context", "dev")
 
     assert "Traceback" not in out + err
     assert (code == 2 and err) or "dev" in out

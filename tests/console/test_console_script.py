@@ -113,14 +113,18 @@ def test_the_script_of_the_readme_ends_well_and_shows_the_main_job() -> None:
     assert [line for line in lines if line != line.rstrip() or len(line) > 100] == []
 
 
-def test_the_width_is_that_of_columns_where_it_is_set() -> None:
-    ran = subprocess.run(DEMO, input="pods\n", capture_output=True, text=True, timeout=60, env={**ENV, "COLUMNS": "60"})
+def test_the_width_is_that_of_columns_where_it_is_set(steersman) -> None:
+    ran = subprocess.run(
+        [*steersman, "demo"], input="pods\n", capture_output=True, text=True, timeout=60, env={**ENV, "COLUMNS": "60"}
+    )
 
     assert max(map(len, ran.stdout.splitlines())) in range(50, 61)
 
 
-def test_bytes_that_are_no_letters_do_not_end_a_script() -> None:
-    ran = subprocess.run(DEMO, input=b"\xff\xfe\x00 \xc3\nwhoami", capture_output=True, timeout=60, env=ENV)
+def test_bytes_that_are_no_letters_do_not_end_a_script(steersman) -> None:
+    ran = subprocess.run(
+        [*steersman, "demo"], input=b"\xff\xfe\x00 \xc3\nwhoami", capture_output=True, timeout=60, env=ENV
+    )
 
     assert (ran.returncode, ran.stderr) == (0, b"")
     assert b"You are @alice." in ran.stdout

@@ -13,9 +13,9 @@ ENTER, TAB, CTRL_C, CTRL_D, CTRL_U = "\r", "\t", "\x03", "\x04", "\x15"
 
 
 @pytest.fixture
-def person() -> Iterator[Terminal]:
+def person(steersman) -> Iterator[Terminal]:
     """Somebody who sees the first step of the tour."""
-    with terminal(DEMO, {}) as screen:
+    with terminal([*steersman, "demo"], {}) as screen:
         screen.sees("Press Enter to run ▸ /k8s")
         yield screen
 
@@ -130,8 +130,8 @@ def test_leaving_names_what_is_not_followed_any_further(person: Terminal) -> Non
     assert "Not followed any further: deploy myapp v-slow" in person.text
 
 
-def test_a_terminal_that_cannot_be_drawn_on_is_spoken_to_in_lines() -> None:
-    with terminal(DEMO, {"TERM": "dumb"}) as screen:
+def test_a_terminal_that_cannot_be_drawn_on_is_spoken_to_in_lines(steersman) -> None:
+    with terminal([*steersman, "demo"], {"TERM": "dumb"}) as screen:
         screen.types("whoami\n")
         screen.sees("You are @alice.")
         screen.types(CTRL_D)
@@ -140,8 +140,8 @@ def test_a_terminal_that_cannot_be_drawn_on_is_spoken_to_in_lines() -> None:
         assert "\x1b" not in screen.text
 
 
-def test_without_colours_there_are_none() -> None:
-    with terminal(DEMO, {"NO_COLOR": "1"}) as screen:
+def test_without_colours_there_are_none(steersman) -> None:
+    with terminal([*steersman, "demo"], {"NO_COLOR": "1"}) as screen:
         screen.sees("Press Enter to run")
         screen.types(ENTER)
         screen.sees("6 apps")

@@ -3,7 +3,6 @@
 import asyncio
 import signal
 import stat
-import sys
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from pathlib import Path
@@ -23,9 +22,9 @@ def is_written(file: Path) -> bool:
 
 
 @asynccontextmanager
-async def demo(file: Path, *more: str) -> AsyncIterator[asyncio.subprocess.Process]:
+async def demo(steersman: list[str], file: Path, *more: str) -> AsyncIterator[asyncio.subprocess.Process]:
     """Run the demo with its input held open; inside, the login is there."""
-    command = [sys.executable, "-m", "bot", "demo", "--kubeconfig", str(file), *more]
+    command = [*steersman, "demo", "--kubeconfig", str(file), *more]
     process = await asyncio.create_subprocess_exec(
         *command, stdin=asyncio.subprocess.PIPE, stdout=asyncio.subprocess.PIPE
     )
@@ -41,10 +40,10 @@ async def demo(file: Path, *more: str) -> AsyncIterator[asyncio.subprocess.Proce
             await process.communicate()
 
 
-async def test_only_its_owner_reads_it_and_it_goes_with_the_demo(tmp_path: Path) -> None:
+async def test_only_its_owner_reads_it_and_it_goes_with_the_demo(steersman, tmp_path: Path) -> None:
     file = tmp_path / "login"
 
-    async with demo(file) as process:
+    async with demo(steersman, file) as process:
         mode = stat.S_IMODE(file.stat().st_mode)
         contexts = [context["name"] for context in yaml.safe_load(file.read_text())["contexts"]]
         await process.communicate(b"")
@@ -56,10 +55,10 @@ async def test_only_its_owner_reads_it_and_it_goes_with_the_demo(tmp_path: Path)
 
 
 @pytest.mark.parametrize("end", [signal.SIGTERM, signal.SIGHUP])
-async def test_it_goes_too_when_the_demo_is_told_to_end(tmp_path: Path, end: signal.Signals) -> None:
+async def test_it_goes_too_when_the_demo_is_told_to_end(steersman, tmp_path: Path, end: signal.Signals) -> None:
     file = tmp_path / "login"
 
-    async with demo(file) as process:
+    async with demo(steersman, file) as process:
         process.send_signal(end)
         await process.wait()
 
@@ -69,10 +68,12 @@ async def test_it_goes_too_when_the_demo_is_told_to_end(tmp_path: Path, end: sig
 
 @needs_kubectl
 @pytest.mark.parametrize("options", [(), ("--policy", POLICY)], ids=["the demo's policy", "a policy of one's own"])
-async def test_kubectl_may_do_everything_and_the_chat_sees_it(tmp_path: Path, options: tuple[str, ...]) -> None:
+async def test_kubectl_may_do_everything_and_the_chat_sees_it(
+    steersman, tmp_path: Path, options: tuple[str, ...]
+) -> None:
     file = tmp_path / "login"
 
-    async with demo(file, *options) as process:
+    async with demo(steersman, file, *options) as process:
         kubectl = Kubectl(file, tmp_path, "prod")
         allowed = await kubectl.run("auth can-i '*' '*' --all-namespaces")
         await kubectl.run("scale deployment/cart-web --replicas=7")

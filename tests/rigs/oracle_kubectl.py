@@ -47,6 +47,7 @@ class Kubectl:
             "PATH": os.environ.get("PATH", ""),
             "HOME": str(home),
             "KUBECONFIG": str(kubeconfig),
+            "GOGC": "off",  # it ends too soon to need a garbage collector
             # A diff is compared as text: the same one everywhere.
             "KUBECTL_EXTERNAL_DIFF": "diff -u -N",
         }
