@@ -127,7 +127,8 @@ def disagreements(fleet: Fleet, found: Books) -> list[str]:
 
 def _is_a_bug(line: str) -> bool:
     """Whether a line of the log tells of a bug. That a database is away, which a test has killed, is no bug."""
-    return "Traceback" in line or ("error" in line and "] does not work " not in line)
+    away = "] does not work " in line or "] error ignored terminating <psycopg.AsyncPipeline [BAD]" in line
+    return "Traceback" in line or ("error" in line and not away)
 
 
 def _lost(fleet: Fleet, found: Books) -> Iterator[str]:
