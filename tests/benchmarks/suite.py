@@ -7,6 +7,7 @@ import platform
 import sys
 import tempfile
 import time
+import timeit
 from collections.abc import AsyncIterator, Callable, Mapping, Sequence
 from pathlib import Path
 from typing import Final
@@ -59,7 +60,7 @@ def main(names: Sequence[str]) -> None:
         sys.exit(f"There is no benchmark {', '.join(unknown)}; there are {', '.join(known)}.")
     left_out = (*_LONG, *(_REPEATED_BY_REAL if binaries() else ()))
     chosen = names or [name for name in BENCHMARKS if name not in left_out]
-    began, load = time.monotonic(), os.getloadavg()[0]
+    began, load, speed = time.monotonic(), os.getloadavg()[0], _reference()
     # One folder for this process and its children, so that what a killed child leaves is removed too.
     with tempfile.TemporaryDirectory(prefix="bench-") as folder:
         Path(folder).chmod(0o711)  # PostgreSQL may run as another user
@@ -71,7 +72,13 @@ def main(names: Sequence[str]) -> None:
             tables.append(asyncio.run(growth.measure()))
     machine = f"{os.cpu_count()} cores ({platform.machine()}), {platform.system()}, Python {platform.python_version()}"
     run = f"load {load:.1f} before and {os.getloadavg()[0]:.1f} after; {(time.monotonic() - began) / 60:.1f} minutes"
-    print(f"Measured on {machine}; {run}.", *tables, sep="\n\n")  # noqa: T201 - a program that prints
+    loop = f"The reference loop took {speed:.1f} ms before and {_reference():.1f} ms after."
+    print(f"Measured on {machine}; {run}. {loop}", *tables, sep="\n\n")  # noqa: T201 - a program that prints
+
+
+def _reference() -> float:
+    """Milliseconds of processor time for fixed work. The speed of a virtual machine varies, and no load shows that."""
+    return 10 * timeit.timeit("sorted({str(i): [i] for i in range(10_000)})", number=100, timer=time.process_time)
 
 
 async def _measured(name: str) -> list[Figure]:
