@@ -4,8 +4,8 @@ from collections.abc import AsyncIterator, Callable, Mapping
 from contextlib import aclosing
 from dataclasses import replace
 from datetime import datetime
-from functools import partial
-from typing import Any
+from functools import lru_cache, partial
+from typing import Any, Final
 
 import msgspec
 
@@ -25,6 +25,8 @@ from bot.kube.request import Address
 from bot.kube.selectors import Selector
 from bot.kube.templates import Template
 from bot.kube.watch import Pace, versions
+
+_LARGEST_CACHED: Final = 16 * 1024  # bytes; a usual workload has 6,000
 
 
 class _RollingUpdate(msgspec.Struct, gc=False):
@@ -185,10 +187,20 @@ def _listed(kind: Kind, cluster: str, manifest_if: Callable[[Workload], bool] | 
     try:
         if manifest_if is None:
             return workload(kind, cluster, msgspec.json.decode(raw))
-        found = _value(kind, cluster, msgspec.json.decode(raw, type=_Workload), {})
+        decode = _without_manifest if len(raw) <= _LARGEST_CACHED else _without_manifest.__wrapped__
+        found = decode(kind, cluster, bytes(raw))
         return replace(found, manifest=msgspec.json.decode(raw)) if manifest_if(found) else found
     except (msgspec.DecodeError, UnicodeDecodeError):
         raise _unreadable(kind, cluster) from None  # the decoder's message may quote the body
+
+
+@lru_cache(maxsize=512)
+def _without_manifest(kind: Kind, cluster: str, body: bytes) -> Workload:
+    """Decode a workload. Most commands list the same unchanged ones.
+
+    The cache key is the text that the cluster has just sent to this person, so no result is stale or another person's.
+    """
+    return _value(kind, cluster, msgspec.json.decode(body, type=_Workload), {})
 
 
 def _unreadable(kind: Kind, cluster: str) -> Unavailable:

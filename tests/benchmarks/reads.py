@@ -56,8 +56,9 @@ async def compared(
                 for _ in range(ROUNDS + 1):
                     ours.append((await alice.types(line)).last)
                     theirs.append(other.takes(same).wall)
-                # The first round only warms up: connections here, discovery there.
+                # The first round only warms up: connections and decoded workloads here, discovery there.
                 mine, its = statistics.median(ours[1:]), statistics.median(theirs[1:])
                 detail = f"{Unit.MILLISECONDS.show(mine)} against {Unit.MILLISECONDS.show(its)}"
+                detail += f"; the first time {Unit.MILLISECONDS.show(ours[0])}"
                 what = f"{on}`{line}` / `kubectl {same}`"
                 yield Figure(what, Unit.RATIO, mine / its, budget, detail, note)

@@ -3,7 +3,7 @@
 import asyncio
 
 import pytest
-from rigs.whole_bot import deployment, small_world, whole_bot
+from rigs.whole_bot import deployment, small_world, unbind, whole_bot
 
 from bot.demo import admission
 
@@ -61,3 +61,17 @@ async def test_an_app_has_only_its_own_events_whichever_answer_comes_first(first
 
     assert "pod/web-" in answer.text
     assert "other" not in answer.text
+
+
+async def test_a_second_list_of_apps_shows_what_changed_and_needs_its_own_rights() -> None:
+    async with small_world("web") as world, whole_bot(world) as whole:
+        first = await whole.bot.says("apps")
+        await whole.bot.says("deploy web v2")
+        second = await whole.bot.says("apps")
+        unbind(world, "steersman:viewer", "steersman:deployer")
+        third = await whole.bot.says("apps")
+
+    assert "\nweb  v1  " in first.text
+    assert "\nweb  v2  " in second.text
+    assert "may not list" in third.text
+    assert "web" not in third.text
