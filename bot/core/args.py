@@ -266,6 +266,7 @@ class ChangeArgs(Args):
             metavar="why",
         ),
     ] = ""
+    dry_run: Annotated[bool, Opt(help="only show what would change")] = False
 
 
 class AppArgs(PlaceArgs):

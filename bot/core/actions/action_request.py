@@ -5,6 +5,7 @@ from typing import Self
 
 from bot.core.args import ChangeArgs
 from bot.core.command import Action, Context
+from bot.core.parsing import usage
 from bot.core.parsing.command_parser import Parsed
 from bot.core.plan import Plan
 from bot.core.text.tokenizer import quote
@@ -27,16 +28,24 @@ class ActionRequest:
 
     @property
     def wishes(self) -> ChangeArgs:
-        """Return the reason, and whether to use break-glass."""
+        """Return the reason, whether to use break-glass, and whether this is a dry run."""
         args = self.parsed.args
         return args if isinstance(args, ChangeArgs) else ChangeArgs()
 
     def wished(self, line: str) -> str:
-        """Add this request's reason and break-glass option to the line of a follow-up button."""
+        """Add this request's reason, break-glass and dry run to the line of a follow-up button."""
+        if self.wishes.dry_run and "--dry-run" not in line and self._is_change(line):
+            line = f"{line} --dry-run"
         if not line.startswith(f"{self.action.name} "):
             return line
         said = (("--reason", self.wishes.reason), ("--break-glass", self.wishes.break_glass))
         return " ".join([line, *(f"{name} {quote(text)}" for name, text in said if text and name not in line)])
+
+    def drop_dry_run(self) -> Self:
+        """Return the request that makes the change which this one only shows."""
+        args = self.parsed.args.model_copy(update={"dry_run": False})
+        line = usage.line(self.action, args, self.context.registry.names)
+        return replace(self, parsed=replace(self.parsed, args=args, line=line))
 
     def placed_for(self, plan: Plan) -> Self:
         """Return the request at a place that its plan changes: manifests may name other namespaces than the line."""
@@ -44,3 +53,8 @@ class ActionRequest:
         if not places or self.context.place in places:
             return self
         return replace(self, context=replace(self.context, place=places[0]))
+
+    def _is_change(self, line: str) -> bool:
+        words, registry = line.split(), self.context.registry
+        command = registry.find(" ".join(words[:2])) or registry.find(" ".join(words[:1]))
+        return command is not None and issubclass(command.args, ChangeArgs)

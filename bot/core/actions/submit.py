@@ -14,6 +14,7 @@ from typing import Final, TypeAlias, assert_never
 from bot.core.actions import approval_card
 from bot.core.actions.action_request import ActionRequest
 from bot.core.actions.approvals import approver_mention, closed_to_break_glass, judged
+from bot.core.actions.dry_run import describe_dry_run
 from bot.core.actions.duplicates import waiting_already
 from bot.core.actions.executor import Executor
 from bot.core.actions.former_values import storable, with_undo
@@ -97,6 +98,9 @@ class ActionSubmitter:
         record = new_record(self._new_id(), call, offer)
         decision = self.judge(call, offer)
         held = await self.held_up(call, record)
+        if call.wishes.dry_run:
+            await self._show_dry_run(record, call, offer, decision, held, voice)
+            return
         if record.break_glass:
             await self._break_glass(record, call, offer, decision, held, voice)
             return
@@ -250,6 +254,20 @@ class ActionSubmitter:
         before: Record | None = None,
     ) -> ActionRecord:
         return await self._ledger.begin(replace(record, state=state), audit, messages, before=before)
+
+    async def _show_dry_run(
+        self,
+        record: ActionRecord,
+        call: ActionRequest,
+        offer: Proposal,
+        decision: PolicyDecision,
+        held: HeldUp | None,
+        responder: Responder,
+    ) -> None:
+        if isinstance(decision, Deny):
+            await self._refuse(record, call, offer, responder, _denied(decision.reason, decision.way_out))
+            return
+        await responder(describe_dry_run(call, offer, decision, held.refusal if held else None))
 
     async def _break_glass(
         self,
