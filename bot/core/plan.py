@@ -259,6 +259,8 @@ class Preview:
 
     changes: tuple[ObjectChange, ...]
     warnings: tuple[str, ...] = ()
+    notes: tuple[Note, ...] = field(default=(), metadata=ADDED)
+    """What the objects say about other tools that manage them."""
 
 
 def same(uid: str, manifest: Json, *paths: str) -> Same:
