@@ -3,11 +3,13 @@
 import asyncio
 from collections.abc import Sequence
 from dataclasses import replace
-from typing import Annotated
+from typing import Annotated, Self
 
-from bot.core.args import AppArgs, ChangeArgs, Opt
+from pydantic import model_validator
+
+from bot.core.args import AppRef, Arg, ChangeArgs, Opt, PlaceArgs
 from bot.core.command import Action, Context, action
-from bot.core.errors import Choice, Refused, SteersmanError
+from bot.core.errors import Choice, Refused, SteersmanError, UsageError
 from bot.core.image import version_of
 from bot.core.ledger import ActionRecord
 from bot.core.objects.managed_fields import FieldsEdit, describe_fields
@@ -15,6 +17,7 @@ from bot.core.plan import Plan, Risk, TakenBack
 from bot.core.reply import Button, Buttons, Reply, Style, Text, Tone
 from bot.core.rights import CHANGE_PODS
 from bot.core.rollouts.app_state import main_container
+from bot.core.rollouts.own_change import find_own_change, offer_own_change
 from bot.core.rollouts.recent_changes import WorkloadHistory, is_undo, newest_values
 from bot.core.rollouts.rollback import wait_until_observed
 from bot.core.rollouts.version_undo import (
@@ -29,25 +32,39 @@ from bot.core.text.durations import ago
 from bot.core.workload import Workload
 
 
-class UndoArgs(ChangeArgs, AppArgs):
+class UndoArgs(ChangeArgs, PlaceArgs):
     """Take back the newest change, or go back to a version."""
 
+    app: Annotated[AppRef | None, Arg(help="app, or deploy/…, sts/…, ds/…", metavar="app")] = None
     to: Annotated[str, Opt("--to", help="go back to this version", metavar="v1")] = ""
     from_version: Annotated[str, Opt("--from", help="refuse unless this version runs now", metavar="v2")] = ""
     change: Annotated[str, Opt(help="take back exactly this action, by its id", metavar="id")] = ""
+    mine: Annotated[bool, Opt(help="only your own newest change; needs no app")] = False
+
+    @model_validator(mode="after")
+    def _check_combination(self) -> Self:
+        if self.app is None and not self.mine:
+            raise UsageError("`undo` needs <app>.", field="app")
+        if self.mine and (self.to or self.from_version or self.change):
+            raise UsageError("`--mine` cannot be combined with `--to`, `--from` or `--change`.", field="mine")
+        return self
 
 
 @action(
     "undo",
     risk=Risk.CHANGE,
     needs=CHANGE_PODS,
-    examples=("undo myapp", "undo myapp to v1", "undo deploy/myapp on prod", "undo sts/db -n data"),
+    examples=("undo myapp", "undo myapp to v1", "undo --mine", "undo deploy/myapp on prod", "undo sts/db -n data"),
     aliases=("rollback",),
 )
 async def undo(ctx: Context, args: UndoArgs) -> Plan | Reply:
     """Find out what is to be taken back; the question where that is not clear has a button for each answer."""
-    again = f"undo {args.app} {ctx.at()}"
+    if args.app is None:
+        return await offer_own_change(ctx, here=bool(args.where))
+    again = f"undo {args.app}{' --mine' if args.mine else ''} {ctx.at()}"
     histories = await asyncio.gather(*(_history(ctx, workload, again) for workload in ctx.app.workloads))
+    if args.mine and not (own := find_own_change(ctx, str(args.app), histories)).takes_back:
+        return await _take_back(ctx, args, own, histories)
     if args.change:
         return await _take_back(ctx, args, await ctx.ledger.action(args.change), histories)
     if args.to:

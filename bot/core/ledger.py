@@ -219,7 +219,10 @@ class Fate(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class RevisionFate:
-    """The fate of one revision of one workload. `revision` is its stable name (ReplicaSet, ControllerRevision)."""
+    """The fate of one revision of one workload. `revision` is its stable name (ReplicaSet, ControllerRevision).
+
+    `number` tells its runs apart: the cluster gives a revision a new number each time it returns. 0 if not known.
+    """
 
     uid: str
     revision: str
@@ -227,6 +230,7 @@ class RevisionFate:
     at: datetime
     actor: Actor | None = None
     action: str = ""
+    number: int = field(default=0, metadata=ADDED)
 
 
 class LedgerReader(Protocol):

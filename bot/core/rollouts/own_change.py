@@ -1,0 +1,77 @@
+"""Find the requester's own newest change, for `undo --mine`."""
+
+from collections.abc import Sequence
+from typing import Final
+
+from bot.core.command import Context
+from bot.core.errors import Choice, Refused
+from bot.core.ledger import ActionRecord, Span
+from bot.core.objects.managed_fields import FieldsEdit, describe_fields
+from bot.core.reply import Button, Buttons, Note, Reply, Style, Tone
+from bot.core.rollouts.recent_changes import WorkloadHistory, newest_values
+from bot.core.text.durations import ago
+from bot.core.workload import Kind
+
+_MOST_RECORDS: Final = 200
+_SKIPPED: Final = frozenset({"rollout restart", "rollout pause", "rollout resume"})
+_OWN_UNDO: Final = frozenset({"apply", "delete", "secret set", "secret unset"})  # `undo` cannot take these back
+_WORKLOAD_KINDS: Final = frozenset(kind.kind for kind in Kind)
+
+
+async def offer_own_change(ctx: Context, *, here: bool) -> Reply:
+    """Name the requester's newest change of any app, with a button that takes it back.
+
+    With `here`, only changes at the place of the request count. Raises Refused if there is none.
+    """
+    span = Span(actor=ctx.actor.id, places=(ctx.place,) if here else (), limit=_MOST_RECORDS)
+    started = [record.action for record in reversed(await ctx.ledger.records(span)) if record.kind == "STARTED"]
+    for action_id in started:
+        change = await ctx.ledger.action(action_id)
+        if not _is_own_change(ctx, change):
+            continue
+        headline = f"Your newest change: {change.summary} in {change.place}, {ago(change.ran, ctx.now)}."
+        of_app = change.names and any(target.kind in _WORKLOAD_KINDS for target in change.targets)
+        if not of_app or change.command in _OWN_UNDO:
+            return Reply(headline, Tone.WAIT, (Note("If it can be taken back, its message has an Undo button."),))
+        line = f"undo {change.names[0]} --mine --cluster {change.place.cluster} -n {change.place.namespace}"
+        return Reply(headline, Tone.WAIT, (Buttons((Button("Undo", line, Style.PRIMARY),)),))
+    raise Refused(f"I know of no change of yours{f' in {ctx.place}' if here else ''}.", hint="Nothing was changed.")
+
+
+def find_own_change(ctx: Context, app: str, histories: Sequence[WorkloadHistory]) -> ActionRecord:
+    """Return the requester's newest change of an app. Raises Refused if there is none, or if another came after it."""
+    own = [action for history in histories for action in history.actions if _is_own_change(ctx, action)]
+    newest = (Choice("Undo the newest change", f"undo {app} {ctx.at()}"),)
+    if not own:
+        raise Refused(f"I know of no change of yours to {app}.", hint="Nothing was changed.", choices=newest)
+    change = max(own, key=lambda action: action.ran)
+    if later := _describe_later_change(change, histories):
+        raise Refused(
+            f"Another change of {app} came after yours: {later}.",
+            hint=f"Yours was: {change.summary}, {ago(change.ran, ctx.now)}. Nothing was changed.",
+            choices=newest,
+        )
+    return change
+
+
+def _is_own_change(ctx: Context, action: ActionRecord) -> bool:
+    return action.actor.id == ctx.actor.id and action.wrote and action.command not in _SKIPPED
+
+
+def _describe_later_change(change: ActionRecord, histories: Sequence[WorkloadHistory]) -> str:
+    """Say who changed the app after this change, and how; "" if it is the newest."""
+    actions = [action for history in histories for action in history.actions]
+    later = [
+        action for action in actions if action.wrote and action.command not in _SKIPPED and action.ran > change.ran
+    ]
+    if last := max(later, key=lambda action: action.ran, default=None):
+        return f"{last.summary}, by @{last.actor.name}"
+    newest = newest_values(histories)
+    if isinstance(newest, FieldsEdit):
+        return f"{newest.who} changed {describe_fields(newest.fields)}"
+    if newest is None:
+        for history in histories:
+            written = history.workload.ref in change.targets and not change.former
+            if history.maker is None and (written or history.since > change.ran):
+                return f"another tool changed {history.workload.label}"
+    return ""
