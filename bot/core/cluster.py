@@ -238,13 +238,18 @@ class Written:
 class Writer(Protocol):
     """One cluster, one identity, for the executor alone. `read` raises `NotFound`; writes raise `Stale` on a 409."""
 
+    @property
+    def manager(self) -> str:
+        """The field manager that the cluster records for these writes."""
+        ...
+
     async def read(self, target: ObjectRef) -> Json: ...
 
     async def send(self, write: ClusterWrite, *, resource_version: str, stamp: Stamp | None, dry_run: bool) -> Written:
         """Send one write with field manager and strict field validation.
 
-        `resource_version` locks the object where it is not empty. With `stamp` the body carries the action-id
-        annotation where possible (not on scale, delete, eviction).
+        `resource_version` locks the object where it is not empty. If `stamp` names an action, the body carries the
+        action-id annotation where possible (not on scale, delete, eviction).
         """
         ...
 

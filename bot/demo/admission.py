@@ -98,7 +98,9 @@ def update(
         _keep_addresses(obj, old)
     fill(resource, obj)
     if by is not None:
-        obj = ownership.record_update(kind.kind, old, obj, by)
+        given = obj["metadata"].get("managedFields")  # a writer may replace the entries
+        owned = {**old, "metadata": {**old["metadata"], "managedFields": given}} if given else old
+        obj = ownership.record_update(kind.kind, owned, obj, by)
     validate(kind, obj, old)
     if resource == "persistentvolumeclaims":
         _check_growth(store, obj, old)

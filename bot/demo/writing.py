@@ -61,7 +61,9 @@ class Writer:
             new = {**copied(old), **({"status": new["status"]} if "status" in new else {}), "metadata": new["metadata"]}
         elif "status" in old and "status" in call.kind.subresources:
             new = {**new, "status": old["status"]}
-        managed = old["metadata"].get("managedFields")
+        # A write to the object itself may replace the entries; one without any keeps them.
+        given = None if call.subresource else new["metadata"].get("managedFields")
+        managed = given or old["metadata"].get("managedFields")
         kept = {**new, "metadata": {**new["metadata"], **({"managedFields": managed} if managed else {})}}
         by = self._manager(call)
         if call.subresource == "status":

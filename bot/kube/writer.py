@@ -88,7 +88,7 @@ class ClusterWriter:
             raise ValueError(f"the manifest of {write.target} has another name")
         if version:
             metadata["resourceVersion"] = version
-        if stamp and not write.target.subresource:
+        if stamp and stamp.action and not write.target.subresource:
             annotations = metadata.get("annotations", {})
             if annotations is None:
                 raise ValueError("a patch that removes all annotations cannot carry the action's id")

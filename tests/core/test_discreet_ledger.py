@@ -31,6 +31,8 @@ def body(*env: Json) -> Json:
 class OneObject:
     """A cluster with one object, which takes no write."""
 
+    manager = "steersman"
+
     def __init__(self) -> None:
         self.manifest: dict[str, Any] = {"metadata": {"uid": "u1"}, **body()}
 

@@ -49,6 +49,7 @@ class StillClock:
 class OneObject:
     """A cluster with one object. `before_send` runs first at every write: it may change the object or raise."""
 
+    manager = "steersman"
     manifest: dict[str, Any]
     before_send: list[Callable[["OneObject"], None]] = field(default_factory=list)
     after_send: list[Callable[["OneObject"], None]] = field(default_factory=list)
@@ -147,7 +148,7 @@ async def test_a_write_is_stamped_and_sent_as_the_person() -> None:
 
     assert backend.manifest["metadata"]["annotations"] == {ANNOTATION: "a1"}
     assert (steps[0].uid, steps[0].generation, backend.sent) == ("u1", 2, ["audit-1"])
-    assert backend.identities == [ALICE]
+    assert backend.identities == [ALICE, ALICE], "for the write and for the release of its fields"
 
 
 async def test_a_status_in_between_is_looked_past() -> None:

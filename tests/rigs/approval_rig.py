@@ -127,6 +127,7 @@ class HurriedClock(HeldClock):
 class Pen:
     thing: FakeObject
     identity: Identity
+    manager = "steersman"
 
     async def read(self, target: ObjectRef) -> Json:
         await asyncio.sleep(0)

@@ -4,7 +4,6 @@ The only place that holds a `Writer`. Nothing is ever overwritten: each target i
 plan was decided from, and sent with the resourceVersion just read.
 """
 
-import asyncio
 from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass
 from functools import partial
@@ -12,7 +11,9 @@ from typing import Final, TypeAlias, assert_never
 
 from bot.core.actions.arrived_writes import Overtaken, carries_action_id, is_applied, last_action_id
 from bot.core.actions.preconditions import CONFLICT_PAUSE, CONFLICT_TRIES, read_expected, resource_version
+from bot.core.actions.previewer import Previewer
 from bot.core.actions.redacting_writer import RedactingWriter
+from bot.core.actions.release import release_fields
 from bot.core.actions.state_writer import StateWriter
 from bot.core.alerts.store import Alerts
 from bot.core.clock import Clock
@@ -31,13 +32,11 @@ from bot.core.errors import (
 )
 from bot.core.json_values import Json, pick
 from bot.core.locks import Holds
-from bot.core.objects.diff import bare, changes, removed
 from bot.core.people import Identity
 from bot.core.plan import (
     Absent,
     Change,
     ClusterWrite,
-    ObjectChange,
     ObjectRef,
     Plan,
     Preview,
@@ -45,6 +44,7 @@ from bot.core.plan import (
     Verb,
     same,
 )
+from bot.core.reply import Note
 from bot.core.schedules.subscriptions import Subscriptions
 
 _BUSY_SECONDS: Final = 30.0  # the longest that a person waits for a server that asks for patience (429)
@@ -54,10 +54,14 @@ _READ_BACK_PAUSE: Final = 1.0
 
 @dataclass(frozen=True, slots=True)
 class Step:
-    """A step that was carried out, and the object after it (empty for one of the bot's own)."""
+    """A step that was carried out, and the object after it (empty for one of the bot's own).
+
+    `warning` says that its fields could not be released.
+    """
 
     write: Change
     manifest: Json
+    warning: Note | None = None
 
     @property
     def uid(self) -> str:
@@ -106,17 +110,16 @@ class Executor:
     ) -> None:
         self._clusters = clusters
         self._state = StateWriter(holds, subscriptions, alerts, clock)
+        self._previewer = Previewer(clusters, self._state, clock)
         self._clock = clock
 
     async def preview(self, plan: Plan, identity: Identity) -> Preview:
         """Ask the API server what every step would do, so that people see refusals and defaults before they confirm."""
-        results = await asyncio.gather(*(self._previewed(step, identity) for step in plan.steps))
-        warnings = dict.fromkeys(warning for _, written in results for warning in written)
-        return Preview(tuple(change for change, _ in results if change.fields), tuple(warnings))
+        return await self._previewer.preview(plan, identity)
 
     async def dry_run(self, identity: Identity, write: ClusterWrite) -> Json:
         """Return the object as one write would leave it. Raises what the write would raise."""
-        _, written = await self._tried(write, identity)
+        _, written = await self._previewer.try_write(write, identity)
         return written.manifest
 
     async def evict(self, pod: ObjectRef, uid: str, identity: Identity, stamp: Stamp | None) -> None:
@@ -141,7 +144,7 @@ class Executor:
                 raise
             except SteersmanError as error:
                 raise Interrupted(error, tuple(done), unsure=isinstance(error, TimedOut)) from error
-            done.append(Step(write, manifest))
+            done.append(await self._release(write, manifest, identity, stamp))
         return tuple(done)
 
     async def resume(
@@ -161,8 +164,14 @@ class Executor:
             except SteersmanError as error:
                 unsure = isinstance(error, Unavailable | Overtaken)
                 raise Interrupted(error, tuple(done), unsure=unsure) from error
-            done.append(Step(write, manifest or {}))
+            done.append(await self._release(write, manifest or {}, identity, stamp))
         return tuple(done)
+
+    async def _release(self, write: Change, manifest: Json, identity: Identity, stamp: Stamp) -> Step:
+        if isinstance(write, StateWrite):
+            return Step(write, manifest)
+        writer = RedactingWriter(self._clusters.writer(write.target.cluster, identity))
+        return Step(write, manifest, await release_fields(writer, write, manifest, stamp, self._clock))
 
     async def _done(
         self, write: Change, identity: Identity, stamp: Stamp, hold: Callable[[str], Awaitable[None]]
@@ -251,31 +260,6 @@ class Executor:
                 if waited > _BUSY_SECONDS:
                     raise
                 await self._clock.sleep(_READ_BACK_PAUSE)
-
-    async def _previewed(self, write: Change, identity: Identity) -> tuple[ObjectChange, tuple[str, ...]]:
-        if isinstance(write, StateWrite):
-            return await self._state.preview(write), ()
-        before, written = await self._tried(write, identity)
-        if before is None and (write.verb is Verb.APPLY or write.target.kind == "Secret"):
-            fields = changes(bare(write.target), written.manifest) or changes(None, written.manifest)
-        else:
-            fields = removed(before) if write.verb in (Verb.DELETE, Verb.EVICT) else changes(before, written.manifest)
-        return ObjectChange(write.target, fields), written.warnings
-
-    async def _tried(self, write: ClusterWrite, identity: Identity) -> tuple[Json | None, Written]:
-        """Return the target now, and the answer to a dry run of the write."""
-        writer = RedactingWriter(self._clusters.writer(write.target.cluster, identity))
-        for attempt in range(CONFLICT_TRIES):
-            before = await read_expected(writer, write)
-            try:
-                return before, await writer.send(
-                    write, resource_version=resource_version(before), stamp=None, dry_run=True
-                )
-            except Stale:
-                if attempt + 1 == CONFLICT_TRIES:
-                    raise
-                await self._clock.sleep(CONFLICT_PAUSE)
-        raise AssertionError("the loop returns or raises")
 
     async def _write(
         self, write: ClusterWrite, identity: Identity, stamp: Stamp, hold: Callable[[str], Awaitable[None]]

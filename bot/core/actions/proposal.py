@@ -3,6 +3,7 @@
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime
+from typing import Self
 
 from bot.core.actions.executor import Step
 from bot.core.actions.replies import change_parts, notes
@@ -41,6 +42,11 @@ class Proposal:
             for part in change_parts(self.preview)
             for line in (part.title, *(f"{sign} {text}" for sign, text in part.lines))
         )
+
+    def add_warnings(self, steps: Sequence[Step]) -> Self:
+        """Return the proposal with what went wrong after its writes, to be shown with every later state."""
+        warnings = tuple(step.warning for step in steps if step.warning)
+        return replace(self, plan=replace(self.plan, notes=(*self.plan.notes, *warnings)))
 
     def pins(self, steps: Sequence[Step], now: datetime) -> tuple[TrackedWrite, ...]:
         """What is followed, pinned to what was written: uid, generation and template from the write's own answer."""

@@ -21,6 +21,10 @@ class RedactingWriter:
         self._writer = writer
         self._known: frozenset[str] = frozenset()
 
+    @property
+    def manager(self) -> str:
+        return self._writer.manager
+
     async def read(self, target: ObjectRef) -> Json:
         manifest = await self._writer.read(target)
         self._known |= secrets_in(manifest)

@@ -48,7 +48,9 @@ def change_parts(preview: Preview) -> tuple[Diff, ...]:
 
 
 def notes(plan: Plan, preview: Preview) -> tuple[Note, ...]:
-    return (*plan.notes, *(Note(f"The API server warns: {warning}", Tone.WARN) for warning in preview.warnings))
+    """Return what a person should know about a change, each sentence once."""
+    warnings = (Note(f"The API server warns: {warning}", Tone.WARN) for warning in preview.warnings)
+    return tuple({note.text: note for note in (*plan.notes, *preview.notes, *warnings)}.values())
 
 
 def _who_said_no(error: SteersmanError) -> str:

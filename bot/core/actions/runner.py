@@ -138,6 +138,7 @@ class ActionRunner:
                 await self.end(record, State.UNKNOWN, "broke while executing", deed.voice, bug_reply(record.id))
 
     async def _carried_out(self, deed: RunningAction, steps: tuple[Step, ...]) -> None:
+        deed = replace(deed, work=replace(deed.work, offer=deed.work.offer.add_warnings(steps)))
         record, offer = deed.record, deed.work.offer
         plan = offer.plan
         if plan.follow:
@@ -156,7 +157,7 @@ class ActionRunner:
         plan = deed.work.offer.plan
         # A plan with effects is undone object by object, so also when only some of its steps ran.
         back = (Buttons((Button("Undo", plan.undo),)),) if stop.done and plan.effects and plan.undo else ()
-        reply = replace(failure, parts=(*deed.work.offer.parts, *failure.parts, *again, *back))
+        reply = replace(failure, parts=(*deed.work.offer.add_warnings(stop.done).parts, *failure.parts, *again, *back))
         record = replace(deed.record, untouched=not stop.done and not stop.unsure)
         await self.end(record, state, stop.message, deed.voice, reply)
 

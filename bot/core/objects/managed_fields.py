@@ -83,6 +83,12 @@ def edits(manifest: Json) -> tuple[FieldsEdit, ...]:
     return tuple(sorted(found, key=lambda edit: edit.at.timestamp() if edit.at else 0.0, reverse=True))
 
 
+def list_appliers(manifest: Json, ours: str) -> tuple[str, ...]:
+    """Return the other tools that apply this object server-side, by their readable names. `ours` is our own manager."""
+    appliers = (edit for edit in edits(manifest) if edit.operation == "Apply" and edit.wanted)
+    return tuple(edit.who for edit in appliers if edit.manager != ours)
+
+
 @lru_cache(maxsize=256)
 def tool(manager: str) -> str:
     """`kubectl-set` → `kubectl set`: kubectl names its managers after its commands; other tools name themselves."""

@@ -11,20 +11,35 @@ from bot.core.image import Image, older
 from bot.core.json_values import JsonValue, pick
 from bot.core.objects.diff import changes
 from bot.core.objects.revisions import template
-from bot.core.plan import FieldChange
+from bot.core.plan import FieldChange, ObjectRef
 from bot.core.reply import Note, Tone
 from bot.core.rollouts.tracked_write import is_restart
-from bot.core.workload import Autoscaler, Kind, Reverts, Revision, Workload
+from bot.core.workload import Autoscaler, Kind, Owner, Reverts, Revision, Workload
 
-_LAST_APPLIED = 'metadata.annotations."kubectl.kubernetes.io/last-applied-configuration"'
+LAST_APPLIED = 'metadata.annotations."kubectl.kubernetes.io/last-applied-configuration"'
 
 
 def owned(workload: Workload) -> tuple[Note, ...]:
     """Name the tool or operator that manages the workload, and say what may happen to this change."""
-    owner = workload.owner
-    if owner is None:
-        return ()
-    who = f"{owner.tool} (`{owner.name}`) owns {workload.label}"
+    return (warn_of_owner(workload.owner, workload.label),) if workload.owner else ()
+
+
+def label_object(ref: ObjectRef) -> str:
+    """Return `deploy/web` for a workload and `configmap/web` for any other object."""
+    return next((f"{kind.short}/{ref.name}" for kind in Kind if kind.kind == ref.kind), str(ref))
+
+
+def advise_on_conflict(applier: str, manager: str) -> str:
+    """Say what to do when the next server-side apply of a tool meets fields that `manager` owns."""
+    return (
+        f'If the next run of {applier} sets other values there, it stops with `conflict with "{manager}"`: '
+        "run it once with `--force-conflicts`."
+    )
+
+
+def warn_of_owner(owner: Owner, label: str) -> Note:
+    """Name the owner of an object, and say what it may do with a change."""
+    who = f"{owner.tool} (`{owner.name}`) owns {label}"
     match owner.reverts:
         case Reverts.SYNC:
             text = f"{who} and will restore what is in Git. Change it there to keep it."
@@ -36,7 +51,7 @@ def owned(workload: Workload) -> tuple[Note, ...]:
             text = f"{who}: its operator may revert this. Change the {owner.tool} to keep it."
         case _:
             assert_never(owner.reverts)
-    return (Note(text, Tone.WARN),)
+    return Note(text, Tone.WARN)
 
 
 def held(workload: Workload, prefix: str) -> tuple[Note, ...]:
@@ -106,7 +121,7 @@ def undone(workload: Workload, to: Revision, prefix: str) -> tuple[Note, ...]:
     if is_restart(taken_back):
         history = f"`{prefix} rollout history {workload.label}` has older ones"
         notes.append(f"Only the restart of {workload.label} is taken back, the version stays: {history}.")
-    applied = pick(workload.manifest, _LAST_APPLIED)
+    applied = pick(workload.manifest, LAST_APPLIED)
     if isinstance(applied, str) and not _agrees(applied, taken_back):
         notes.append(f"{workload.label} was made by `kubectl apply`: the next apply may bring back what is undone.")
     if (
