@@ -11,7 +11,7 @@ from bot.core.json_values import Json, pick, text
 from bot.core.listing import NODES, PODS, counted
 from bot.core.objects.lookup import PermittedReads, not_found
 from bot.core.objects.node_pods import NodePod, pods_on
-from bot.core.parsing.object_args import ObjectName
+from bot.core.parsing.kind_words import NodeName
 from bot.core.plan import ClusterWrite, Drain, Followed, ObjectRef, PatchType, Plan, Risk, Same, Verb, same
 from bot.core.reply import Bullets, Button, Buttons, Note, Reply, Style, Tone
 from bot.core.rights import refused
@@ -25,13 +25,13 @@ _NEEDS = (get("nodes"), list_("nodes"), patch("nodes"), list_("pods"), list_("na
 class CordonArgs(ChangeArgs, ClusterArgs):
     """Keep new pods off a node. Those that run there stay."""
 
-    node: Annotated[ObjectName, Arg(help="the node: `nodes` lists them")]
+    node: Annotated[NodeName, Arg(help="the node: `nodes` lists them")]
 
 
 class UncordonArgs(ChangeArgs, ClusterArgs):
     """Let a node take new pods again."""
 
-    node: Annotated[ObjectName, Arg(help="the node: `nodes` lists them")]
+    node: Annotated[NodeName, Arg(help="the node: `nodes` lists them")]
 
 
 class DrainArgs(CordonArgs):

@@ -10,7 +10,7 @@ from bot.core.json_values import Json, pick, text
 from bot.core.objects.claims import CLAIMS, CLASSES, pods_with
 from bot.core.objects.lookup import PermittedReads, not_found
 from bot.core.objects.quantity import quantity
-from bot.core.parsing.object_args import ObjectName
+from bot.core.parsing.kind_words import ClaimName
 from bot.core.plan import ClusterWrite, Followed, PatchType, Plan, Risk, Verb, same
 from bot.core.reply import Note, Tone
 
@@ -20,7 +20,7 @@ _PATH = "spec.resources.requests.storage"
 class ExpandArgs(ChangeArgs, PlaceArgs):
     """Make a volume larger."""
 
-    claim: Annotated[ObjectName, Arg(help="the volume claim: `get pvc` lists them")]
+    claim: Annotated[ClaimName, Arg(help="the volume claim: `get pvc` lists them")]
     size: Annotated[str, Arg(help="its new size, such as 20Gi", metavar="20Gi")]
 
 

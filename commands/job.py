@@ -8,7 +8,7 @@ from bot.core.errors import NotFound
 from bot.core.json_values import Json, pick, text
 from bot.core.objects.jobs import CRON_JOBS, run_of
 from bot.core.objects.lookup import not_found
-from bot.core.parsing.object_args import ObjectName
+from bot.core.parsing.kind_words import CronJobName
 from bot.core.plan import Absent, ClusterWrite, Followed, ObjectRef, PatchType, Plan, Risk, Verb, same
 from bot.core.reply import Note, Tone
 
@@ -19,19 +19,19 @@ _READ = (get("cronjobs.batch"), list_("cronjobs.batch"))
 class JobRunArgs(ChangeArgs, PlaceArgs):
     """Run a CronJob now, and follow the run to its end."""
 
-    cronjob: Annotated[ObjectName, Arg(help="the CronJob: `get cronjobs` lists them")]
+    cronjob: Annotated[CronJobName, Arg(help="the CronJob: `get cronjobs` lists them")]
 
 
 class JobSuspendArgs(ChangeArgs, PlaceArgs):
     """Stop the schedule of a CronJob. A run that has started goes on."""
 
-    cronjob: Annotated[ObjectName, Arg(help="the CronJob: `get cronjobs` lists them")]
+    cronjob: Annotated[CronJobName, Arg(help="the CronJob: `get cronjobs` lists them")]
 
 
 class JobResumeArgs(ChangeArgs, PlaceArgs):
     """Let a suspended CronJob run on its schedule again."""
 
-    cronjob: Annotated[ObjectName, Arg(help="the CronJob: `get cronjobs` lists them")]
+    cronjob: Annotated[CronJobName, Arg(help="the CronJob: `get cronjobs` lists them")]
 
 
 @action(

@@ -1,11 +1,8 @@
 """Find the ConfigMaps that a command refers to, by their own name or by the app that reads them."""
 
 import asyncio
-import re
 from collections.abc import Callable, Sequence
 from typing import Annotated, ClassVar, Final
-
-from pydantic import BeforeValidator
 
 from bot.core.apps import app_name, match
 from bot.core.args import AppArgs, AppRef, Arg
@@ -14,17 +11,13 @@ from bot.core.command import Context
 from bot.core.config_maps.config_map import ConfigMap, config_map_ref
 from bot.core.config_maps.uses import config_maps_of
 from bot.core.errors import Choice, NotFound, SteersmanError
+from bot.core.parsing.kind_words import OfKind
 from bot.core.plan import ObjectRef
 from bot.core.text.suggest import did_you_mean, listed, nearest
 from bot.core.text.tokenizer import quote
 
-_KIND: Final = re.compile(r"^(?:cm|configmaps?)/", re.IGNORECASE)
+_KIND: Final = OfKind("ConfigMap", ("cm", "configmap", "configmaps"), others=True)
 _CONFIG_MAPS: Final = ServedKind("v1", "ConfigMap", "configmaps", "configmap", ("cm",), True, ("get", "list"))
-
-
-def _named(value: object) -> object:
-    """`cm/myapp-config` is `myapp-config`."""
-    return _KIND.sub("", value) if isinstance(value, str) else value
 
 
 class ConfigArgs(AppArgs):
@@ -32,7 +25,7 @@ class ConfigArgs(AppArgs):
 
     names_config_map: ClassVar[bool] = True
 
-    app: Annotated[AppRef, BeforeValidator(_named), Arg(help="app, or the name of a ConfigMap", metavar="app")]
+    app: Annotated[AppRef, _KIND, Arg(help="app, or the name of a ConfigMap", metavar="app")]
 
 
 async def config_maps_meant(ctx: Context, app: AppRef, line: Callable[[str], str]) -> tuple[ConfigMap, ...]:
