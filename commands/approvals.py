@@ -5,8 +5,8 @@ from typing import Annotated, Final
 
 from bot.core.args import Arg, Args, Opt
 from bot.core.command import Context, query
-from bot.core.errors import NotFound
-from bot.core.ledger import ActionRecord
+from bot.core.errors import NotFound, UsageError
+from bot.core.ledger import ActionRecord, Span
 from bot.core.reply import Button, Buttons, Part, Reply, Table, Text, Tone, fields
 from bot.core.text.durations import ago, span
 
@@ -20,10 +20,15 @@ class ApprovalsArgs(Args):
 
     id: Annotated[str, Arg(help="one action by its id or its app, with its change and its buttons", metavar="id")] = ""
     review: Annotated[bool, Opt(help="changes made with break-glass, to review")] = False
+    full: Annotated[bool, Opt(help="the change of one action, with the API server's defaults")] = False
 
 
 @query("approvals", examples=("approvals", "approvals 7k2m4q", "approvals --review"))
 async def approvals(ctx: Context, args: ApprovalsArgs) -> Reply:
+    if args.full:
+        if args.review or not args.id:
+            raise UsageError("`--full` shows one action.", hint="Write `approvals <id> --full`.")
+        return await _show_full_change(ctx, args.id)
     if args.review:
         return await _to_review(ctx)
     waiting = await ctx.ledger.pending(_MOST)
@@ -43,6 +48,31 @@ async def approvals(ctx: Context, args: ApprovalsArgs) -> Reply:
     if to_get:
         parts += [Text("Your requests:"), _table(ctx, to_get), _buttons(to_get)]
     return Reply(_headline(len(to_give), len(to_get)), Tone.WAIT, tuple(parts))
+
+
+async def _show_full_change(ctx: Context, action_id: str) -> Reply:
+    try:
+        action = await ctx.ledger.action(action_id)
+    except NotFound:
+        action = None
+    if action is None or not _may_read(ctx, action):
+        raise NotFound(f"There is no action `{action_id}` that you may see.", hint="`audit` lists those that you may.")
+    diffs = ctx.permissions.list_diffs(action, await ctx.ledger.records(Span(action=action.id)))
+    if not diffs:
+        return Reply(f"{action.summary}: its diff was not kept.", Tone.WARN, place=str(action.place))
+    return Reply(
+        f"{action.summary}: the dry run, with the API server's defaults.", Tone.PLAIN, diffs, str(action.place)
+    )
+
+
+def _may_read(ctx: Context, action: ActionRecord) -> bool:
+    """Tell whether the caller is the requester, an approver, or may read the audit wherever the action writes."""
+    if ctx.actor.id in (action.actor.id, *(vote.actor.id for vote in action.votes)):
+        return True
+    audit = ctx.registry.find("audit")
+    places = {action.place, *(target.place for target in action.targets)}
+    audits = audit is not None and all(ctx.permissions.ruling(audit, place).allowed for place in places)
+    return audits or ctx.permissions.may_approve(action)
 
 
 async def _to_review(ctx: Context) -> Reply:

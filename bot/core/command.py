@@ -16,11 +16,11 @@ from bot.core.alerts.incident import Incident
 from bot.core.alerts.store import AlertsReader
 from bot.core.args import Arg, Args, Opt
 from bot.core.cluster import Reader, Right
-from bot.core.ledger import ActionRecord, LedgerReader
+from bot.core.ledger import ActionRecord, LedgerReader, Record
 from bot.core.locks import HoldsReader
 from bot.core.people import Actor, Identity
 from bot.core.plan import ClusterWrite, Json, Place, Plan, Risk
-from bot.core.reply import Reply
+from bot.core.reply import Diff, Reply
 from bot.core.samples import NO_SAMPLES, SamplesReader
 from bot.core.schedules.subscriptions import SubscriptionsReader
 from bot.core.workload import App
@@ -76,6 +76,10 @@ class Permissions(Protocol):
 
     def may_approve(self, action: ActionRecord) -> bool:
         """Whether this person's vote on an action that waits would count, and is still missing."""
+        ...
+
+    def list_diffs(self, action: ActionRecord, entries: Sequence[Record]) -> tuple[Diff, ...]:
+        """Return the complete diffs of an action, given its audit records."""
         ...
 
     def card(self, action: ActionRecord) -> Reply:
@@ -174,6 +178,8 @@ class Action:
     risk: Risk
     plan: Callable[[Context, Any], Awaitable[Plan | Reply]]
     take_back: "TakeBack | None" = None
+    optional: tuple[Right, ...] = ()
+    """Those of `needs` without which the command still works, and only says less."""
 
 
 TakeBack: TypeAlias = Callable[[Context, ActionRecord], Awaitable[Plan]]
@@ -235,11 +241,15 @@ def action(
     examples: Sequence[str] = (),
     aliases: Sequence[str] = (),
     take_back: TakeBack | None = None,
+    optional: Sequence[Right] = (),
 ) -> Callable[[Callable[[Context, A], Awaitable[Plan | Reply]]], Action]:
     """Declare a changing command. A handler may answer with a Reply where it must ask back (a choice of versions)."""
 
     def declare(handler: Callable[[Context, A], Awaitable[Plan | Reply]]) -> Action:
-        return Action(name, _model(handler), tuple(needs), tuple(examples), tuple(aliases), risk, handler, take_back)
+        rights = (*needs, *optional)
+        return Action(
+            name, _model(handler), rights, tuple(examples), tuple(aliases), risk, handler, take_back, tuple(optional)
+        )
 
     return declare
 

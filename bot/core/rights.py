@@ -8,7 +8,7 @@ from collections.abc import Iterable
 from typing import Final, assert_never
 
 from bot.core.cluster import Reader, Right
-from bot.core.command import Command, Decision, Verdict, create, delete_, get, list_, patch, watch
+from bot.core.command import Action, Command, Decision, Verdict, create, delete_, get, list_, patch, watch
 from bot.core.errors import Forbidden, Judge, Unavailable
 from bot.core.plan import Place
 from bot.core.workload import Kind, Workload
@@ -46,6 +46,7 @@ _CLUSTER_WIDE: Final = frozenset(
     {
         ("", "namespaces"),
         ("", "nodes"),
+        ("", "persistentvolumes"),
         ("metrics.k8s.io", "nodes"),
         ("storage.k8s.io", "storageclasses"),
         ("networking.k8s.io", "ingressclasses"),
@@ -71,7 +72,8 @@ def is_secret_command(command: Command) -> bool:
 
 def named_needs(command: Command) -> tuple[Right, ...]:
     """Return the distinct rights that a command needs regardless of its arguments."""
-    return tuple(dict.fromkeys(right for right in command.needs if right not in (*ANY_KIND, *WRITE_STORAGE_CLASSES)))
+    optional = (*ANY_KIND, *WRITE_STORAGE_CLASSES, *(command.optional if isinstance(command, Action) else ()))
+    return tuple(dict.fromkeys(right for right in command.needs if right not in optional))
 
 
 def for_whom(decision: Decision) -> str:

@@ -2,6 +2,7 @@
 
 from dataclasses import replace
 
+from bot.core.actions.full_change import offer_full_change
 from bot.core.actions.work import Work
 from bot.core.ledger import ActionRecord, State
 from bot.core.message import Message
@@ -37,7 +38,7 @@ def asking(record: ActionRecord, ask: Ask | None = None, *more: Part) -> Reply:
     parts: list[Part] = [_facts(record, open_still=True), *_change(record)]
     if ask is not None and ask.reason:
         parts.append(Text(ask.reason))
-    parts += [*more, buttons]
+    parts += [*more, buttons, *offer_full_change(record)]
     return Reply(f"{record.summary} needs approval", Tone.WAIT, tuple(parts), str(record.place))
 
 
@@ -56,7 +57,8 @@ def confirming(record: ActionRecord, reason: str) -> Reply:
         )
     )
     text = Text(reason or "Nothing has been written yet.")
-    return Reply(record.summary, Tone.WAIT, (*_change(record), text, buttons), str(record.place))
+    parts = (*_change(record), text, buttons, *offer_full_change(record))
+    return Reply(record.summary, Tone.WAIT, parts, str(record.place))
 
 
 def outcome(record: ActionRecord, became: str, state: State) -> Reply:

@@ -10,6 +10,7 @@ from typing import Final, Protocol
 from bot.core.actions.approval_card import on_card
 from bot.core.actions.drain import NodeDrain
 from bot.core.actions.executor import Executor
+from bot.core.actions.full_change import offer_full_change
 from bot.core.actions.work import RunningAction
 from bot.core.clock import Clock
 from bot.core.errors import NotFound, SteersmanError, StoreUnavailable, Superseded
@@ -168,7 +169,7 @@ class FollowTasks:
         worth_it = noticed or state is not State.DONE or took >= _LONG
         replaced = all(ending.verdict is Verdict.REPLACED for ending in endings)
         notices = (await self._notice(deed, about, last, replaced=replaced),) if worth_it else ()
-        await self._end(record, state, result, deed.voice, last, notices)
+        await self._end(record, state, result, deed.voice, last.plus(*offer_full_change(record)), notices)
 
     async def _notice(self, deed: RunningAction, about: str, shown: Reply, *, replaced: bool = False) -> Message:
         """The state in a new message that mentions the requester, with its buttons: edits notify nobody."""

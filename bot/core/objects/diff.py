@@ -28,6 +28,7 @@ _NOISE: Final = frozenset(
         "metadata.selfLink",
         f'metadata.annotations."{ACTION_ANNOTATION}"',
         'metadata.annotations."kubectl.kubernetes.io/last-applied-configuration"',
+        'metadata.annotations."steersman.dev/last-applied"',
         'metadata.annotations."deployment.kubernetes.io/revision"',
         'metadata.annotations."deprecated.daemonset.template.generation"',
     }

@@ -1,20 +1,21 @@
 """What the policy says about one person, for the commands that explain it."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import assert_never
 
 from bot.core.actions.approval_card import asking
 from bot.core.actions.approvals import add_vote, judged, may_review
+from bot.core.actions.full_change import list_full_diffs
 from bot.core.command import Action, Command, Holder, Registry, Ruling
 from bot.core.errors import SteersmanError
-from bot.core.ledger import ActionRecord
+from bot.core.ledger import ActionRecord, Record
 from bot.core.people import Actor
 from bot.core.plan import Place
 from bot.core.policy.engine import Allow, Ask, Confirm, Deny, Policy, PolicyDecision
 from bot.core.policy.rules import least_risk
 from bot.core.policy.wording import bypass_options, terms
-from bot.core.reply import Reply
+from bot.core.reply import Diff, Reply
 
 
 @dataclass(frozen=True, slots=True)
@@ -87,6 +88,9 @@ class PolicyPermissions:
             return isinstance(ask, Ask) and bool(add_vote(action, self.actor, ask, self.policy, action.created))
         except SteersmanError:
             return False
+
+    def list_diffs(self, action: ActionRecord, entries: Sequence[Record]) -> tuple[Diff, ...]:
+        return list_full_diffs(action, entries)
 
     def card(self, action: ActionRecord) -> Reply:
         return asking(action)

@@ -1,0 +1,39 @@
+"""The button that shows an action's change with the API server's defaults, and what it shows."""
+
+from collections.abc import Sequence
+
+from bot.core.actions.replies import change_parts
+from bot.core.actions.work import Work
+from bot.core.ledger import ActionRecord, Record
+from bot.core.objects.defaults import has_hidden_defaults
+from bot.core.reply import Button, Buttons, Diff, Sign
+
+
+def offer_full_change(record: ActionRecord) -> tuple[Buttons, ...]:
+    """Return the button for an action that has not ended; nothing if its diff is complete already."""
+    try:
+        proposal = Work.read(record.work).offer
+    except ValueError:
+        return ()
+    if not has_hidden_defaults(proposal.plan, proposal.preview):
+        return ()
+    return (Buttons((Button("Show defaults", f"approvals {record.id} --full"),)),)
+
+
+def list_full_diffs(record: ActionRecord, entries: Sequence[Record]) -> tuple[Diff, ...]:
+    """Return the complete diffs of an action. Once it has ended, only its audit `entries` have them."""
+    try:
+        return change_parts(Work.read(record.work).offer.preview)
+    except ValueError:
+        return _parse_diffs(next((entry.diff for entry in reversed(entries) if entry.diff), ()))
+
+
+def _parse_diffs(lines: Sequence[str]) -> tuple[Diff, ...]:
+    """Read back `Proposal.diff`: a title, then lines that begin with their sign."""
+    diffs: list[tuple[str, list[tuple[Sign, str]]]] = []
+    for line in lines:
+        if diffs and line[:1] in tuple(Sign):
+            diffs[-1][1].append((Sign(line[0]), line[2:]))
+        else:
+            diffs.append((line, []))
+    return tuple(Diff(title, tuple(signed)) for title, signed in diffs)
