@@ -237,6 +237,8 @@ class Plan:
     secret_key: str = field(default="", metadata=ADDED)
     """The key in the first step's Secret whose value the requester enters last. The step holds a placeholder."""
     drain: Drain | None = field(default=None, metadata=ADDED)
+    question: str = field(default="", metadata=ADDED)
+    """Why the requester must confirm, even where the policy would run the plan at once."""
 
     def gated_by(self, command: str) -> Self:
         """Return the plan judged by the gates of another command too: what changes an image is a deploy."""
