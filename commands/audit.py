@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from datetime import UTC, datetime
 from typing import Annotated, Final, TypeAlias
 
-from bot.core.args import AppRef, Arg, Opt, WidePlaceArgs
+from bot.core.args import KIND_WORDS, AppRef, Arg, Opt, WidePlaceArgs
 from bot.core.command import Context, list_, query
 from bot.core.errors import NotFound, UsageError
 from bot.core.ledger import Record, Span
@@ -104,9 +104,9 @@ class _Wanted:
         return f"{whose}{f'for {self.app} ' if self.app else ''}{self.period.words()}"
 
     def covers(self, record: Record) -> bool:
-        """Tell whether the record's line names the app, or for an apply the title of one of its diffs."""
-        titles = (line.partition(" ")[0] for line in record.diff if record.line.startswith("apply "))
-        return self.app is None or any(_names(self.app, word) for word in (*record.line.lower().split(), *titles))
+        """Tell whether the record's line, or the title of one of its diffs, names the app."""
+        words = (*record.line.lower().split(), *_list_objects(record))
+        return self.app is None or any(_names(self.app, word) for word in words)
 
     def span(self, places: tuple[Place, ...]) -> Span:
         """Each action with all its records: one that began or ended outside the time has its true outcome."""
@@ -131,7 +131,7 @@ async def audit(ctx: Context, args: AuditArgs) -> Reply:
     when = wanted.words
     place = str(ctx.place) if args.where else ", ".join(reader.cluster for reader in ctx.everywhere)
     read = await ctx.ledger.records(wanted.span((ctx.place,) if args.where else ()))
-    meant = {record.action for record in read if record.action and wanted.covers(record)}
+    meant = await _find_actions(ctx, wanted, read)
     seen = _seen(ctx, [record for record in read if record.action in meant or wanted.covers(record)])
     affairs = [(affair, tuple(affair.rows(wanted.person))) for affair in await _affairs(ctx, seen)]
     affairs = [(affair, rows) for affair, rows in affairs if rows]
@@ -161,6 +161,27 @@ async def audit(ctx: Context, args: AuditArgs) -> Reply:
         f"`{ctx.prefix} audit 7d myapp` asks for one app alone.",
     )
     return Reply(headline, parts=(*table, *more), place=place)
+
+
+async def _find_actions(ctx: Context, wanted: _Wanted, records: Sequence[Record]) -> set[str]:
+    """Return the ids of the actions that name the app, or that changed a workload of it."""
+    found = {record.action for record in records if record.action and wanted.covers(record)}
+    if wanted.app is None or wanted.app.kind is not None:
+        return found
+    names: dict[tuple[Place, tuple[str, ...]], tuple[str, ...]] = {}  # one lookup for all actions on the same objects
+    for record in records:
+        if record.action not in found and record.diff:
+            objects = (record.place, _list_objects(record))
+            if objects not in names:
+                names[objects] = (await ctx.ledger.action(record.action)).names
+            if wanted.app.name in names[objects]:
+                found.add(record.action)
+    return found
+
+
+def _list_objects(record: Record) -> tuple[str, ...]:
+    """Return the objects that a record's diffs are about, as `kind/name`: their titles are the lines without a sign."""
+    return tuple(line.partition(" ")[0] for line in record.diff if line and line[1:2] != " ")
 
 
 def _older(ctx: Context, args: AuditArgs, wanted: _Wanted, before: datetime) -> Button:
@@ -205,7 +226,8 @@ def _timed(ctx: Context, words: Sequence[str]) -> bool:
 
 def _names(app: AppRef, word: str) -> bool:
     """Whether a word of a line names this app; `deploy/web` is named by itself alone, `web` with any kind."""
-    return word == str(app) or (app.kind is None and word.endswith(f"/{app}"))
+    kind, _, name = word.rpartition("/")
+    return name == app.name and app.kind in (None, KIND_WORDS.get(kind))
 
 
 def _seen(ctx: Context, records: Sequence[Record]) -> list[Record]:

@@ -2,11 +2,14 @@
 
 import asyncio
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Annotated, ClassVar, Final
 
 from bot.core.args import AppArgs, AppRef, Arg
 from bot.core.command import Context, get, query
+from bot.core.config_maps.config_map import config_map_ref
+from bot.core.config_maps.uses import config_maps_of
+from bot.core.deletions import Deletion, list_deletions
 from bot.core.health.alerting.explanation import explanation
 from bot.core.health.alerting.readable import check_all_readable
 from bot.core.json_values import text
@@ -41,7 +44,7 @@ class WhyArgs(AppArgs):
 
 @dataclass(frozen=True, slots=True)
 class _Ours:
-    """A change that went through the bot, with all workloads of the app that it changed."""
+    """A change that went through the bot, with all workloads of the app that it changed or concerned."""
 
     workloads: tuple[Workload, ...]
     action: ActionRecord
@@ -82,8 +85,9 @@ async def why(ctx: Context, args: WhyArgs) -> Reply:
         return explanation(ctx.incident, await ctx.alerts.settings(), ctx.channel, ctx.now)
     workloads = ctx.app.workloads
     reads = PermittedReads()
+    deletions = await list_deletions(ctx.ledger, ctx.place, ctx.now)
     stories, sights = await asyncio.gather(
-        asyncio.gather(*(_story(ctx, workload) for workload in workloads)),
+        asyncio.gather(*(_story(ctx, workload, deletions) for workload in workloads)),
         asyncio.gather(*(reads.get(_look(ctx, workload, reads), None) for workload in workloads)),
     )
     told_of = sorted(_merged([one for story in stories for one in story]), key=lambda one: one.seconds, reverse=True)
@@ -105,11 +109,15 @@ async def why(ctx: Context, args: WhyArgs) -> Reply:
     return Reply(headline, Tone.BAD if troubled else Tone.PLAIN, parts, str(ctx.place))
 
 
-async def _story(ctx: Context, workload: Workload) -> Sequence[_Ours | _Theirs]:
-    """The last changes of a workload, as far as the ledger and the object itself remember."""
+async def _story(ctx: Context, workload: Workload, deletions: Sequence[Deletion]) -> Sequence[_Ours | _Theirs]:
+    """The last changes of a workload and of what it uses, as far as the ledger and the object itself remember."""
     actions = await ctx.ledger.changes(workload.ref, _MOST_TOLD + 1)
     others = [one for one in edits(workload.manifest) if one.wanted and not (actions and one.manager == OURSELVES)]
-    return (*(_Ours((workload,), one) for one in actions), *(_Theirs(workload, one) for one in others))
+    nearby = [deletion.action for deletion in deletions if deletion.concerns(workload)]
+    for name in config_maps_of(workload):
+        nearby += await ctx.ledger.changes(config_map_ref(ctx.place, name), _MOST_TOLD)
+    ours = {action.id: action for action in (*actions, *nearby)}.values()
+    return (*(_Ours((workload,), action) for action in ours), *(_Theirs(workload, edit) for edit in others))
 
 
 def _merged(told_of: Sequence[_Ours | _Theirs]) -> Sequence[_Ours | _Theirs]:
@@ -175,6 +183,7 @@ def _last(ctx: Context, args: WhyArgs, last: _Ours | _Theirs | None) -> str:
     match last:
         case _Ours(workloads, action):
             what = workloads[0].label if len(workloads) == 1 else counted(len(workloads), "workload")
+            what = what if _changed_workload(last) else str(args.app)
             when = ago(action.ran, ctx.now)
             by = action.approved_by
             return f"@{action.actor.name} changed {what} last, {when}: {action.summary}{by and f', {by}'}."
@@ -221,6 +230,12 @@ def _row(ctx: Context, one: _Ours | _Theirs) -> tuple[str, ...]:
             return (when, edit.who, edit.how, describe_fields(edit.fields))
 
 
+def _changed_workload(change: _Ours) -> bool:
+    """Tell whether an action was about a workload itself, and not only about an object that it uses."""
+    targets = {replace(target, subresource="") for target in change.action.targets}
+    return any(workload.ref in targets for workload in change.workloads)
+
+
 def _by_autoscaler(one: _Ours | _Theirs) -> bool:
     return isinstance(one, _Theirs) and one.edit.manager in CONTROLLERS
 
@@ -228,6 +243,7 @@ def _by_autoscaler(one: _Ours | _Theirs) -> bool:
 def _buttons(ctx: Context, args: WhyArgs, last: _Ours | _Theirs | None, *, troubled: bool) -> Buttons:
     at = ctx.at()
     line = undo_line(str(args.app), last.action if isinstance(last, _Ours) else None, at)
-    undo = (Button("Undo", line, Style.PRIMARY),) if troubled else ()
+    undoable = not isinstance(last, _Ours) or _changed_workload(last)
+    undo = (Button("Undo", line, Style.PRIMARY),) if troubled and undoable else ()
     seen = (Button("Status", f"status {args.app} {at}"), Button("History", f"rollout history {args.app} {at}"))
     return Buttons((*undo, *seen))

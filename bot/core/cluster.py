@@ -158,6 +158,10 @@ class Objects(Protocol):
 
     async def get(self, ref: ObjectRef) -> Json: ...
 
+    def watch(self, ref: ObjectRef) -> AsyncIterator[Json]:
+        """Yield an object now and after each change, until it is gone. Fails and retries as `Workloads.watch` does."""
+        ...
+
     async def secret(self, ref: ObjectRef) -> Json:
         """Return a Secret without its values: in `data` each key has the names of its field managers."""
         ...

@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from datetime import UTC, datetime
 from typing import Any, Final
 
-from sqlalchemy import ColumnElement, Row, and_, func, insert, or_, select, union, update
+from sqlalchemy import ColumnElement, Row, and_, exists, func, insert, or_, select, union, update
 from sqlalchemy.ext.asyncio import AsyncConnection
 
 from bot.core.audit.checkpoints import Head
@@ -15,7 +15,7 @@ from bot.core.ledger import NEWEST, Entry, Record, Span
 from bot.core.people import Actor
 from bot.core.plan import Place
 from bot.store.database import Database
-from bot.store.tables import audit, chain_head, micros, plain
+from bot.store.tables import actions, audit, chain_head, micros, plain
 
 _PAGE: Final = 1000
 _UNTOLD: Final = datetime.min.replace(tzinfo=UTC)
@@ -84,8 +84,8 @@ async def records(database: Database, span: Span) -> tuple[Record, ...]:
         matches = found.order_by(audit.c.at.desc(), audit.c.seq.desc()).limit(span.limit).cte("matches")
         here = audit.c.seq.in_(select(matches.c.seq))
         if span.whole:
-            actions = select(matches.c.action).where(matches.c.action != "")
-            here = audit.c.seq.in_(union(select(matches.c.seq), select(audit.c.seq).where(audit.c.action.in_(actions))))
+            ids = select(matches.c.action).where(matches.c.action != "")
+            here = audit.c.seq.in_(union(select(matches.c.seq), select(audit.c.seq).where(audit.c.action.in_(ids))))
         newest = select(audit.c.content).where(here).order_by(audit.c.seq.desc()).limit(span.limit)
         contents = (await connection.execute(newest)).scalars().all()
     return tuple(database.value(Record, content) for content in reversed(contents))
@@ -112,7 +112,10 @@ def _within(span: Span) -> list[ColumnElement[bool]]:
     if span.action:
         conditions.append(audit.c.action == span.action)
     if span.word:
-        conditions.append(audit.c.content.icontains(span.word, autoescape=True))
+        named = exists().where(
+            actions.c.id == audit.c.action, actions.c.content.contains(dumps(span.word), autoescape=True)
+        )
+        conditions.append(or_(audit.c.content.icontains(span.word, autoescape=True), named))
     if span.places:
         conditions.append(or_(*(_covers(place) for place in span.places)))
     return conditions

@@ -3,6 +3,7 @@
 import csv
 import io
 from collections.abc import Sequence
+from dataclasses import replace
 from datetime import timedelta
 
 import pytest
@@ -24,7 +25,8 @@ def started(action: str, line: str, *, by: Actor = ALICE, minutes: float = 10, p
     where = place or Place("dev", "shop")
     full = f"{line} --cluster {where.cluster} -n {where.namespace}"
     at = NOW - timedelta(minutes=minutes)
-    return record(1, at=at, kind="STARTED", action=action, actor=by, line=full, place=where, detail="")
+    first = record(1, at=at, kind="STARTED", action=action, actor=by, line=full, place=where, detail="")
+    return first if "myapp" in line else replace(first, diff=())
 
 
 def ended(of: Record, kind: str = "DONE", detail: str = "") -> Record:
@@ -100,7 +102,8 @@ async def test_nothing_is_a_kind_sentence_with_a_way_on() -> None:
         ("audit yesterday", []),
         ("audit 2026-11-19..2026-11-21", ["a0"]),
         ("audit myapp", ["a3", "a1"]),
-        ("audit deploy/myapp", ["a3"]),
+        ("audit deploy/myapp", ["a3", "a1"]),
+        ("audit sts/myapp", []),
         ("audit 7d myapp", ["a3", "a1", "a0"]),
         ("audit myapp 7d", ["a3", "a1", "a0"]),
         ("audit @bob", ["a2"]),

@@ -4,6 +4,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from datetime import timedelta
 
+import pytest
 from rigs.chat import Answer, Bot, labels
 from rigs.planning import ALICE, NOW, revision
 from rigs.process_ledger import MemoryLedger
@@ -191,3 +192,28 @@ async def test_a_long_past_is_cut() -> None:
 
     assert len(rows(answer)) == 8
     assert "Older changes are left out: `/k8s audit 365d myapp`." in answer.text
+
+
+@pytest.mark.parametrize("deleted", ["hpa/myapp", "svc/myapp", "cm/myapp-config"])
+async def test_why_names_the_deletion_of_what_an_app_uses(bot: Bot, deleted: str) -> None:
+    await bot.says(f"delete {deleted}")
+    await bot.clicks("Confirm")
+
+    answer, other = await bot.says("why myapp"), await bot.says("why search")
+
+    assert answer.reply.headline.startswith("@alice changed myapp last")
+    assert f"/{deleted.partition('/')[2]}" in answer.reply.headline.partition("Delete ")[2]
+    assert "elete" not in other.text
+
+
+async def test_why_leaves_out_a_deletion_that_was_cancelled(bot: Bot) -> None:
+    await bot.says("delete hpa/myapp")
+    await bot.clicks("Cancel")
+
+    assert "elete" not in (await bot.says("why myapp")).text
+
+
+async def test_why_names_a_setting_that_was_changed_without_a_restart(bot: Bot) -> None:
+    await bot.says("config set myapp feature.beta-api=true --no-restart")
+
+    assert "feature.beta-api" in (await bot.says("why myapp")).reply.headline

@@ -99,3 +99,15 @@ async def test_why_tells_what_kubectl_did_behind_our_back(bot: Bot, world: DemoC
     assert ways["kubectl set"] == ("update", "image of myapp")
     assert ways["kubectl scale"] == ("update of scale", "replicas")
     assert "@alice" in ways
+
+
+async def test_audit_of_an_app_includes_its_workloads_and_the_other_way_round(bot) -> None:
+    for line in ("scale deploy/cart-web 3", "deploy cart 1.4.1", "scale search 2"):
+        await bot.says(line)
+
+    app, worker = await bot.says("audit 7d cart"), await bot.says("audit 7d deploy/cart-worker")
+
+    assert app.reply.headline.startswith("2 actions")
+    assert "scale deploy/cart-web 3" in app.text
+    assert worker.reply.headline.startswith("1 action")
+    assert "deploy cart 1.4.1" in worker.text

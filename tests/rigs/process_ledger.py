@@ -150,20 +150,22 @@ class MemoryLedger:
             raise NotFound("This button is no longer known.", hint="Type the command instead.") from None
 
     async def records(self, span: Span = NEWEST) -> tuple[Record, ...]:
-        found = [record for record in self._records if _within(record, span)]
+        found = [record for record in self._records if _within(record, self._actions.get(record.action), span)]
         if span.whole:
             actions = {record.action for record in found if record.action}
             found = [record for record in self._records if record in found or record.action in actions]
         return tuple(found)[-span.limit :]
 
 
-def _within(record: Record, span: Span) -> bool:
+def _within(record: Record, action: ActionRecord | None, span: Span) -> bool:
     return (
         (span.since is None or record.at >= span.since)
         and (span.until is None or record.at < span.until)
         and (not span.actor or span.actor.lower() in (record.actor.id.lower(), record.actor.name.lower()))
         and span.action in ("", record.action)
-        and span.word.lower() in " ".join((record.line, *record.diff)).lower()
+        and (
+            span.word.lower() in " ".join((record.line, *record.diff)).lower() or (action and span.word in action.names)
+        )
         and (not span.places or any(_covers(place, record.place) for place in span.places))
     )
 

@@ -65,3 +65,12 @@ async def test_records_are_found_by_time_place_and_person_and_the_newest_come(me
     assert await kinds(Span(places=(Place("prod", ""), Place("dev", "n0")))) == "K0 K3 K4 K5"
     assert await kinds(Span(places=(SHOP,))) == ""
     assert await kinds(Span(since=NOW + at(1), actor="bob", places=(Place("dev", ""),), limit=1)) == "K3"
+
+
+async def test_records_are_found_by_the_app_of_their_action(me: View) -> None:
+    await me.ledger.begin(
+        replace(action("a1", State.EXECUTING, MYAPP), names=("store", "myapp")), record("STARTED", "a1")
+    )
+    await me.ledger.begin(action("a2", State.EXECUTING, MYAPP), record("STARTED", "a2"))
+
+    assert [found.action for found in await me.ledger.records(Span(word="store"))] == ["a1"]

@@ -35,9 +35,8 @@ def warn_of_next_run(write: ClusterWrite, before: Json, changes: Sequence[FieldC
     elif owner:
         yield warn_of_owner(owner, label)
     if appliers and (write.verb is Verb.APPLY or _contests_secret(write, before)):
-        yield Note(
-            f"I keep the ownership of what I set in {label}. {advise_on_conflict(appliers[0], manager)}", Tone.WARN
-        )
+        advice = advise_on_conflict(appliers[0], manager)
+        yield Note(f"I keep the ownership of what I set in {label}. {advice}", Tone.WARN)
 
 
 def _contests_secret(write: ClusterWrite, before: Json) -> bool:

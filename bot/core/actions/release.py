@@ -24,7 +24,7 @@ _MARK: Final = f"f:{ACTION_ANNOTATION}"
 
 
 async def release_fields(writer: Writer, write: ClusterWrite, written: Json, stamp: Stamp, clock: Clock) -> Note | None:
-    """Release what a patch has made ours. `written` is its answer. Return a warning if that fails: the change stands."""
+    """Release what a patch has made ours; `written` is its answer. If that fails, return a warning."""
     if write.verb is not Verb.PATCH or write.target.kind in _KEPT:
         return None
     target, manifest = replace(write.target, subresource=""), written
@@ -52,18 +52,16 @@ async def _try_release(writer: Writer, target: ObjectRef, manifest: Json, stamp:
         return True
     body: Json = {"metadata": {"managedFields": released}}
     write = ClusterWrite(target, Verb.PATCH, body, PatchType.MERGE, same(text(manifest, "metadata.uid"), {}))
+    audit_only = replace(stamp, action="")  # a new annotation would be a new generation of a Deployment
     try:
-        # Without the action id: a new annotation would be a new generation of a Deployment.
-        await writer.send(
-            write, resource_version=resource_version(manifest), stamp=replace(stamp, action=""), dry_run=False
-        )
+        await writer.send(write, resource_version=resource_version(manifest), stamp=audit_only, dry_run=False)
     except Stale:
         return False
     return True
 
 
 def _strip_entries(manifest: Json, manager: str) -> tuple[Json, ...]:
-    """Return the managedFields in which our updates own only the action id, which still tells who wrote last, and when."""
+    """Return managedFields in which our updates own only the action id. That still tells who wrote last, and when."""
     entries = items(manifest, "metadata.managedFields")
     others = [entry for entry in entries if (text(entry, "manager"), text(entry, "operation")) != (manager, "Update")]
     # The server drops a manager that has lost all its fields, such as the applier of a ConfigMap with one key.

@@ -174,8 +174,8 @@ class ActionRunner:
     async def _remember_healthy(self, deed: RunningAction) -> None:
         """Record the current revision as an undo target if it is healthy. Read errors are ignored."""
         for followed in deed.work.offer.plan.follow:
-            if followed.ref.api_version != "apps/v1":
-                continue  # a volume claim has no revisions
+            if followed.ref.api_version != "apps/v1" or deed.record.command == "delete":
+                continue  # a volume claim has no revisions, and a deleted workload loses them
             try:
                 workload = await _workload(deed, followed.ref)
                 revisions = await deed.reader.workloads.revisions(workload)
@@ -186,7 +186,9 @@ class ActionRunner:
                 continue
             last = last_fate(await self._ledger.fates(workload.uid), stands.name)
             if last is None or last.fate.good or await _is_calm(deed.reader, workload, now):
-                await self._ledger.fate(RevisionFate(workload.uid, stands.name, Fate.HEALTHY_BEFORE, now))
+                await self._ledger.fate(
+                    RevisionFate(workload.uid, stands.name, Fate.HEALTHY_BEFORE, now, number=stands.number)
+                )
 
     @contextmanager
     def _in_hand(self, action_id: str) -> Iterator[None]:
