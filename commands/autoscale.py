@@ -19,9 +19,10 @@ from bot.core.autoscaling.vertical import vertical_autoscalers
 from bot.core.autoscaling.wishes import AtMost, Target, UsageTarget, Wait
 from bot.core.cluster import Right
 from bot.core.command import Context, action, get, list_, patch
-from bot.core.errors import NotFound, Refused, UsageError
+from bot.core.errors import Ambiguous, Choice, NotFound, Refused, UsageError
 from bot.core.json_values import Json, JsonValue, mapping, number
 from bot.core.ledger import ActionRecord
+from bot.core.objects.amounts import check_amount
 from bot.core.objects.lookup import PermittedReads
 from bot.core.parsing.usage import line
 from bot.core.plan import FieldChange, ObjectChange, ObjectRef, Plan, Risk
@@ -33,6 +34,8 @@ from bot.core.workload import Workload
 _RESOURCE: Final = "horizontalpodautoscalers"
 _USUAL: Final = UsageTarget(share=80)
 """What the API server takes where nothing is said."""
+_HIGHEST_SHARE: Final = {"cpu": 200, "memory": 100}
+"""Above this, a number without `%` is more likely an amount."""
 
 
 class AutoscaleArgs(ChangeArgs, AppArgs):
@@ -95,6 +98,8 @@ async def _take_back(ctx: Context, change: ActionRecord) -> Plan:
 )
 async def autoscale(ctx: Context, args: AutoscaleArgs) -> Plan:
     """Create a workload's autoscaler, or change the given settings of the existing one."""
+    _check_target(ctx, args, "cpu", args.cpu)
+    _check_target(ctx, args, "memory", args.memory)
     workload = scalable(ctx.app, lambda label: _line(ctx, args, label))
     reads = PermittedReads()
     scaler, vertical = await asyncio.gather(
@@ -112,6 +117,24 @@ async def autoscale(ctx: Context, args: AutoscaleArgs) -> Plan:
         *reads.notes,
     )
     return replace(_plan(workload, name, ref, manifest, spec), notes=notes)
+
+
+def _check_target(ctx: Context, args: AutoscaleArgs, resource: str, target: UsageTarget | None) -> None:
+    """Raise Ambiguous for a target whose unit is almost surely missing or mistaken."""
+
+    def instead(meant: str) -> str:
+        return _line(ctx, args.model_copy(update={resource: UsageTarget.parse(meant)}), str(args.app))
+
+    if target is None:
+        return
+    check_amount(resource, target.amount, instead)
+    if target.unitless and target.share > _HIGHEST_SHARE[resource]:
+        amount = f"{target.share}{'m' if resource == 'cpu' else 'Mi'}"
+        raise Ambiguous(
+            f"`--{resource} {target.share}` means {target.share}% of the request.",
+            hint=f"Did you mean `{amount}`? Nothing was changed.",
+            choices=[Choice(f"Use {meant}", instead(meant)) for meant in (amount, f"{target.share}%")],
+        )
 
 
 def _wanted(args: AutoscaleArgs, workload: Workload, now: Json) -> Json:

@@ -15,6 +15,7 @@ from bot.core.health.checks.report import details
 from bot.core.health.checks.score import Assessment, assess, known_check, score
 from bot.core.health.checks.values import QUESTIONS, observed
 from bot.core.listing import counted, listing
+from bot.core.objects.amounts import check_amount
 from bot.core.objects.diff import yaml_lines
 from bot.core.plan import ClusterWrite, Followed, Plan, Risk, Verb
 from bot.core.reply import Button, Buttons, Code, Note, Part, Reply, Text, Tone
@@ -106,6 +107,12 @@ async def _with_value(ctx: Context, args: CheckFixArgs, app: Application) -> Pla
         how = f"{source} Enter {question.form}.".strip()
         buttons = Buttons((*use, Button("Enter a value", line, ask=how, form="value")))
         return Reply(f"Which {question.what} for {app.label}?", Tone.WAIT, (Text(how), buttons))
+    if question.resource:
+        check_amount(
+            question.resource,
+            args.value,
+            lambda meant: _line(ctx, args.model_copy(update={"value": meant}), app.label, name),
+        )
     try:
         write = template_write(app, question.patch(lacking[name], args.value))
     except ValueError as error:

@@ -1,11 +1,16 @@
 """`resources`: the requests and limits of a container."""
 
+from collections.abc import Callable, Sequence
+from functools import partial
 from typing import Annotated, Final
+
+from pydantic import field_validator
 
 from bot.core.args import AppArgs, Arg, ChangeArgs, Label, Opt
 from bot.core.command import Context, action
 from bot.core.errors import UsageError
 from bot.core.json_values import Json, mapping, pick
+from bot.core.objects.amounts import check_amount
 from bot.core.objects.quantity import quantity
 from bot.core.plan import Plan, Risk
 from bot.core.reply import Note, Reply, Table
@@ -29,6 +34,12 @@ class ResourcesArgs(ChangeArgs, AppArgs):
     ] = ()
     container: Annotated[Label | None, Opt("-c", help="which container, where a pod has several")] = None
 
+    @field_validator("values")
+    @classmethod
+    def _drop_punctuation(cls, words: tuple[str, ...]) -> tuple[str, ...]:
+        """No amount ends with a mark, so `cpu=1, memory=1Gi.` is a sentence."""
+        return tuple(word.rstrip(".,;!?…") or word for word in words)
+
 
 @action(
     "resources",
@@ -37,10 +48,11 @@ class ResourcesArgs(ChangeArgs, AppArgs):
     examples=("resources myapp", "resources myapp cpu=100m/500m memory=128Mi/512Mi", "resources myapp memory=256Mi"),
 )
 async def resources(ctx: Context, args: ResourcesArgs) -> Plan | Reply:
-    def line(label: str, name: str) -> str:
-        said = "".join(f" {quote(word)}" for word in args.values)
+    def line(label: str, name: str, words: Sequence[str] = args.values) -> str:
+        said = "".join(f" {quote(word)}" for word in words)
         return f"resources {label}{said}{f' --container {name}' if name else ''} {ctx.at()}"
 
+    _check_units(args.values, partial(line, str(args.app), args.container or ""))
     wanted = _read(args.values)
     target = container_meant(ctx, args.container or "", line)
     at = f"spec.template.spec.{target.list_name}[name={target.container.name}].resources"
@@ -61,6 +73,21 @@ async def resources(ctx: Context, args: ResourcesArgs) -> Plan | Reply:
     )
 
 
+def _check_units(words: Sequence[str], line: Callable[[Sequence[str]], str]) -> None:
+    """Raise Ambiguous for the first amount whose unit is almost surely a mistake."""
+    for at, word in enumerate(words):
+        kind, _, values = word.partition("=")
+        amounts = values.split("/")
+        for typed in amounts if kind in _KINDS else ():
+
+            def instead(meant: str, at: int = at, typed: str = typed) -> str:
+                kind, _, values = words[at].partition("=")
+                corrected = "/".join(meant if amount == typed else amount for amount in values.split("/"))
+                return line((*words[:at], f"{kind}={corrected}", *words[at + 1 :]))
+
+            check_amount(kind, typed, instead)
+
+
 def _read(words: tuple[str, ...]) -> dict[str, dict[str, str]]:
     """Return the requests and limits that the words say. Raises UsageError."""
     wanted: dict[str, dict[str, str]] = {"requests": {}, "limits": {}}
@@ -78,7 +105,8 @@ def _read(words: tuple[str, ...]) -> dict[str, dict[str, str]]:
                 valid = False
             if not valid:
                 raise UsageError(f"`{short(value)}` is not a valid amount of {kind}.", hint=_EXAMPLE, field="values")
-            wanted[part][kind] = value
+            if wanted[part].setdefault(kind, value) != value:
+                raise UsageError(f"The {kind} {part[:-1]} is given twice.", hint=_EXAMPLE, field="values")
     return {part: kinds for part, kinds in wanted.items() if kinds}
 
 

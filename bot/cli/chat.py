@@ -31,6 +31,7 @@ from bot.console.script import run_script
 from bot.console.session import Session, Speaking
 from bot.console.tour import END, TOUR
 from bot.core.alerts.timing import Timing
+from bot.core.args import name_cluster
 from bot.core.cluster import Reach
 from bot.core.errors import StoreUnavailable
 from bot.core.health.checks.history import take_scores
@@ -180,7 +181,8 @@ async def _console(
 ) -> int:
     log_to_stderr(settings)
     place = context_place(path, context)
-    cluster, place = place.cluster, replace(place, namespace=namespace or place.namespace)
+    context, cluster = place.cluster, name_cluster(place.cluster)
+    place = replace(place, cluster=cluster, namespace=namespace or place.namespace)
     me = getpass.getuser()
     policy = Policy(
         name="your own kubeconfig",
@@ -191,10 +193,10 @@ async def _console(
         gates=() if assume_yes else (Gate(reason="Nothing has been written yet."),),
         channels=(ChannelRule("console", place),),
     )
-    sources: dict[str, Source] = {cluster: Kubeconfig(path, cluster)}
+    sources: dict[str, Source] = {cluster: Kubeconfig(path, context)}
     people = OwnDirectory(policy)
     async with (
-        local_store(state / f"{quote(cluster, safe='')}.db") as store,
+        local_store(state / f"{quote(context, safe='')}.db") as store,
         clusters_on(settings, sources, None) as clusters,
         pipeline_with(
             settings,

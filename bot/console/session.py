@@ -11,6 +11,7 @@ from bot.core.actions.replies import error_reply
 from bot.core.errors import Refused
 from bot.core.reply import SECRET_FORM, Button, Code, Draft, Reply, Text, Tone
 from bot.core.request import Conversation, Request
+from bot.core.text.slack_text import encode_text
 
 _LEAVING = frozenset({"quit", "exit", "q"})
 _CONFIRM = "confirm "
@@ -130,7 +131,7 @@ class Session:
             except Refused as error:
                 await self.board.say(key, error_reply(error))
                 return
-        request = Request(key, wish.by, self.speaking.channel, wish.text, attachment=attachment)
+        request = Request(key, wish.by, self.speaking.channel, encode_text(wish.text), attachment=attachment)
         await self._road.handle(request, self.board)
 
     async def settled(self, key: str) -> None:

@@ -24,7 +24,7 @@ from pydantic import (
 )
 from pydantic_core import CoreSchema, core_schema
 
-from bot.core.text.tokenizer import visible
+from bot.core.text.characters import find_invisible
 from bot.core.workload import Kind
 
 _WHOLE: Final = re.compile(r"-?[0-9]+", re.ASCII)
@@ -109,6 +109,11 @@ def cluster_name(text: str) -> str:
     if len(text) > 253 or not _CLUSTER.fullmatch(text):
         raise ValueError("is not the name of a cluster")
     return text
+
+
+def name_cluster(context: str) -> str:
+    """Return the cluster name for a kubeconfig context, which may be any text: `My Dev` becomes `My-Dev`."""
+    return re.sub(r"[^-A-Za-z0-9_.:/@]+", "-", context)[:253].strip("-_.:/@") or "cluster"
 
 
 def _duration(value: object) -> object:
@@ -230,7 +235,7 @@ class Args(BaseModel):
         if number and isinstance(value, str) and not _WHOLE.fullmatch(value):  # `+2` and `1_0` would be 2 and 10
             raise ValueError("must be a whole number")
         for text in value if isinstance(value, tuple | list) else (value,):
-            if isinstance(text, str) and (not text.strip() or visible(text) != text):
+            if isinstance(text, str) and (not text.strip() or find_invisible(text)):
                 raise ValueError("cannot be empty" if not text.strip() else "contains invisible characters")
         return value
 

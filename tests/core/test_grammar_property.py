@@ -20,6 +20,7 @@ from bot.core.command import Registry
 from bot.core.errors import HelpWanted, UsageError
 from bot.core.parsing.command_parser import CommandParser, Parsed
 from bot.core.parsing.usage import parameters, place_parameters
+from bot.core.text.characters import find_invisible
 from bot.core.text.tokenizer import quote, visible, words
 
 SOAK = bool(os.environ.get("STEERSMAN_SOAK"))
@@ -118,9 +119,8 @@ def _assert_sound(parsed: Parsed) -> None:
     for field, value in given.items():
         for text in _texts(value):
             assert text.strip(), f"{field} is empty"
-            assert visible(text) == text, f"{field} holds what nobody sees"
-            assert text.isprintable(), f"{field} holds a control character"
-    assert parsed.line.isprintable()
+            assert not find_invisible(text), f"{field} holds what nobody sees"
+    assert not find_invisible(parsed.line)
 
 
 def _at(args: Args, where: Where) -> Args:
@@ -143,7 +143,7 @@ def test_every_line_ends_in_a_command_or_a_sentence(which: str) -> None:
                 assert wish.command
             case UsageError() as error:
                 assert error.message
-                assert visible(error.message) == error.message
+                assert not find_invisible(error.message)
                 for choice in error.choices:
                     grammar.parse(choice.line)
 
@@ -175,8 +175,7 @@ def test_completion_never_fails(which: str) -> None:
 @settings(max_examples=2_000 if SOAK else 500, deadline=None)
 @given(st.lists(_JUNK, max_size=5))
 def test_quoted_words_are_read_back_as_they_are(typed: list[str]) -> None:
-    once = [seen for text in typed if (seen := visible(text).replace("`", ""))]
-    texts = [word.text for text in once for word in words(quote(text))]  # curly quotes are straight from here on
+    texts = [visible(text) for text in typed]
 
     assert [word.text for word in words(" ".join(map(quote, texts)))] == texts
 

@@ -1,7 +1,7 @@
 """What people type for an autoscaler: how busy its pods may be, and how fast and how soon it scales."""
 
 import re
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from datetime import timedelta
 from typing import Annotated, Final, Self
 
@@ -20,13 +20,17 @@ _LONGEST_PERIOD: Final = timedelta(minutes=30)
 
 @dataclass(frozen=True, slots=True)
 class UsageTarget:
-    """The target average usage: a percentage of the request, or an amount. With neither, the metric is off."""
+    """The target average usage: a percentage of the request, or an amount. With neither, the metric is off.
+
+    `unitless` marks a share that was typed without `%` and is so high that it may be meant as an amount.
+    """
 
     share: int = 0
     amount: str = ""
+    unitless: bool = field(default=False, compare=False)
 
     def __str__(self) -> str:
-        return f"{self.share}%" if self.share else self.amount or "off"
+        return f"{self.share}{'' if self.unitless else '%'}" if self.share else self.amount or "off"
 
     @classmethod
     def parse(cls, text: str) -> Self:
@@ -36,7 +40,7 @@ class UsageTarget:
         if share := _SHARE.fullmatch(text):
             if not int(share[1]):
                 raise ValueError("must be more than 0%")
-            return cls(share=int(share[1]))
+            return cls(share=int(share[1]), unitless=int(share[1]) > 100 and "%" not in text)
         try:
             known = quantity(text) > 0
         except ValueError:

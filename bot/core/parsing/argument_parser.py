@@ -12,10 +12,11 @@ from typing import Final, TypeAlias
 import click
 from pydantic import ValidationError
 
-from bot.core.args import KIND_WORDS, Args, ClusterArgs, Where
+from bot.core.args import KIND_WORDS, Args, ClusterArgs, Where, name_cluster
 from bot.core.command import Command
 from bot.core.errors import Choice, HelpWanted, UsageError
 from bot.core.parsing import place_words
+from bot.core.parsing.assignments import check_assignments
 from bot.core.parsing.scope_words import scope_as_options
 from bot.core.parsing.usage import (
     CLUSTER,
@@ -29,7 +30,7 @@ from bot.core.parsing.usage import (
     usage,
 )
 from bot.core.text.suggest import did_you_mean, listed, nearest
-from bot.core.text.tokenizer import Token, short
+from bot.core.text.tokenizer import Token, short, visible
 
 _LITERAL: Final = "\0"  # marks a word that click must not read as an option; never in typed text
 _NUMBER: Final = re.compile(r"-\d")
@@ -115,6 +116,8 @@ class ArgumentParser:
             values_wanted=any("=" in parameter.metavar for parameter in self.positional),
         )
         where = self._where(said, places)
+        if any(parameter.metavar.lower() == "name=value" for parameter in self.positional):
+            check_assignments(rest, words[-1:])
         texting = any(not option.flag for option in said)
         return self._validated(self._assigned(rest, texting=texting) | _values(said), where)
 
@@ -144,16 +147,21 @@ class ArgumentParser:
         """Return the words for click, with literals marked so that they are not read as options."""
         literal = False
         for at, word in enumerate(words):
-            typed = word.text if word.quoted or at < len(words) - 1 else _unended(word.text)
+            before = None if literal or not at or words[at - 1].quoted else self._find_option(words[at - 1].text)
+            kept = word.quoted or (word.is_value and (before is None or before.flag))
+            typed = word.text if kept or at < len(words) - 1 else _unended(word.text)
             assigned = None if literal or word.quoted else _EQUALS.fullmatch(typed)
-            if literal or word.quoted or _NUMBER.match(typed):
+            if before and before.free_text and (not typed.startswith("-") or _NUMBER.match(typed)):
+                yield _LITERAL + (word.typed or word.text)
+            elif literal or word.quoted or _NUMBER.match(typed):
                 yield _LITERAL + typed
             elif typed == "--":
                 literal = True
             elif assigned and (option := self.spellings.get(name := self._dashed(assigned[1]))):
                 if option.flag:
                     raise UsageError(f"`{name}` is a switch and takes no value.", field=option.field)
-                yield from (name, _LITERAL + assigned[2])
+                value = (word.typed or word.text).partition("=")[2] if option.free_text else assigned[2]
+                yield from (name, _LITERAL + value)
             elif (
                 typed.lower() == "to"
                 and "--to" in self.spellings
@@ -172,6 +180,9 @@ class ArgumentParser:
             else:
                 yield self._dashed(typed)
 
+    def _find_option(self, word: str) -> Parameter | None:
+        return self.spellings.get(self._dashed(word))
+
     def _dashed(self, word: str) -> str:
         """`-namespace` is meant as `--namespace`, never as `-n amespace`."""
         return f"-{word}" if _ONE_DASH.fullmatch(word) and f"-{word}" in self.spellings else word
@@ -179,13 +190,21 @@ class ArgumentParser:
     def _where(self, said: _Said, places: Sequence[str]) -> Where:
         cluster, namespace = (said.pop(option, ("",))[0] for option in (CLUSTER, NAMESPACE))
         everywhere = bool(said.pop(EVERYWHERE, ()))
-        return place_words.where(self.command.args, cluster, namespace, places, everywhere)
+        cluster, *named = (name_cluster(name) if " " in name.strip() else name for name in (cluster, *places))
+        return place_words.where(self.command.args, cluster, namespace, named, everywhere)
 
     def _assigned(self, words: Sequence[Token], *, texting: bool) -> _Values:
         texts = [word.text for word in words]
         slots = self.positional
         if len(texts) == len(slots) + 1 and slots and slots[0].workload and texts[0].lower() in KIND_WORDS:
             texts[:2] = ["/".join(texts[:2])]  # kubectl's other spelling: `rollout status deployment web`
+        elif (
+            len(texts) > max(1, sum(slot.required for slot in slots))
+            and slots
+            and texts[0].lower() in slots[0].kind_words
+            and "=" not in texts[1]
+        ):
+            texts[:2] = ["/".join(texts[:2])]  # `expand pvc data 30Gi`
         many = bool(slots) and slots[-1].repeated
         if len(texts) > len(slots) and not many:
             extra = [short(text) for text in texts[len(slots) :][:_MOST_NAMED]]
@@ -234,7 +253,7 @@ class ArgumentParser:
             case _:
                 why = "has the wrong format"
         return UsageError(
-            f"`{short(str(item))}` is not valid for {parameter.name}: it {why}."
+            f"`{short(visible(str(item)))}` is not valid for {parameter.name}: it {why}."
             if item
             else f"`{parameter.name}` {why}.",
             hint=did_you_mean(near),
@@ -311,7 +330,7 @@ def _values(said: _Said) -> _Values:
 def _loose(word: str) -> Token:
     if word.startswith(_LITERAL):
         return Token(word.removeprefix(_LITERAL), quoted=True)
-    return Token(_unended(word))
+    return Token(word) if Token(word).is_value else Token(_unended(word))
 
 
 def _unended(word: str) -> str:

@@ -1,7 +1,8 @@
 """Remove filler from typed words: politeness, emoji and final punctuation."""
 
 import re
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
 from typing import Final
 
 from bot.core.parsing.vocabulary import OPENERS, POLITE
@@ -10,17 +11,19 @@ from bot.core.text.tokenizer import Token
 END: Final = "!?.,;:…)"
 _EMOJI: Final = re.compile(r":[a-z0-9_+-]+:")
 _SPAN: Final = re.compile(r"[0-9]+[mhd]")
+_BEFORE_SPAN: Final = (Token("last"), Token("past"))
+_TEXT_OPTIONS: Final = ("--reason", "--break-glass", "--value")
 _LONGEST_OPENER: Final = max(len(opener.split()) for opener in OPENERS)
 
 
 def cleaned(words: Sequence[Token]) -> tuple[Token, ...]:
-    """Drop politeness, emoji and the marks at the end of sentences."""
-    said = [word for word in words if word.quoted or not _EMOJI.fullmatch(word.text)]
-    ended = [word if word.quoted else Token(word.text.rstrip(END)) for word in said]
-    kept = [word for word in ended if word.quoted or any(map(str.isalnum, word.text))]
+    """Drop politeness, emoji and the marks at the end of sentences. Values stay as they are."""
+    said = [word for word in _quote_texts(words) if word.quoted or not _EMOJI.fullmatch(word.text)]
+    ended = [word if word.is_value else replace(word, text=word.text.rstrip(END)) for word in said]
+    kept = [word for word in ended if word.is_value or any(map(str.isalnum, word.text))]
     kept = _shortened(kept)
     while len(kept) > 1:
-        start = [word.text.lower() for word in kept[:_LONGEST_OPENER]]
+        start = ["" if word.quoted else word.text.lower() for word in kept[:_LONGEST_OPENER]]
         sizes = range(min(_LONGEST_OPENER, len(kept) - 1), 0, -1)
         if opener := next((size for size in sizes if " ".join(start[:size]) in OPENERS), 0):
             del kept[:opener]
@@ -33,18 +36,31 @@ def cleaned(words: Sequence[Token]) -> tuple[Token, ...]:
     return tuple(kept)
 
 
+def _quote_texts(words: Sequence[Token]) -> Iterator[Token]:
+    """Mark the text of `--reason` and its like as quoted, so that no later step changes it."""
+    for before, word in zip((Token(""), *words), words, strict=False):
+        name, equals, _ = word.text.partition("=")
+        if before.text in _TEXT_OPTIONS and not before.quoted and not word.text.startswith("-"):
+            yield Token(word.typed or word.text, quoted=True)
+        elif name in _TEXT_OPTIONS and equals and not word.quoted:
+            yield from (Token(name), Token((word.typed or word.text).partition("=")[2], quoted=True))
+        else:
+            yield word
+
+
 def _shortened(words: Sequence[Token]) -> list[Token]:
     """Write `last 2h` as `2h`."""
     pairs = zip(words, (*words[1:], Token("")), strict=False)
-    return [word for word, after in pairs if not (word.text in ("last", "past") and _SPAN.fullmatch(after.text))]
+    return [word for word, after in pairs if not (word in _BEFORE_SPAN and _SPAN.fullmatch(after.text))]
 
 
 def commands_of(words: Sequence[Token]) -> list[tuple[Token, ...]]:
     """Split a line at `;` and `&&`."""
     parts: list[list[Token]] = [[]]
     for word in words:
-        text = "" if word.quoted else word.text.rstrip(";")
-        if (text != word.text and not word.quoted) or text == "&&":
+        text = word.text.rstrip(";")
+        inside = word.text.startswith("-") and "=" in word.text  # `--reason="a;"`
+        if not (word.is_value or inside) and (text != word.text or text == "&&"):
             parts[-1] += [Token(text)] if text not in ("", "&&") else []
             parts.append([])
         else:

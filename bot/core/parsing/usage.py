@@ -13,6 +13,7 @@ from pydantic.fields import FieldInfo
 
 from bot.core.args import AppRef, Arg, Args, ChangeArgs, Opt
 from bot.core.command import Command
+from bot.core.parsing.kind_words import list_kind_words
 from bot.core.parsing.place_words import literal
 from bot.core.text.tokenizer import quote
 
@@ -22,7 +23,7 @@ class Parameter:
     """One field of a model as people write it.
 
     `spellings` is empty for a positional one; `choices` for one that takes any text; `number` and
-    `workload` tell that it is an int or an `AppRef`.
+    `workload` tell that it is an int or an `AppRef`; `free_text` that it is taken as typed, without repairs.
     """
 
     field: str
@@ -35,6 +36,8 @@ class Parameter:
     number: bool = False
     workload: bool = False
     choices: tuple[str, ...] = ()
+    free_text: bool = False
+    kind_words: tuple[str, ...] = ()
 
     @property
     def positional(self) -> bool:
@@ -63,6 +66,9 @@ EVERYWHERE: Final = Parameter(
     "everywhere", "", "all namespaces that you may see", ("--all-namespaces", "-A"), flag=True
 )
 HELP: Final = Parameter("help", "", "what this command does", ("--help", "-h"), flag=True)
+
+_NAMES: Final = frozenset({"check", "file", "group", "id", "kind/name", "person", "place", "time", "v1", "v2", "zone"})
+"""How usage shows options that take a name and no free text. A full stop after a name ends the sentence."""
 
 
 @cache
@@ -95,7 +101,8 @@ def usage(command: Command, prefix: str = "/k8s") -> str:
         if model.takes_cluster
         else ()
     )
-    return " ".join((prefix, command.name, *(parameter.form for parameter in parameters(model)), *place))
+    forms = (parameter.form for parameter in parameters(model) if parameter.field != "dry_run")  # help lists it
+    return " ".join((prefix, command.name, *forms, *place))
 
 
 def line(command: Command, args: Args, names: Container[str] = ()) -> str:
@@ -121,7 +128,8 @@ def _said(args: Args) -> list[str]:
             elif parameter.spellings:
                 said.append(f"{parameter.name} {quote(_text(item))}")
             else:
-                said.append(literal(_text(item)))
+                text = _text(item)
+                said.append(literal(text) if quote(text) == text else quote(text))
     return said
 
 
@@ -138,9 +146,10 @@ def _parameter(field: str, info: FieldInfo) -> Parameter:
     item = _bare(get_args(kind)[0]) if repeated else kind
     option = isinstance(mark, Opt) or (not info.is_required() and type(mark) is Arg and mark not in info.metadata)
     dashed = field.rstrip("_").replace("_", "-")  # `for_`: `for` is a Python keyword
+    metavar = mark.metavar or ("n" if option and item is int else dashed)
     return Parameter(
         field,
-        mark.metavar or ("n" if option and item is int else dashed),
+        metavar,
         mark.help,
         tuple(dict.fromkeys((f"--{dashed}", *(mark.names if isinstance(mark, Opt) else ())))) if option else (),
         info.is_required(),
@@ -149,6 +158,15 @@ def _parameter(field: str, info: FieldInfo) -> Parameter:
         item is int,
         item is AppRef,
         _choices(item),
+        item is str and metavar not in _NAMES and _is_unchecked(info),
+        list_kind_words(info),
+    )
+
+
+def _is_unchecked(info: FieldInfo) -> bool:
+    """Return whether a field takes any text, unlike a `Label` or a `Name`."""
+    return info.annotation in (str, str | None, tuple[str, ...]) and all(
+        isinstance(mark, Arg) for mark in info.metadata
     )
 
 

@@ -1,104 +1,140 @@
-"""Undo the formatting that Slack and phones add to typed text, and split it into words.
+"""Split a typed line into words. What Slack and phones did to the words of a command is repaired; values stay as typed.
 
-The order matters: Slack's own marks first, then what is invisible, then quotes, then words,
-and dashes last, because only the start of an unquoted word is an option's dash.
+A value is text in quotes, or a word of the form `NAME=value`. docs/typing.md has the rules for people.
 """
 
 import re
 import unicodedata
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Final
 
 from bot.core.errors import UsageError
+from bot.core.text.characters import find_invisible, visible
+from bot.core.text.slack_text import MARK_START, decode_text
+
+__all__ = ["LONGEST", "Token", "first_value_at", "plain", "quote", "short", "visible", "words"]
 
 LONGEST: Final = 4_000
 """Characters of a line; a longer one is a paste, not a command."""
 
 _SHOWN: Final = 60  # characters of a word that an error repeats
 
-_ENTITY: Final = re.compile(r"<(?P<target>[@#!][^<>|\s]+|[a-z][a-z0-9+.-]*:[^<>|]+)(?:\|(?P<label>[^<>]*))?>", re.I)
-_ESCAPED: Final = re.compile(r"&(lt|gt|amp);")
-_UNESCAPED: Final = {"lt": "<", "gt": ">", "amp": "&"}
-
 # Written as code points, because they look like their ASCII counterparts.
-_DOUBLE: Final = "\u201c\u201d\u201e\u201f\u00ab\u00bb\u2033\uff02"
+_DOUBLE: Final = "\u201c\u201d\u201e\u201f\u2033\uff02"
+_ANGLED: Final = "\u00ab\u00bb"
 _SINGLE: Final = "\u2018\u2019\u201a\u201b\u2032\uff07"
 _HYPHENS: Final = "\u2010\u2011\ufe63\uff0d"
 _DASHES: Final = "\u2012\u2013\u2014\u2015\u2212\ufe58"
+_QUOTES: Final = f"\"'{_DOUBLE}{_ANGLED}{_SINGLE}"
 _PLAIN: Final = str.maketrans(
     {"`": None}
-    | dict.fromkeys(_DOUBLE, '"')
+    | dict.fromkeys(_DOUBLE + _ANGLED, '"')
     | dict.fromkeys(_SINGLE, "'")
     | dict.fromkeys(_HYPHENS, "-")  # always a hyphen, as in my-app copied from a web page
 )
-# Drawn as nothing, though Unicode files them under letters and marks.
-_BLANK: Final = re.compile(
-    "[\u034f\u115f\u1160\u17b4\u17b5\u180b-\u180f\u2800\u3164\ufe00-\ufe0f\uffa0\U000e0100-\U000e01ef]"
-)
-_INVISIBLE: Final = frozenset({"Cc", "Cf", "Cs", "Co", "Cn"})
-_SPACES: Final = frozenset({"Zs", "Zl", "Zp"})
+_MENTION: Final = "\ud800"  # put before the id of a person or channel; half a character, so never in real text
 
-_APOSTROPHE: Final = re.compile(r"(?<=\w)'(?=\w)")
-_HELD: Final = "\x01"  # stands in for an apostrophe while splitting; control characters are gone by then
-_WORD: Final = re.compile(r"""(?:[^\s"']|"[^"]*"|'[^']*')+""")
-_QUOTED: Final = re.compile(r""""([^"]*)"|'([^']*)'""")
+_SPACE: Final = " \t\r\n\u00a0\u1680\u2000-\u200a\u2028\u2029\u202f\u205f\u3000"
+_APOSTROPHE: Final = rf"(?<=\w)['{_SINGLE}](?=\w)"
+_LETTER: Final = f"(?:[^{_SPACE}{_QUOTES}]|{_APOSTROPHE})"
+# A backslash escapes nothing: stored lines hold `"C:\"`, and a quote as `"…"'"'"…"`.
+_STRAIGHT: Final = r""""(?:[^"]|"")*+"|'(?:[^']|(?<=\w)'(?=\w))*+'(?!')"""
+_CURLY: Final = (
+    f'["{_DOUBLE}][^"{_DOUBLE}]*+["{_DOUBLE}]|[{_ANGLED}][^{_ANGLED}]*+[{_ANGLED}]'
+    f"|['{_SINGLE}](?:[^'{_SINGLE}]|{_APOSTROPHE})*+['{_SINGLE}]"
+)
+_IN_QUOTES: Final = f"(?>(?:{_STRAIGHT})++|{_CURLY})"
+_PIECE: Final = re.compile(f"{_STRAIGHT}|{_CURLY}")
+_MARKS: Final = "[.,;:!?…)`\u200b-\u200f\u2066-\u2069\ufeff]*+"
+_WORD_END: Final = f"(?![^{_SPACE}])"
+_NAME: Final = f"(?:(?!=){_LETTER})++="
+_GAP: Final = re.compile(f"[{_SPACE}`]*")
+_QUOTED_WORD: Final = re.compile(
+    f"(?P<name>{_NAME}|{_IN_QUOTES}=)?(?P<value>{_IN_QUOTES})(?P<marks>{_MARKS}){_WORD_END}"
+    f"|(?P<key>{_IN_QUOTES})(?P<bare>={_LETTER}*+){_WORD_END}"
+)
+_BARE_WORD: Final = re.compile(f"(?!(?:{_NAME})?[{_QUOTES}])(?:{_LETTER}|{_IN_QUOTES})++{_WORD_END}")
+_NO_QUOTES: Final = re.compile(f"{_LETTER}*")
+_OPENING: Final = re.compile(f"(?:{_NAME})?(?=[{_QUOTES}])|{_LETTER}*+")
+_CODE_END: Final = re.compile(f"`+{_MARKS}$")
+_ASSIGNMENT: Final = re.compile(f"[^-{_HYPHENS}{_DASHES}={_SPACE}][^={_SPACE}]*=")
 _DASHED: Final = re.compile(f"[-{_DASHES}]+(?=[A-Za-z0-9])")
 _SHORT: Final = re.compile(r"[0-9]|[A-Za-z](?![A-Za-z0-9])")
 _SAFE: Final = re.compile(r"[A-Za-z0-9_/.:][A-Za-z0-9_/.:=+,%@-]*(?<![.,:])", re.ASCII)
+_CONTROL_NAMES: Final = {"\t": "a tab", "\n": "a line break", "\r": "a line break"}
+_HOW_TO_QUOTE: Final = (
+    """Put the whole value in single quotes, as in `LIST='["a","b"]'`, or in double quotes with each `"` in it """
+    """written twice: `TEXT="it's ""new"" here"`. A backslash escapes nothing."""
+)
 
 
 @dataclass(frozen=True, slots=True)
 class Token:
-    """One word of a line. A quoted word is literal: never an option, a preposition or a command."""
+    """One word of a line. A quoted word is literal: never an option, a preposition or a command.
+
+    `typed` is the word before any repair, for an option that takes it as its text; "" for a word that nobody typed.
+    """
 
     text: str
     quoted: bool = False
+    typed: str = field(default="", compare=False)
+
+    @property
+    def is_value(self) -> bool:
+        """Whether the word is quoted or `NAME=value`. Nothing may repair, shorten or drop such a word."""
+        return self.quoted or _ASSIGNMENT.match(self.text) is not None
 
 
 def plain(text: str) -> str:
-    """The line as it was meant: one line, visible characters, straight quotes, no Slack marks, no backticks.
-
-    Control, zero-width and bidi characters are dropped: what is shown afterwards is exactly what will run.
-    """
-    text = _ESCAPED.sub(lambda found: _UNESCAPED[found[1]], _ENTITY.sub(_entity, text))
-    return visible(text).translate(_PLAIN).strip()
-
-
-def visible(text: str) -> str:
-    """Every kind of space and line break as a space; without characters that nobody can see."""
-    if text.isascii() and text.isprintable():
-        return text
-    return _BLANK.sub("", "".join(map(_seen, text)))
+    """Repair text that holds no value: one line, visible characters, straight quotes, no Slack marks, no backticks."""
+    return visible(decode_text(text)).translate(_PLAIN).strip()
 
 
 def words(text: str) -> tuple[Token, ...]:
-    """A line as typed, cut into words.
+    """A line in Slack's encoding, cut into words.
 
     Raises:
-        UsageError: an unclosed quote, or a line of more than `LONGEST` characters.
+        UsageError: a value that cannot be read without doubt, or a line of more than `LONGEST` characters.
 
     """
-    if len(text) > LONGEST:
+    line = decode_text(text, _MENTION)
+    if len(line) > LONGEST:
         raise UsageError(
-            f"This line is too long: {len(text):,} characters, and {LONGEST:,} is the most.",
+            f"This line is too long: {len(line):,} characters, and {LONGEST:,} is the most.",
             hint="A command is one short line; `help` shows them.",
         )
-    line = _APOSTROPHE.sub(_HELD, plain(text))
-    if _WORD.sub("", line).strip():
-        raise UsageError(
-            "A quote is opened and never closed.", hint="Close it, or put a text with an apostrophe in double quotes."
-        )
-    return tuple(_word(found[0]) for found in _WORD.finditer(line))
+    tokens: list[Token] = []
+    at, in_code = 0, False
+    while (gap := _GAP.match(line, at)) and gap.end() < len(line):
+        in_code ^= len(re.findall("`+", gap[0])) % 2 == 1
+        if found := _QUOTED_WORD.match(line, gap.end()):
+            marks = found["marks"] or ""
+            tokens += [_read_quoted(found), *([Token(";")] if ";" in marks else [])]
+            in_code &= "`" not in marks
+        elif found := _BARE_WORD.match(line, gap.end()):
+            typed = _CODE_END.sub("", found[0]) if in_code else found[0]
+            tokens.append(_read_bare(typed, in_code=in_code))
+            in_code &= typed == found[0]
+        else:
+            raise _explain_quotes(line, gap.end())
+        at = found.end()
+    return tuple(token for token in tokens if token.text or token.quoted)
 
 
 def quote(value: str) -> str:
-    """Quote a value so that `words` reads it back as one word. Curly quotes are straightened, backticks dropped."""
+    """Quote a value so that `words` reads it back as one word, exactly, whether it is stored or typed again."""
     if _SAFE.fullmatch(value):
         return value
-    value = value.translate(_PLAIN)
-    if plain(value) != value:  # it would be unescaped again, as a literal `&lt;` is
-        value = value.replace("&", "&amp;").replace("<", "&lt;").replace(">", "&gt;")
-    return "'\"'".join(f'"{piece}"' for piece in value.split('"'))
+    if '"' in value and "'" not in value and not MARK_START.search(value):
+        return f"'{value}'"
+    # Empty quotes keep a literal `&lt;` or `<@U1>` from being decoded.
+    return '"' + MARK_START.sub("\\g<0>\"''\"", value.replace('"', '""')) + '"'
+
+
+def first_value_at(text: str) -> int:
+    """Return the position of a line's first quote or `=`, else its length."""
+    found = re.search(f"(?!{_APOSTROPHE})[={_QUOTES}]", text)
+    return found.start() if found else len(text)
 
 
 def short(value: str) -> str:
@@ -106,31 +142,74 @@ def short(value: str) -> str:
     return value if len(value) <= _SHOWN else f"{value[:_SHOWN]}…"
 
 
-def _entity(found: re.Match[str]) -> str:
-    target, label = found["target"], found["label"]
-    if target[0] in "@#":
-        return target
-    if target[0] == "!":
-        return label or f"@{target[1:]}"
-    return label if label and "://" not in label else target
+def _read_quoted(found: re.Match[str]) -> Token:
+    name, value = found["name"] or "", found["value"] or ""
+    if found["key"]:
+        return Token(_check_value(_unquote(found["key"]) + found["bare"]), quoted=True)
+    if (option := _repair_word(name)).startswith("-"):
+        text = option + _check_value(_unquote(value))
+        return Token(text, typed=text)
+    name = _unquote(name) if name[:1] in _QUOTES else name
+    return Token(_check_value(name + _unquote(value)), quoted=True)
 
 
-def _seen(char: str) -> str:
-    if char.isspace():
-        return " "
-    category = unicodedata.category(char)
-    return " " if category in _SPACES else "" if category in _INVISIBLE else char
+def _read_bare(typed: str, *, in_code: bool) -> Token:
+    text = _repair_word(_unquote(typed))
+    if text.startswith("-") or not _ASSIGNMENT.match(typed):
+        return Token(text, typed=typed.replace(_MENTION, ""))
+    value = typed.partition("=")[2]
+    if not _NO_QUOTES.fullmatch(typed):
+        raise UsageError(f"I cannot tell whether the quotes belong to {_name_value(typed)}.", hint=_HOW_TO_QUOTE)
+    if value.startswith("`") or (in_code and "`" in value):
+        raise UsageError(
+            f"I cannot tell whether the backticks belong to {_name_value(typed)}.",
+            hint='To keep them, put the whole value in quotes: `NAME="…"`. Otherwise leave them out.',
+        )
+    return Token(_check_value(typed), typed=typed)
 
 
-def _word(raw: str) -> Token:
-    text = _QUOTED.sub(r"\1\2", raw).replace(_HELD, "'")
-    if raw[0] in "\"'":
-        return Token(text, quoted=True)
-    return Token(_dashes(text))
+def _unquote(text: str) -> str:
+    def unwrap(piece: re.Match[str]) -> str:
+        return piece[0][1:-1].replace('""', '"') if piece[0][0] == '"' else piece[0][1:-1]
+
+    return re.sub(f"(?!{_APOSTROPHE})(?:{_PIECE.pattern})", unwrap, text)
 
 
-def _dashes(text: str) -> str:
+def _check_value(text: str) -> str:
+    """Return a value without the marks of mentions. Raises UsageError for what is not as it was typed or is shown."""
+    if _MENTION in text and _ASSIGNMENT.match(text):
+        raise UsageError(
+            f"Slack replaced a name in {_name_value(text)} with the id of a person or a channel.",
+            hint="Send the line as a slash command, or format all of it as code.",
+        )
+    text = re.sub(f"{_MENTION}(?=[@#])", "", text)
+    if char := find_invisible(text):
+        name = unicodedata.name(char, "").lower()
+        what = _CONTROL_NAMES.get(char) or f"an invisible character (U+{ord(char):04X}{name and ', '}{name})"
+        raise UsageError(
+            f"There is {what} in {_name_value(text)}.",
+            hint="Type the value again without it. For a text of several lines use `config edit`.",
+        )
+    return text
+
+
+def _explain_quotes(line: str, at: int) -> UsageError:
+    opening = _OPENING.match(line, at)
+    closed = opening is not None and re.compile(f"[{_QUOTES}].*[{_QUOTES}]", re.DOTALL).match(line, opening.end())
+    if closed:
+        return UsageError(f"I cannot tell where the quotes of {_name_value(line[at:])} end.", hint=_HOW_TO_QUOTE)
+    return UsageError("A quote is opened and never closed.", hint=f"Close it. {_HOW_TO_QUOTE}")
+
+
+def _name_value(text: str) -> str:
+    """Name a value without repeating it: it may be a secret."""
+    found = _ASSIGNMENT.match(text)
+    return f"the value of `{short(visible(found[0][:-1]).translate(_PLAIN))}`" if found else "a value"
+
+
+def _repair_word(typed: str) -> str:
     """Restore an option's dashes, which phones replace with long ones. The text after them decides on `-` or `--`."""
+    text = visible(typed).translate(_PLAIN).strip()
     run = _DASHED.match(text)
     if run is None or run[0].isascii():
         return text

@@ -11,6 +11,7 @@ from dataclasses import dataclass, field, replace
 from typing import Final, TypeAlias
 
 from bot.core.json_values import Json, JsonValue, mapping, pick
+from bot.core.text.tokenizer import first_value_at
 from bot.slack.render.blocks import PRESS
 from bot.slack.render.views import ANSWER, FILE, FORM
 from bot.slack.route import Route, Way
@@ -253,8 +254,10 @@ def _delivered(payload: Json, about: Json, route: Route, what: What) -> Incoming
 
 
 def _unaddressed(text: str, bot: str) -> str:
-    """The words without our own name."""
-    return re.sub(rf"<@{re.escape(bot)}(\|[^>]*)?>", " ", text).strip()
+    """Return the words without our own name. It stays where it may be a part of a value."""
+    mention = rf"<@{re.escape(bot)}(\|[^>]*)?>"
+    start = first_value_at(text)
+    return (re.sub(mention, " ", text[:start]) + re.sub(rf"\s{mention}[\s.!]*$", "", text[start:])).strip(" \n")
 
 
 def _shared_file(about: Json) -> str:
