@@ -11,7 +11,7 @@ def describe_dry_run(
     request: ActionRequest, proposal: Proposal, decision: Allow | Confirm | Ask, blocked: Refused | None
 ) -> Reply:
     """Return the reply to a dry run. `blocked` is the refusal by locks and freezes that the change would get now."""
-    parts: list[Part] = list(proposal.parts)
+    parts: list[Part] = list(proposal.describe(proposal.preview))  # with the defaults, as `kubectl diff` shows them
     if isinstance(decision, Ask):
         parts.append(Note(f"This change needs the approval of {decision.approvers}."))
     if blocked:

@@ -7,6 +7,7 @@ from typing import Self
 
 from bot.core.actions.executor import Step
 from bot.core.actions.replies import change_parts, notes
+from bot.core.objects.defaults import hide_defaults
 from bot.core.plan import Plan, Preview
 from bot.core.reply import Diff, Note, Part, Sign, Tone
 from bot.core.rollouts.status import template_digest
@@ -25,7 +26,12 @@ class Proposal:
 
     @property
     def parts(self) -> tuple[Part, ...]:
-        diffs, said = change_parts(self.preview), notes(self.plan, self.preview)
+        """The change as people see it first: without the server's defaults of new objects."""
+        return self.describe(hide_defaults(self.plan, self.preview))
+
+    def describe(self, preview: Preview) -> tuple[Part, ...]:
+        """Return the diffs of a preview with the notes of this plan."""
+        diffs, said = change_parts(preview), notes(self.plan, preview)
         if len(diffs) <= _MOST_DIFFS:
             return (*self.preface, *diffs, *said)
         # A long message is cut, so the warnings come first, and few parts share the space.

@@ -14,6 +14,7 @@ from typing import Final
 from bot.core.actions.approval_card import on_card
 from bot.core.actions.executor import Executor, Interrupted, Resumption, Step
 from bot.core.actions.follow_tasks import FollowTasks
+from bot.core.actions.full_change import offer_full_change
 from bot.core.actions.replies import bug_reply, error_reply
 from bot.core.actions.secret_value import with_value
 from bot.core.actions.work import RunningAction
@@ -147,7 +148,8 @@ class ActionRunner:
             self._follows.begin(replace(deed, record=record, work=work))
             return
         back = (Buttons((Button("Undo", plan.undo),)),) if plan.undo else ()
-        reply = Reply(plan.done or f"{plan.summary}: done.", Tone.GOOD, (*offer.parts, *plan.told, *back), deed.place)
+        parts = (*offer.parts, *plan.told, *back, *offer_full_change(record))
+        reply = Reply(plan.done or f"{plan.summary}: done.", Tone.GOOD, parts, deed.place)
         await self.end(record, State.DONE, plan.done or plan.summary, deed.voice, reply)
 
     async def _interrupted(self, deed: RunningAction, stop: Interrupted) -> None:

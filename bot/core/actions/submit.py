@@ -118,6 +118,8 @@ class ActionSubmitter:
                     return
                 case _:
                     pass
+        if isinstance(decision, Allow) and offer.plan.question:
+            decision = Confirm(offer.plan.question)
         match decision:
             case Allow():
                 await self.start(record, call, offer, voice, self._enter)
