@@ -99,6 +99,8 @@ async def _with_value(ctx: Context, args: CheckFixArgs, app: Application) -> Pla
         choices = [Choice(name, _line(ctx, args, app.label, name)) for name in lacking]
         raise Ambiguous(f"Which container of {app.label} gets the {question.what}?", choices=choices)
     [name] = names
+    if args.container and not name:
+        raise UsageError(f"The {question.what} is set for the whole pod.", hint="Remove `--container`.")
     if not args.value:
         line = _line(ctx, args, app.label, name)
         amount, source = await observed(ctx.reader, app, name, question.resource) if question.resource else ("", "")

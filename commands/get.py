@@ -49,6 +49,8 @@ class GetArgs(WidePlaceArgs):
 async def get(ctx: Context, args: GetArgs) -> Reply:
     if args.name and (args.selector or args.field_selector):
         raise UsageError("Say a name or a selector, not both.")
+    if args.wide and args.output not in (None, "wide"):
+        raise UsageError(f"`--wide` cannot be combined with `-o {args.output}`.", hint="Remove one of the two.")
     words = _ALL if args.kind.lower() == "all" else tuple(dict.fromkeys(args.kind.split(",")))
     if len(words) > 1:
         return await _several(ctx, words, args)

@@ -37,7 +37,7 @@ class UnlockArgs(ChangeArgs, PlaceArgs):
 
     name: Annotated[AppRef | None, Arg(help="what was locked; without it, the whole namespace", metavar="app")] = None
     to: Annotated[str, Opt(help="hand it over to another person", metavar="person")] = ""
-    queue: Annotated[bool, Opt(help="only leave the queue for it")] = False
+    queue: Annotated[bool, Opt(help="only leave the queue for it", excludes=("to",))] = False
 
 
 @action(

@@ -36,7 +36,7 @@ class ScaleArgs(ChangeArgs, AppArgs):
     current: Annotated[
         int | None, Opt("--current-replicas", help="refuse unless it is this many now", metavar="n", ge=0)
     ] = None
-    more: Annotated[bool, Opt(help="add this many")] = False
+    more: Annotated[bool, Opt(help="add this many", excludes=("fewer",))] = False
     fewer: Annotated[bool, Opt(help="remove this many")] = False
 
 

@@ -25,7 +25,9 @@ class UnsilenceArgs(ChangeArgs, WidePlaceArgs):
     names_incident: ClassVar[bool] = True
 
     app: Annotated[AppRef | None, Arg(help="what was silenced; without it, the whole place", metavar="app")] = None
-    id: Annotated[str, Opt(help="which one, where no app names it: `alerts` has a button for each")] = ""
+    id: Annotated[
+        str, Opt(help="which one, where no app names it: `alerts` has a button for each", excludes=("app",))
+    ] = ""
 
 
 @action(

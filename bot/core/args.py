@@ -67,9 +67,10 @@ class Arg:
 
 @dataclass(frozen=True, slots=True, init=False)
 class Opt(Arg):
-    """An option. `names` are spellings besides `--field-name`."""
+    """An option. `names` are spellings besides `--field-name`; `excludes` are fields that must not be given with it."""
 
     names: tuple[str, ...] = ()
+    excludes: tuple[str, ...] = ()
 
     def __init__(
         self,
@@ -78,9 +79,11 @@ class Opt(Arg):
         metavar: str = "",
         ge: int | None = None,
         le: int | None = None,
+        excludes: tuple[str, ...] = (),
     ) -> None:
         Arg.__init__(self, help, metavar, ge, le)
         object.__setattr__(self, "names", names)
+        object.__setattr__(self, "excludes", excludes)
 
 
 def label(text: str) -> str:

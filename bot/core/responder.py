@@ -7,7 +7,7 @@ from bot.core.errors import StoreUnavailable, Superseded
 from bot.core.ledger import Ledger
 from bot.core.message import Message, Notice
 from bot.core.plain_reply import plain_reply
-from bot.core.reply import Reply
+from bot.core.reply import Note, Reply
 from bot.core.request import Conversation
 
 
@@ -26,6 +26,8 @@ class Responder:
     ledger: Ledger
     requester: str = ""
     """Whose change is told of; "" for what changes nothing."""
+    notes: tuple[Note, ...] = ()
+    """What each reply says about the request's line."""
 
     async def __call__(self, reply: Reply) -> None:
         await self.to.post(await self.message(reply))
@@ -35,7 +37,7 @@ class Responder:
         await self.to.post(await self.message(reply, private=True))
 
     async def message(self, reply: Reply, *, private: bool = False) -> Message:
-        shown = await with_stored_buttons(plain_reply(reply), self.key, self.ledger)
+        shown = await with_stored_buttons(plain_reply(reply.plus(*self.notes)), self.key, self.ledger)
         named = replace(shown, requester="" if private else self.requester)
         return Message(self.key, self.channel, self.actor, named, private)
 
@@ -47,7 +49,7 @@ class Responder:
 
     def under(self, key: str, channel: str, actor: str) -> "Responder":
         """Return a responder for another message key."""
-        return replace(self, key=key, channel=channel, actor=actor, requester="")
+        return replace(self, key=key, channel=channel, actor=actor, requester="", notes=())
 
     async def deliver(self, message: Message) -> None:
         """Deliver a message that was stored with a step. If that fails, it stays in the outbox.

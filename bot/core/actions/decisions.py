@@ -103,6 +103,9 @@ class Decisions:
                 await self._later.stop(record, actor, reason, voice)
             case Verdict.CANCEL:
                 await self._cancel(record, actor, reason, voice)
+            case Verdict.CONFIRM if reason:
+                hint = "Give `--reason` to the change itself, or confirm without it."
+                raise UsageError("A confirmation takes no reason.", hint=hint)
             case Verdict.CONFIRM:
                 await self._confirm(record, actor, voice, value)
             case Verdict.DENY:

@@ -16,7 +16,7 @@ from bot.core.args import KIND_WORDS, Args, ClusterArgs, Where, name_cluster
 from bot.core.command import Command
 from bot.core.errors import Choice, HelpWanted, UsageError
 from bot.core.parsing import place_words
-from bot.core.parsing.assignments import check_assignments
+from bot.core.parsing.conflicts import check_assignments, check_exclusions
 from bot.core.parsing.scope_words import scope_as_options
 from bot.core.parsing.usage import (
     CLUSTER,
@@ -226,6 +226,7 @@ class ArgumentParser:
             raise UsageError(
                 f"`{self.command.name}` needs {listed([option.name for option in missing])}.", field=missing[0].field
             )
+        check_exclusions((*self.positional, *self.options), values)
         model = self.command.args
         place: Mapping[str, Where] = {"where": where} if model.takes_cluster else {}
         try:

@@ -38,6 +38,7 @@ class Parameter:
     choices: tuple[str, ...] = ()
     free_text: bool = False
     kind_words: tuple[str, ...] = ()
+    excludes: tuple[str, ...] = ()
 
     @property
     def positional(self) -> bool:
@@ -160,6 +161,7 @@ def _parameter(field: str, info: FieldInfo) -> Parameter:
         _choices(item),
         item is str and metavar not in _NAMES and _is_unchecked(info),
         list_kind_words(info),
+        mark.excludes if isinstance(mark, Opt) else (),
     )
 
 

@@ -1,9 +1,22 @@
-"""Refuse lists of `NAME=value` that cannot be written without a guess."""
+"""Refuse arguments that contradict each other, so that none is dropped in silence."""
 
-from collections.abc import Sequence
+from collections.abc import Container, Sequence
 
 from bot.core.errors import UsageError
+from bot.core.parsing.usage import Parameter
 from bot.core.text.tokenizer import Token, short
+
+
+def check_exclusions(parameters: Sequence[Parameter], fields: Container[str]) -> None:
+    """Raise UsageError if one of the given `fields` excludes another."""
+    given = {parameter.field: parameter for parameter in parameters if parameter.field in fields}
+    for parameter in given.values():
+        if other := next((given[field] for field in parameter.excludes if field in given), None):
+            raise UsageError(
+                f"`{parameter.name}` cannot be combined with `{other.name}`.",
+                hint="Remove one of the two.",
+                field=parameter.field,
+            )
 
 
 def check_assignments(words: Sequence[Token], last: Sequence[Token]) -> None:
