@@ -12,7 +12,7 @@ from bot.core.errors import UsageError
 from bot.core.text.characters import find_invisible, visible
 from bot.core.text.slack_text import MARK_START, decode_text
 
-__all__ = ["LONGEST", "Token", "first_value_at", "plain", "quote", "short", "visible", "words"]
+__all__ = ["LONGEST", "Token", "first_value_at", "plain", "quote", "quote_answer", "short", "visible", "words"]
 
 LONGEST: Final = 4_000
 """Characters of a line; a longer one is a paste, not a command."""
@@ -129,6 +129,11 @@ def quote(value: str) -> str:
         return f"'{value}'"
     # Empty quotes keep a literal `&lt;` or `<@U1>` from being decoded.
     return '"' + MARK_START.sub("\\g<0>\"''\"", value.replace('"', '""')) + '"'
+
+
+def quote_answer(text: str) -> str:
+    """Quote the answer of a form as an option's value. Its lines are joined by spaces."""
+    return quote(re.sub(r"[\t\r\n]+", " ", text.strip()))
 
 
 def first_value_at(text: str) -> int:
