@@ -32,11 +32,10 @@ _AGE = timedelta(days=96)  # of the clusters
 
 @dataclass(frozen=True, slots=True)
 class Release:
-    """One version of an app and when it came: days before now, at an hour of that day (UTC)."""
+    """One version of an app and how many days ago it came."""
 
     version: str
     days: int
-    hour: int = 10
 
 
 @dataclass(frozen=True, slots=True)
@@ -51,21 +50,16 @@ class App:
 
 APPS = (
     App("storefront", (Release("2.7.0", 61), Release("2.8.0", 33), Release("2.8.1", 17)), "argocd-controller"),
-    App("cart", (Release("1.3.2", 47), Release("1.4.0", 12, 14))),
+    App("cart", (Release("1.3.2", 47), Release("1.4.0", 12))),
     App("search", (Release("0.9.4", 40), Release("0.9.5", 26))),
     App("mailer", (Release("3.0.1", 75),)),
-    App("recommender", (Release("0.1.0", 9, 15),), clusters=("dev",)),
-    App("payments", (Release("2.0.3", 58), Release("2.1.0", 37), Release("2.1.1", 15, 9))),
-    App("db", (Release("16.4", 88), Release("16.6", 20, 6))),
+    App("recommender", (Release("0.1.0", 9),), clusters=("dev",)),
+    App("payments", (Release("2.0.3", 58), Release("2.1.0", 37), Release("2.1.1", 15))),
+    App("db", (Release("16.4", 88), Release("16.6", 20))),
     App("agent", (Release("3.1.0", 88), Release("3.2.0", 24))),
     App("grafana", (Release("11.3.0", 52), Release("11.4.0", 29)), "helm"),
+    App("myapp", (Release("v1", 3),)),
 )
-
-
-def last_friday(now: datetime) -> datetime:
-    """Return the afternoon of the last Friday before today, when myapp v1 was deployed."""
-    back = (now.weekday() - 4) % 7 or 7
-    return (now - timedelta(days=back)).replace(hour=16, minute=20, second=0, microsecond=0)
 
 
 def play(
@@ -101,13 +95,12 @@ def play(
 
 
 def _past(cluster: str, now: datetime) -> Iterator[tuple[datetime, App, str]]:
-    yield last_friday(now), App("myapp", ()), "v1"
+    """Yield the releases. Each has the same age whenever the demo starts, so it answers alike on every day."""
     for place, app in enumerate(APPS):
         if cluster in app.clusters:
             for release in app.releases:
-                day = now - timedelta(days=release.days)
-                when = day.replace(hour=release.hour, minute=3 + 5 * place, second=0, microsecond=0)
-                yield when, app, release.version
+                age = timedelta(days=release.days, minutes=3 + 5 * place)
+                yield now.replace(microsecond=0) - age, app, release.version
 
 
 def _apply(store: Store, file: str, version: str, manager: str) -> None:

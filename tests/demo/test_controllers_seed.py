@@ -14,7 +14,6 @@ from bot.demo.clusters import DemoClusters, Dial
 from bot.demo.controllers.control_plane import ControlPlane
 from bot.demo.controllers.tempo import FAST
 from bot.demo.objects import Json, annotations_of, labels_of, moment, name_of
-from bot.demo.seed import last_friday
 from bot.demo.seed_people import BOT, CLUSTERS, PEOPLE
 from bot.demo.status import Forbidden
 from bot.demo.store import Store
@@ -30,8 +29,8 @@ def stores() -> dict[str, Store]:
     return {name: lived(name) for name in CLUSTERS}
 
 
-def lived(cluster: str) -> Store:
-    dial = Dial(lambda: datetime.now(UTC))
+def lived(cluster: str, now: datetime | None = None) -> Store:
+    dial = Dial(lambda: now or datetime.now(UTC))
     store = Store(dial, lambda: str(uuid.uuid4()))
     plane = ControlPlane(store, FAST)
     seed.play(store, plane, cluster, FAST, dial.turn)
@@ -53,13 +52,12 @@ def test_everything_is_rolled_out(stores: dict[str, Store], cluster: str) -> Non
     assert {pod["status"]["phase"] for pod in stores[cluster].list("pods")} == {"Running"}
 
 
-def test_myapp_runs_as_v1_since_friday_with_all_that_belongs_to_it(stores: dict[str, Store]) -> None:
+def test_myapp_runs_as_v1_for_three_days_with_all_that_belongs_to_it(stores: dict[str, Store]) -> None:
     for store in stores.values():
         myapp = store.get(DEPLOYMENTS, "shop", "myapp")
         assert myapp["spec"]["template"]["spec"]["containers"][0]["image"] == "myapp:v1"
         since = moment(myapp["metadata"]["creationTimestamp"])
-        assert since.weekday() == 4
-        assert timedelta(0) < datetime.now(UTC) - since < timedelta(days=8)
+        assert (datetime.now(UTC) - since).days == 3
         for resource in ("services", "ingresses.networking.k8s.io", "horizontalpodautoscalers.autoscaling"):
             assert store.find(resource, "shop", "myapp") is not None
         assert store.get("persistentvolumeclaims", "shop", "myapp-data")["status"]["phase"] == "Bound"
@@ -94,12 +92,15 @@ def test_one_app_is_in_dev_only_and_the_owners_of_others_have_signed(stores: dic
     assert managers["cart-web"] >= {"kubectl-client-side-apply"}
 
 
-@pytest.mark.parametrize(
-    ("today", "friday"),
-    [("2026-11-23", "2026-11-20"), ("2026-11-20", "2026-11-13"), ("2026-11-21", "2026-11-20")],
-)
-def test_last_friday_is_before_today(today: str, friday: str) -> None:
-    assert last_friday(datetime.fromisoformat(today).replace(tzinfo=UTC)).date().isoformat() == friday
+@pytest.mark.parametrize("start", ["2026-12-25T16:21Z", "2026-12-26T00:00Z", "2026-12-31T23:59:59Z"])
+def test_releases_have_the_same_age_whenever_the_demo_starts(start: str) -> None:
+    now = datetime.fromisoformat(start)
+
+    store = lived("dev", now)
+
+    created = {name_of(app): moment(app["metadata"]["creationTimestamp"]) for app in store.list(DEPLOYMENTS)}
+    assert now - created["myapp"] == timedelta(days=3, minutes=48)
+    assert now - created["mailer"] == timedelta(days=75, minutes=18)
 
 
 PATCH_DEPLOYMENT = Attributes("patch", "apps", "deployments", "", "shop", "myapp")

@@ -85,7 +85,7 @@ async def test_who_is_stopped_waits_in_the_queue_and_deploys_when_it_is_theirs(w
 
 
 async def test_a_freeze_stops_everybody_its_own_author_too_until_it_is_lifted(whole: Whole) -> None:
-    await says(whole, "freeze -A --until 23:59 --reason 'the sale'")
+    await says(whole, "freeze -A --for 2h --reason 'the sale'")
 
     mine, theirs = await says(whole, "deploy myapp v2"), await says(whole, "scale search 2", by="bob")
 
@@ -97,14 +97,14 @@ async def test_a_freeze_stops_everybody_its_own_author_too_until_it_is_lifted(wh
 
 
 async def test_a_freeze_says_nothing_about_another_cluster_or_a_time_to_come(whole: Whole) -> None:
-    await says(whole, "freeze -A on prod --until 23:59 --reason 'the sale'", by="bob")
+    await says(whole, "freeze -A on prod --for 2h --reason 'the sale'", by="bob")
     await says(whole, "freeze --from 2099-12-24T12:00 --until 2099-12-27T08:00 --reason holidays")
 
     assert "rolled out" in await says(whole, "deploy myapp v2")
 
 
 async def test_looking_and_locking_go_on_in_a_freeze(whole: Whole) -> None:
-    await says(whole, "freeze --until 23:59 --reason 'the sale'")
+    await says(whole, "freeze --for 2h --reason 'the sale'")
 
     assert "rolled out" in await says(whole, "status myapp")
     assert "is yours until" in await says(whole, "lock myapp --reason 'after the sale'")

@@ -99,11 +99,10 @@ async def old() -> AsyncIterator[Bot]:
 @pytest.mark.parametrize(
     ("line", "told"),
     [
-        # It came on the last Friday: on a weekend its age is told in hours.
-        ("", r"Last change: myapp v1, \d+ [dh] ago by kubectl apply\."),
+        ("", r"Last change: myapp v1, 3 d ago by kubectl apply\."),
         ("logs myapp --tail 5", r"5 lines of pod myapp-"),
         ("events myapp", r"There are no recent events about myapp in dev/shop\."),
-        ("show deploy/myapp", r"myapp, \d+ [dh] old\."),
+        ("show deploy/myapp", r"myapp, 3 d old\."),
         ("show node dev-worker-1", r"cpu  4  3920m"),
     ],
 )

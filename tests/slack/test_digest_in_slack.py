@@ -22,6 +22,8 @@ ONE_NAMESPACE = "{people: [U03CAROL], role: deployer, clusters: [dev], namespace
 SOME_READ = POLICY.replace(
     "{people: [U01ALICE, U02BOB, U03CAROL]", f"{ONE_NAMESPACE}\n  - {{people: [U01ALICE, U02BOB]"
 )
+# Half a day away, so that no digest is due before a test turns the clock.
+HOUR = (datetime.now(UTC).hour + 12) % 24
 
 
 class Hands:
@@ -33,10 +35,10 @@ class Hands:
     def now(self) -> datetime:
         return datetime.now(UTC) + self.by
 
-    def turn_to_nine(self) -> None:
-        """Turn to the next nine o'clock, and a second."""
-        nine = self.now().replace(hour=9, minute=0, second=1, microsecond=0)
-        self.by += (nine if nine > self.now() else nine + DAY) - self.now()
+    def turn_to_digest(self) -> None:
+        """Turn to a second after the next digest is due."""
+        due = self.now().replace(hour=HOUR, minute=0, second=1, microsecond=0)
+        self.by += (due if due > self.now() else due + DAY) - self.now()
 
 
 @pytest.fixture
@@ -72,10 +74,10 @@ def posted(room: Room) -> list[str]:
 async def test_a_channel_gets_its_digest_when_it_is_due_until_it_is_paused(
     room: Room, bot: Running, clock: Hands
 ) -> None:
-    await room.types("digest daily 09:00 UTC")
-    await room.sees("The digest of dev/shop comes daily at 09:00, UTC", "Now it would say: All is well")
+    await room.types(f"digest daily {HOUR:02}:00 UTC")
+    await room.sees(f"The digest of dev/shop comes daily at {HOUR:02}:00, UTC", "Now it would say: All is well")
 
-    clock.turn_to_nine()
+    clock.turn_to_digest()
     await room.slack.until(lambda: posted(room))
     assert posted(room) == ["✓ All is well: the one workload has all replicas [dev/shop]."]
     assert bot.standing.service.monitor.events["digest", "posted"] == 1
@@ -91,12 +93,12 @@ async def test_a_channel_gets_its_digest_when_it_is_due_until_it_is_paused(
 
 
 async def test_a_channel_subscribes_waits_reads_presses_a_button_pauses_and_stops(room: Room, clock: Hands) -> None:
-    await room.types("digest daily 09:00 UTC")
+    await room.types(f"digest daily {HOUR:02}:00 UTC")
     await room.sees("The digest of dev/shop comes daily")
     await room.types("deploy myapp v-bad")
     await room.sees("stuck: image cannot be pulled")
 
-    clock.turn_to_nine()
+    clock.turn_to_digest()
 
     digest = await room.sees("Broken now", "image cannot be pulled", "Undo: myapp", where=lambda m: not m.thread_ts)
     details = await room.sees("The registry has no image", where=lambda m: m.thread_ts == digest.ts)
@@ -121,12 +123,12 @@ async def test_who_may_not_read_all_of_it_cannot_have_it_posted(room: Room) -> N
 async def test_an_owner_who_may_not_read_it_any_more_gets_no_digest_but_the_reason(
     room: Room, bot: Running, clock: Hands, tmp_path: Path
 ) -> None:
-    await room.types("digest daily 09:00 UTC")
+    await room.types(f"digest daily {HOUR:02}:00 UTC")
     await room.sees("The digest of dev/shop comes daily")
     (tmp_path / "policy.yaml").write_text(SOME_READ.replace("[U01ALICE, U02BOB]", "[U02BOB]"))
     await room.slack.until(lambda: not bot.standing.service.policy().grants_of(ALICE.id, Place("dev", "shop")))
 
-    clock.turn_to_nine()
+    clock.turn_to_digest()
 
     direct = await room.slack.hands.direct_channel(ALICE.id)
     told = await room.slack.until(lambda: room.slack.record.messages(direct))
@@ -136,11 +138,11 @@ async def test_an_owner_who_may_not_read_it_any_more_gets_no_digest_but_the_reas
 
 
 async def test_a_channel_that_others_read_gets_no_digest(room: Room, clock: Hands) -> None:
-    await room.types("digest daily 09:00 UTC")
+    await room.types(f"digest daily {HOUR:02}:00 UTC")
     await room.sees("The digest of dev/shop comes daily")
     room.slack.installation.change(replace(SHOP, shared=True))
 
-    clock.turn_to_nine()
+    clock.turn_to_digest()
 
     direct = await room.slack.hands.direct_channel(ALICE.id)
     told = await room.slack.until(lambda: room.slack.record.messages(direct))
@@ -151,7 +153,7 @@ async def test_a_channel_that_others_read_gets_no_digest(room: Room, clock: Hand
 async def test_a_digest_of_the_policy_is_posted_and_cannot_be_changed_in_the_chat(
     slack: SlackRig, world: DemoClusters, clock: Hands, tmp_path: Path
 ) -> None:
-    declared = POLICY.replace("namespace: shop}", 'namespace: shop, digest: "daily 9:00 UTC"}')
+    declared = POLICY.replace("namespace: shop}", f'namespace: shop, digest: "daily {HOUR}:00 UTC"}}')
     async with bot_in_slack(slack, world, tmp_path, policy=declared):
         room = Room(slack)
         await room.types("digests")
@@ -160,6 +162,6 @@ async def test_a_digest_of_the_policy_is_posted_and_cannot_be_changed_in_the_cha
         await room.types("digest stop")
         await room.whispers(ALICE.id, "This digest is declared in the policy's file and cannot be changed here.")
 
-        clock.turn_to_nine()
+        clock.turn_to_digest()
 
         await slack.until(lambda: posted(room))
