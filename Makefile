@@ -8,7 +8,7 @@ BIN := .venv/bin
 unexport PYTHONDONTWRITEBYTECODE
 .NOTPARALLEL:
 .DEFAULT_GOAL := help
-.PHONY: demo demo-slack test check controlplane lint format bench soak words lock clean help
+.PHONY: demo demo-slack test check controlplane lint format bench soak clocks words lock clean help
 
 # What the environment was made from, and where: a moved clone or a changed lock makes a new one.
 KEY := $(shell { pwd; cat pyproject.toml requirements*.lock; } | cksum | tr -dc 0-9)
@@ -74,8 +74,12 @@ format: $(TEST_READY)  ## put the code into its form
 bench: $(TEST_READY)  ## measured figures, each beside its budget
 	@$(BIN)/python tests/benchmarks/run.py $(ARGS)
 
-soak: $(TEST_READY)  ## the tests with their full counts; an hour or so
+soak: $(TEST_READY)  ## the tests with their full counts, then under shifted clocks and zones; two hours or so
 	@STEERSMAN_SOAK=1 $(BIN)/python -m pytest -n 2 --dist loadgroup --inline-snapshot=disable -o timeout=3600 $(ARGS)
+	@$(MAKE) --no-print-directory clocks
+
+clocks: $(TEST_READY)  ## the tests at five awkward moments, such as the end of a year, in other time zones
+	@$(BIN)/python tests/rigs/shifted_clocks.py -n 4 --dist loadgroup --inline-snapshot=disable $(ARGS)
 
 words:  ## all sentences that users may read, each with its place (ARGS="commands bot/slack" for some of them)
 	@"$(PYTHON)" tests/rigs/user_sentences.py $(ARGS)

@@ -11,6 +11,7 @@ from hypothesis import settings as hypothesis_settings
 from rigs.cached_history import remember
 from rigs.cached_tables import migrate_once
 from rigs.chat import Bot
+from rigs.oracle_kubectl import needs_kubectl
 from rigs.warm_start import warm_command
 
 from bot.cli.chat import demo_pipeline
@@ -40,6 +41,12 @@ def pytest_sessionstart() -> None:
     remember()
     migrate_once()
     gc.set_threshold(50_000, 5, 10)  # at its usual pace the collector takes a twelfth of the tests' time
+
+
+def pytest_itemcollected(item: pytest.Item) -> None:
+    """Let `-m kubectl` choose the tests that run kubectl."""
+    if needs_kubectl.mark in item.iter_markers():
+        item.add_marker("kubectl")
 
 
 def pytest_collection_finish() -> None:

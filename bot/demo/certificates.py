@@ -14,7 +14,7 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
-_LIFE = timedelta(days=365)  # either way: a test's clock may stand far from the machine's
+_LIFE = timedelta(days=3 * 365)  # either way: a test's clock may stand far from the machine's
 
 
 @dataclass(frozen=True, slots=True)
@@ -26,7 +26,7 @@ class Authority:
 
 
 def issue(name: str, now: datetime) -> Authority:
-    """Make an authority for one cluster, valid a year either way."""
+    """Make an authority for one cluster, valid three years either way."""
     ca_key, key = ec.generate_private_key(ec.SECP256R1()), ec.generate_private_key(ec.SECP256R1())
     ca_name = _name(f"{name} demo CA")
     ca = (

@@ -2,7 +2,6 @@
 
 import asyncio
 import json
-import shutil
 import uuid
 from collections.abc import AsyncIterator, Awaitable, Callable
 from dataclasses import dataclass
@@ -10,14 +9,13 @@ from datetime import UTC, datetime
 from pathlib import Path
 
 import pytest
+from rigs.oracle_kubectl import KUBECTL, needs_kubectl
 from rigs.refused_manifests import parts
 
 from bot.demo.clusters import ADMIN, DemoClusters
 from bot.demo.controllers.tempo import FAST
 
-KUBECTL = shutil.which("kubectl")
-
-pytestmark = pytest.mark.skipif(KUBECTL is None, reason="kubectl is not on this machine: nothing was judged by it")
+pytestmark = needs_kubectl
 
 
 @dataclass(frozen=True)

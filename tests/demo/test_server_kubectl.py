@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import os
-import shutil
 from collections.abc import Callable
 from dataclasses import dataclass
 from datetime import UTC, datetime
@@ -13,8 +12,9 @@ from pathlib import Path
 import pytest
 import yaml
 from rigs.apiserver import Api, LogLine, Scripted, deployment, pod
+from rigs.oracle_kubectl import KUBECTL, needs_kubectl
 
-pytestmark = pytest.mark.skipif(shutil.which("kubectl") is None, reason="there is no kubectl on this machine")
+pytestmark = needs_kubectl
 
 
 @dataclass(frozen=True)
@@ -30,7 +30,7 @@ class Kubectl:
 
     async def __call__(self, line: str, *, stdin: str = "") -> Said:
         process = await asyncio.create_subprocess_exec(
-            "kubectl",
+            str(KUBECTL),
             *line.split(),
             stdin=asyncio.subprocess.PIPE,
             stdout=asyncio.subprocess.PIPE,

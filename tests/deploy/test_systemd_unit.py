@@ -1,11 +1,10 @@
 """The systemd unit: systemd understands it, and the settings that it passes exist."""
 
 import re
-import shutil
 import subprocess
 from pathlib import Path
 
-import pytest
+from rigs.program_versions import require_version
 
 from bot.settings import PREFIX, Settings
 
@@ -19,7 +18,7 @@ def test_every_setting_exists() -> None:
     assert {name.lower() for name in names} <= set(Settings.model_fields)
 
 
-@pytest.mark.skipif(shutil.which("systemd-analyze") is None, reason="There is no systemd on this machine.")
+@require_version("systemd-analyze", "247", "systemd's ProtectProc")
 def test_systemd_understands_every_line(tmp_path: Path) -> None:
     unit = tmp_path / UNIT.name
     unit.write_text(UNIT.read_text().replace("/opt/steersman/bin/steersman", "/bin/true"))

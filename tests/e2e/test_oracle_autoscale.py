@@ -2,10 +2,14 @@
 
 import pytest
 from rigs.oracle import Case, compare
-from rigs.oracle_kubectl import needs_kubectl
+from rigs.oracle_kubectl import KUBECTL, needs_kubectl
 from rigs.oracle_manifests import workload
+from rigs.program_versions import require_version
 
 pytestmark = [needs_kubectl, pytest.mark.asyncio(loop_scope="session")]
+
+# Before 1.34 it has no --cpu and --memory, and it writes autoscaling/v1.
+recent_kubectl = require_version(KUBECTL, "1.34", "A comparison with the autoscaler that kubectl creates")
 
 
 def of_kind(kind):
@@ -23,8 +27,7 @@ def of_kind(kind):
 
 
 CASES = [
-    *of_kind("deploy"),
-    *of_kind("sts"),
+    *(pytest.param(case, marks=recent_kubectl) for kind in ("deploy", "sts") for case in of_kind(kind)),
     Case("a DaemonSet has no replicas", (workload("ds"),), "autoscale ds/web --max 2", "autoscale ds/web --max=2",
          refused=True),
     Case("without a maximum", (workload("deploy"),), "autoscale web --min 2", "autoscale deploy/web --min=2",

@@ -2,12 +2,12 @@
 
 import asyncio
 import json
-import shutil
 from pathlib import Path
 
 import pytest
 import yaml
 from click.testing import CliRunner, Result
+from rigs.oracle_kubectl import KUBECTL, needs_kubectl
 from rigs.policy_owner import EXAMPLE, edited, steersman, unfolded
 
 from bot.__main__ import cli
@@ -228,7 +228,7 @@ async def test_the_audit_finds_the_bot_harmless_and_an_administrator_not(world: 
     assert "read Secrets" in admin[1]
 
 
-@pytest.mark.skipif(shutil.which("kubectl") is None, reason="there is no kubectl on this machine")
+@needs_kubectl
 @pytest.mark.parametrize("flags", [(), ("--constrained",), ("--mode", "role")])
 async def test_the_real_kubectl_applies_what_is_printed(
     world: DemoClusters, tmp_path: Path, flags: tuple[str, ...]
@@ -238,7 +238,7 @@ async def test_the_real_kubectl_applies_what_is_printed(
     world.write_kubeconfig(tmp_path / "k", ADMIN)
 
     applied = await asyncio.create_subprocess_exec(
-        "kubectl", "--kubeconfig", tmp_path / "k", "apply", "-f", printed, "-o", "name",
+        str(KUBECTL), "--kubeconfig", tmp_path / "k", "apply", "-f", printed, "-o", "name",
         stdout=asyncio.subprocess.PIPE, stderr=asyncio.subprocess.PIPE,
     )  # fmt: skip
     async with asyncio.timeout(60):

@@ -171,9 +171,9 @@ def under_an_intermediate(folder: Path) -> Papers:
     }
 
     def issue(key: ec.EllipticCurvePrivateKey, by: ec.EllipticCurvePrivateKey, *, authority: bool) -> bytes:
-        now = datetime.now(UTC)
+        now, life = datetime.now(UTC), timedelta(days=3 * 365)  # OpenSSL's clock is not shifted with ours
         made = x509.CertificateBuilder(
-            names[by], names[key], key.public_key(), x509.random_serial_number(), now - timedelta(1), now + timedelta(1)
+            names[by], names[key], key.public_key(), x509.random_serial_number(), now - life, now + life
         ).add_extension(x509.BasicConstraints(ca=authority, path_length=None), critical=True)
         if not authority:
             made = made.add_extension(x509.SubjectAlternativeName([x509.DNSName("localhost")]), critical=False)

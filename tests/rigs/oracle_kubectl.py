@@ -1,6 +1,7 @@
 """kubectl, run as a person would run it: with a kubeconfig and without anybody's settings.
 
-It is the one that was built with the real control plane, where that is built, and otherwise the machine's own.
+It is the one that the variable KUBECTL names, else the one that was built with the real control plane, else the
+machine's own. A test of something recent says so: `require_version(KUBECTL, …)`.
 """
 
 import asyncio
@@ -16,7 +17,7 @@ import pytest
 from rigs.controlplane.programs import binaries
 
 _BUILT = binaries()
-KUBECTL = shutil.which("kubectl") if _BUILT is None else str(_BUILT / "kubectl")
+KUBECTL = shutil.which(os.environ.get("KUBECTL") or ("kubectl" if _BUILT is None else str(_BUILT / "kubectl")))
 
 needs_kubectl = pytest.mark.skipif(
     KUBECTL is None, reason="There is no kubectl on this machine: what it would have judged was not judged."

@@ -13,11 +13,12 @@ from pathlib import Path
 from typing import Final
 
 import pytest
+from rigs.program_versions import has_version
 
 FOLDER: Final = "POSTGRES_RIG"
 """The variable that names the rig's folder, where there is a rig in this run."""
 
-_NOT_INSTALLED: Final = "PostgreSQL is not installed (Debian: apt install postgresql)"
+_NOT_INSTALLED: Final = "PostgreSQL 13 or newer is not installed (Debian: apt install postgresql)"
 PGBOUNCER: Final = shutil.which("pgbouncer", path=f"{os.environ.get('PATH', '')}:/usr/sbin")
 """The pooler; Debian keeps it where only root looks."""
 NO_PGBOUNCER: Final = "PgBouncer is not installed (Debian: apt install pgbouncer)"
@@ -25,11 +26,11 @@ _STOPS_WITHIN: Final = 60.0
 
 
 def programs() -> Path | None:
-    """Where initdb and postgres are; Debian keeps them out of PATH."""
+    """Where initdb and postgres are; Debian keeps them out of PATH. `DROP DATABASE … WITH (FORCE)` came with 13."""
     found = shutil.which("initdb")
     places = [Path(found).resolve().parent] if found else []
     places += sorted(Path("/usr/lib/postgresql").glob("*/bin"), key=lambda path: float(path.parent.name), reverse=True)
-    return next((path for path in places if (path / "initdb").exists() and (path / "postgres").exists()), None)
+    return next((path for path in places if (path / "initdb").exists() and has_version(path / "postgres", "13")), None)
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:

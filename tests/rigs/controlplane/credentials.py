@@ -21,7 +21,7 @@ ADMIN: Final = "admin"
 MANAGER: Final = "system:kube-controller-manager"
 SCHEDULER: Final = "system:kube-scheduler"
 
-_LIFE = timedelta(days=2)
+_LIFE = timedelta(days=3 * 365)  # either way: OpenSSL's and Go's clocks are not shifted with ours
 _PEM = serialization.Encoding.PEM
 
 
