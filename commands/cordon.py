@@ -104,6 +104,8 @@ async def drain(ctx: Context, args: DrainArgs) -> Plan | Reply:
     )
     if staying := len(pods) - len(leaving):
         notes.append(Note(f"DaemonSet and static pods stay: {staying}."))
+    if returning := shortened(sorted({pod.workload for pod in leaving if pod.ignores_cordon})):
+        notes.append(Note(f"Pods of {', '.join(returning)} tolerate the cordon and may come back.", Tone.WARN))
     if args.force:
         notes.append(Note("Pods without a controller are evicted too, and do not start again.", Tone.WARN))
     if args.delete_emptydir_data:

@@ -1,10 +1,10 @@
-"""Evict the pods of a cordoned node until it is empty, within their disruption budgets.
+"""Evict the pods of a cordoned node within their disruption budgets: as in kubectl, those that were there, each once.
 
 The audit is the stored progress: each eviction has its record before it is sent, and so has a request to stop. Another
 process continues from those records and from the pods that are left.
 """
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 from datetime import timedelta
@@ -24,7 +24,7 @@ from bot.core.listing import counted
 from bot.core.objects.node_pods import NodePod, pods_on
 from bot.core.plan import Drain, Plan, Risk
 from bot.core.reply import Button, Buttons, Part, Progress, Style, Tone
-from bot.core.rollouts.drain_messages import blocked_by, pods_left, without_node
+from bot.core.rollouts.drain_messages import blocked_by, describe_arrivals, pods_left, without_node
 from bot.core.rollouts.follow import Tell
 from bot.core.rollouts.progress import Ending, ObjectState, Phase, Update
 from bot.core.rollouts.status import Verdict
@@ -35,13 +35,17 @@ STOP: Final = "STOP"
 """The kinds of a drain's own audit records."""
 
 _BETWEEN_ROUNDS: Final = (0.3, 5.0)  # seconds; kubectl tries a refused eviction again after five
+_RETURN: Final = 2.0  # seconds; a StatefulSet creates the next pod only when the old one is gone
 _LONG: Final = timedelta(minutes=1)
 _SILENT: Final = timedelta(minutes=10)
 
 
 @dataclass(slots=True)
 class NodeDrain:
-    """One drain in this process. `_waits` says for each pod, by uid, why its eviction was refused."""
+    """One drain in this process. `_waits` says for each pod, by uid, why its eviction was refused.
+
+    `_found` are the pods of its first look, by uid; `_left` those of them that are still there; `_arrived` all others.
+    """
 
     running: RunningAction
     drain: Drain
@@ -49,11 +53,13 @@ class NodeDrain:
     ledger: Ledger
     clock: Clock
     _records: Sequence[Record] = ()
+    _found: Mapping[str, NodePod] | None = None
+    _arrived: Sequence[NodePod] = ()
     _left: Sequence[NodePod] = ()
     _waits: dict[str, str] = field(default_factory=dict)
 
     async def run(self, tell: Tell, total: timedelta) -> tuple[Ending, ...]:
-        """Evict until the node is empty, the drain is stopped, or `total` has passed. `tell` gets each new state."""
+        """Evict until the pods are gone, the drain is stopped, or `total` has passed. `tell` gets each new state."""
         pin, shown = self.running.work.pins[0], None
         moved = self.clock.now()
         while True:
@@ -75,8 +81,7 @@ class NodeDrain:
     async def _round(self) -> ObjectState:
         """Look at the node, and try each eviction once."""
         try:
-            self._left = [pod for pod in await pods_on(self.running.reader, self.drain.node.name) if not pod.stays]
-            self._waits = {pod.uid: self._waits[pod.uid] for pod in self._left if pod.uid in self._waits}
+            await self._read_pods()
             if stopped := await self._reason_to_stop():
                 return stopped
             for pod in self._left:
@@ -89,6 +94,17 @@ class NodeDrain:
             return await self._stopped_by_person() or ObjectState(error.message.rstrip("."))
         except (Forbidden, NotFound) as error:
             return self._stopped(f"({error.message.rstrip('.')})", cordoned=False)
+
+    async def _read_pods(self) -> None:
+        pods = [pod for pod in await pods_on(self.running.reader, self.drain.node.name) if not pod.stays]
+        if self._found is None:
+            # After a restart, a pod that is younger than the first eviction was not among those to evict.
+            records = await self.ledger.records(Span(action=self.running.record.id))
+            began = next((record.at for record in records if record.kind == EVICTING), None)
+            self._found = {pod.uid: pod for pod in pods if not (began and pod.created and pod.created > began)}
+        self._left = [pod for pod in pods if pod.uid in self._found]
+        self._arrived = [pod for pod in pods if pod.uid not in self._found and not (pod.deleting or pod.finished)]
+        self._waits = {pod.uid: self._waits[pod.uid] for pod in self._left if pod.uid in self._waits}
 
     async def _stopped_by_person(self) -> ObjectState | None:
         self._records = await self.ledger.records(Span(action=self.running.record.id))
@@ -160,9 +176,15 @@ class NodeDrain:
         return Button("Uncordon", f"uncordon {self.drain.node.name} --cluster {self.drain.node.cluster}")
 
     async def _emptied(self) -> ObjectState:
-        text = f"{self.drain.node.name} is drained: {counted(self._evicted, 'pod')} evicted"
+        if any(pod.ignores_cordon for pod in (self._found or {}).values()):
+            await self.clock.sleep(_RETURN)
+            await self._read_pods()
+        name, evicted = self.drain.node.name, f"{counted(self._evicted, 'pod')} evicted"
         parts = (*await without_node(self.running.reader), Buttons((self._uncordon,)))
-        return ObjectState(text, Verdict.ROLLED_OUT, parts)
+        if not self._arrived:
+            return ObjectState(f"{name} is drained: {evicted}", Verdict.ROLLED_OUT, parts)
+        text = f"{name} is not empty: {evicted}, but {counted(len(self._arrived), 'pod')} came back"
+        return ObjectState(text, Verdict.HELD, (*describe_arrivals(self._arrived), *parts))
 
     def _stopped(self, why: str, *, cordoned: bool = True) -> ObjectState:
         counts = f"{counted(self._evicted, 'pod')} evicted, {len(self._left)} left"

@@ -1,11 +1,12 @@
 """The pods on a node as a drain sees them, by the rules of `kubectl drain` (pkg/drain/filters.go)."""
 
 from dataclasses import dataclass
+from datetime import datetime
 from functools import partial
 
 from bot.core.args import KIND_WORDS
 from bot.core.cluster import Reader
-from bot.core.json_values import Json, items, pick, text
+from bot.core.json_values import Json, items, pick, text, time
 from bot.core.listing import PODS
 from bot.core.plan import Drain, ObjectRef
 
@@ -14,7 +15,8 @@ from bot.core.plan import Drain, ObjectRef
 class NodePod:
     """A pod. `workload` is as alerts name it (`deploy/web`), "" without a controller.
 
-    `stays`: it belongs to a DaemonSet or is a static pod. `team` is from its labels.
+    `stays`: it belongs to a DaemonSet or is a static pod. `team` is from its labels. `ignores_cordon`: a
+    replacement may be put on the cordoned node.
     """
 
     ref: ObjectRef
@@ -25,6 +27,8 @@ class NodePod:
     deleting: bool
     local_data: bool
     team: str
+    created: datetime | None
+    ignores_cordon: bool
 
     def __str__(self) -> str:
         return f"{self.ref.namespace}/{self.ref.name}"
@@ -66,4 +70,13 @@ def _pod(cluster: str, pod: Json) -> NodePod:
         deleting=pick(pod, "metadata.deletionTimestamp") is not None,
         local_data=any("emptyDir" in volume for volume in items(pod, "spec.volumes")),
         team=team_of(pod),
+        created=time(pod, "metadata.creationTimestamp"),
+        ignores_cordon=owner is not None
+        and not finished
+        and any(map(_tolerates_cordon, items(pod, "spec.tolerations"))),
     )
+
+
+def _tolerates_cordon(toleration: Json) -> bool:
+    key, effect = text(toleration, "key"), text(toleration, "effect")
+    return key in ("", "node.kubernetes.io/unschedulable") and effect in ("", "NoSchedule")

@@ -37,6 +37,13 @@ def pods_left(pods: Sequence[NodePod], waits: Mapping[str, str]) -> tuple[Part, 
     return (Bullets("Still on the node", shortened(lines)),) if lines else ()
 
 
+def describe_arrivals(pods: Sequence[NodePod]) -> tuple[Part, ...]:
+    """Name the pods that were put on the node in spite of its cordon, and say how to keep them off."""
+    lines = [f"{pod}: {'tolerates the cordon' if pod.ignores_cordon else 'was assigned to this node'}" for pod in pods]
+    cure = "Another drain would not keep them off. Remove their toleration or `nodeName`, or stop their workload."
+    return Bullets("New on the node", shortened(lines)), Note(cure)
+
+
 async def without_node(reader: Reader) -> tuple[Part, ...]:
     """Warn of pods that have no node: the replacements of evicted pods may find no room."""
     pending = [pod for pod in await pods_on(reader, "") if not pod.finished and not pod.deleting]
