@@ -7,12 +7,12 @@ from bot.core.args import Arg, ChangeArgs, PlaceArgs
 from bot.core.command import Context, action, get, list_, patch
 from bot.core.errors import NotFound, Refused, UsageError
 from bot.core.json_values import Json, pick, text
-from bot.core.objects.claims import CLAIMS, CLASSES, pods_with
+from bot.core.objects.claims import CLAIMS, CLASSES, growth, pods_with
 from bot.core.objects.lookup import PermittedReads, not_found
 from bot.core.objects.quantity import quantity
 from bot.core.parsing.kind_words import ClaimName
 from bot.core.plan import ClusterWrite, Followed, PatchType, Plan, Risk, Verb, same
-from bot.core.reply import Note, Tone
+from bot.core.reply import Note, Reply, Tone
 
 _PATH = "spec.resources.requests.storage"
 
@@ -36,7 +36,7 @@ class ExpandArgs(ChangeArgs, PlaceArgs):
     ),
     examples=("expand myapp-data 20Gi", "expand data-db-0 50Gi in data"),
 )
-async def expand(ctx: Context, args: ExpandArgs) -> Plan:
+async def expand(ctx: Context, args: ExpandArgs) -> Plan | Reply:
     try:
         bytes_wanted = quantity(args.size)
     except ValueError:
@@ -50,6 +50,9 @@ async def expand(ctx: Context, args: ExpandArgs) -> Plan:
         ) from error
     now, has = text(claim, _PATH), text(claim, "status.capacity.storage")
     if bytes_wanted == quantity(now):
+        if has and not (grown := growth(claim)).done:
+            why = (Note(f"The last attempt failed: {grown.error}", Tone.WARN),) if grown.error else ()
+            return Reply(f"{ref.name} already asks for {now}, but it still has {has}.", Tone.WARN, why)
         return Plan(f"{ref.name} already asks for {now}", (), Risk.CHANGE)
     if text(claim, "status.phase") != "Bound":
         raise Refused(f"{ref.name} has no volume yet, so there is nothing to expand.", hint="Nothing was changed.")

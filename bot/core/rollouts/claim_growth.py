@@ -19,8 +19,12 @@ async def judge_claim(reader: Reader, claim: Json, took: timedelta) -> ObjectSta
     name, grown = text(claim, "metadata.name"), growth(claim)
     if grown.done:
         return ObjectState(f"{name} has {grown.size} ({span(took)})", Verdict.ROLLED_OUT)
-    if grown.error:
+    if grown.infeasible:
         return ObjectState(f"{name} stays at {grown.size}: {grown.error.rstrip('.')}", Verdict.FAILED)
+    if grown.error:
+        return ObjectState(
+            f"{name} still has {grown.size}: {grown.error.rstrip('.')}. Kubernetes tries again", stuck=True
+        )
     if grown.waits_for_pod:
         if not await pods_with(reader, text(claim, "metadata.namespace"), name):
             left = "its file system grows when a pod starts with it"
