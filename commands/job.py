@@ -3,7 +3,7 @@
 from typing import Annotated
 
 from bot.core.args import Arg, ChangeArgs, PlaceArgs
-from bot.core.command import Context, action, create, get, list_, patch
+from bot.core.command import Context, action, create, get, list_, patch, watch
 from bot.core.errors import NotFound
 from bot.core.json_values import Json, pick, text
 from bot.core.objects.jobs import CRON_JOBS, run_of
@@ -38,6 +38,7 @@ class JobResumeArgs(ChangeArgs, PlaceArgs):
     "job run",
     risk=Risk.CHANGE,
     needs=(*_READ, get("jobs.batch"), create("jobs.batch"), list_("pods")),
+    optional=(watch("jobs.batch"), list_("events")),
     examples=("job run nightly-report", "job run nightly-report -n shop"),
 )
 async def job_run(ctx: Context, args: JobRunArgs) -> Plan:

@@ -1,6 +1,7 @@
 """Any kind that a cluster serves: found by name, shown as the server's table, read as it is."""
 
-from collections.abc import Callable
+from collections.abc import AsyncIterator, Callable
+from contextlib import aclosing
 from typing import Any, Final, TypeVar
 
 from bot.core.cluster import ServedKind, ServerTable, TableColumn
@@ -14,6 +15,7 @@ from bot.kube.namespaces import everywhere, namespaces
 from bot.kube.read_client import ReadClient
 from bot.kube.request import Address
 from bot.kube.secret_metadata import metadata_only, with_keys
+from bot.kube.watch import Pace, versions
 
 T = TypeVar("T")
 
@@ -25,9 +27,10 @@ _TABLES_AT_ONCE: Final = 32
 class ClusterObjects:
     """`bot.core.cluster.Objects` on a cluster."""
 
-    def __init__(self, caller: ReadClient, discovery: Discovery) -> None:
+    def __init__(self, caller: ReadClient, discovery: Discovery, pace: Pace) -> None:
         self._caller = caller
         self._discovery = discovery
+        self._pace = pace
 
     async def kinds(self) -> tuple[ServedKind, ...]:
         return await self._discovery.kinds(self._caller)
@@ -72,6 +75,12 @@ class ClusterObjects:
 
     async def get(self, ref: ObjectRef) -> Json:
         return await self._caller.read(Address.of(ref).request("get", ref.name, ref.subresource), dict[str, Any])
+
+    async def watch(self, ref: ObjectRef) -> AsyncIterator[Json]:
+        async with aclosing(versions(self._caller, Address.of(ref), ref.name, self._pace)) as stream:
+            async for manifest in stream:
+                if manifest is not None:
+                    yield manifest
 
     async def secret(self, ref: ObjectRef) -> Json:
         request = metadata_only(Address.of(ref).request("get", ref.name))

@@ -40,7 +40,7 @@ def reader(caller: ReadClient, discovery: Discovery, pace: Pace) -> ClusterReade
         cluster=caller.cluster,
         workloads=ClusterWorkloads(caller, pace),
         pods=ClusterPods(caller),
-        objects=ClusterObjects(caller, discovery),
+        objects=ClusterObjects(caller, discovery, pace),
         events=ClusterEvents(caller),
         metrics=ClusterMetrics(caller),
         _caller=caller,

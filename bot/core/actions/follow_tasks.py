@@ -18,11 +18,12 @@ from bot.core.image import version_of
 from bot.core.ledger import ActionRecord, Fate, Ledger, RevisionFate, State
 from bot.core.message import Message, Notice
 from bot.core.objects.diff import ACTION_ANNOTATION
+from bot.core.plan import Plan, Same, Verb
 from bot.core.reply import Buttons, Mention, Reply, Text, Tone
 from bot.core.responder import Responder
 from bot.core.rollouts.app_state import main_container
 from bot.core.rollouts.follow import follow
-from bot.core.rollouts.object_follow import follow_object, is_object
+from bot.core.rollouts.object_follow import follow_deletion, follow_object, is_object
 from bot.core.rollouts.progress import Ending, Phase, Update
 from bot.core.rollouts.status import Verdict
 from bot.core.rollouts.tracked_write import TrackedWrite
@@ -129,8 +130,9 @@ class FollowTasks:
                         await deed.voice.deliver(card)
                     await deed.voice.deliver(await self._notice(deed, _STUCK, last))
 
-        async def remember(pin: TrackedWrite, revision: str, fate: Fate) -> None:
-            await self._ledger.fate(RevisionFate(pin.uid, revision, fate, self._clock.now(), record.actor, record.id))
+        async def remember(pin: TrackedWrite, revision: str, fate: Fate, number: int = 0) -> None:
+            now = self._clock.now()
+            await self._ledger.fate(RevisionFate(pin.uid, revision, fate, now, record.actor, record.id, number))
 
         async def changed_by(workload: Workload) -> str:
             return await changed_since(self._ledger, workload, record.ran)
@@ -139,6 +141,11 @@ class FollowTasks:
             if plan.drain:
                 drain = NodeDrain(deed, plan.drain, self._executor, self._ledger, self._clock)
                 endings = await drain.run(tell, self._limits.total)
+            elif deleted_uid := _find_deleted_uid(plan):
+                pin = replace(deed.work.pins[0], uid=deleted_uid)  # the answer to a deletion need not have it
+                endings = await follow_deletion(
+                    deed.reader, pin, tell=tell, clock=self._clock, total=self._limits.total
+                )
             elif is_object(deed.work.pins[0]):
                 endings = await follow_object(
                     deed.reader, deed.work.pins[0], tell=tell, clock=self._clock, total=self._limits.total
@@ -181,6 +188,12 @@ class FollowTasks:
         return await deed.voice.notice(
             about, replace(shown, parts=(Mention((record.actor,), text=word), *buttons)), kind
         )
+
+
+def _find_deleted_uid(plan: Plan) -> str:
+    """Return the uid of the followed object if the plan deletes it, otherwise ""."""
+    deletions = (step for step in plan.steps if step.verb is Verb.DELETE and step.target == plan.follow[0].ref)
+    return next((step.expects.uid for step in deletions if isinstance(step.expects, Same)), "")
 
 
 def _state_of(endings: Sequence[Ending]) -> State:

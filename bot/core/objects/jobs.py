@@ -4,7 +4,7 @@ from datetime import datetime
 from typing import Final
 
 from bot.core.cluster import Reader, ServedKind
-from bot.core.json_values import Json, mapping, text
+from bot.core.json_values import Json, mapping, pick, text
 from bot.core.plan import ObjectRef
 from bot.core.pod import Pod
 
@@ -34,6 +34,12 @@ def run_of(cron_job: Json, ref: ObjectRef, now: datetime) -> tuple[ObjectRef, Js
         "spec": mapping(template, "spec"),
     }
     return JOBS.ref(ref.cluster, ref.namespace, name), body
+
+
+def keeps_run(cron_job: Json, *, succeeded: bool) -> bool:
+    """Tell whether a run that ended this way stays, with its logs."""
+    limit = "successfulJobsHistoryLimit" if succeeded else "failedJobsHistoryLimit"
+    return 0 not in (pick(cron_job, f"spec.{limit}"), pick(cron_job, "spec.jobTemplate.spec.ttlSecondsAfterFinished"))
 
 
 async def pods_of(reader: Reader, namespace: str, job: str) -> tuple[Pod, ...]:

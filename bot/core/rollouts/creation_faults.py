@@ -135,6 +135,15 @@ def creation_fault(
     )
 
 
+def find_refusal(events: Sequence[Event]) -> str:
+    """Return why the API server refused the last pod that a controller tried to create, given its events."""
+    attempts = [event for event in events if event.reason in ("FailedCreate", "SuccessfulCreate")]
+    newest = max(attempts, key=lambda event: event.last, default=None)
+    if newest is None or newest.reason != "FailedCreate":
+        return ""
+    return trim(_PREFIX.sub("", newest.message, count=1)).rstrip(".")
+
+
 def _failed_creation(workload: Workload, revision: Revision, events: Sequence[Event], since: datetime) -> str:
     condition = workload.status.condition("ReplicaFailure")
     if condition is not None and condition.status == "True":

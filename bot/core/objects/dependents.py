@@ -1,0 +1,63 @@
+"""What the garbage collector deletes with an object, and what becomes of the data of a volume claim."""
+
+import asyncio
+from collections.abc import Sequence
+from dataclasses import dataclass
+from functools import partial
+
+from bot.core.cluster import Reader, ServedKind
+from bot.core.json_values import Json, items, text
+from bot.core.objects.lookup import PermittedReads
+from bot.core.plan import ObjectRef
+
+
+@dataclass(frozen=True, slots=True)
+class Neighbour:
+    """An object in the namespace of one that is deleted. `owners` are uids; `volume` is that of a bound claim."""
+
+    ref: ObjectRef
+    uid: str
+    owners: frozenset[str]
+    volume: str
+
+
+async def list_neighbours(
+    reader: Reader, namespace: str, kinds: Sequence[ServedKind], reads: PermittedReads
+) -> tuple[Neighbour, ...]:
+    """Return the objects of these kinds in a namespace, as far as they may be listed."""
+
+    def read_neighbour(kind: ServedKind, manifest: Json) -> Neighbour:
+        ref = kind.ref(reader.cluster, namespace, text(manifest, "metadata.name"))
+        owners = frozenset(text(owner, "uid") for owner in items(manifest, "metadata.ownerReferences"))
+        return Neighbour(ref, text(manifest, "metadata.uid"), owners, text(manifest, "spec.volumeName"))
+
+    lists = await asyncio.gather(
+        *(reads.get(reader.objects.each(kind, namespace, partial(read_neighbour, kind)), ()) for kind in kinds)
+    )
+    return tuple(neighbour for found in lists for neighbour in found)
+
+
+def find_dependents(uid: str, neighbours: Sequence[Neighbour]) -> tuple[Neighbour, ...]:
+    """Return what is deleted with the object of this uid: all that has no owner left, directly or in turn."""
+    deleted = {uid}
+    while orphans := {item.uid for item in neighbours if item.owners and item.owners <= deleted} - deleted:
+        deleted |= orphans
+    return tuple(neighbour for neighbour in neighbours if neighbour.uid in deleted - {uid})
+
+
+async def describe_data(reader: Reader, volumes: Sequence[str]) -> str:
+    """Return what becomes of the data once the claims of these volumes are deleted. "" stands for no volume."""
+    bound = list(filter(None, volumes))
+    if not bound:
+        return "No volume is bound, so no data is lost."
+    refs = (ObjectRef(reader.cluster, "v1", "PersistentVolume", "persistentvolumes", "", name) for name in bound)
+    manifests = await asyncio.gather(*(PermittedReads().get(reader.objects.get(ref), None) for ref in refs))
+    policies = {text(manifest, "spec.persistentVolumeReclaimPolicy") for manifest in manifests}
+    noun = "volume" if len(bound) == 1 else "volumes"
+    if "" in policies:
+        return f"The data on the {noun} may be deleted too: I cannot read the reclaim policy."
+    if policies == {"Retain"}:
+        return f"The data stays on the released {noun} (reclaim policy Retain). A new claim does not get it back."
+    if "Retain" in policies:
+        return "The data is deleted too, except on the volumes with the reclaim policy Retain."
+    return f"The data on the {noun} is deleted too."

@@ -1,0 +1,40 @@
+"""What a deleted object still waits for: pods that use it, its own containers, or finalizers."""
+
+from datetime import timedelta
+from typing import Final
+
+from bot.core.cluster import Reader
+from bot.core.json_values import Json, number, text, words
+from bot.core.objects.claims import pods_holding
+from bot.core.objects.lookup import PermittedReads
+from bot.core.plan import ObjectRef
+from bot.core.rollouts.drain_messages import shortened
+from bot.core.rollouts.progress import ObjectState
+from bot.core.text.durations import span
+
+_IN_USE: Final = "kubernetes.io/pvc-protection"
+_PATIENCE: Final = timedelta(seconds=10)
+# Kubernetes removes its own finalizers without help, but a cloud takes a while to remove a load balancer.
+_PATIENCE_WITH_KUBERNETES: Final = timedelta(minutes=2)
+
+
+async def judge_deletion(reader: Reader, ref: ObjectRef, manifest: Json, took: timedelta) -> ObjectState:
+    """Return the state of an object that still exists so long after its deletion."""
+    pending = f"{ref} is not deleted yet"
+    finalizers = words(manifest, "metadata.finalizers")
+    if _IN_USE in finalizers:
+        pods = await PermittedReads().get(pods_holding(reader, ref.namespace, ref.name), {})
+        if pods:
+            waits = f"it is deleted as soon as no pod uses it. It waits for {', '.join(shortened(list(pods)))}"
+            return ObjectState(f"{pending}: {waits}", stuck=not all(pods.values()) or took >= _PATIENCE_WITH_KUBERNETES)
+    if grace := timedelta(seconds=number(manifest, "metadata.deletionGracePeriodSeconds")):
+        if took < grace + _PATIENCE:
+            return ObjectState(f"{pending}: its containers have up to {span(grace)} to stop")
+        node = text(manifest, "spec.nodeName")
+        return ObjectState(f"{pending}: node {node} has not confirmed that its containers stopped", stuck=True)
+    if not finalizers:
+        return ObjectState(pending)
+    builtin = all(name.partition("/")[0].endswith("kubernetes.io") for name in finalizers)
+    names = ", ".join(f"`{name}`" for name in finalizers)
+    waits = f"it waits until a controller removes the {'finalizer' if len(finalizers) == 1 else 'finalizers'} {names}"
+    return ObjectState(f"{pending}: {waits}", stuck=took >= (_PATIENCE_WITH_KUBERNETES if builtin else _PATIENCE))
