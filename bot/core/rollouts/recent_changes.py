@@ -55,7 +55,9 @@ class WorkloadHistory:
         """
         names = {revision.name for revision in self.now}
         seen = [fate for fate in self.fates if fate.fate is not Fate.HEALTHY_BEFORE]
-        saw = {fate.action for fate in seen if fate.revision in names}
+        before = max((revision.number for revision in self.revisions if revision.name not in names), default=0)
+        # An outcome with a lower number is of an earlier run: another version came in between.
+        saw = {fate.action for fate in seen if fate.revision in names and (not fate.number or fate.number > before)}
         ours = [action for action in self.actions if _changes_version(action, self.workload)]
         silent = {action.id for action in ours} - {fate.action for fate in seen}
         brought = [action for action in ours if names and action.id in saw | silent]
