@@ -4,11 +4,11 @@ import asyncio
 from typing import Annotated
 
 from bot.core.args import ChangeArgs, Opt, PlaceArgs
-from bot.core.command import Context, action, create, delete_, get, patch
+from bot.core.command import Context, action, create, delete_, get, list_, patch
 from bot.core.errors import NotFound, UsageError
-from bot.core.manifests.apply import plan_apply
+from bot.core.manifests.apply import offer_rest, plan_apply
 from bot.core.manifests.kinds import APPLIED
-from bot.core.manifests.reader import read_manifests
+from bot.core.manifests.reader import read_contents
 from bot.core.manifests.undo import plan_undo
 from bot.core.plan import Plan, Risk
 from bot.core.reply import MANIFESTS_FORM, NO_MANIFESTS, Button, Buttons, Reply, Style, Text, Tone
@@ -19,9 +19,9 @@ class ApplyArgs(ChangeArgs, PlaceArgs):
     """Create and change objects from YAML."""
 
     filename: Annotated[str, Opt("-f", help="in the console: a file, or - for standard input", metavar="file")] = ""
-    dry_run: Annotated[bool, Opt(help="only show what would change")] = False
     server_side: Annotated[bool, Opt(help="as with kubectl; every apply is server-side")] = False
     force_conflicts: Annotated[bool, Opt(help="overwrite fields that other tools have set")] = False
+    skip_unsupported: Annotated[bool, Opt(help="leave out the kinds of objects that I do not apply")] = False
     draft: Annotated[str, Opt(help="the YAML that was sent, by its id; the form sets it", metavar="id")] = ""
     undo: Annotated[str, Opt(help="take this apply back; its Undo button sets it", metavar="id")] = ""
     only: Annotated[str, Opt(help="with --undo: only this object", metavar="kind/name")] = ""
@@ -31,26 +31,32 @@ class ApplyArgs(ChangeArgs, PlaceArgs):
 @action(
     "apply",
     risk=Risk.CHANGE,
-    needs=(*FOLLOW, *(verb(kind.full_name) for kind in APPLIED for verb in (get, create, patch, delete_))),
+    needs=(
+        *FOLLOW,
+        *(verb(kind.full_name) for kind in APPLIED for verb in (get, create, patch, delete_)),
+        list_("horizontalpodautoscalers.autoscaling"),
+    ),
     examples=("apply", "apply to prod", "apply -f myapp.yaml -n shop"),
     take_back=plan_undo,
 )
 async def apply(ctx: Context, args: ApplyArgs) -> Plan | Reply:
-    if args.undo and args.dry_run:
-        raise UsageError("`--dry-run` does not work with `--undo`.", hint="Nothing was changed.")
-    force = " --force-conflicts" if args.force_conflicts else ""
+    flags = f"{' --force-conflicts' * args.force_conflicts}{' --skip-unsupported' * args.skip_unsupported}"
+    if args.undo and flags:
+        raise UsageError(f"`{flags.split()[0]}` does not work with `--undo`.", hint="Nothing was changed.")
     if args.undo:
         return await plan_undo(ctx, await ctx.ledger.action(args.undo), args.only.lower(), delete=args.delete)
     if args.only or args.delete:
         raise UsageError("`--only` and `--delete` work only with `--undo`.", hint="`delete` deletes one object.")
     if not args.draft:
-        line = f"apply{force}{' --dry-run' if args.dry_run else ''} {ctx.at()}"
+        line = f"apply{flags} {ctx.at()}"
         form = Button("Enter YAML", line, Style.PRIMARY, form=MANIFESTS_FORM, draft=NO_MANIFESTS)
         how = Text("Use the form, or mention me with `apply` and attach the file. In the console: `apply -f FILE`.")
         return Reply("Send the YAML to apply.", Tone.WAIT, (how, Buttons((form,))))
     stored = await ctx.ledger.button(args.draft)
     if stored.draft is None or stored.only != ctx.actor.id:
         raise NotFound("Only the person who sent this YAML can apply it.", hint=f"Send it with `{ctx.prefix} apply`.")
-    manifests = await asyncio.to_thread(read_manifests, stored.draft.text)
-    line = f"apply --draft {args.draft}{force} {ctx.at()}"
-    return await plan_apply(ctx, manifests, line, force=args.force_conflicts, dry_run=args.dry_run)
+    contents = await asyncio.to_thread(read_contents, stored.draft.text)
+    line = f"apply --draft {args.draft}{flags} {ctx.at()}"
+    if contents.skipped and not args.skip_unsupported:
+        return offer_rest(contents, f"{line} --skip-unsupported")
+    return await plan_apply(ctx, contents, line, force=args.force_conflicts)

@@ -5,6 +5,7 @@ from pathlib import Path
 from typing import Final
 
 from bot.core.errors import Refused
+from bot.core.manifests.pasted import decode_file
 from bot.core.manifests.reader import LIMITS
 from bot.core.requests.form_answers import takes_attachment
 
@@ -25,7 +26,7 @@ def read_attachment(name: str) -> str:
             content = file.read(LIMITS.size + 1)
         if len(content) > LIMITS.size:
             raise Refused(f"{name} is larger than {LIMITS.size // 1024} KiB.", hint="Apply it in parts.")
-        return content.decode() or "\n"  # an empty file is still an attachment
+        return decode_file(content) or "\n"  # an empty file is still an attachment
     except UnicodeDecodeError:
         raise Refused(f"{name} is not UTF-8 text.", hint="Save it as UTF-8.") from None
     except (OSError, RuntimeError, ValueError) as error:

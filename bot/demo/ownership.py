@@ -14,6 +14,8 @@ from bot.demo.objects import Json, copied, name_of, namespace_of
 from bot.demo.schema import ANY, ListOf, MapOf, Scalar, Shape, Struct, empty, member, types
 from bot.demo.status import BadRequest, Cause, Conflict, Unexplained
 
+_LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration"
+
 
 def record_update(kind: str, old: Json | None, new: Json, by: Manager) -> Json:
     """Return ``new`` with the fields that differ from ``old`` owned by ``by`` and by nobody else."""
@@ -35,6 +37,7 @@ def apply(kind: str, resource: str, live: Json | None, config: Json, by: Manager
 
     Raises Conflict (409) with a cause for each field that another manager owns with another value, unless ``force``.
     """
+    recorded = _read_last_applied(live) if by.name == "kubectl" else None
     said = said_by(kind, config)
     wanted = said.fields
     managers = [] if live is None else managers_of(live)
@@ -43,6 +46,10 @@ def apply(kind: str, resource: str, live: Json | None, config: Json, by: Manager
     if live is not None:
         contested = sorted(said.differing(said_by(kind, live)))
         clashes = [(manager, path) for manager in others for path in contested if path in manager.fields]
+        if recorded:  # kubectl may change what its client-side apply has set (lastappliedmanager.go)
+            last = said_by(kind, recorded)
+            intact = last.fields - last.differing(said_by(kind, live))
+            clashes = [(manager, path) for manager, path in clashes if path not in intact]
         if clashes and not force:
             raise _conflict(resource, config, clashes)
         others = [replace(manager, fields=manager.fields - frozenset(contested)) for manager in others]
@@ -52,8 +59,18 @@ def apply(kind: str, resource: str, live: Json | None, config: Json, by: Manager
     held = _held(wanted.union(*(manager.fields for manager in others)))
     if gone := (dropped | _structures(kind, dropped)) - held:
         merged = _without(Struct(kind), merged, to_tree(gone))
+    if recorded:  # so that a client-side apply still works (lastappliedupdater.go)
+        annotations = {**merged["metadata"].get("annotations", {}), _LAST_APPLIED: encoded(config) + "\n"}
+        merged = {**merged, "metadata": {**merged["metadata"], "annotations": annotations}}
     time = by.time if mine is None or mine.fields != wanted else mine.time
     return with_managers(merged, [*others, replace(by, fields=wanted, time=time)])
+
+
+def _read_last_applied(live: Json | None) -> Json | None:
+    try:
+        return msgspec.json.decode((live or {})["metadata"]["annotations"][_LAST_APPLIED], type=dict[str, Any])
+    except (KeyError, msgspec.DecodeError):
+        return None
 
 
 def _held(owned: Fields) -> set[Path]:
@@ -156,14 +173,16 @@ def _merge(shape: Shape, live: Any, config: Any) -> Any:
         return copied(config)
     theirs = {item_step(shape, item): item for item in live}
     ours = {item_step(shape, item): item for item in config}
-    # Items that live has keep their place; new ones follow in the order in which they were applied.
-    order = [*theirs, *(step for step in ours if step not in theirs)]
-    return [
-        _merge(shape.item, theirs[step], ours[step])
-        if step in theirs and step in ours
-        else copied(ours.get(step, theirs.get(step)))
-        for step in order
-    ]
+    # Applied items come in their applied order; the others keep their place between them (visitListItems).
+    waiting = {step: _merge(shape.item, theirs.get(step), item) for step, item in ours.items()}
+    woven = []
+    for item in live:
+        step = item_step(shape, item)
+        if step not in ours:
+            woven.append(copied(item))
+        elif step == next((name for name in waiting if name in theirs), None):
+            woven += [waiting.pop(name) for name in list(waiting)[: list(waiting).index(step) + 1]]
+    return [*woven, *waiting.values()]
 
 
 def _without(shape: Shape, value: Any, gone: Json) -> Any:

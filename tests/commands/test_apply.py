@@ -89,7 +89,7 @@ async def test_a_dangerous_change_waits_and_says_why_also_if_it_only_leaves_a_fi
     answer = await whole.bot.applies(after)
 
     assert f"deployment/web {danger}." in answer.text
-    assert labels(answer.reply.buttons()) == ["Confirm", "Cancel"]
+    assert labels(answer.reply.buttons())[:2] == ["Confirm", "Cancel"]
     assert whole.ledger.last.risk is Risk.DANGER
 
 
@@ -230,6 +230,48 @@ async def test_a_dry_run_shows_the_diff_and_writes_only_after_its_button(whole):
     assert '+ A: "1"' in shown.text
     assert live(whole, "configmaps") is None
 
-    await whole.bot.clicks("Apply")
+    await whole.bot.clicks("Run it")
 
     assert live(whole, "configmaps")["data"] == {"A": "1"}
+
+
+async def test_an_install_file_names_all_that_is_not_applied_and_offers_the_rest(whole):
+    others = [{"apiVersion": "v1", "kind": kind, "metadata": {"name": "x"}} for kind in ("Namespace", "ServiceAccount")]
+
+    offered = await whole.bot.applies(*others, config_map("web", A="1"))
+    assert "I cannot apply 2 of 3 objects" in offered.text
+    assert "Namespace x; ServiceAccount x." in offered.text
+    assert live(whole, "configmaps") is None
+    done = await whole.bot.clicks("Apply the rest")
+
+    assert "Not applied: Namespace x; ServiceAccount x." in done.text
+    assert live(whole, "configmaps")["data"] == {"A": "1"}
+
+
+async def test_a_missing_namespace_is_named_with_what_to_do(whole):
+    answer = await whole.bot.applies(config_map("web", "nowhere"))
+
+    assert "The namespace of configmap/web, `nowhere`, does not exist on dev." in answer.text
+
+
+async def test_undo_keeps_a_created_config_map_to_which_a_later_apply_added_a_key(whole):
+    await whole.bot.applies(web(envFrom=[{"configMapRef": {"name": "flags"}}]), config_map("flags", A="1"))
+    undo = whole.bot.button("Undo")
+    await whole.bot.applies(config_map("flags", A="1", B="2"))
+
+    refused = await whole.bot.presses(undo.id)
+
+    assert "configmap/flags was changed after that apply. It differs in: data.B." in refused.text
+
+
+async def test_replicas_stay_where_the_autoscalers_cannot_be_read(whole):
+    await whole.bot.applies(web(replicas=3))
+    denied = 'User "alice" cannot list resource "horizontalpodautoscalers" in API group "autoscaling"'
+    whole.dev.strike(lambda call: "horizontalpodautoscalers" in call.path, refusing(403, "Forbidden", denied))
+    without = web(args=["-v"])
+    del without["spec"]["replicas"]
+
+    answer = await whole.bot.applies(without)
+
+    assert "I cannot see whether an autoscaler sets them" in answer.all_text
+    assert live(whole)["spec"]["replicas"] == 3

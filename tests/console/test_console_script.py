@@ -165,11 +165,14 @@ def test_no_input_at_all_is_an_empty_script(how: str) -> None:
 async def test_manifests_come_from_the_lines_that_follow_or_from_a_file(bot: Bot, paper: Paper, tmp_path) -> None:
     (tmp_path / "my app.yaml").write_text(as_yaml(config_map("second")))
     (tmp_path / "wide.yaml").write_text(as_yaml(config_map("third")), encoding="utf-16")
-    files = "".join(f'apply -f "{tmp_path / name}"\n' for name in ("my app.yaml", "wide.yaml", "none.yaml"))
+    (tmp_path / "latin.yaml").write_bytes(b"# caf\xe9")
+    files = "".join(
+        f'apply -f "{tmp_path / name}"\n' for name in ("my app.yaml", "wide.yaml", "latin.yaml", "none.yaml")
+    )
 
     await play(session(bot.pipeline, paper), f"apply -f - <<EOF\n{as_yaml(config_map('first'))}EOF\n{files}")
 
-    for words in ("configmap/first applied", "configmap/second applied", "is not UTF-8 text", "No such file"):
+    for words in ("first applied", "second applied", "third applied", "is not UTF-8 text", "No such file"):
         assert words in " ".join(paper.text.split())
 
 

@@ -6,52 +6,54 @@ from dataclasses import replace
 from typing import TypeAlias
 
 from bot.core.command import Context
-from bot.core.errors import FieldConflict, Refused
-from bot.core.json_values import Json, items, pick, text
+from bot.core.errors import Refused
+from bot.core.json_values import text
 from bot.core.listing import counted, listing
-from bot.core.manifests.effects import ObjectWrite
-from bot.core.manifests.fields import changed_fields, unchanged
+from bot.core.manifests.fields import changed_fields
 from bot.core.manifests.planning import named, plan_of, read_live
-from bot.core.manifests.reader import Manifest
-from bot.core.objects.diff import ACTION_ANNOTATION, bare, changes, lines
+from bot.core.manifests.reader import Contents, Manifest, describe_skipped
+from bot.core.manifests.trial import try_manifest
 from bot.core.objects.managed_fields import OURSELVES, describe_fields, tool
-from bot.core.plan import Absent, ClusterWrite, ObjectChange, ObjectRef, PatchType, Plan, Risk, Verb
-from bot.core.reply import Button, Buttons, Note, Part, Reply, Style, Text, Tone
+from bot.core.plan import ObjectRef, Plan, Risk
+from bot.core.reply import Button, Buttons, Note, Reply, Style, Text, Tone
+from bot.core.workload import Kind
 
 _Conflicts: TypeAlias = tuple[tuple[str, str], ...]
 """(field, manager) pairs."""
 
 
-async def plan_apply(
-    ctx: Context, manifests: Sequence[Manifest], line: str, *, force: bool, dry_run: bool
-) -> Plan | Reply:
-    """Return the plan, or a reply for a `dry_run` and for conflicts without `force`. `line` runs this apply."""
+async def plan_apply(ctx: Context, contents: Contents, line: str, *, force: bool) -> Plan | Reply:
+    """Return the plan, or a reply for conflicts without `force`. `line` runs this apply."""
+    manifests = contents.manifests
     refs = [one.ref(ctx.place.cluster, ctx.place.namespace) for one in manifests]
     if twice := next((ref for ref in refs if refs.count(ref) > 1), None):
         raise Refused(f"{twice} is in this text twice.", hint="Remove one. Nothing was changed.")
     lives = await asyncio.gather(*(read_live(ctx, ref) for ref in refs))
-    tried = await asyncio.gather(
-        *(_try(ctx, ref, one.body, live) for ref, one, live in zip(refs, manifests, lives, strict=True))
+    scaled = _list_scaled(refs, manifests)
+    trials = await asyncio.gather(
+        *(
+            try_manifest(ctx, ref, manifest.body, live, scaled)
+            for ref, manifest, live in zip(refs, manifests, lives, strict=True)
+        )
     )
-    conflicts = {one.ref: fields for one, fields in tried if fields}
+    conflicts = {trial.change.ref: trial.conflicts for trial in trials if trial.conflicts}
     if conflicts and not force:
-        return _conflict_reply(conflicts, f"{line} --force-conflicts{' --dry-run' if dry_run else ''}")
-    writes = [one for one, _ in tried if not one.before or changed_fields(one.before, one.after)]
+        return _conflict_reply(conflicts, f"{line} --force-conflicts")
+    notes = [note for trial in trials for note in trial.notes]
+    if contents.skipped:
+        notes.append(Note(f"Not applied: {describe_skipped(contents.skipped)}.", Tone.WARN))
+    changes = (trial.change for trial in trials)
+    writes = [change for change in changes if not change.before or changed_fields(change.before, change.after)]
     if not writes:
-        return Plan(f"No change: the cluster already has {named(refs)} as written", (), Risk.CHANGE)
-    changed = [one.ref for one in writes]
-    notes = [_taken_over(ref, fields) for ref, fields in conflicts.items()]
+        summary = f"the cluster already has {named(refs)} as written"
+        if any(trial.notes for trial in trials):
+            summary = f"{named(refs)} already {'has' if len(refs) == 1 else 'have'} all that the YAML sets"
+        return Plan(f"No change: {summary}", (), Risk.CHANGE, notes=tuple(notes))
+    changed = [write.ref for write in writes]
+    notes += [_taken_over(ref, fields) for ref, fields in conflicts.items()]
     if equal := [ref for ref in refs if ref not in changed]:
         notes.append(Note(f"No change in {named(equal)}."))
     plan = await plan_of(ctx, writes, f"Apply {named(changed)}", f"{named(changed)} applied", notes)
-    if dry_run:
-        diffs = (lines(ObjectChange(one.ref, changes(one.before or bare(one.ref), one.after))) for one in writes)
-        parts: tuple[Part, ...] = (
-            *plan.notes,
-            *(diff for diff in diffs if diff.lines),
-            Buttons((Button("Apply", line, Style.PRIMARY),)),
-        )
-        return Reply(f"Dry run: this would change {named(changed)}. Nothing was written.", parts=parts)
     foreign = {ref for ref, fields in conflicts.items() if any(manager != OURSELVES for _, manager in fields)}
     effects = [
         replace(effect, risk=Risk.DANGER) if ref in foreign else effect
@@ -60,28 +62,33 @@ async def plan_apply(
     return replace(plan, effects=tuple(effects), risk=max(effect.risk for effect in effects))
 
 
-async def _try(ctx: Context, ref: ObjectRef, body: Json, live: Json) -> tuple[ObjectWrite, _Conflicts]:
-    if pick(live, "metadata.deletionTimestamp"):
-        raise Refused(f"{ref} is being deleted.", hint="Apply it again when it is gone. Nothing was changed.")
-    write = ClusterWrite(ref, Verb.APPLY, body, PatchType.APPLY, unchanged(live, body) if live else Absent())
-    try:
-        after = await ctx.dry_run(write)
-    except FieldConflict as conflict:
-        forced = replace(write, force=True)
-        return ObjectWrite(forced, live, await ctx.dry_run(forced)), conflict.fields
-    return ObjectWrite(replace(write, force=_action_id_conflicts(live)), live, after), ()
-
-
-def _action_id_conflicts(live: Json) -> bool:
-    """Tell whether another manager holds the annotation with the action's id, as after a `deploy`.
-
-    The real write sets it and the dry run does not. To force it takes nothing else: the dry run had no conflict.
-    """
-    return any(
-        pick(entry, f'fieldsV1.f:metadata.f:annotations."f:{ACTION_ANNOTATION}"') is not None
-        and (text(entry, "manager"), text(entry, "operation")) != (OURSELVES, "Apply")
-        for entry in items(live, "metadata.managedFields")
+def offer_rest(contents: Contents, line: str) -> Reply:
+    """Name the objects that cannot be applied, with a button for the `line` that applies the others."""
+    skipped, rest = contents.skipped, counted(len(contents.manifests), "other object")
+    advice: dict[str, dict[str, None]] = {}
+    for entry in skipped:
+        advice.setdefault(entry.advice, {})[entry.kind] = None
+    return Reply(
+        f"Nothing was applied: I cannot apply {len(skipped)} of {len(skipped) + len(contents.manifests)} objects.",
+        Tone.WARN,
+        (
+            Text(f"{describe_skipped(skipped)}."),
+            *(Note(f"{', '.join(kinds)}: {words}") for words, kinds in advice.items()),
+            Text(f"I can apply the {rest}. What needs one of the objects above works only when that exists."),
+            Buttons((Button("Apply the rest", line, Style.PRIMARY),)),
+        ),
     )
+
+
+def _list_scaled(refs: Sequence[ObjectRef], manifests: Sequence[Manifest]) -> list[ObjectRef]:
+    """Return the workloads that the autoscalers among these manifests scale."""
+    return [
+        kind.ref(ref.place, name)
+        for ref, manifest in zip(refs, manifests, strict=True)
+        for kind in Kind
+        if text(manifest.body, "spec.scaleTargetRef.kind") == kind.kind
+        and (name := text(manifest.body, "spec.scaleTargetRef.name"))
+    ]
 
 
 def _conflict_reply(conflicts: dict[ObjectRef, _Conflicts], line: str) -> Reply:

@@ -12,7 +12,6 @@ from bot.core.json_values import Json, items, mapping, number, pick, text
 from bot.core.manifests.fields import REPLICAS
 from bot.core.plan import ClusterWrite, Effect, Followed, ObjectRef, Risk
 from bot.core.reply import Note, Tone
-from bot.core.rollouts import change_warnings
 from bot.core.workload import Workload
 
 # What makes a change dangerous: its name, the fields of the pod, and those of each container.
@@ -56,10 +55,9 @@ class ObjectWrite:
 
     @property
     def notes(self) -> tuple[Note, ...]:
-        """What is dangerous about it, and which tool may revert it."""
-        owned = (note for one in self.users if one.ref == self.ref for note in change_warnings.owned(one))
+        """What is dangerous about it."""
         danger = self._danger() if self.after else ""
-        return (*((Note(f"{self.ref} {danger}.", Tone.WARN),) if danger else ()), *owned)
+        return (Note(f"{self.ref} {danger}.", Tone.WARN),) if danger else ()
 
     def _danger(self) -> str:
         before, after = _pod(self.before), _pod(self.after)

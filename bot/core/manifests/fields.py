@@ -13,7 +13,7 @@ from bot.core.plan import FieldChange, Same, same
 
 REPLICAS: Final = "spec.replicas"
 _NO_CONTENT: Final = frozenset({"apiVersion", "kind", "metadata", "status"})
-_BOOKKEEPING: Final = frozenset(
+BOOKKEEPING: Final = frozenset(
     {ACTION_ANNOTATION, "deployment.kubernetes.io/revision", "deprecated.daemonset.template.generation"}
 )
 _MAPS: Final = ("metadata.labels", "metadata.annotations")
@@ -70,7 +70,7 @@ def _without_node_ports(value: JsonValue) -> JsonValue:
 
 def _content(manifest: Json) -> Json:
     annotations = mapping(manifest, "metadata.annotations")
-    kept = {key: value for key, value in annotations.items() if key not in _BOOKKEEPING and not copies(key)}
+    kept = {key: value for key, value in annotations.items() if key not in BOOKKEEPING and not copies(key)}
     rest = {key: value for key, value in manifest.items() if key not in _NO_CONTENT}
     return {"data": {}, **rest, "metadata": {"labels": mapping(manifest, "metadata.labels"), "annotations": kept}}
 

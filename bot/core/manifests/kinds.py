@@ -39,7 +39,6 @@ APPLIED: Final = (
 """In the order in which they are applied: what pods read and need exists before the pods."""
 
 _INSTEAD: Final = {
-    "List": "Write each object as its own document, with a line `---` between them.",
     "Pod": "Use a Deployment, or a Job for what ends.",
     "ReplicaSet": "Use a Deployment.",
     "ReplicationController": "Use a Deployment.",

@@ -12,6 +12,7 @@ from bot.core.json_values import Json, mapping, text
 from bot.core.listing import counted
 from bot.core.manifests.effects import ObjectWrite, followed
 from bot.core.manifests.fields import changed_fields
+from bot.core.manifests.guest import RECORDS, read_record
 from bot.core.plan import ACTION_ID, FieldChange, ObjectChange, ObjectRef, Place, Plan
 from bot.core.reply import Note
 from bot.core.rollouts.config_change import NO_UNDO
@@ -99,4 +100,8 @@ def _former(one: ObjectWrite) -> ObjectChange:
         return ObjectChange(one.ref, (FieldChange(CREATED, None, one.write.body),))
     lines = (field for change in _texts(one) for field in former.former(*change))
     others = (field for field in changed_fields(one.before, one.after) if not field.path.startswith("data."))
-    return ObjectChange(one.ref, (*lines, *others))
+    # As objects, not as texts: so a secret in them is found, and then nothing is stored.
+    records = (
+        FieldChange(name, read_record(one.before, path), read_record(one.after, path)) for name, path in RECORDS.items()
+    )
+    return ObjectChange(one.ref, (*lines, *others, *(record for record in records if record.before != record.after)))

@@ -8,10 +8,11 @@ from typing import Final
 
 from bot.core.config_files.yaml_values import BadYaml, Document, Limits, Path, documents
 from bot.core.errors import Refused
-from bot.core.json_values import Json, JsonValue, mapping
+from bot.core.json_values import Json, JsonValue, mapping, words
+from bot.core.manifests.fields import BOOKKEEPING
 from bot.core.manifests.kinds import APPLIED, AppliedKind, instead_of
+from bot.core.manifests.pasted import explain_error, refuse_odd_spaces, remove_fences
 from bot.core.masking import MASK, copies, hidden, masked
-from bot.core.objects.diff import ACTION_ANNOTATION
 from bot.core.plan import ObjectRef
 
 LIMITS: Final = Limits(size=128 * 1024, depth=32, nodes=10_000)
@@ -25,6 +26,7 @@ _OF_THE_SERVER: Final = frozenset(
     {"uid", "resourceVersion", "generation", "creationTimestamp", "selfLink", "managedFields"}
 )
 """What `get -o yaml` shows of an object's metadata and no person writes."""
+_SERVER_FINALIZERS: Final = frozenset({"kubernetes.io/pvc-protection", "service.kubernetes.io/load-balancer-cleanup"})
 _METADATA: Final = frozenset({"name", "namespace", "labels", "annotations"})
 
 # YAML 1.1 as kubectl reads it: `0644` is octal, and `yes` is true.
@@ -54,45 +56,122 @@ class Manifest:
         return ObjectRef(cluster, self.kind.api_version, self.kind.kind, self.kind.resource, where, self.name)
 
 
-def read_manifests(text: str) -> tuple[Manifest, ...]:
-    """Return the objects of a text, in the order in which they are to be applied.
+@dataclass(frozen=True, slots=True)
+class Skipped:
+    """An object of a kind that is not applied, and what to do instead."""
 
-    Raises Refused with the line of what is wrong: bad or dangerous YAML, kinds that are not applied, placeholders that
-    nobody filled in, hidden values, and secrets.
+    api_version: str
+    kind: str
+    name: str
+    line: int
+    advice: str
+
+
+@dataclass(frozen=True, slots=True)
+class Contents:
+    """The objects of a text: those to apply, in their order, and the others."""
+
+    manifests: tuple[Manifest, ...]
+    skipped: tuple[Skipped, ...]
+
+
+def read_manifests(text: str) -> tuple[Manifest, ...]:
+    """Return the objects of a text that can be applied. Raises as `read_contents` does."""
+    return read_contents(text).manifests
+
+
+def read_contents(text: str) -> Contents:
+    """Return the objects of a text.
+
+    Raises Refused with the line of what is wrong: bad or dangerous YAML, no kind that is applied, placeholders that
+    nobody filled in, hidden values, and secrets. The text is stored, so a secret in a skipped object is refused too.
     """
     found: dict[tuple[str, str, str], Manifest] = {}
-    try:
-        for document in documents(text.encode(errors="replace"), LIMITS, _scalar):
-            if document.value is None:
-                continue
-            one = _manifest(document)
-            key = one.kind.kind, one.namespace, one.name
-            if twice := found.get(key):
-                raise _refused(one.line, f"{one.kind.kind} {one.name} is on line {twice.line} already.", "Remove one.")
-            if len(found) == _MOST_OBJECTS:
-                raise _refused(one.line, f"There are more than {_MOST_OBJECTS} objects.", "Apply them in parts.")
-            found[key] = one
-    except BadYaml as error:
-        message = f"{error.message[:1].upper()}{error.message[1:]}."
-        raise _refused(error.line, message, "Correct it and send it again.") from None
+    skipped: list[Skipped] = []
+    secret_line = 0
+    for document in _read_objects(text):
+        value = mapping(document.value)
+        api_version, name = str(value["apiVersion"]), str(value["kind"])
+        kind = next((known for known in APPLIED if (known.api_version, known.kind) == (api_version, name)), None)
+        if kind is None:
+            title = _short(hidden(str(mapping(value, "metadata").get("name", "without a name"))))
+            skipped.append(
+                Skipped(_short(api_version), _short(name), title, document.line(("kind",)), instead_of(name))
+            )
+            if (secret := next(_secrets(value, masked(value), ()), None)) and not secret_line:
+                secret_line = document.line(secret)
+            continue
+        manifest = _manifest(document, kind)
+        key = kind.kind, manifest.namespace, manifest.name
+        if twice := found.get(key):
+            raise _refused(
+                manifest.line, f"{kind.kind} {manifest.name} is on line {twice.line} already.", "Remove one."
+            )
+        if len(found) == _MOST_OBJECTS:
+            raise _refused(manifest.line, f"There are more than {_MOST_OBJECTS} objects.", "Apply them in parts.")
+        found[key] = manifest
     for number, line in enumerate(text.splitlines(), 1):  # the text is stored as it was written, comments included
         if (comment := line.partition("#")[2]) != hidden(comment):
             raise _refused(number, "This comment looks like a secret.", "Remove it.")
+    if skipped and (secret_line or not found):
+        raise _refuse_skipped(skipped, secret_line if found else 0)
     if not found:
         raise Refused("There is no object in this text.", hint="Paste the YAML that `kubectl apply` would take.")
-    return tuple(sorted(found.values(), key=lambda one: APPLIED.index(one.kind)))
+    return Contents(tuple(sorted(found.values(), key=lambda manifest: APPLIED.index(manifest.kind))), tuple(skipped))
 
 
-def _manifest(document: Document) -> Manifest:
-    value = document.value
-    if not isinstance(value, Mapping) or not all(isinstance(value.get(key), str) for key in ("apiVersion", "kind")):
-        raise _refused(document.line(()), "This is not a Kubernetes object.", "It needs `apiVersion:` and `kind:`.")
-    api_version, name = str(value["apiVersion"]), str(value["kind"])
-    kind = next((one for one in APPLIED if (one.api_version, one.kind) == (api_version, name)), None)
-    if kind is None:
-        raise _refused(
-            document.line(("kind",)), f"I do not apply {_short(name)} of {_short(api_version)}.", instead_of(name)
-        )
+def describe_skipped(skipped: Sequence[Skipped]) -> str:
+    """Return the objects by kind: `Namespace shop; Role reader, writer`."""
+    names: dict[str, list[str]] = {}
+    for entry in skipped:
+        names.setdefault(entry.kind, []).append(entry.name)
+    return "; ".join(f"{kind} {', '.join(of_kind)}" for kind, of_kind in names.items())
+
+
+def _refuse_skipped(skipped: Sequence[Skipped], secret_line: int) -> Refused:
+    first = next((entry for entry in skipped if entry.kind == "Secret"), skipped[0])
+    others = [entry for entry in skipped if entry is not first]
+    more = f" Nor do I apply: {describe_skipped(others)}." if others else ""
+    rest = (
+        f" Line {secret_line} looks like a secret: send the text without it to apply the rest." if secret_line else ""
+    )
+    return _refused(first.line, f"I do not apply {first.kind} of {first.api_version}.{more}", f"{first.advice}{rest}")
+
+
+def _read_objects(text: str) -> Iterator[Document]:
+    """Yield each document that holds an object, and each item of a `List` as a document."""
+    text = remove_fences(text)
+    try:
+        refuse_odd_spaces(text)
+        for document in documents(text.encode(errors="replace"), LIMITS, _scalar):
+            for part in _split_list(document) if document.value is not None else ():
+                if not all(isinstance(mapping(part.value).get(key), str) for key in ("apiVersion", "kind")):
+                    raise _refused(
+                        part.line(()), "This is not a Kubernetes object.", "It needs `apiVersion:` and `kind:`."
+                    )
+                yield part
+    except BadYaml as error:
+        message = explain_error(text, error)
+        raise _refused(error.line, f"{message[:1].upper()}{message[1:]}.", "Correct it and send it again.") from None
+
+
+def _split_list(document: Document) -> list[Document]:
+    value = mapping(document.value)
+    entries = value.get("items")
+    if value.get("kind") != "List" or not isinstance(entries, list):
+        return [document]
+    wrapper = {key: item for key, item in value.items() if key != "items"}
+    if secret := next(_secrets(wrapper, masked(wrapper), ()), None):
+        raise _refused(document.line(secret), "This looks like a secret.", "Remove it.")
+    lines: list[dict[Path, int]] = [{} for _ in entries]
+    for path, line in document.lines.items():
+        if path[:1] == ("items",) and len(path) > 1:
+            lines[int(path[1])][path[2:]] = line
+    return [Document(entry, its_lines) for entry, its_lines in zip(entries, lines, strict=True)]
+
+
+def _manifest(document: Document, kind: AppliedKind) -> Manifest:
+    value = mapping(document.value)
     metadata = _metadata(document, kind)
     body = {**{key: item for key, item in value.items() if key != "status"}, "metadata": metadata}
     _refuse_text(document, body)
@@ -104,6 +183,8 @@ def _manifest(document: Document) -> Manifest:
 def _metadata(document: Document, kind: AppliedKind) -> dict[str, JsonValue]:
     """Return the metadata that a user may set, without the fields that the server adds."""
     given = mapping(document.value, "metadata")
+    if _SERVER_FINALIZERS.issuperset(words(given, "finalizers")):
+        given = {key: value for key, value in given.items() if key != "finalizers"}
     for key in given.keys() - _METADATA - _OF_THE_SERVER:
         line = document.line(("metadata", key))
         raise _refused(line, f"I do not apply `metadata.{_short(key)}`.", "Leave it out.")
@@ -114,11 +195,11 @@ def _metadata(document: Document, kind: AppliedKind) -> dict[str, JsonValue]:
             raise _refused(document.line(("metadata", key)), f"{kind.kind} has no valid `metadata.{key}`.", cure)
     found: dict[str, JsonValue] = {key: given[key] for key in named}
     for key in ("labels", "annotations"):
-        words = given.get(key) or {}
-        if not isinstance(words, Mapping) or not all(isinstance(word, str) for word in words.values()):
+        pairs = given.get(key) or {}
+        if not isinstance(pairs, Mapping) or not all(isinstance(word, str) for word in pairs.values()):
             cure = 'Put each value in quotes: `port: "8080"`.'
             raise _refused(document.line(("metadata", key)), f"The {key} of {given['name']} must be texts.", cure)
-        kept = {name: word for name, word in words.items() if name != ACTION_ANNOTATION and not copies(name)}
+        kept = {name: word for name, word in pairs.items() if name not in BOOKKEEPING and not copies(name)}
         found |= {key: kept} if kept else {}
     return found
 
@@ -130,7 +211,9 @@ def _refuse_text(document: Document, body: Json) -> None:
             line = document.line(path)
             raise _refused(line, f"`{_short(found[0])}` is a placeholder.", "Write its value, then send it again.")
         if _HIDDEN.search(text):
-            cure = f"`{MASK}` stands for a secret that I hid. Leave the field out: it stays as it is."
+            cure = (
+                f"`{MASK}` stands for a secret that I hid. Keep it in a Secret, and refer to that with `secretKeyRef`."
+            )
             raise _refused(document.line(path), "This value is hidden.", cure)
     if secret := next(_secrets(body, masked(body), ()), None):
         cure = "Keep it in a Secret, and refer to that with `secretKeyRef`."

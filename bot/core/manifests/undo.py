@@ -8,17 +8,20 @@ from bot.core.command import Context
 from bot.core.config_files.changes import ChangedSince
 from bot.core.config_maps import former
 from bot.core.errors import Choice, NotFound, Refused
-from bot.core.json_values import Json, mapping, pick, text
+from bot.core.json_values import Json, mapping, pick, split_path, text
 from bot.core.ledger import ActionRecord
 from bot.core.manifests.effects import ObjectWrite
-from bot.core.manifests.fields import REPLICAS, changed_fields, json_patch, still_holds, unchanged
+from bot.core.manifests.fields import BOOKKEEPING, REPLICAS, changed_fields, json_patch, still_holds, unchanged
+from bot.core.manifests.guest import RECORDS, encode_record, read_record
 from bot.core.manifests.planning import CREATED, named, plan_of, read_live
 from bot.core.objects.diff import ACTION_ANNOTATION
-from bot.core.objects.managed_fields import describe_fields
+from bot.core.objects.managed_fields import CONTROLLERS, OURSELVES, describe_fields, edits
 from bot.core.plan import ClusterWrite, FieldChange, ObjectChange, ObjectRef, PatchType, Plan, Risk, TakenBack, Verb
 from bot.core.reply import Note, Tone
 
 _SIZE = "spec.resources.requests.storage"
+_NO_EDITS = frozenset({*BOOKKEEPING, "kubernetes.io/change-cause", "kubectl.kubernetes.io/restartedAt"})
+"""Annotations that hold nothing which a deletion would lose."""
 
 
 async def plan_undo(ctx: Context, change: ActionRecord, only: str = "", *, delete: bool = False) -> Plan:
@@ -60,7 +63,7 @@ async def _back(ctx: Context, change: ActionRecord, made: ObjectChange) -> Objec
     if not live:
         raise _changed_since(ctx, change, ref, "It was deleted.")
     lines = [field for field in made.fields if field.path.startswith("data.")]
-    left = [one for one in made.fields if one.path != _SIZE and pick(live, one.path) != one.before]
+    left = [one for one in made.fields if one.path not in (_SIZE, *RECORDS) and pick(live, one.path) != one.before]
     others = [field for field in left if field not in lines]
     if moved := [field.path for field in others if not still_holds(live, field)]:
         raise _changed_since(ctx, change, ref, _differs(moved))
@@ -75,6 +78,11 @@ async def _back(ctx: Context, change: ActionRecord, made: ObjectChange) -> Objec
     ]
     if not fields:
         return None
+    fields += [
+        FieldChange(RECORDS[field.path], None, encode_record(mapping(field.before)))
+        for field in made.fields
+        if field.path in RECORDS and read_record(live, RECORDS[field.path]) == field.after
+    ]
     if (body := json_patch(live, fields)) is None:
         raise _changed_since(ctx, change, ref, _differs([field.path for field in fields]))
     expects = unchanged(live, {}, *(field.path for field in fields))
@@ -83,18 +91,40 @@ async def _back(ctx: Context, change: ActionRecord, made: ObjectChange) -> Objec
 
 
 async def _delete(ctx: Context, change: ActionRecord, ref: ObjectRef, live: Json, body: Json) -> ObjectWrite:
-    """Return the deletion of an object, if applying its manifest again would change at most its replicas."""
+    """Return the deletion of an object, if it is still what its manifest made, apart from its replicas."""
     if not text(live, f'metadata.annotations."{ACTION_ANNOTATION}"'):
         raise _changed_since(ctx, change, ref, "Another tool has replaced it.")
     expects = unchanged(live, {})
     again = await ctx.dry_run(ClusterWrite(ref, Verb.APPLY, body, PatchType.APPLY, expects, force=True))
-    if moved := [field.path for field in changed_fields(live, again) if field.path != REPLICAS]:
+    changed = (field.path for field in changed_fields(live, again))
+    if moved := [path for path in (*changed, *_list_additions(again)) if path != REPLICAS]:
         raise _changed_since(ctx, change, ref, _differs(moved))
+    if appliers := [
+        edit.who for edit in edits(live) if edit.operation == "Apply" and edit.wanted and edit.manager != OURSELVES
+    ]:
+        raise _changed_since(ctx, change, ref, f"It is now also managed by {appliers[0]}.")
     return ObjectWrite(ClusterWrite(ref, Verb.DELETE, {}, None, expects), live, {})
 
 
+def _list_additions(applied: Json) -> list[str]:
+    """Return the fields that people and their tools have set in an object beyond the manifest that we applied."""
+    writers = [edit for edit in edits(applied) if edit.wanted and edit.manager not in CONTROLLERS]
+    ours = {path for edit in writers if (edit.manager, edit.operation) == (OURSELVES, "Apply") for path in edit.fields}
+    added = []
+    for path in (path for edit in writers for path in edit.fields if path not in ours):
+        name = str(split_path(path)[-1])
+        # A manager keeps the mapping or list that it has created, also when its entries are gone.
+        emptied = name in ("metadata", "annotations", "labels", "data", "env") or pick(applied, path) in ({}, [])
+        by_storage = name.startswith(("volume.kubernetes.io/", "volume.beta.kubernetes.io/"))
+        if not emptied and not by_storage and name not in (*_NO_EDITS, "finalizers"):
+            added.append(path)
+    return added
+
+
 def _differs(paths: Sequence[str]) -> str:
-    return f"It differs in: {describe_fields(paths)}."
+    keys = [path.replace('"', "") for path in dict.fromkeys(paths) if path.startswith("data.")]
+    others = describe_fields([path for path in paths if not path.startswith("data.")])
+    return f"It differs in: {', '.join(filter(None, (*keys, others)))}."
 
 
 def _changed_since(ctx: Context, change: ActionRecord, ref: ObjectRef, how: str) -> Refused:

@@ -5,6 +5,7 @@ from typing import Final
 from bot.core.config_files.entries import LARGEST
 from bot.core.errors import Refused, SteersmanError
 from bot.core.json_values import Json
+from bot.core.manifests.pasted import decode_file
 from bot.slack.api_client import SlackApi, SlackRefusal
 from bot.slack.channel_check import is_shared
 from bot.slack.render.escape import Mrkdwn
@@ -47,7 +48,7 @@ class ImmediateReplies:
     async def read_file(self, address: str) -> str:
         """Return the text of a file. Raises SteersmanError."""
         try:
-            return (await self._line.download(address, LARGEST)).decode()
+            return decode_file(await self._line.download(address, LARGEST))
         except UnicodeDecodeError:
             raise Refused("This is not a text file.", hint="Send it as UTF-8.") from None
 

@@ -1,0 +1,92 @@
+"""Apply a manifest to an object that another tool applies, so that this tool's next run still works.
+
+A server-side apply would make us an owner of every field that the manifest names, and the tool's next change of one
+would conflict. It would also leave what a client-side `kubectl apply` had set. So the write is one patch, merged here.
+It records the manifest in an annotation, from which the next apply knows what to remove.
+"""
+
+import json
+from collections.abc import Mapping, Sequence
+from typing import Final
+
+from bot.core.json_values import Json, items, mapping, pick, text
+from bot.core.manifests.fields import changed_fields, json_patch, unchanged
+from bot.core.manifests.merge import merge_manifest
+from bot.core.objects.managed_fields import OURSELVES
+from bot.core.plan import ClusterWrite, FieldChange, ObjectRef, PatchType, Verb
+
+_KUBECTL_ANNOTATION: Final = "kubectl.kubernetes.io/last-applied-configuration"
+KUBECTL_RECORD: Final = f'metadata.annotations."{_KUBECTL_ANNOTATION}"'
+OUR_RECORD: Final = 'metadata.annotations."steersman.dev/last-applied"'
+RECORDS: Final = {"kubectlManifest": KUBECTL_RECORD, "ourManifest": OUR_RECORD}
+"""The annotations that record a manifest, by the paths under which an action stores them for its undo."""
+KUBECTL_APPLY: Final = frozenset({"kubectl-client-side-apply", "kubectl-last-applied", "kubectl"})
+"""The managers under which `kubectl apply` holds the fields of its record."""
+
+
+def choose_record(live: Json) -> str:
+    """Return the path of the annotation that records an apply to this object; "" where a server-side apply is right."""
+    entries = [entry for entry in items(live, "metadata.managedFields") if not text(entry, "subresource")]
+    appliers = {text(entry, "manager") for entry in entries if text(entry, "operation") == "Apply"}
+    # Argo CD writes kubectl's annotation too. What it has set is not ours to remove.
+    if read_record(live, KUBECTL_RECORD) and _list_recorders(live) <= {*KUBECTL_APPLY, OURSELVES}:
+        return KUBECTL_RECORD
+    return OUR_RECORD if OURSELVES not in appliers and (appliers or read_record(live, OUR_RECORD)) else ""
+
+
+def read_record(live: Json, record: str) -> Json:
+    """Return the manifest that an annotation holds; empty if there is none."""
+    try:
+        manifest = json.loads(text(live, record))
+    except (ValueError, RecursionError):
+        return {}
+    return manifest if isinstance(manifest, Mapping) else {}
+
+
+def encode_record(manifest: Json) -> str | None:
+    """Return a manifest as kubectl writes it into its annotation; None for no manifest."""
+    return json.dumps(manifest, sort_keys=True, separators=(",", ":"), ensure_ascii=False) + "\n" if manifest else None
+
+
+def plan_patch(ref: ObjectRef, live: Json, manifest: Json, record: str, *, keep_replicas: bool) -> ClusterWrite:
+    """Return the patch that leaves what `kubectl apply --server-side --force-conflicts` would leave."""
+    replaced = {OURSELVES, *(KUBECTL_APPLY if record == KUBECTL_RECORD else ())}
+    held = [
+        mapping(entry, "fieldsV1")
+        for entry in items(live, "metadata.managedFields")
+        if text(entry, "manager") not in replaced or text(entry, "subresource")
+    ]
+    if keep_replicas:
+        held.append({"f:spec": {"f:replicas": {}}})
+    merged = merge_manifest(live, manifest, read_record(live, record), held)
+    placed = {"namespace": ref.namespace} if ref.namespace else {}
+    recorded = {**manifest, "metadata": {"annotations": {}, **mapping(manifest, "metadata"), **placed}}
+    fields = (*changed_fields(live, merged), FieldChange(record, None, encode_record(recorded)))
+    expects = unchanged(live, manifest, *(field.path for field in fields))
+    return ClusterWrite(ref, Verb.PATCH, json_patch(live, fields) or {}, PatchType.JSON, expects)
+
+
+def return_record(entries: Sequence[Json], manifest: Json) -> tuple[Json, ...]:
+    """Return managedFields in which the client-side apply holds its annotation again, after we have written it.
+
+    By this field `kubectl apply --server-side` finds the manager whose fields it takes over (csaupgrade in client-go).
+    """
+    returned = list(entries)
+    for index, entry in enumerate(entries):
+        if text(entry, "manager") == "kubectl-client-side-apply" and OURSELVES in _list_recorders(manifest):
+            fields = mapping(entry, "fieldsV1")
+            metadata = mapping(fields, "f:metadata")
+            annotations: Json = {**mapping(metadata, "f:annotations"), f"f:{_KUBECTL_ANNOTATION}": {}}
+            returned[index] = {
+                **entry,
+                "fieldsV1": {**fields, "f:metadata": {**metadata, "f:annotations": annotations}},
+            }
+    return tuple(returned)
+
+
+def _list_recorders(manifest: Json) -> set[str]:
+    """Return the managers that hold kubectl's annotation."""
+    path = f'fieldsV1.f:metadata.f:annotations."f:{_KUBECTL_ANNOTATION}"'
+    return {
+        text(entry, "manager") for entry in items(manifest, "metadata.managedFields") if pick(entry, path) is not None
+    }

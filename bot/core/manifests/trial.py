@@ -1,0 +1,139 @@
+"""Choose the write for one object of an apply, and try it with the server's dry run."""
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, replace
+
+from bot.core.autoscaling.horizontal import still_holds
+from bot.core.command import Context
+from bot.core.errors import FieldConflict, Forbidden, Invalid, NotFound, Refused
+from bot.core.json_values import Json, items, mapping, number, pick, text
+from bot.core.manifests import guest
+from bot.core.manifests.effects import ObjectWrite
+from bot.core.manifests.fields import REPLICAS, changed_fields, unchanged
+from bot.core.manifests.merge import has_duplicates, list_leftovers
+from bot.core.objects.diff import ACTION_ANNOTATION
+from bot.core.objects.managed_fields import OURSELVES, describe_fields
+from bot.core.plan import Absent, ClusterWrite, ObjectRef, PatchType, Verb
+from bot.core.reply import Note, Tone
+from bot.core.rollouts import change_warnings
+from bot.core.workload import Kind
+
+_MOST_NAMED = 10
+
+
+@dataclass(frozen=True, slots=True)
+class Trial:
+    """A write that passed its dry run. `conflicts` are the (field, manager) pairs that it overwrites."""
+
+    change: ObjectWrite
+    conflicts: tuple[tuple[str, str], ...] = ()
+    notes: tuple[Note, ...] = ()
+
+
+async def try_manifest(ctx: Context, ref: ObjectRef, manifest: Json, live: Json, scaled: Sequence[ObjectRef]) -> Trial:
+    """Return the write of one object. `scaled` are the workloads for which the same YAML has an autoscaler."""
+    if pick(live, "metadata.deletionTimestamp"):
+        raise Refused(f"{ref} is being deleted.", hint="Apply it again when it is gone. Nothing was changed.")
+    trial = await _try_write(ctx, ref, manifest, live)
+    if live and pick(live, REPLICAS) != pick(trial.change.after, REPLICAS):
+        trial = await _respect_autoscaler(ctx, trial, manifest, has_autoscaler=ref in scaled)
+    if not live:
+        return trial
+    return replace(trial, notes=(*trial.notes, *_explain_result(trial.change, manifest)))
+
+
+async def _respect_autoscaler(ctx: Context, trial: Trial, manifest: Json, *, has_autoscaler: bool) -> Trial:
+    """Keep the replicas that a manifest leaves to an autoscaler. Without their last owner they would be reset to 1."""
+    ref, live = trial.change.ref, trial.change.before
+    now, then = number(live, REPLICAS), number(trial.change.after, REPLICAS)
+    why = "the YAML leaves them to its autoscaler" if has_autoscaler else ""
+    try:
+        workload = await ctx.reader.workloads.get(Kind.of(ref.kind), ref.namespace, ref.name)
+        autoscaler = await ctx.reader.workloads.autoscaler(workload)
+    except (Forbidden, NotFound):
+        autoscaler, why = None, why or "the YAML names none, and I cannot see whether an autoscaler sets them"
+    if pick(manifest, REPLICAS) is not None:
+        warned = change_warnings.autoscaled(workload, autoscaler, then, now) if autoscaler and not why else ()
+        return replace(trial, notes=warned)
+    if autoscaler:
+        why = f"the YAML leaves them to the autoscaler `{autoscaler.name}`"
+    if not why:
+        reset = f"The YAML no longer sets the replicas of {ref}, so they go from {now} to the default of {then}."
+        return replace(trial, notes=(Note(reset, Tone.WARN),))
+    kept = await _try_write(ctx, ref, manifest, live, keep_replicas=True)
+    return replace(kept, notes=(Note(f"The replicas of {ref} stay at {now}: {why}."),))
+
+
+async def _try_write(ctx: Context, ref: ObjectRef, manifest: Json, live: Json, *, keep_replicas: bool = False) -> Trial:
+    body = manifest
+    if keep_replicas:
+        body = {**manifest, "spec": {**mapping(manifest, "spec"), "replicas": pick(live, REPLICAS)}}
+    write = ClusterWrite(ref, Verb.APPLY, body, PatchType.APPLY, unchanged(live, body) if live else Absent())
+    if (record := guest.choose_record(live)) and not has_duplicates(manifest):
+        return await _try_patch(
+            ctx, write, live, guest.plan_patch(ref, live, manifest, record, keep_replicas=keep_replicas)
+        )
+    try:
+        after = await ctx.dry_run(write)
+    except NotFound as error:
+        if "namespaces/" not in error.message:
+            raise
+        missing = f"The namespace of {ref}, `{ref.namespace}`, does not exist on {ref.cluster}."
+        raise NotFound(missing, hint="Ask the people who run the cluster to create it. Nothing was changed.") from None
+    except FieldConflict as conflict:
+        forced = replace(write, force=True)
+        return Trial(ObjectWrite(forced, live, await ctx.dry_run(forced)), conflict.fields)
+    return Trial(ObjectWrite(replace(write, force=_action_id_conflicts(live)), live, after))
+
+
+async def _try_patch(ctx: Context, applied: ClusterWrite, live: Json, patch: ClusterWrite) -> Trial:
+    """Try the patch that stands for a server-side apply, whose own dry run names the conflicts."""
+    conflicts: tuple[tuple[str, str], ...] = ()
+    invalid = None
+    try:
+        await ctx.dry_run(applied)
+    except FieldConflict as conflict:
+        conflicts = conflict.fields
+    except Invalid as error:
+        invalid = error  # perhaps only beside a field that the patch removes, such as a probe's former handler
+    try:
+        after = await ctx.dry_run(patch)
+    except Invalid as error:
+        raise invalid or error from None
+    record = guest.choose_record(live)
+    replaced = set(guest.KUBECTL_APPLY) if record == guest.KUBECTL_RECORD else set()
+    previous = guest.read_record(live, record)
+    overwritten = [field for field in changed_fields(live, after) if None not in (field.before, field.after)]
+    if all(still_holds(field.before, pick(previous, field.path)) for field in overwritten):
+        replaced.add(OURSELVES)  # the values are those of our last apply, not of another chat command
+    else:
+        replaced.discard("kubectl")  # `kubectl scale` has this name too
+    return Trial(ObjectWrite(patch, live, after), tuple(pair for pair in conflicts if pair[1] not in replaced))
+
+
+def _explain_result(change: ObjectWrite, manifest: Json) -> Iterator[Note]:
+    """Say what a diff does not show: what stays although the manifest lacks it, and a new order."""
+    if leftovers := list(dict.fromkeys(list_leftovers(manifest, change.after))):
+        more = f" and {len(leftovers) - _MOST_NAMED} more" if len(leftovers) > _MOST_NAMED else ""
+        named = f"{', '.join(leftovers[:_MOST_NAMED])}{more}"
+        yield Note(f"{change.ref} keeps what other tools or commands have set and the YAML lacks: {named}.", Tone.WARN)
+    fields = changed_fields(change.before, change.after)
+    if reordered := [field.path for field in fields if _is_reordered(items(field.before), items(field.after))]:
+        yield Note(f"The order changes in {change.ref}: {describe_fields(reordered)}.")
+
+
+def _is_reordered(before: Sequence[Json], after: Sequence[Json]) -> bool:
+    old, new = (dict.fromkeys(text(item, "name") for item in side) for side in (before, after))
+    return [name for name in old if name in new] != [name for name in new if name in old]
+
+
+def _action_id_conflicts(live: Json) -> bool:
+    """Tell whether another manager holds the annotation with the action's id, as after a `deploy`.
+
+    The real write sets it and the dry run does not. To force it takes nothing else: the dry run had no conflict.
+    """
+    return any(
+        pick(entry, f'fieldsV1.f:metadata.f:annotations."f:{ACTION_ANNOTATION}"') is not None
+        and (text(entry, "manager"), text(entry, "operation")) != (OURSELVES, "Apply")
+        for entry in items(live, "metadata.managedFields")
+    )

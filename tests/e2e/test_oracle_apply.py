@@ -1,0 +1,255 @@
+"""`apply` on objects that other tools made or edited, against kubectl, on the embedded and the real cluster."""
+
+import json
+from dataclasses import replace
+
+import pytest
+import yaml
+from rigs.both_clusters import served_cluster
+from rigs.chat import as_yaml
+from rigs.oracle_kubectl import needs_kubectl
+from rigs.whole_bot import config_map, deployment
+
+from bot.core.json_values import pick
+from bot.demo.policy import demo_policy
+
+pytestmark = needs_kubectl
+
+RECORD = 'metadata.annotations."kubectl.kubernetes.io/last-applied-configuration"'
+RESOURCES = {"ConfigMap": "configmaps", "Deployment": "deployments.apps", "Service": "services"}
+SERVER_SIDE = "apply --server-side"
+
+
+@pytest.fixture(params=("embedded", pytest.param("real", marks=pytest.mark.real)))
+async def served(request, tmp_path):
+    async with served_cluster(request.param, tmp_path, replace(demo_policy(), gates=())) as made:
+        yield made
+
+
+def container(name="web", variables="", **more):
+    env = {"env": [{"name": letter, "value": letter.lower()} for letter in variables]} if variables else {}
+    return {"name": name, "image": "web:v1", **env, **more}
+
+
+def web(*containers, replicas=0, **spec):
+    """Return a Deployment; without pods, so that no test waits for a rollout."""
+    made = deployment("web", replicas)
+    del made["metadata"]["namespace"]
+    made["spec"]["template"]["spec"]["containers"] = list(containers or [container()])
+    made["spec"].update(spec)
+    if replicas is None:
+        del made["spec"]["replicas"]
+    return made
+
+
+def settings(labels=None, **data):
+    return {**config_map("web", **data), "metadata": {"name": "web", **({"labels": labels} if labels else {})}}
+
+
+def service(*ports, **selector):
+    spec = {"ports": list(ports), "selector": selector or {"app": "web"}}
+    return {"apiVersion": "v1", "kind": "Service", "metadata": {"name": "web"}, "spec": spec}
+
+
+def autoscaler():
+    target = {"apiVersion": "apps/v1", "kind": "Deployment", "name": "web"}
+    spec = {"scaleTargetRef": target, "minReplicas": 2, "maxReplicas": 4}
+    return {
+        "apiVersion": "autoscaling/v2",
+        "kind": "HorizontalPodAutoscaler",
+        "metadata": {"name": "web"},
+        "spec": spec,
+    }
+
+
+async def read_object(served, namespace, manifest):
+    return await served.api.get(RESOURCES[manifest["kind"]], namespace, "web")
+
+
+async def read_content(served, namespace, manifest):
+    """Return what an object says and what kubectl has recorded of it, without what the cluster allocates."""
+    found = await read_object(served, namespace, manifest)
+    spec = {key: value for key, value in found.get("spec", {}).items() if not key.startswith("clusterIP")}
+    record = json.loads((pick(found, RECORD) or "{}").replace(namespace, ""))
+    record.get("metadata", {}).pop("annotations", None)
+    return {"spec": spec, "data": found.get("data"), "labels": pick(found, "metadata.labels"), "record": record}
+
+
+async def run_kubectl(served, line, namespace, manifest):
+    await served.kubectl.run(f"{line} -n {namespace} -f -", text=as_yaml(manifest))
+
+
+DNS = ({"containerPort": 53, "name": "tcp"}, {"containerPort": 53, "name": "udp", "protocol": "UDP"})
+PROBE = {"httpGet": {"port": 80}}
+FROM_FIELD = {"name": "A", "valueFrom": {"fieldRef": {"fieldPath": "metadata.name"}}}
+# Title: the owner's manifest, the one for the bot, what was done in between, and kubectl's line as the oracle.
+AFTER_CLIENT_SIDE = {
+    "a key and a label go": (settings({"a": "b"}, A="1", OLD="2"), settings(A="3"), "", SERVER_SIDE),
+    "all keys go but another's": (settings(A="1"), settings(), """patch cm web -p '{"data":{"B":"2"}}'""", SERVER_SIDE),
+    "a container is renamed": (web(), web(container("app")), "", SERVER_SIDE),
+    "a container and a probe go": (web(container(readinessProbe=PROBE), container("side")), web(), "", SERVER_SIDE),
+    "containers swap": (web(container(), container("side")), web(container("side"), container()), "", SERVER_SIDE),
+    "variables move around another's": (
+        web(container(variables="ABC")), web(container(variables="DCA")), "set env deploy/web X=1", SERVER_SIDE
+    ),
+    "one of two ports 53 goes": (web(container(ports=list(DNS))), web(container(ports=[DNS[1]])), "", SERVER_SIDE),
+    "a selector loses a label": (service({"port": 80}, a="1", b="2"), service({"port": 80}, a="1"), "", SERVER_SIDE),
+    # Server-side, kubectl fails on these: its first request still holds the old field beside the new one.
+    "a service gets another port": (service({"port": 80}), service({"port": 81}), "", "apply"),
+    "a value becomes a reference": (web(container(variables="A")), web(container(env=[FROM_FIELD])), "", "apply"),
+    "the strategy changes": (web(), web(strategy={"type": "Recreate"}), "", "apply"),
+}  # fmt: skip
+
+
+@pytest.mark.parametrize("case", AFTER_CLIENT_SIDE)
+async def test_apply_after_kubectl_apply_leaves_what_kubectl_leaves_and_is_undone(served, case):
+    first, second, between, oracle = AFTER_CLIENT_SIDE[case]
+    ours, theirs = await served.namespace(), await served.namespace()
+    for namespace in (ours, theirs):
+        await run_kubectl(served, "apply", namespace, first)
+        if between:
+            await served.kubectl.run(f"{between} -n {namespace}")
+    before = await read_content(served, ours, first)
+
+    answer = await served.bot.applies(second, line=f"apply -n {ours}")
+    await run_kubectl(served, oracle, theirs, second)
+    assert await read_content(served, ours, first) == await read_content(served, theirs, first), answer.text
+    undone = await served.bot.clicks("Undo")
+
+    assert await read_content(served, ours, first) == before, undone.text
+
+
+@pytest.mark.parametrize("undo", [False, True])
+@pytest.mark.parametrize(
+    ("made", "next_run"),
+    [
+        ("apply", "apply"),
+        ("apply", SERVER_SIDE),
+        (SERVER_SIDE, SERVER_SIDE),
+        (f"{SERVER_SIDE} --field-manager=helm",) * 2,
+    ],
+)
+async def test_apply_lets_the_next_run_of_the_owner_work(served, made, next_run, undo):
+    ours, theirs = await served.namespace(), await served.namespace()
+    upgraded = web(container(variables="B", image="web:v3", args=["-q"]))
+    for namespace in (ours, theirs):
+        await run_kubectl(served, made, namespace, web(container(variables="AB", args=["-v"])))
+    changed = web(container(variables="AB", image="web:v2", args=["-v"]))
+    await served.bot.applies(changed, line=f"apply --force-conflicts -n {ours}")
+    assert "web:v2" in str(await read_content(served, ours, changed))
+    if undo:
+        await served.bot.clicks("Undo")
+
+    for namespace in (ours, theirs):
+        await run_kubectl(served, next_run, namespace, upgraded)
+
+    assert await read_content(served, ours, upgraded) == await read_content(served, theirs, upgraded)
+
+
+async def test_apply_previews_a_removal_without_writing_and_keeps_working_after_itself(served):
+    namespace = await served.namespace()
+    await run_kubectl(served, "apply", namespace, settings(A="1", OLD="2"))
+    before = await read_object(served, namespace, settings())
+
+    shown = await served.bot.applies(settings(A="2", B="1"), line=f"apply --dry-run -n {namespace}")
+    assert '- OLD: "2"' in shown.text
+    assert await read_object(served, namespace, settings()) == before
+    await served.bot.clicks("Run it")
+    await served.bot.applies(settings(A="3"), line=f"apply -n {namespace}")
+    assert (await read_object(served, namespace, settings()))["data"] == {"A": "3"}
+    await served.kubectl.run(f"""patch cm web -n {namespace} -p '{{"data":{{"A":"4"}}}}'""")
+
+    assert "data.A  kubectl patch" in (await served.bot.applies(settings(A="5"), line=f"apply -n {namespace}")).text
+
+
+async def test_apply_beside_helm_removes_only_its_own_keys_and_names_what_stays(served):
+    namespace = await served.namespace()
+    await run_kubectl(served, f"{SERVER_SIDE} --field-manager=helm", namespace, settings(A="1", B="1"))
+    await served.bot.applies(settings(A="1", B="1", MINE="1"), line=f"apply -n {namespace}")
+
+    answer = await served.bot.applies(settings(A="1"), line=f"apply -n {namespace}")
+
+    assert (await read_object(served, namespace, settings()))["data"] == {"A": "1", "B": "1"}
+    assert "keeps what other tools or commands have set and the YAML lacks: data.B." in answer.text
+    assert "last-applied" not in answer.all_text
+
+
+async def test_apply_orders_variables_as_server_side_apply_does(served):
+    ours, theirs = await served.namespace(), await served.namespace()
+    for variables in ("AB", "CBA"):
+        answer = await served.bot.applies(web(container(variables=variables)), line=f"apply -n {ours}")
+        await run_kubectl(served, SERVER_SIDE, theirs, web(container(variables=variables)))
+
+    content = await read_content(served, ours, web())
+    assert content == await read_content(served, theirs, web())
+    assert [entry["name"] for entry in pick(content, "spec.template.spec.containers[name=web].env")] == [*"CBA"]
+    assert "The order changes in deployment/web: env of web." in answer.text
+
+
+async def test_apply_refuses_a_duplicate_variable_as_kubectl_does_and_repairs_one(served):
+    namespace, twice = await served.namespace(), web(container(variables="ABA"))
+    await run_kubectl(served, "apply", namespace, twice)
+
+    refused = await served.bot.applies(twice, line=f"apply -n {namespace}")
+    await served.kubectl.run(f"{SERVER_SIDE} -n {namespace} -f -", text=as_yaml(twice), code=1)
+    repaired = await served.bot.applies(web(container(variables="AB")), line=f"apply -n {namespace}")
+
+    assert "duplicate entries for key" in refused.text
+    variables = pick(await read_content(served, namespace, twice), "spec.template.spec.containers[name=web].env")
+    assert variables == container(variables="AB")["env"], repaired.text
+
+
+async def test_apply_takes_the_list_that_kubectl_get_prints(served):
+    namespace = await served.namespace()
+    for manifest in (web(container(variables="AB")), settings(A="1", B="2"), service({"port": 80})):
+        await run_kubectl(served, "apply", namespace, manifest)
+    printed = yaml.safe_load((await served.kubectl.run(f"get deploy/web cm/web svc/web -o yaml -n {namespace}")).out)
+
+    unedited = await served.bot.applies(printed)
+    del printed["items"][1]["data"]["B"]
+    edited = await served.bot.applies(printed)
+
+    assert unedited.reply.headline.startswith("No change")
+    assert edited.reply.headline.startswith("configmap/web applied")
+    assert (await read_object(served, namespace, settings()))["data"] == {"A": "1"}
+
+
+@pytest.mark.parametrize("maker", ["bot", "kubectl"])
+@pytest.mark.parametrize("autoscaled", ["before", "in the same file", "never"])
+async def test_apply_without_replicas_leaves_them_to_an_autoscaler(served, maker, autoscaled):
+    namespace = await served.namespace()
+    line, first = f"apply -n {namespace}", web(replicas=2, paused=True)
+    await (served.bot.applies(first, line=line) if maker == "bot" else run_kubectl(served, "apply", namespace, first))
+    if autoscaled == "before":
+        await run_kubectl(served, "apply", namespace, autoscaler())
+    beside = [autoscaler()] if autoscaled == "in the same file" else []
+
+    answer = await served.bot.applies(web(container(variables="A"), replicas=None, paused=True), *beside, line=line)
+
+    replicas, says = (1, "from 2 to the default of 1") if autoscaled == "never" else (2, "stay at 2")
+    assert says in answer.all_text
+    assert (await read_object(served, namespace, first))["spec"]["replicas"] == replicas
+
+
+@pytest.mark.parametrize(
+    ("manifest", "edit", "says"),
+    [
+        (settings(A="1"), """patch cm web -p '{"data":{"THEIRS":"x"}}'""", "It differs in: data.THEIRS."),
+        (settings(A="1"), "label cm web team=a", "It differs in: label team."),
+        (settings(A="1"), f"{SERVER_SIDE} --field-manager=helm -f -", "It is now also managed by Helm."),
+        (web(), "set env deploy/web X=1", "It differs in: env X of web."),
+        (web(), "rollout restart deploy/web", "is undone"),
+        (web(), "scale deploy/web --replicas 1", "is undone"),
+    ],
+)
+async def test_apply_undo_deletes_only_an_object_to_which_nothing_was_added(served, manifest, edit, says):
+    namespace = await served.namespace()
+    await served.bot.applies(manifest, line=f"apply -n {namespace}")
+    undo = served.bot.button("Undo").line
+    await served.kubectl.run(f"{edit} -n {namespace}", text=as_yaml(manifest))
+
+    answer = await served.bot.says(f"{undo} --delete")
+
+    assert says in answer.text
+    names = [found["metadata"]["name"] for found in await served.api.list(RESOURCES[manifest["kind"]], namespace)]
+    assert ("web" in names) is (says != "is undone")
