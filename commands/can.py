@@ -1,11 +1,11 @@
 """`can`: what a person may do at a place, by the policy and by the cluster, each asked for itself."""
 
-from collections.abc import Collection
+from collections.abc import Collection, Sequence
 from typing import Annotated
 
 from bot.core.args import Arg, PlaceArgs
 from bot.core.cluster import Right
-from bot.core.command import Command, Context, Decision, Ruling, list_, query
+from bot.core.command import Action, Command, Context, Decision, Ruling, list_, query
 from bot.core.errors import NotFound
 from bot.core.reply import Note, Part, Reply, Table, Tone
 from bot.core.rights import for_whom, named_needs, refused
@@ -24,14 +24,12 @@ class CanArgs(PlaceArgs):
 @query("can", needs=(list_("namespaces"),), examples=("can", "can deploy to prod", "can rollout undo in shop"))
 async def can(ctx: Context, args: CanArgs) -> Reply:
     if args.command:
-        name = " ".join(args.command).lower()
-        # `can undo myapp`: a permission is for a place, not for one app.
-        command = ctx.registry.find(name) or ctx.registry.find(name.rpartition(" ")[0])
-        if command is None:
-            near = nearest(name, ctx.registry.names)
-            raise NotFound(f"There is no command `{name}`.", hint=did_you_mean(near) or "`help` lists them.")
-        needs = named_needs(command)
-        return _one(ctx, command, await refused(ctx.reader, needs, ctx.place.namespace))
+        command, rest = _find_command(ctx, args.command)
+        reply = _one(ctx, command, await refused(ctx.reader, named_needs(command), ctx.place.namespace))
+        # `can scale myapp 0`: a permission is for a place, not for one app or one value.
+        if len(rest) > 1 and isinstance(command, Action) and reply.tone is Tone.GOOD:
+            return reply.plus(Note("A risky change can need more. Add `--dry-run` to your line to see what it needs."))
+        return reply
     asked = [command for command in ctx.registry if named_needs(command)]
     closed = await refused(ctx.reader, (right for each in asked for right in named_needs(each)), ctx.place.namespace)
     rulings = [(command, ctx.permissions.ruling(command, ctx.place)) for command in asked]
@@ -40,6 +38,18 @@ async def can(ctx: Context, args: CanArgs) -> Reply:
     note = Note("Both must allow a command. `can deploy` says more, `who-can deploy` who else may.")
     parts = (Table(("Command", "Policy", "Cluster"), tuple(rows)), note)
     return Reply(f"You may run {free} of {len(asked)} commands in {ctx.place}.", parts=parts)
+
+
+def _find_command(ctx: Context, words: Sequence[str]) -> tuple[Command, Sequence[str]]:
+    """Return the command with the longest name that the words begin with, and the words after it. Raises NotFound."""
+    names = [" ".join(words[:length]).lower() for length in (2, 1)]
+    for name in names:
+        if command := ctx.registry.find(name):
+            return command, words[len(name.split()) :]
+    in_family = any(known.startswith(f"{names[1]} ") for known in ctx.registry.names)
+    name = names[0] if in_family else names[1]
+    near = nearest(name, ctx.registry.names)
+    raise NotFound(f"There is no command `{name}`.", hint=did_you_mean(near) or "`help` lists them.")
 
 
 def _one(ctx: Context, command: Command, closed: Collection[Right]) -> Reply:

@@ -5,14 +5,13 @@ from collections.abc import Iterable, Sequence
 from typing import Annotated, Final
 
 from bot.core.args import AppArgs, Arg, ChangeArgs, Label, Opt
-from bot.core.cluster import Reader
 from bot.core.command import Context, action
-from bot.core.errors import Forbidden, SteersmanError, TimedOut, UsageError
+from bot.core.errors import Forbidden, UsageError
 from bot.core.health.checks.dangers import new_dangers
 from bot.core.image import Image, by_digest, is_short_digest, version_beside, version_of
 from bot.core.json_values import Json
 from bot.core.ledger import last_fate
-from bot.core.plan import ClusterWrite, Followed, PatchType, Place, Plan, Risk, Verb, same
+from bot.core.plan import ClusterWrite, Followed, PatchType, Plan, Risk, Verb, same
 from bot.core.reply import Button, Buttons, Note, Part, Reply, Table, Tone
 from bot.core.rights import CHANGE_PODS
 from bot.core.rollouts import change_warnings
@@ -25,13 +24,13 @@ from bot.core.rollouts.deploy_targets import (
     obvious,
     repository_of,
 )
+from bot.core.rollouts.known_images import find_images_elsewhere
 from bot.core.rollouts.status import status
 from bot.core.rollouts.undo_target import fate_words
 from bot.core.text.suggest import listed
 from bot.core.text.tokenizer import quote, short
 from bot.core.workload import Workload
 
-_ELSEWHERE_WITHIN: Final = 5.0
 _MOST_OFFERED: Final = 8
 
 
@@ -99,7 +98,9 @@ def _no_change(ctx: Context, args: DeployArgs, workloads: Sequence[Workload], ve
 
 async def _whole_digest(ctx: Context, args: DeployArgs, aim: DeployTarget) -> str:
     """The image that a short digest means, among those that are known here. Raises UsageError."""
-    (elsewhere, _), revisions = await asyncio.gather(_elsewhere(ctx, aim), ctx.reader.workloads.revisions(aim.workload))
+    (elsewhere, _), revisions = await asyncio.gather(
+        find_images_elsewhere(ctx, aim), ctx.reader.workloads.revisions(aim.workload)
+    )
     past = [one.image for revision in revisions for one in revision.containers if one.name == aim.container.name]
     found = by_digest(args.version, [*past, *(image for _, image in elsewhere)])
     if len(found) == 1:
@@ -203,7 +204,7 @@ async def _offer(ctx: Context, args: DeployArgs, aim: DeployTarget) -> Reply:
     One that failed here when it ran last, and runs nowhere else, is listed but not offered.
     """
     (elsewhere, silent), revisions, fates = await asyncio.gather(
-        _elsewhere(ctx, aim),
+        find_images_elsewhere(ctx, aim),
         ctx.reader.workloads.revisions(aim.workload),
         ctx.ledger.fates(aim.workload.uid),
     )
@@ -258,37 +259,3 @@ def _offered_line(ctx: Context, args: DeployArgs, image: str, aim: DeployTarget)
         resolved = ""
     chosen = args.model_copy(update={"version": word if resolved == image else image})
     return _line_for(ctx, chosen)(str(args.app), args.container or "")
-
-
-async def _elsewhere(ctx: Context, aim: DeployTarget) -> tuple[list[tuple[Place, str]], list[str]]:
-    """Find which image this workload runs in other reachable places, and which clusters did not answer."""
-    found: list[tuple[Place, str]] = []
-    silent: list[str] = []
-    answers = await asyncio.gather(*(_ask(reader, aim) for reader in ctx.everywhere))
-    for reader, answer in zip(ctx.everywhere, answers, strict=True):
-        match answer:
-            case SteersmanError():
-                silent.append(f"What {reader.cluster} runs is not known: {answer.message}")
-            case _:
-                found.extend(answer)
-    return found, silent
-
-
-async def _ask(reader: Reader, aim: DeployTarget) -> list[tuple[Place, str]] | SteersmanError:
-    try:
-        async with asyncio.timeout(_ELSEWHERE_WITHIN):
-            there = await reader.workloads.list(None)  # all within the person's reach, and no more
-    except SteersmanError as error:
-        return error
-    except TimeoutError:
-        return TimedOut("it did not answer in time.")
-    twins = [
-        workload
-        for workload in there
-        if (workload.kind, workload.name) == (aim.workload.kind, aim.workload.name) and workload.ref != aim.workload.ref
-    ]
-    return [
-        (workload.place, container.image)
-        for workload in twins
-        if (container := workload.container(aim.container.name)) is not None
-    ]

@@ -22,7 +22,7 @@ _DIGEST: Final = re.compile(r"[A-Za-z][A-Za-z0-9]*(?:[-_+.][A-Za-z][A-Za-z0-9]*)
 _SHA256: Final = re.compile(r"sha256:[0-9a-f]{64}", re.ASCII)
 _DIGEST_BEGINNING: Final = re.compile(r"@?(sha256:[0-9a-f]{7,63})", re.ASCII)
 _VERSION: Final = re.compile(r"(v?)(\d{1,9}(?:\.\d{1,9}){0,3})([-+.][A-Za-z0-9.+-]*)?", re.ASCII)
-_MOVING_TAGS: Final = frozenset({"latest", "main", "master", "stable", "edge", "nightly"})
+MOVING_TAGS: Final = frozenset({"latest", "main", "master", "stable", "edge", "nightly"})
 _LONGEST_REPOSITORY: Final = 255
 _SHORT_DIGEST: Final = 12
 
@@ -142,7 +142,7 @@ def older(version: str, than: str) -> bool:
 
 def _looks_like_tag(word: str) -> bool:
     """Whether a word before an @ is a tag (`v2`, `latest`) and not the name of an image (`nginx`)."""
-    return bool(_TAG.fullmatch(word)) and (any(map(str.isdigit, word)) or word in _MOVING_TAGS)
+    return bool(_TAG.fullmatch(word)) and (any(map(str.isdigit, word)) or word in MOVING_TAGS)
 
 
 def _check_repository(name: str) -> None:

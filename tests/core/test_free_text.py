@@ -29,10 +29,10 @@ PLACES = {"": "", "prod": "prod", "in production": "prod", "on the prod cluster"
 
 
 def meant(line: str) -> tuple[str, str, str] | None:
-    """The command, its app and its cluster; None for a question, or where nothing was understood."""
+    """The command, its app and its cluster; None for a question, a refusal, or where nothing was understood."""
     try:
         parsed = READER.meant(GRAMMAR.words(line), NAMES)
-    except Ambiguous:
+    except (Ambiguous, UsageError):
         return None
     return parsed and (parsed.command.name, str(getattr(parsed.args, "app", "")), parsed.where.cluster)
 

@@ -10,6 +10,7 @@ from rigs.chat import Answer, Bot, as_text
 from rigs.interpreted_lines import rows, understood
 
 from bot.core.command import Query
+from bot.core.parsing.word_reader import tokens
 from bot.core.policy.engine import Confirm
 
 CHANGES = (
@@ -31,7 +32,7 @@ def suggested(bot: Bot, answer: Answer) -> Iterator[tuple[str, str]]:
     grammar = bot.pipeline._understanding.grammar
     for reply in answer.versions:
         yield from ((button.line, button.id) for button in reply.buttons() if not button.form)
-        yield from ((line, "") for line in LINE.findall(as_text(reply)) if grammar.find(grammar.words(line))[0])
+        yield from ((line, "") for line in LINE.findall(as_text(reply)) if grammar.find(tokens(line))[0])
 
 
 async def test_whatever_is_suggested_can_be_done(bot: Bot) -> None:

@@ -46,7 +46,7 @@ async def test_of_what_people_type_nearly_all_is_understood(bot: Bot) -> None:
 
     assert await misunderstood(bot, "people_lines.tsv") == []
     assert len(lines) >= 300
-    assert sum(not means.startswith("SAY ") for means in lines) / len(lines) >= 0.95
+    assert sum(not means.startswith(("SAY ", "MISS ")) for means in lines) / len(lines) >= 0.95
 
 
 @pytest.mark.usefixtures("remembered_reads")

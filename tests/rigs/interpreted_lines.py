@@ -25,6 +25,7 @@ async def understood(bot: Bot, line: str, *, by: str = "alice", button: str = ""
     reader._last_apps = LastApps()  # each line stands for itself
     try:
         actor = await bot.pipeline._directory.person(by)
+        line = line if button else (await reader.said(request)).line
         parsed = await reader.parsed(line, actor, request, None)
         if isinstance(parsed.command, Decision):
             return parsed.line
@@ -45,6 +46,8 @@ async def misunderstood(bot: Bot, name: str) -> list[str]:
         got = await understood(bot, typed)
         if means.startswith("ASK "):
             right = got.startswith("ASK ") and set(means[4:].split(" | ")) <= set(got[4:].split(" | "))
+        elif means.startswith("MISS "):  # a word is not understood, so what was meant is not offered
+            right = got.startswith(("ASK ", "SAY ")) and means[5:] not in got
         elif means.startswith("SAY "):
             right = got.startswith("SAY ") and means[4:] in got
         else:

@@ -11,23 +11,26 @@ from itertools import pairwise
 from typing import Final
 
 from bot.core.args import Where
+from bot.core.command import Query
 from bot.core.errors import Ambiguous, Choice, UsageError
 from bot.core.parsing.cleaning import END, commands_of
 from bot.core.parsing.command_parser import CommandParser, Parsed
-from bot.core.parsing.keywords import is_keyword, matches, offers
+from bot.core.parsing.keywords import find_nearest_change, is_keyword, matches, offers
 from bot.core.parsing.kubectl_options import with_our_options
 from bot.core.parsing.kubectl_words import translated, unserved, without_tool
 from bot.core.parsing.place_words import PREPOSITIONS, place_options
-from bot.core.parsing.vocabulary import ASIDE, POLITE
+from bot.core.parsing.refusals import explain_condition, explain_words
+from bot.core.parsing.vocabulary import ASIDE, CONDITIONS, POLITE, QUESTIONS
 from bot.core.parsing.word_meanings import (
     KnownNames,
+    is_change,
     is_name,
     mistyped,
 )
 from bot.core.parsing.word_reader import FILTERED, LONGEST_PHRASE, LONGEST_SENTENCE, Reading, WordReader, tokens
 from bot.core.text.tokenizer import Token
 
-_SPOKEN: Final = frozenset({"the", "me", "my", "i", "you", "please", "pls"})  # no names, but words of a sentence
+_SPOKEN: Final = frozenset({"the", "me", "my", "i", "you", "we", "please", "pls"})  # no names, but words of a sentence
 _ABOUT_APPS: Final = ("config", "logs", "pods", "status", "events", "history", "env")  # `show myapp logs`
 _SHORT: Final = 3  # words: a command and its name or place
 _MOST_CHOICES: Final = 8
@@ -67,6 +70,7 @@ class FreeTextReader:
             found = ()
         if not any(reading.sure for reading in found):
             found = self._with_matches(found, words, names, guess=guess)
+        self._refuse_change(words, names, found)
         if not found and not names.topic and (choices := self._for_each_app(words, names, guess=guess)):
             raise Ambiguous("Which app do you mean?", choices=choices)
         if len(found) == 1 and found[0].sure:
@@ -79,6 +83,27 @@ class FreeTextReader:
         if command is None:
             raise UsageError("I do not have this command of kubectl.", choices=[Choice("List the commands", "help")])
         return self._grammar.parse_as(command, rest)  # kubectl's line: the error says what is wrong with it
+
+    def _refuse_change(self, words: Sequence[Token], names: KnownNames, found: Sequence[Reading]) -> None:
+        """Raise UsageError with the true reason, if a line asks for a change that no command makes as it is said."""
+        answers = [reading.parsed for reading in found if reading.sure or is_change(reading.parsed)]
+        if not all(map(names.lacks, answers)):
+            return
+        if len(words) > LONGEST_SENTENCE or not words or words[0].text.lower() in QUESTIONS - CONDITIONS:
+            return
+        change = self._reader.find_change(words, names)
+        command, _ = self._grammar.find(without_tool(words))
+        wanted = change.command if change else find_nearest_change(self._grammar, words, names)
+        if wanted is None or isinstance(command, Query):
+            return
+        queries = [_choice(reading.parsed) for reading in found[:_MOST_CHOICES] if reading.parsed not in answers]
+        error = explain_condition(wanted, words, names)
+        # `my deploy of myapp hangs` asks for no change, and a name that is not known has its own error.
+        if error is None and change and (change.leads or not queries) and not answers:
+            error = explain_words(self._grammar, change, words, names)
+        if error is not None:
+            error.choices = error.choices or (() if command else tuple(queries))
+            raise error
 
     def _for_each_app(self, words: Sequence[Token], names: KnownNames, *, guess: bool) -> list[Choice]:
         """Return the line for each app of the channel's place, and for `status` the list of all."""

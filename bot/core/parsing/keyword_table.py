@@ -140,3 +140,24 @@ GROUPS: Final = {
     "SEND": "enable|subscribe|send|post|route|channel|here",
 }
 """Keywords that several rows share."""
+
+SUBJECTS: Final = {
+    "scale": "run deploy update",
+    "autoscale": "raise lower set",
+    "resources": "set raise bump give",
+    "rollout restart": "rolling",
+    "env set": "var",
+    "env unset": "var variable",
+    "cordon": "mark",
+    "uncordon": "put",
+    "review": "mark",
+    "approve": "request",
+    "deny": "request",
+    "cancel": "request",
+    "freeze": "next",
+    "alerts here": "ping",
+    "alerts off": "post",
+    "digest schedule": "health",
+    "digest stop": "daily weekly",
+}
+"""Words that lead to no command, and say nothing more than the command does."""

@@ -6,17 +6,29 @@ This is for lines that cannot be read word by word. A change that is found here 
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from itertools import compress, pairwise
+from itertools import chain, compress, pairwise, takewhile
 from typing import Final
 
-from bot.core.command import Query
+from bot.core.command import Command, Query
 from bot.core.errors import HelpWanted, UsageError
 from bot.core.parsing.command_parser import CommandParser, Parsed
-from bot.core.parsing.keyword_table import GROUPS, TABLE
+from bot.core.parsing.conditions import find_condition, takes_time
+from bot.core.parsing.keyword_table import GROUPS, SUBJECTS, TABLE
 from bot.core.parsing.place_words import PREPOSITIONS
 from bot.core.parsing.sentence import Sentence, read_sentence
-from bot.core.parsing.vocabulary import ASIDE, NEGATIONS, NOISE, POLITE, QUESTIONS, SMALL_WORDS, VERB_OBJECTS
-from bot.core.parsing.word_meanings import KnownNames, unknown_words
+from bot.core.parsing.vocabulary import (
+    ASIDE,
+    ASKING,
+    NEGATIONS,
+    NOISE,
+    OWN,
+    POLITE,
+    QUESTIONS,
+    SMALL_WORDS,
+    VERB_OBJECTS,
+    WISHING,
+)
+from bot.core.parsing.word_meanings import KnownNames, is_change, unknown_words
 from bot.core.schedules.typed import in_schedule
 from bot.core.text.tokenizer import Token
 
@@ -24,10 +36,10 @@ _ENDING: Final = re.compile(r"(?<=\w{3})(ings?|ed|es|(?<!s)s|e)$")
 _DOUBLED: Final = re.compile(r"([gp])\1$")
 _FACT: Final = re.compile(r"\{(\w+)\}")
 _OPTIONAL_FACTS: Final = frozenset({"days", "rest", "source", "job"})  # a command need not use them
-_STOPPING: Final = frozenset({"stop", "cancel", "abort"})
 _MOST_OFFERS: Final = 3
 _SWITCHES: Final = ("csv", "details", "wide")
 _FILLERS: Final = NOISE | ASIDE | POLITE | PREPOSITIONS | QUESTIONS | SMALL_WORDS
+_CHANGE_FILLERS: Final = NOISE | POLITE | PREPOSITIONS | ASKING | WISHING
 
 
 def _stem(word: str) -> str:
@@ -58,7 +70,19 @@ def is_keyword(word: str) -> bool:
 
 
 def matches(grammar: CommandParser, words: Sequence[Token], names: KnownNames, *, strict: bool = False) -> list[Match]:
-    """Return the commands that a line may be about, the best first. Options at its end stay as they are.
+    """Return the commands that a line may be about, the best first. A change must explain every word."""
+    found = _match_keywords(grammar, words, names, strict=strict)
+    return [match for match in found if match.whole or not is_change(match.parsed)]
+
+
+def find_nearest_change(grammar: CommandParser, words: Sequence[Token], names: KnownNames) -> Command | None:
+    """Return the command that fits the keywords best, if it is a change. It need not explain every word."""
+    best = _match_keywords(grammar, words, names, strict=False)[:1]
+    return next((match.parsed.command for match in best if match.score and is_change(match.parsed)), None)
+
+
+def _match_keywords(grammar: CommandParser, words: Sequence[Token], names: KnownNames, *, strict: bool) -> list[Match]:
+    """Return all commands whose keywords a line has, the best first. Options at its end stay as they are.
 
     With `strict`, a line that has an unknown word matches nothing.
     """
@@ -76,18 +100,20 @@ def matches(grammar: CommandParser, words: Sequence[Token], names: KnownNames, *
     }
     unknown = "" if facts.keys() & {"app", "name", "pod", "id", "job"} else _unknown_object(sentence, words)
     found = []
-    for line, keywords in _lines(sentence):
+    condition = find_condition(list(takewhile(lambda word: word.text.lower() != "because", words)), names.apps)
+    for line, keywords, stems in _lines(sentence):
         named = {VERB_OBJECTS[sentence.words[0]]: unknown} if unknown and _stem(sentence.words[0]) in keywords else {}
         if not (filled := _filled(grammar, line, named | facts, sentence.words, options)):
             continue
         parsed, used = filled
-        reads, unused = isinstance(parsed.command, Query), facts.keys() - used - _OPTIONAL_FACTS
-        # `resources` without amounts only shows them.
-        opposite = _stem(next(iter(sentence.words), "")) in _STOPPING - keywords  # `stop the drain` is no drain
-        if reads or line == "resources {app}" or not (unused or opposite or _forbids_changes(sentence, words)):
-            explained = all(_stem(word) in keywords or word in _FILLERS for word in sentence.words)
-            whole = bool(keywords) and explained and not unused
-            found.append(Match(parsed, len(keywords) + len(used - {"rest"}) if keywords else 0, whole))
+        unused = facts.keys() - used - _OPTIONAL_FACTS
+        if is_change(parsed):
+            explained = _explains_words(parsed, sentence, {*stems, *map(_stem, named.values())}, used)
+            explained = explained and (not condition or takes_time(parsed.command))
+        else:
+            explained = bool(keywords) and all(_stem(word) in keywords or word in _FILLERS for word in sentence.words)
+        score = len(keywords) + len(used - {"rest"}) if keywords else 0
+        found.append(Match(parsed, score, whole=explained and not unused))
     return sorted(found, key=lambda match: -match.score)
 
 
@@ -119,16 +145,17 @@ def offers(
     return list({parsed.said: parsed for parsed in offered}.values())
 
 
-def _lines(sentence: Sentence) -> Iterator[tuple[str, set[str]]]:
-    """Yield each line that has keywords in the sentence, then those that its facts alone suggest."""
+def _lines(sentence: Sentence) -> Iterator[tuple[str, set[str], set[str]]]:
+    """Yield each line with its keywords in the sentence and all its keywords, then those that facts alone suggest."""
     stems = set(map(_stem, sentence.words))
-    for line, cues in compress(_ROWS, map(stems.intersection, _STEMS_OF_ROWS)):
+    rows = zip(_ROWS, _STEMS_OF_ROWS, strict=True)
+    for (line, cues), all_stems in compress(rows, map(stems.intersection, _STEMS_OF_ROWS)):
         met = [either & stems for cue in cues if not any(map(stems.isdisjoint, cue)) for either in cue]
         if met:
-            yield line, set().union(*met)
+            yield line, set().union(*met), all_stems
     if PREPOSITIONS.issuperset(sentence.words):
-        yield "scale {app} {number}", set()
-    yield "why {app}", set()
+        yield "scale {app} {number}", set(), set()
+    yield "why {app}", set(), set()
 
 
 def _unknown_object(sentence: Sentence, words: Sequence[Token]) -> str:
@@ -138,11 +165,23 @@ def _unknown_object(sentence: Sentence, words: Sequence[Token]) -> str:
     return word if verb in VERB_OBJECTS and adjacent and not (is_keyword(word) or word in _FILLERS) else ""
 
 
-def _forbids_changes(sentence: Sentence, words: Sequence[Token]) -> bool:
-    """Whether the line is a question, says what not to do, or ends with a place that is not known."""
-    before, last = (word.text.lower().rstrip(".!?") for word in words[-2:])
-    elsewhere = before in PREPOSITIONS and last in sentence.words and last not in _FILLERS
-    return elsewhere or bool(NEGATIONS.intersection(sentence.words) or QUESTIONS.intersection(sentence.words[:1]))
+def _explains_words(parsed: Parsed, sentence: Sentence, keywords: set[str], used: set[str]) -> bool:
+    """Return whether each word that is no fact is a keyword, a filler, or a part of a name or of the reason."""
+    if parsed.command.name.endswith("undo") and OWN.intersection(sentence.words) and "--mine" not in parsed.line:
+        return False
+    days = () if "days" in used else sentence.facts.get("days", ())
+    values = " ".join(text for kind in used for text in sentence.facts.get(kind, ()) if kind != "rest")
+    rest = sentence.facts["rest"][0] if "rest" in used else ""
+    rest_words = rest.lower().replace("'", "").split()
+    if find_condition(tuple(map(Token, rest.split()))) or NEGATIONS.intersection(rest_words):
+        return False
+    if rest_words[:1] and rest_words[0] in PREPOSITIONS:  # a place that is not known
+        return False
+    said = {*re.split("[- ]", values), *rest_words, *_CHANGE_FILLERS}
+    stems = keywords | set(
+        map(_stem, [*re.findall("[a-z]+", parsed.line), *SUBJECTS.get(parsed.command.name, "").split()])
+    )
+    return all(word in said or _stem(word) in stems for word in chain(sentence.words, days))
 
 
 def _filled(
@@ -164,6 +203,7 @@ def _filled(
     parts += [
         f"--{name}" for name in _SWITCHES if _stem(name) in map(_stem, said) and name in command.args.model_fields
     ]
+    parts += ["--mine"] if "mine" in command.args.model_fields and OWN.intersection(said) else []
     try:
         filled = [Token(part.removesuffix("?").format_map(facts)) for part in dict.fromkeys(parts)]
         parsed = grammar.parse_as(command, [*filled, *options])

@@ -6,8 +6,9 @@ from typing import Final
 
 from bot.core.parsing.kubectl_words import without_tool
 from bot.core.text.tokenizer import Token
+from bot.core.text.tokenizer import words as split_words
 
-# Only what changes how a terminal shows an answer is dropped. `--force`, `--dry-run` and filters stay, and are refused.
+# Only what changes how a terminal shows an answer is dropped. `--force` and filters stay, and are refused.
 _REWRITES: Final = tuple(
     (re.compile(pattern), replacement)
     for pattern, replacement in (
@@ -24,11 +25,24 @@ _REWRITES: Final = tuple(
         (r"\bedit (cm|configmaps?)[ /]", "config edit "),
         (r"\bcreate job(?: [a-z]\S*)? --from[= ](?:cronjob|cj)/(\S+)(?: [a-z]\S*)?", r"job run \1"),
         (r"\bset env (.*) --list\b", r"env get \1"),
-        (r"\bset env ([^=]*?) (\w+)-(?= -|$)", r"env unset \1 \2"),
     )
 )
 _VERB: Final = re.compile(r"(get|rollout|set|auth|create|edit|diff|logs|top|config) |events .*--for")
 _AMOUNTS: Final = re.compile(r" --(requests|limits)[= ](\S+)")
+_DRY_RUN: Final = re.compile(r"(?<!\S)[-\u2013\u2014]{1,2}dry-run=(?:server|client|true|(none|false))\b", re.IGNORECASE)
+
+
+def spell_dry_run(line: str) -> str:
+    """Write kubectl's `--dry-run=server` and `=client` as our switch, and drop `=none`. Quoted text stays as it is."""
+    for found in reversed(list(_DRY_RUN.finditer(line))[-2:]):
+        rewritten = f"{line[: found.start()]}{'' if found[1] else '--dry-run'}{line[found.end() :]}"
+        if _count_dry_run_values(rewritten) < _count_dry_run_values(line):
+            line = rewritten
+    return line
+
+
+def _count_dry_run_values(line: str) -> int:
+    return sum(not word.quoted and _DRY_RUN.match(word.text) is not None for word in split_words(line))
 
 
 def with_our_options(words: Sequence[Token]) -> tuple[Token, ...]:
@@ -47,7 +61,12 @@ def with_our_options(words: Sequence[Token]) -> tuple[Token, ...]:
 def _resources(line: str) -> str:
     """Write `--requests=cpu=1 --limits=cpu=2` as `cpu=1/2`."""
     amounts: dict[str, str] = {}
+    repeated = []
     for option, pairs in sorted(_AMOUNTS.findall(line), reverse=True):
         for name, _, amount in (pair.partition("=") for pair in pairs.split(",")):
-            amounts[name] = amount if option == "requests" else f"{amounts.get(name, '')}/{amount}"
-    return " ".join((_AMOUNTS.sub("", line), *(f"{name}={amount}" for name, amount in amounts.items())))
+            written = amount if option == "requests" else f"/{amount}"
+            if name in amounts and (option == "requests" or "/" in amounts[name]):
+                repeated.append(f"{name}={written}")  # `resources` refuses it
+            else:
+                amounts[name] = amounts.get(name, "") + written
+    return " ".join((_AMOUNTS.sub("", line), *(f"{name}={amount}" for name, amount in amounts.items()), *repeated))

@@ -2,6 +2,7 @@
 
 import re
 from collections.abc import Mapping, Sequence
+from itertools import pairwise
 from typing import Final
 
 from bot.core.args import KIND_WORDS
@@ -56,8 +57,6 @@ def translated(words: Sequence[Token]) -> tuple[Token, ...]:
             return (said[0], *said[2:])
         case ["cordon" | "drain" | "uncordon", node, *_] if node.startswith("node/"):
             return (said[0], Token(node.removeprefix("node/")), *said[2:])
-        case ["apply", *_]:
-            return tuple(Token("--dry-run") if word.text.startswith("--dry-run=") else word for word in said)
         case ["logs", *_]:
             return _logs(said)
         case ["scale", *_]:
@@ -65,7 +64,7 @@ def translated(words: Sequence[Token]) -> tuple[Token, ...]:
         case ["set", "image", *_]:
             return _set_image(said[2:])
         case ["set", "env", *_]:
-            return (Token("env"), Token("set"), *_one_target(said[2:]))
+            return _set_env(_one_target(said[2:]))
         case ["set", "resources", *_]:
             return (Token("resources"), *_one_target(said[2:]))
         case ["auth", "can-i", *_]:
@@ -75,6 +74,7 @@ def translated(words: Sequence[Token]) -> tuple[Token, ...]:
 
 
 _STEPS: Final = frozenset({"by", "more", "fewer", "less"})
+_REMOVAL: Final = re.compile(r"\w[\w.]*-")
 _WIDE: Final = re.compile("(-o|--output)[=\0]?wide")
 _FILTER: Final = re.compile("-l|--selector|-o|--output|--field-selector")
 
@@ -84,7 +84,7 @@ def _verb_first(words: Sequence[Token]) -> tuple[Token, ...]:
     before = []
     rest = list(words)
     while len(rest) > 1 and rest[0].text.startswith("-") and not rest[0].quoted:
-        size = 1 if "=" in rest[0].text else 2
+        size = 1 if "=" in rest[0].text or rest[0].text == "--dry-run" else 2
         before += rest[:size]
         del rest[:size]
     return (*rest, *before)
@@ -118,6 +118,10 @@ def _one_target(words: Sequence[Token]) -> tuple[Token, ...]:
 def _replicas(words: Sequence[Token]) -> tuple[Token, ...]:
     """`scale --replicas=4 deployment web` is `scale deploy/web 4`; `+2`, `by 2` and `2 more` are `2 --more`."""
     said, options = _parted(words[1:], "--replicas")
+    for at, (word, count) in enumerate(pairwise(said)):
+        if word.text.lower() == "from" and count.text.isdecimal():
+            said, options = [*said[:at], *said[at + 2 :]], [Token("--current"), count, *options]
+            break
     texts = [word.text.lower() for word in said]
     plain = [
         Token(word.text.removeprefix("+"))
@@ -143,6 +147,15 @@ def _parted(words: Sequence[Token], option: str) -> tuple[list[Token], list[Toke
     size = 2 if rest[at : at + 1] == [Token(option)] else 1
     said += [Token(word.text.removeprefix(f"{option}=")) for word in rest[at : at + size] if word.text != option]
     return said, rest[:at] + rest[at + size :]
+
+
+def _set_env(words: Sequence[Token]) -> tuple[Token, ...]:
+    """Translate the words after `set env`, where `A-` removes a variable."""
+    removed = [word for word in words if _REMOVAL.fullmatch(word.text)]
+    if not removed or any("=" in word.text and not word.text.startswith("-") for word in words):
+        return (Token("env"), Token("set"), *words)
+    names = (Token(word.text[:-1], quoted=True) if word in removed else word for word in words)
+    return (Token("env"), Token("unset"), *names)
 
 
 def _set_image(words: Sequence[Token]) -> tuple[Token, ...]:

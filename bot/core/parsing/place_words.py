@@ -51,7 +51,7 @@ def extract_places(
                     hint=f"Name a cluster or a namespace after it: `{word.text} prod`.",
                     field="where",
                 )
-            if number_wanted and place.text.lstrip("-").isdecimal():
+            if number_wanted and word.text.lower() == "to" and place.text.lstrip("-").isdecimal():
                 rest.append(place)
             elif schedule_wanted and word.text.lower() in _BEFORE_TIMES and says_when(place.text):
                 rest += (word, place)

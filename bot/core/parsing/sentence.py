@@ -24,7 +24,7 @@ _SHAPES: Final = {
     "percent": re.compile(r"([0-9]{1,3})%"),
     "everywhere": re.compile(r"(-A)"),
     "days": re.compile(r"(daily|(?:week|mon|tues|wednes|thurs|fri|satur|sun)days?)", re.IGNORECASE),
-    "number": re.compile(r"x?([0-9]{1,4})x?"),
+    "number": re.compile(r"([0-9]{1,4})"),
     "size": re.compile(r"([0-9]+[MG]i)"),
     "version": re.compile(r"(v[0-9][\w.+-]*|[0-9]+\.[0-9][\w.+-]*)"),
     "variable": re.compile(r"([A-Z][A-Z0-9_]*=\S*)"),
@@ -38,12 +38,17 @@ _SHAPES: Final = {
 """The first shape that fits a word says what it is."""
 _LABELS: Final = ("min", "max", "revision")  # each names the next number
 _SETTING: Final = r"([A-Z][A-Z0-9_]{2,}|[a-z][\w-]+\.[a-z][\w.-]+)"
-_SPELLINGS: Final = tuple(
+_SETTING_SPELLINGS: Final = tuple(
     (re.compile(pattern), replacement)
     for pattern, replacement in (
         (rf"\b(?i:turn on|switch on|enable)(?: the)? {_SETTING}", r"set \1=true"),
         (rf"\b(?i:turn off|switch off|disable)(?: the)? {_SETTING}", r"set \1=false"),
         (rf"\b((?i:set|change|update)\b.*) {_SETTING}((?: (?:of|for|on|in) \S+)?) to (\S+)", r"\1 \2=\4\3"),
+    )
+)
+_SPELLINGS: Final = tuple(
+    (re.compile(pattern), replacement)
+    for pattern, replacement in (
         (r"(?i)^never mind\b", "nvm"),
         (r"(?i)\b((across |in )?(all|every|across) namespaces?|cluster[- ]wide)\b", "-A"),
         (r"(?i)\b(min|max)imum\b", r"\1"),
@@ -54,6 +59,7 @@ _SPELLINGS: Final = tuple(
         (r"\b([0-9]{4}-[0-9]{2}-[0-9]{2}) (?=[0-9]+:)", r"\1T"),
     )
 )
+_ASSIGNMENT: Final = re.compile(r"(?<!\S)(\S+=\S*)")
 _AM_PM: Final = re.compile(r"\b([0-9]{1,2})(:[0-9]{2})? ?([ap])m\b")
 _JOB: Final = re.compile(r"(?!the )(?<!\S)(?:(?:cron)?job ([a-z][\w-]+)|(?<= )([a-z][\w-]+) (?:cron ?)?job)")
 
@@ -72,15 +78,17 @@ class Sentence:
 def read_sentence(words: Sequence[Token], names: KnownNames) -> Sentence:
     """Sort the words of a line. A place counts inside a reason too: `restart cart because it hangs in prod`."""
     facts: defaultdict[str, list[str]] = defaultdict(list)
-    texts = [word.text for word in cleaned(words)]
+    tokens = cleaned(words)
+    texts = [word.text for word in tokens]
     end = next((at for at, text in enumerate(texts) if text.lower() in ("because", "reason")), len(texts))
     if reason := texts[end + 1 :]:
-        facts["reason"].append(" ".join(reason).removeprefix("of "))
+        facts["reason"].append(" ".join(word.typed or word.text for word in tokens[end + 1 :]).removeprefix("of "))
     texts = [*texts[:end], *(text for text in reason if names.place(text.lower()))]
-    digits = " ".join(str(_NUMBERS.index(text)) if text in _NUMBERS else text for text in texts)
-    line = _AM_PM.sub(_time, _SPAN.sub(_span, digits))
-    for pattern, replacement in _SPELLINGS:
+    line = " ".join(texts)
+    for pattern, replacement in _SETTING_SPELLINGS:
         line = pattern.sub(replacement, line)
+    parts = _ASSIGNMENT.split(line)  # every second part is a value, which stays as typed
+    line = " ".join(part if at % 2 else _respell(part.split()) for at, part in enumerate(parts))
     said, label = ["", *line.split(), ""], ""
     others: list[str] = []
     rest: list[str] = []
@@ -100,6 +108,15 @@ def read_sentence(words: Sequence[Token], names: KnownNames) -> Sentence:
     earlier = (*names.clusters.get("staging", ()), *names.clusters.get("development", ()))
     facts["source"] = [one for one in earlier if one not in facts.get("cluster", ())][:1]
     return Sentence(dict(facts), tuple(others))
+
+
+def _respell(texts: Sequence[str]) -> str:
+    """Write numbers, times and sizes as the commands take them."""
+    digits = " ".join(str(_NUMBERS.index(text)) if text in _NUMBERS else text for text in texts)
+    line = _AM_PM.sub(_time, _SPAN.sub(_span, digits))
+    for pattern, replacement in _SPELLINGS:
+        line = pattern.sub(replacement, line)
+    return line
 
 
 def _time(found: re.Match[str]) -> str:

@@ -32,7 +32,7 @@ NOISE: Final = _phrases(
 )
 """Words that may stand between a command and its names."""
 
-EARLIER: Final = _phrases("previous, last, change, deploy, deployment, release, update, upgrade, rollout, one, before")
+EARLIER: Final = _phrases("previous, last, change, deploy, deployment, release, update, upgrade, rollout, one")
 """Words that say to an undo what it does anyway: `undo my last deploy of myapp`."""
 
 ASIDE: Final = _phrases(
@@ -47,14 +47,20 @@ ASIDE: Final = _phrases(
 )
 """Words that a question may hold besides; a change that holds one of them is not understood."""
 
-REFUSALS: Final = _phrases(
-    """not, no, never, don't, dont, do, did, except, without, unless, but, if, when, later, tomorrow, tonight,
-    shouldn't, shouldnt, cannot, can't, cant, before, after, until, maybe, should, or, why, who, is, was"""
-)
-"""A change that holds one of these words outside its options means something else, or something more."""
+CONDITIONS: Final = _phrases("if, when, unless, once, after, before, until, every, later, tomorrow, tonight")
+"""Words that begin a time or a condition. They explain a refusal, and never become a name or a reason."""
 
-NEGATIONS: Final = _phrases("not, never, dont, shouldnt, except, unless, but, if, later, tomorrow, tonight")
-"""No change is offered for a sentence that holds one of these words."""
+NEGATIONS: Final = _phrases("not, never, dont, shouldnt, except, but")
+"""Words that never become the reason of a change."""
+
+WISHING: Final = _phrases("want, need, make, do, get, all, one, as, over, onto, nvm")
+"""More words that a change may hold beside its keywords."""
+
+OWN: Final = _phrases("my, mine")
+"""Words that limit an undo to the requester's own change."""
+
+ASKING: Final = _phrases("can, could, would, will, should, shall, may, how")
+"""A sentence that begins with one of these words asks about a change."""
 
 _APP_VERBS: Final = _phrases("restart, reboot, bounce, revert, rollback, scale, lock, unlock, mute, snooze, unmute")
 VERB_OBJECTS: Final = dict.fromkeys(_APP_VERBS, "app") | {"freeze": "cluster"}

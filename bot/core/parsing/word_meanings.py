@@ -75,6 +75,12 @@ def mistyped(word: str, names: Iterable[str]) -> str:
     return found[0] if found and len(word) >= _SHORTEST_TYPO else ""
 
 
+def is_change(parsed: Parsed) -> bool:
+    """Return whether a line may change something. `resources myapp` only shows what is set."""
+    shows = parsed.command.name == "resources" and not getattr(parsed.args, "values", ())
+    return not isinstance(parsed.command, Query) and not shows
+
+
 def has_app_slot(command: Command) -> bool:
     return "app" in command.args.model_fields
 

@@ -11,12 +11,13 @@ from bot.core.command import Command, Query
 from bot.core.errors import HelpWanted, UsageError
 from bot.core.parsing.cleaning import END, cleaned
 from bot.core.parsing.command_parser import CommandParser, Parsed
+from bot.core.parsing.conditions import is_time
 from bot.core.parsing.keywords import clear_match, is_keyword
 from bot.core.parsing.kubectl_options import with_our_options
 from bot.core.parsing.kubectl_words import translated
 from bot.core.parsing.object_args import ObjectArgs
 from bot.core.parsing.place_words import PREPOSITIONS
-from bot.core.parsing.vocabulary import ASIDE, EARLIER, NOISE, REFUSALS, SYNONYMS, WEAK
+from bot.core.parsing.vocabulary import ASIDE, EARLIER, NOISE, OWN, SYNONYMS, WEAK
 from bot.core.parsing.word_meanings import (
     VALUE,
     KnownNames,
@@ -39,6 +40,8 @@ _ARTICLES: Final = frozenset({"the", "a", "an", "me", "my", "our"})
 LONGEST_SENTENCE: Final = 40  # words; what is longer is a paste
 LONGEST_PHRASE: Final = 5
 _MOST_READINGS: Final = 32
+_HEALTH: Final = ("rollout status", "why")  # asked of a place, they mean its digest
+_PLACE_KINDS: Final = frozenset({"cluster", "namespace", "env", "environment"})
 FILTERED: Final = ("audit", "changes")  # they would take a whole sentence for names
 _HOW_TO: Final = re.compile(r"\bhow (?:to|(?:do|can) (?:i|we)) (.+)|^(?:what|how) does (.+) (?:do|mean|work)$")
 
@@ -49,6 +52,16 @@ class Reading:
 
     parsed: Parsed
     sure: bool
+
+
+@dataclass(frozen=True, slots=True)
+class NamedChange:
+    """A change that a line names. `words` are the others without filler; `leads`: the line begins with the command."""
+
+    command: Command
+    words: tuple[Token, ...]
+    options: tuple[Token, ...]
+    leads: bool
 
 
 _Found: TypeAlias = tuple[tuple[str, ...], Sequence[Token], Sequence[Token]]
@@ -74,7 +87,7 @@ class WordReader:
 
     def readings(self, words: Sequence[Token], names: KnownNames, *, guess: bool = True) -> tuple[Reading, ...]:
         """What the line may mean: several readings where a word means several things, none where it means nothing."""
-        said = translated(with_our_options(with_whole_names(cleaned(words), names)))
+        said = _translate(words, names)
         if len(said) > LONGEST_SENTENCE:
             return ()
         if not (asked := _HOW_TO.search(" ".join(word.text.lower().rstrip(END) for word in words if not word.quoted))):
@@ -86,6 +99,17 @@ class WordReader:
         lines, _, _ = next(self._commands(tokens(asked[1] or asked[2]), names), (("",), (), ()))
         command, _ = self._grammar.find(tokens(lines[0]))
         return (Reading(self._grammar.parse(f"help {command.name if command else ''}"), sure=True),)
+
+    def find_change(self, words: Sequence[Token], names: KnownNames) -> NamedChange | None:
+        """Return the first command that the line names with its words, if it is a change."""
+        lines, before, after = next(self._commands(_translate(words, names), names), (("",), (), ()))
+        command, extra = self._grammar.find(tokens(lines[0]))
+        if command is None or isinstance(command, Query):
+            return None
+        behind, options = self._without_options(command, after)
+        noise = self._noise(command)
+        loose = [word for word in with_kinds((*before, *behind), noise) if word.text.lower() not in noise]
+        return NamedChange(command, tuple(loose), (*extra, *options), leads=not before)
 
     def _doubted(self, reading: Reading, typed: str) -> tuple[Reading, ...]:
         """Ask where a number can mean two things: `bump web to 5`, `scale web up 2`."""
@@ -149,6 +173,8 @@ class WordReader:
             return
         behind, options = self._without_options(command, after)
         loose = (*before, *behind)
+        if command.name in _HEALTH and _names_only_place(loose, names):
+            command = self._grammar.registry.find("digest") or command
         if "kind" in command.args.model_fields or issubclass(command.args, ObjectArgs):
             yield from self._about_object(command, (*extra, *after), names) if not before else ()
             return
@@ -158,8 +184,12 @@ class WordReader:
             return
         if command.name in FILTERED and len(unknown_words(loose, names, known)) > 1:
             return
-        if not reads and (any(word.text.lower() in REFUSALS for word in loose) or unknown_words(before, names, known)):
+        if not reads and unknown_words(before, names, known):
             return  # too uncertain for a change: the words before its command may mean something else
+        if command.name.endswith("undo") and any(word.text.lower() in OWN for word in loose):
+            loose = tuple(word for word in loose if word.text.lower() not in OWN)
+            if not any(VALUE.fullmatch(word.text) for word in (*loose, *options)):  # a version says more than `my`
+                options.append(Token("--mine"))
         emergency = any(word.text.startswith("--break-glass") for word in options)  # never about an app that is assumed
         topic = (names.topic, *names.topic_at) if names.topic and has_app_slot(command) and not emergency else ()
         for chosen in islice(product(*self._meanings(command, loose, names, lenient=lenient)), _MOST_READINGS):
@@ -209,7 +239,9 @@ class WordReader:
     def _meanings(
         self, command: Command, words: Sequence[Token], names: KnownNames, *, lenient: bool
     ) -> Iterator[Sequence[WordMeaning]]:
-        """What each word may be. `lenient` takes the nearest name for an unknown one, and drops what is near none."""
+        """What each word may be. `lenient` takes the nearest name for an unknown one. Only a query may drop a word."""
+        reads = isinstance(command, Query)
+        drops = lenient and reads
         noise = self._noise(command) - ({"since"} if self._grammar.takes_value(command, "--since") else set())
         numbered = command.name == "deploy" and any(word.text.lower() in ("version", "tag") for word in words)
         joined = with_kinds(words, noise) if has_app_slot(command) else words
@@ -225,7 +257,7 @@ class WordReader:
             app, colon, tag = text.partition(":")
             if text == "since" and preposition == "" and (when := next(coming, None)):
                 yield (WordMeaning(option=("--since", when.text)),)
-            elif lenient and known and text in names.apps and not has_app_slot(command):
+            elif drops and known and text in names.apps and not has_app_slot(command):
                 yield (*known, WordMeaning(sure=False))
             elif known:
                 yield known
@@ -239,11 +271,13 @@ class WordReader:
                 yield (WordMeaning(app=app, value=tag), WordMeaning(value=word.text))
             elif numbered and _NUMBER.fullmatch(text):
                 yield (WordMeaning(value=f"v{text}"), WordMeaning(value=text))
+            elif preposition not in ("", "to") and not reads and (text.isdecimal() or is_time(text)):
+                yield ()  # `at 5` is no version and no count
             elif VALUE.fullmatch(word.text) or (command.name == "env unset" and word.text.isupper()):
                 yield (WordMeaning(value=word.text),)
             elif lenient:
                 near = names.nearest(text)
-                meant = known_meanings(near, names, command) if near else (WordMeaning(),)
+                meant = known_meanings(near, names, command) if near else (WordMeaning(),) if drops else ()
                 yield tuple(replace(one, sure=False) for one in meant)
             elif is_keyword(text) and (preposition or has_app_slot(command)):
                 yield ()  # `is prod frozen` is about no app called frozen
@@ -251,6 +285,17 @@ class WordReader:
                 yield (WordMeaning(option=(preposition, word.text)),)
             else:
                 yield (WordMeaning(app=word.text) if has_app_slot(command) else WordMeaning(value=word.text),)
+
+
+def _translate(words: Sequence[Token], names: KnownNames) -> tuple[Token, ...]:
+    return translated(with_our_options(with_whole_names(cleaned(words), names)))
+
+
+def _names_only_place(words: Sequence[Token], names: KnownNames) -> bool:
+    """Return whether the words name a place, and neither an app nor `it`."""
+    texts = {word.text.lower() for word in words}
+    places = {text for text in texts - names.apps if names.place(text.partition("/")[0]) or text in _PLACE_KINDS}
+    return bool(places) and texts - places <= (NOISE | ASIDE | PREPOSITIONS) - names.apps - {"it", "its", "app"}
 
 
 def tokens(line: str) -> tuple[Token, ...]:

@@ -13,7 +13,7 @@ from bot.core.args import KIND_WORDS, AppRef, ClusterArgs, PlaceArgs
 from bot.core.clock import Clock
 from bot.core.cluster import Clusters
 from bot.core.codec import dumps
-from bot.core.command import Action, Context, DecisionArgs, Registry
+from bot.core.command import Action, Context, Decision, DecisionArgs, Registry
 from bot.core.errors import NotFound, SteersmanError, UsageError
 from bot.core.health.digest.subscribed import whole
 from bot.core.ledger import Ledger
@@ -21,9 +21,11 @@ from bot.core.locks import HoldsReader
 from bot.core.parsing.command_parser import CommandParser, Parsed
 from bot.core.parsing.corrections import with_corrections
 from bot.core.parsing.free_text import FreeTextReader
+from bot.core.parsing.kubectl_options import spell_dry_run
+from bot.core.parsing.marks import drop_quotation_marks
 from bot.core.parsing.place_resolver import PlaceQuery, Target, UnknownApp, resolve
 from bot.core.parsing.place_words import UnknownPlace
-from bot.core.parsing.word_meanings import KnownNames
+from bot.core.parsing.word_meanings import KnownNames, is_change
 from bot.core.people import Actor, Directory
 from bot.core.plan import Place
 from bot.core.policy.engine import Policy
@@ -32,12 +34,13 @@ from bot.core.request import Request
 from bot.core.requests.form_answers import checked_answer
 from bot.core.requests.known_names import cluster_names, known_names
 from bot.core.requests.last_apps import LastApps
+from bot.core.requests.orders import require_order, require_version
 from bot.core.requests.permissions import PolicyPermissions
 from bot.core.requests.scope import RequestScope
 from bot.core.samples import SamplesReader
 from bot.core.schedules.subscriptions import SubscriptionsReader
 from bot.core.text.suggest import did_you_mean
-from bot.core.text.tokenizer import quote
+from bot.core.text.tokenizer import quote_answer
 
 _MOST_WAITING: Final = 200
 _NAMES_WITHIN: Final = 5.0
@@ -103,6 +106,13 @@ class RequestInterpreter:
         return Topic(about.place, about.label if about.label.partition("/")[0] in KIND_WORDS else alert.id)
 
     async def parsed(self, line: str, actor: Actor, request: Request, topic: Topic | None) -> Parsed:
+        """Parse a line. Raises Ambiguous for a decision that is typed as a question or a quotation."""
+        parsed = await self._parse(drop_quotation_marks(self.grammar, line), actor, request, topic)
+        if isinstance(parsed.command, Decision) and not request.button:
+            require_order(self.grammar, parsed, line, parsed.line)
+        return parsed
+
+    async def _parse(self, line: str, actor: Actor, request: Request, topic: Topic | None) -> Parsed:
         """Parse a line: literally, else with its thread's app, else as free text."""
         try:
             parsed = self.grammar.parse(line)
@@ -142,11 +152,19 @@ class RequestInterpreter:
     async def resolve(
         self, parsed: Parsed, actor: Actor, request: Request, line: str, topic: Topic | None
     ) -> tuple[Parsed, Context]:
-        """Resolve the command and its target. In a thread, fall back to the thread's place and app."""
-        parsed, context = await self._resolved(parsed, actor, request, line, topic)
+        """Resolve the command and its target. In a thread, fall back to the thread's place and app.
+
+        Raises Ambiguous, with a button, for a typed change that is no order.
+        """
+        parsed, context = await self._resolved(parsed, actor, request, drop_quotation_marks(self.grammar, line), topic)
         if context.target is not None:
             app = context.target
             self._last_apps.remember(actor.id, request.channel, app.name, app.place, context.now)
+        if not request.button and is_change(parsed):
+            await require_version(self.grammar, parsed, line, context)
+            # The button may be pressed outside the thread, and another app may be mentioned before that.
+            placed = parsed.line_at(context.place.cluster, context.place.namespace)
+            require_order(self.grammar, parsed, line, placed if context.target or topic else parsed.said)
         return parsed, context
 
     async def _resolved(
@@ -210,16 +228,16 @@ class RequestInterpreter:
     async def said(self, request: Request) -> Button:
         """Return the pressed button with its stored line. Typed text is treated as an unrestricted button."""
         if request.attachment:
-            form = Button("", request.text, form=MANIFESTS_FORM)
+            form = Button("", spell_dry_run(request.text), form=MANIFESTS_FORM)
             return await self._drafted(form, NO_MANIFESTS, replace(request, text=request.attachment))
         if not request.button:
-            return Button("", request.text)
+            return Button("", spell_dry_run(request.text))
         button = await self._ledger.button(request.button)
         if button.form in ("", SECRET_FORM) or not request.text.strip():
             return button
         if button.draft is not None:
             return await self._drafted(button, button.draft, request)
-        return replace(button, line=f"{button.line} --{button.form} {quote(request.text.strip())}")
+        return replace(button, line=f"{button.line} --{button.form} {quote_answer(request.text)}")
 
     async def _drafted(self, button: Button, draft: Draft, request: Request) -> Button:
         """Store the edited text for the requester, and name it in the line. Equal texts get the same name."""

@@ -40,13 +40,14 @@ from bot.core.locks import Holds
 from bot.core.parsing.command_parser import Parsed
 from bot.core.parsing.corrections import with_hinted
 from bot.core.parsing.help import command_help
+from bot.core.parsing.ignored_options import note_ignored
 from bot.core.people import Actor, Directory, TimelyDirectory
 from bot.core.plan import Place
 from bot.core.policy.engine import Policy
 from bot.core.reply import SECRET_FORM, Button, Buttons, Reply
 from bot.core.request import Conversation, Request
 from bot.core.requests.interpreter import RequestInterpreter
-from bot.core.requests.suggestions import SuggestionCheck
+from bot.core.requests.suggestions import SuggestionCheck, keep_dry_run
 from bot.core.requests.typed_secrets import refuse_typed_secret
 from bot.core.responder import Responder
 from bot.core.rollouts.watcher import Limits as FollowLimits
@@ -229,6 +230,7 @@ class Pipeline:
                     if not isinstance(parsed.command, Decision):  # the line may mean another command than it seemed
                         command = parsed.command
                     place = context.place
+                    voice = replace(voice, notes=note_ignored(self._understanding.grammar.words(line), parsed))
                     await self._run(command, parsed, context, request, voice, openly=said.open)
                 case other:
                     assert_never(other)
@@ -241,6 +243,7 @@ class Pipeline:
             await self._ledger.note(denied, request.id, (message,))
             await voice.deliver(message)
         except (Ambiguous, NotFound, UsageError) as error:
+            keep_dry_run(self._understanding.grammar, line, error)
             raise await self._checked(error, actor, request, topic.place if topic else None) from None
 
     async def _checked(

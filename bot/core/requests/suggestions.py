@@ -81,6 +81,25 @@ class SuggestionCheck:
             raise
 
 
+def keep_dry_run(grammar: CommandParser, typed: str, error: SteersmanError) -> None:
+    """Add `--dry-run` to each change that the error offers, if the typed line has it. Drop those that take none."""
+    if not error.choices or not _is_dry_run(grammar, typed):
+        return
+    kept = []
+    for choice in error.choices:
+        command, _ = grammar.find(grammar.words(choice.line))
+        if isinstance(command, Action) and not _is_dry_run(grammar, choice.line):
+            line = f"{choice.line} --dry-run"
+            kept.append(Choice(line if choice.label == choice.line else choice.label, line))
+        elif not isinstance(command, Decision):
+            kept.append(choice)
+    error.choices = tuple(kept)
+
+
+def _is_dry_run(grammar: CommandParser, line: str) -> bool:
+    return any(word.text.lower().startswith("--dry") and not word.quoted for word in grammar.words(line))
+
+
 def _has_other_names(parsed: Parsed, context: Context) -> bool:
     """Return whether a line has arguments that only its command can look up."""
     resolved = (Where, bool, AppRef) if context.target else (Where, bool)

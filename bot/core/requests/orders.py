@@ -1,0 +1,75 @@
+"""Let only an order change anything. For any other typed line, offer the change as a button."""
+
+import re
+from typing import Final
+
+from bot.core.args import AppRef
+from bot.core.command import Context
+from bot.core.errors import Ambiguous, Choice
+from bot.core.image import MOVING_TAGS
+from bot.core.parsing.command_parser import CommandParser, Parsed
+from bot.core.parsing.conditions import find_condition, is_time
+from bot.core.parsing.marks import is_question, is_quotation
+from bot.core.parsing.usage import parameters
+from bot.core.rollouts.deploy_targets import containers_for
+from bot.core.rollouts.known_images import is_known_tag
+from bot.core.text.tokenizer import Token, quote, short
+
+_VERSION: Final = re.compile(r"[0-9/:@]|^v[-._]")
+
+
+def require_order(grammar: CommandParser, parsed: Parsed, typed: str, button: str) -> None:
+    """Raise Ambiguous, with the line `button`, if the typed line is a question, a quotation or has a condition."""
+    choices = [Choice(button, button)]
+    hint = "Press the button if you want it done."
+    if is_quotation(grammar, typed):
+        raise Ambiguous("This is a quotation, so I changed nothing.", hint=hint, choices=choices)
+    if is_question(typed):
+        unmarked = button
+        for word in grammar.words(typed):  # `A=1?` may ask about `A=1`, or set `A` to `1?`
+            if word.is_value and not word.quoted:
+                unmarked = unmarked.replace(quote(word.text), quote(word.text.rstrip("?")))
+        if unmarked != button:
+            hint = "Press the line that you mean. In quotes, a `?` belongs to the value."
+            choices.insert(0, Choice(unmarked, unmarked))
+        raise Ambiguous("This is a question, so I changed nothing.", hint=hint, choices=choices)
+    # Other commands have no room for further words: their line is refused while it is read.
+    words = [word for word in grammar.words(typed) if word.text != "for"]  # `silence myapp for 2h`
+    if _takes_any_words(parsed) and (condition := find_condition(words, (str(getattr(parsed.args, "app", "")),))):
+        raise Ambiguous(
+            f"`{short(condition)}` may be a time or a condition, so I changed nothing.",
+            hint=f"`{parsed.command.name}` acts at once. Press the button if you mean exactly its line.",
+            choices=choices,
+        )
+
+
+def _takes_any_words(parsed: Parsed) -> bool:
+    model = parsed.command.args
+    return not model.takes_schedule and any(slot.positional and slot.repeated for slot in parameters(model))
+
+
+async def require_version(grammar: CommandParser, parsed: Parsed, typed: str, context: Context) -> None:
+    """Raise Ambiguous if the version of a deploy is an unquoted word that the app is not known by."""
+    word: str = getattr(parsed.args, "version", "")
+    if parsed.command.name != "deploy" or not word or Token(word, quoted=True) in grammar.words(typed):
+        return
+    if word in MOVING_TAGS or (_VERSION.search(word) and not is_time(word)):
+        return
+
+    def write(**fields: object) -> str:
+        return grammar.changed(parsed, **fields).line_at(context.place.cluster, context.place.namespace)
+
+    def write_for(app: str, container: str) -> str:
+        return write(app=AppRef.parse(app), container=container or None)
+
+    targets = containers_for(context.app, getattr(parsed.args, "container", None) or "", write_for, word)
+    if await is_known_tag(context, targets.selected[0], word):
+        return
+    raise Ambiguous(
+        f"Is `{short(word)}` an image tag? I know no such version of {context.app.name}, so I changed nothing.",
+        hint="`deploy` acts at once: it cannot follow a time or a condition.",
+        choices=[
+            Choice("Show the known versions", write(version="")),
+            Choice(f"Deploy the tag {word}", write()),
+        ],
+    )
