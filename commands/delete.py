@@ -1,20 +1,27 @@
-"""`delete`: one object, by kind and name. A pod comes back, most other things do not."""
+"""`delete`: one object, by kind and name. It says what goes with the object, and waits until it is gone."""
 
+import re
+from collections.abc import Sequence
+from datetime import timedelta
 from typing import Final
 
 from bot.core.args import AppRef, ChangeArgs
 from bot.core.command import Context, action, delete_, get, list_
 from bot.core.config_maps.uses import config_maps_of
 from bot.core.errors import Ambiguous, Choice, NotFound, Refused
-from bot.core.json_values import Json, items, pick, text
+from bot.core.json_values import Json, items, number, pick, text
 from bot.core.listing import counted, spoken
-from bot.core.objects.claims import pods_with
+from bot.core.objects.claims import CLAIMS, pods_holding
+from bot.core.objects.dependents import Neighbour, describe_data, find_dependents, list_neighbours
+from bot.core.objects.jobs import JOBS
 from bot.core.objects.lookup import PermittedReads, not_found
 from bot.core.parsing.object_args import ObjectArgs
-from bot.core.plan import ClusterWrite, ObjectRef, Plan, Risk, Verb, same
-from bot.core.reply import Note, Tone
+from bot.core.plan import ClusterWrite, Followed, ObjectRef, Plan, Risk, Verb, same
+from bot.core.reply import Note, Reply, Tone
 from bot.core.rights import FIND
 from bot.core.rollouts import change_warnings
+from bot.core.rollouts.deletion import judge_deletion
+from bot.core.rollouts.drain_messages import shortened
 from bot.core.text.suggest import listed
 
 _KINDS: Final = (
@@ -33,6 +40,8 @@ _KINDS: Final = (
     "poddisruptionbudgets.policy",
 )
 """What may be deleted: neither Secrets nor what belongs to the whole cluster."""
+_REPLACING: Final = ("ReplicaSet", "ReplicationController", "StatefulSet", "DaemonSet")
+_RETENTION: Final = "spec.persistentVolumeClaimRetentionPolicy.whenDeleted"
 
 
 class DeleteArgs(ChangeArgs, ObjectArgs):
@@ -43,9 +52,44 @@ class DeleteArgs(ChangeArgs, ObjectArgs):
     "delete",
     risk=Risk.CHANGE,
     needs=(*FIND, *(right for kind in _KINDS for right in (get(kind), list_(kind), delete_(kind)))),
+    optional=(get("persistentvolumes"),),
     examples=("delete pod/myapp-7f9c-x2x4v", "delete job/nightly-1219-020000", "delete ingress old -n shop"),
 )
-async def delete(ctx: Context, args: DeleteArgs) -> Plan:
+async def delete(ctx: Context, args: DeleteArgs) -> Plan | Reply:
+    ref, manifest = await _read_object(ctx, args)
+    if pick(manifest, "metadata.deletionTimestamp"):
+        state = await judge_deletion(ctx.reader, ref, manifest, timedelta())
+        return Reply(f"{state.text}.", Tone.WARN, (Note("Its deletion was requested before. Nothing was changed."),))
+    reads, uid = PermittedReads(), text(manifest, "metadata.uid")
+    kinds = [kind for kind in await ctx.reader.objects.kinds() if spoken(kind) in _KINDS]
+    neighbours = await list_neighbours(ctx.reader, ref.namespace, kinds, reads)
+    dependents = find_dependents(uid, neighbours)
+    claims = [dependent for dependent in dependents if dependent.ref.kind == CLAIMS.kind]
+    takes_claims = text(manifest, _RETENTION) == "Delete"
+    notes = [*await _describe_effects(ctx, ref, manifest, reads), *_describe_dependents(ref, dependents)]
+    if claims:
+        data = await describe_data(ctx.reader, [claim.volume for claim in claims])
+        notes.append(Note(f"Its volume claims are deleted with it: {_join_names(claims)}. {data}", Tone.WARN))
+    elif takes_claims and reads.notes:
+        notes.append(Note("Its volume claims are deleted with it, and their data may be too.", Tone.WARN))
+    if kept := [claim for claim in _find_template_claims(manifest, neighbours) if claim not in claims]:
+        notes.append(Note(f"These volume claims stay, with their data: {_join_names(kept)}."))
+    routine = ref.kind == "Pod" and _find_controller(manifest) and not claims
+    if not routine:
+        notes.append(Note("There is no undo.", Tone.WARN))
+    # An approval for a StatefulSet that keeps its claims does not hold once it would delete them.
+    expects = same(uid, manifest, *((_RETENTION,) if takes_claims else ()))
+    return Plan(
+        summary=f"Delete {ref}",
+        steps=(ClusterWrite(ref, Verb.DELETE, {}, None, expects),),
+        risk=Risk.CHANGE if routine else Risk.DANGER,
+        follow=(Followed(ref),),
+        notes=(*notes, *reads.notes),
+        question="This deletes volume claims too: please confirm." if claims or (takes_claims and reads.notes) else "",
+    )
+
+
+async def _read_object(ctx: Context, args: DeleteArgs) -> tuple[ObjectRef, Json]:
     if isinstance(args.app, AppRef):
         if args.app.kind is None:
             raise Ambiguous(
@@ -54,14 +98,13 @@ async def delete(ctx: Context, args: DeleteArgs) -> Plan:
                 choices=[Choice(one.label, f"delete {one.label} {ctx.at()}") for one in ctx.app.workloads],
             )
         [workload] = ctx.app.workloads
-        stops = Note(f"All its pods stop: {workload.replicas} now.", Tone.WARN)
-        return _plan(workload.ref, workload.manifest, Risk.DANGER, (stops, *change_warnings.owned(workload)))
+        return workload.ref, workload.manifest
     kind = await ctx.reader.objects.find_kind(args.app.kind)
     if spoken(kind) not in _KINDS:
         raise Refused(f"I do not delete {kind.resource}.", hint=f"I delete {', '.join(_KINDS)}.")
     ref = kind.ref(ctx.place.cluster, ctx.place.namespace, args.app.name)
     try:
-        manifest = await ctx.reader.objects.get(ref)
+        return ref, await ctx.reader.objects.get(ref)
     except NotFound as error:
         raise await not_found(
             ctx.reader,
@@ -71,36 +114,81 @@ async def delete(ctx: Context, args: DeleteArgs) -> Plan:
             error,
             lambda other: f"delete {spoken(kind)}/{other} {ctx.at()}",
         ) from error
+
+
+async def _describe_effects(ctx: Context, ref: ObjectRef, manifest: Json, reads: PermittedReads) -> tuple[Note, ...]:
+    """Return what the deletion does to what runs, by the kind of the object."""
+    if ctx.target:
+        [workload] = ctx.target.workloads
+        return Note(f"All its pods stop: {workload.replicas} now.", Tone.WARN), *change_warnings.owned(workload)
     match ref.kind:
-        case "Pod" if owner := _controller(manifest):
-            return _plan(ref, manifest, Risk.CHANGE, (Note(f"{owner} starts a new pod in its place."),))
         case "Pod":
-            return _plan(
-                ref, manifest, Risk.DANGER, (Note("No controller owns it: it does not start again.", Tone.WARN),)
-            )
+            scratch = any("emptyDir" in volume for volume in items(manifest, "spec.volumes"))
+            lost = (Note("Data in its emptyDir volumes is deleted."),) if scratch else ()
+            return await _describe_replacement(ctx, manifest, reads), *lost
         case "ConfigMap":
-            return _plan(ref, manifest, Risk.DANGER, await _config_map(ctx, ref))
+            return await _config_map(ctx, ref)
         case "PersistentVolumeClaim":
-            return _plan(ref, manifest, Risk.DANGER, await _claim(ctx, ref))
+            users = await reads.get(pods_holding(ctx.reader, ref.namespace, ref.name), {})
+            used = (
+                f" The claim stays as long as a pod uses it; {counted(len(users), 'pod')} did when requested."
+                if users
+                else ""
+            )
+            return (Note(f"{await describe_data(ctx.reader, [text(manifest, 'spec.volumeName')])}{used}", Tone.WARN),)
+        case "Service" if text(manifest, "spec.type") == "LoadBalancer":
+            return (Note("Its load balancer is deleted with it. A new one may get another address.", Tone.WARN),)
+        case "Job" | "CronJob" if pick(manifest, "status.active"):
+            return (Note("A run is active: it is stopped.", Tone.WARN),)
         case _:
-            return _plan(ref, manifest, Risk.DANGER, ())
+            return ()
 
 
-def _plan(ref: ObjectRef, manifest: Json, risk: Risk, notes: tuple[Note, ...]) -> Plan:
-    final = (Note("There is no undo.", Tone.WARN),) if risk is Risk.DANGER else ()
-    return Plan(
-        summary=f"Delete {ref}",
-        steps=(ClusterWrite(ref, Verb.DELETE, {}, None, same(str(pick(manifest, "metadata.uid")), manifest)),),
-        risk=risk,
-        notes=(*notes, *final),
-        done=f"{ref} is deleted",
-    )
+async def _describe_replacement(ctx: Context, pod: Json, reads: PermittedReads) -> Note:
+    """Return whether another pod takes the place of this one."""
+    controller = _find_controller(pod)
+    kind, name = text(controller, "kind"), text(controller, "name")
+    if not controller:
+        return Note("No controller owns it: it does not start again.", Tone.WARN)
+    if kind == "Node":
+        return Note("It is a static pod: it keeps running, and the kubelet lists it again.", Tone.WARN)
+    if kind not in (*_REPLACING, "Job"):
+        return Note(f"{kind} {name} decides whether a new pod starts.")
+    if text(pod, "status.phase") in ("Succeeded", "Failed") and kind not in ("StatefulSet", "DaemonSet"):
+        return Note("It has ended already: deleting it starts no pod. Its logs are deleted with it.")
+    if kind in _REPLACING:
+        return Note(f"{kind} {name} starts a new pod in its place.")
+    job = await reads.get(ctx.reader.objects.get(JOBS.ref(ctx.place.cluster, ctx.place.namespace, name)), None)
+    if job is None or pick(job, "spec.podFailurePolicy") or pick(job, "spec.backoffLimitPerIndex") is not None:
+        return Note(f"Job {name} decides whether a new pod starts or the Job fails.", Tone.WARN)
+    if number(job, "status.failed") >= number(job, "spec.backoffLimit"):
+        return Note(f"Job {name} counts this as a failure and has no retry left: the Job fails.", Tone.WARN)
+    return Note(f"Job {name} counts this as a failure, and starts a new pod in its place.")
 
 
-def _controller(manifest: Json) -> str:
-    """Return the controller that makes an object, "" for none."""
-    owners = items(manifest, "metadata.ownerReferences")
-    return next((f"{text(one, 'kind')} {text(one, 'name')}" for one in owners if one.get("controller") is True), "")
+def _describe_dependents(ref: ObjectRef, dependents: Sequence[Neighbour]) -> tuple[Note, ...]:
+    """Name what is deleted with an object. Claims and the pods of a workload have notes of their own."""
+    told = (CLAIMS.kind, "Pod") if ref.api_version == "apps/v1" else (CLAIMS.kind,)
+    others = [dependent for dependent in dependents if dependent.ref.kind not in told]
+    return (Note(f"Deleted with it: {_join_names(others)}.", Tone.WARN),) if others else ()
+
+
+def _find_template_claims(manifest: Json, neighbours: Sequence[Neighbour]) -> list[Neighbour]:
+    """Return the claims that a StatefulSet made from its templates: they are named `template-set-ordinal`."""
+    templates = items(manifest, "spec.volumeClaimTemplates")
+    prefixes = {f"{text(template, 'metadata.name')}-{text(manifest, 'metadata.name')}" for template in templates}
+    claims = (neighbour for neighbour in neighbours if neighbour.ref.kind == CLAIMS.kind)
+    return [claim for claim in claims if re.sub(r"-\d+$", "", claim.ref.name) in prefixes - {claim.ref.name}]
+
+
+def _join_names(objects: Sequence[Neighbour]) -> str:
+    refs = [neighbour.ref for neighbour in objects]
+    return ", ".join(shortened([ref.name if ref.kind == CLAIMS.kind else str(ref) for ref in refs]))
+
+
+def _find_controller(manifest: Json) -> Json:
+    """Return the reference to the controller that made an object; empty for none."""
+    return next((owner for owner in items(manifest, "metadata.ownerReferences") if owner.get("controller") is True), {})
 
 
 async def _config_map(ctx: Context, ref: ObjectRef) -> tuple[Note, ...]:
@@ -111,10 +199,3 @@ async def _config_map(ctx: Context, ref: ObjectRef) -> tuple[Note, ...]:
     return (
         Note(f"{listed(readers)} {'reads' if len(readers) == 1 else 'read'} it: new pods may not start.", Tone.WARN),
     )
-
-
-async def _claim(ctx: Context, ref: ObjectRef) -> tuple[Note, ...]:
-    reads = PermittedReads()
-    users = await reads.get(pods_with(ctx.reader, ref.namespace, ref.name), ())
-    used = f" It stays until {counted(len(users), 'pod')} that use it have ended." if users else ""
-    return (Note(f"The data on its volume may be deleted with it.{used}", Tone.WARN), *reads.notes)

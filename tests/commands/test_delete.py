@@ -1,6 +1,12 @@
 """`delete`: a pod comes back; what does not is dangerous, and says so before."""
 
+from datetime import timedelta
+
 import pytest
+from rigs.apiserver import eventually
+from rigs.whole_bot import config_map, small_world, whole_bot
+
+from bot.demo import admission
 
 
 def names(world, resource: str) -> set[str]:
@@ -35,7 +41,7 @@ async def test_what_needs_it_is_named_before(demo) -> None:
 
     claim, config_map = await bot.says("delete pvc/myapp-data"), await bot.says("delete cm/myapp-config")
 
-    assert "It stays until 3 pods that use it have ended." in claim.text
+    assert "The claim stays as long as a pod uses it; 3 pods did when requested." in claim.text
     assert "`deploy/myapp` reads it: new pods may not start." in config_map.text
     assert "- feature.beta-api=false" in config_map.text
 
@@ -55,3 +61,19 @@ async def test_secrets_and_what_belongs_to_the_cluster_are_not_deleted(demo, lin
     bot, _ = demo
 
     assert "I do not delete " in (await bot.says(line, by="bob")).text
+
+
+async def test_a_deletion_that_a_finalizer_holds_for_long_notifies_the_requester() -> None:
+    async with small_world() as world, whole_bot(world) as whole:
+        held = config_map("held")
+        held["metadata"]["finalizers"] = ["example.com/hold"]
+        admission.create(world.clusters["dev"].store, "configmaps", held)
+        await whole.bot.says("delete cm held")
+        answer = await whole.bot.clicks("Confirm", settle=False)
+        await eventually(lambda: "example.com/hold" in answer.text)
+
+        whole.clock.by = timedelta(hours=3)
+
+        await eventually(lambda: whole.bot.recorder.notices)
+        assert "is not deleted yet" in whole.bot.recorder.notices[0].reply.headline
+        assert "[good]" not in answer.all_text

@@ -7,7 +7,6 @@ from collections.abc import Iterable
 from bot.demo.admission import IN_USE
 from bot.demo.controllers.events import Recorder
 from bot.demo.controllers.loop import Key
-from bot.demo.controllers.podstate import phase
 from bot.demo.controllers.scheduler import SELECTED_NODE, claims_of
 from bot.demo.controllers.tempo import Tempo
 from bot.demo.objects import Json, annotations_of, name_of, namespace_of
@@ -16,7 +15,6 @@ from bot.demo.store import Event, Store
 _CLAIMS = "persistentvolumeclaims"
 _VOLUMES = "persistentvolumes"
 _CLASSES = "storageclasses.storage.k8s.io"
-_OVER = frozenset({"Succeeded", "Failed"})
 
 # In-tree provisioners are long gone: their names stand for the CSI drivers that took over (k8s.io/csi-translation-lib).
 _DRIVERS = {"kubernetes.io/aws-ebs": "ebs.csi.aws.com"}
@@ -36,7 +34,7 @@ class VolumeController:
             yield namespace_of(event.object), name_of(event.object)
             if event.type == "DELETED":
                 self._release(event.object)
-        elif event.resource == "pods" and (event.type == "DELETED" or phase(event.object) in _OVER):
+        elif event.resource == "pods" and event.type == "DELETED":
             yield from ((namespace_of(event.object), name) for name in claims_of(event.object))
         elif event.resource == _CLASSES and event.type == "ADDED":
             yield from ((namespace_of(claim), name_of(claim)) for claim in self._store.list(_CLAIMS))
@@ -121,9 +119,9 @@ class VolumeController:
         self._events.tell(claim, "Normal", "ProvisioningSucceeded", done)
 
     def _let_go(self, claim: Json) -> None:
-        """Let a deleted claim go once no pod uses it any more (pkg/controller/volume/pvcprotection)."""
+        """Release a deleted claim once no scheduled pod has it, finished or not (pkg/controller/volume/pvcprotection)."""
         pods = self._store.list("pods", namespace_of(claim))
-        if any(name_of(claim) in claims_of(pod) and phase(pod) not in _OVER for pod in pods):
+        if any(name_of(claim) in claims_of(pod) and pod["spec"].get("nodeName") for pod in pods):
             return
         left = [one for one in claim["metadata"].get("finalizers") or () if one != IN_USE]
         self._store.update(_CLAIMS, {**claim, "metadata": {**claim["metadata"], "finalizers": left}})
