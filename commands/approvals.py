@@ -19,14 +19,14 @@ class ApprovalsArgs(Args):
     """What waits for you to approve, and what of yours waits for others."""
 
     id: Annotated[str, Arg(help="one action by its id or its app, with its change and its buttons", metavar="id")] = ""
-    review: Annotated[bool, Opt(help="changes made with break-glass, to review")] = False
+    review: Annotated[bool, Opt(help="changes made with break-glass, to review", excludes=("id", "full"))] = False
     full: Annotated[bool, Opt(help="the change of one action, with the API server's defaults")] = False
 
 
 @query("approvals", examples=("approvals", "approvals 7k2m4q", "approvals --review"))
 async def approvals(ctx: Context, args: ApprovalsArgs) -> Reply:
     if args.full:
-        if args.review or not args.id:
+        if not args.id:
             raise UsageError("`--full` shows one action.", hint="Write `approvals <id> --full`.")
         return await _show_full_change(ctx, args.id)
     if args.review:

@@ -7,6 +7,7 @@ from bot.core.args import Arg, ChangeArgs, PlaceArgs
 from bot.core.command import Context, action, get, list_, patch
 from bot.core.errors import NotFound, Refused, UsageError
 from bot.core.json_values import Json, pick, text
+from bot.core.objects.amounts import check_amount
 from bot.core.objects.claims import CLAIMS, CLASSES, growth, pods_with
 from bot.core.objects.lookup import PermittedReads, not_found
 from bot.core.objects.quantity import quantity
@@ -37,6 +38,7 @@ class ExpandArgs(ChangeArgs, PlaceArgs):
     examples=("expand myapp-data 20Gi", "expand data-db-0 50Gi in data"),
 )
 async def expand(ctx: Context, args: ExpandArgs) -> Plan | Reply:
+    check_amount("storage", args.size, lambda size: f"expand {args.claim} {size} {ctx.at()}")
     try:
         bytes_wanted = quantity(args.size)
     except ValueError:

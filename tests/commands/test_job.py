@@ -1,6 +1,7 @@
 """`job run | suspend | resume`: a run of a CronJob is followed to its end, and its schedule stops and goes on."""
 
 import pytest
+from rigs.apiserver import eventually
 
 from bot.demo import admission
 
@@ -11,9 +12,12 @@ CRON_JOBS, JOBS = "cronjobs.batch", "jobs.batch"
 def report(world):
     """A CronJob that runs once a year."""
 
-    def create(image: str = "report:v1") -> None:
+    def create(image: str = "report:v1", **more) -> None:
         pod = {"containers": [{"name": "report", "image": image}], "restartPolicy": "Never"}
-        template = {"metadata": {"labels": {"app": "report"}}, "spec": {"backoffLimit": 0, "template": {"spec": pod}}}
+        template = {
+            "metadata": {"labels": {"app": "report"}},
+            "spec": {"backoffLimit": 0, **more, "template": {"spec": pod}},
+        }
         spec = {"schedule": "0 0 1 1 *", "jobTemplate": template}
         body = {"metadata": {"name": "report", "namespace": "shop"}, "spec": spec}
         admission.create(world.clusters["dev"].store, CRON_JOBS, {"apiVersion": "batch/v1", "kind": "CronJob", **body})
@@ -45,6 +49,34 @@ async def test_a_run_that_fails_says_how_it_ended(demo, report) -> None:
     report("report:crash")
 
     assert "failed: exit code 1" in (await bot.says("job run report")).text
+
+
+@pytest.mark.parametrize(("image", "says"), [("report:v1", " completed"), ("report:crash", " failed: ")])
+async def test_without_the_right_to_watch_the_events_tell_how_a_deleted_run_ended(demo, report, image, says) -> None:
+    bot, world = demo
+    store, roles = world.clusters["dev"].store, "clusterroles.rbac.authorization.k8s.io"
+    for role in store.list(roles):
+        rules = [
+            {**rule, "verbs": [verb for verb in rule["verbs"] if verb != "watch"]} for rule in role.get("rules") or ()
+        ]
+        store.update(roles, {**role, "rules": rules})
+    report(image, ttlSecondsAfterFinished=0)
+
+    assert says in (await bot.says("job run report")).reply.headline
+    assert "watch" not in (await bot.says("can job run")).text
+
+
+async def test_a_run_that_is_deleted_before_its_end_gets_no_verdict(demo, report) -> None:
+    bot, world = demo
+    report("report:bad")
+    answer = await bot.says("job run report")
+    [job] = world.clusters["dev"].store.list(JOBS, "shop")
+
+    deleted = await bot.says(f"delete job/{job['metadata']['name']}")
+    await bot.clicks("Confirm")
+
+    assert "A run is active: it is stopped." in deleted.text
+    await eventually(lambda: "was deleted before I saw it end" in answer.text)
 
 
 async def test_a_schedule_is_suspended_and_resumed(demo, report) -> None:

@@ -1,0 +1,80 @@
+"""The diff of a new object shows what was asked for and what admission did. A button shows the server's defaults."""
+
+from dataclasses import replace
+
+import pytest
+from rigs.whole_bot import deployment, small_world, whole_bot
+
+from bot.core.policy.rules import Consent, Gate, Grant
+from bot.demo import admission, defaulting
+from bot.demo.policy import demo_policy
+
+GATED = replace(demo_policy(), gates=(Gate(commands=("apply",), consent=Consent(("bob",))),))
+
+
+@pytest.fixture
+async def whole():
+    async with small_world() as world, whole_bot(world, policy=GATED) as made:
+        yield made
+        assert made.bugs == []
+
+
+async def test_defaults_are_behind_a_button_before_and_after_the_approval_and_in_the_audit(whole):
+    web = deployment("web", 1)
+    web["spec"]["template"]["spec"]["dnsPolicy"] = "ClusterFirst"
+
+    card = await whole.bot.applies(web)
+    before = await whole.bot.clicks("Show defaults", by="bob")
+    done = await whole.bot.clicks("Approve", by="bob")
+    after = await whole.bot.clicks("Show defaults")
+
+    for answer in (card, done):
+        assert all(asked in answer.text for asked in ("replicas: 1", "image: web:v1", "dnsPolicy: ClusterFirst"))
+        assert not any(default in answer.text for default in ("terminationMessage", "strategy", "imagePullPolicy"))
+    assert "Show defaults" in [button.label for button in done.reply.buttons()]
+    assert "maxSurge: 25%" in before.text
+    assert "maxSurge: 25%" in after.text
+
+
+async def test_what_admission_adds_or_changes_stays_on_the_card(whole, monkeypatch):
+    fill = defaulting.fill
+
+    def mutate(resource, manifest):
+        if resource == "deployments.apps":
+            pod = manifest["spec"]["template"]["spec"]
+            web = {**pod["containers"][-1], "image": "mirror.example/web:v1", "imagePullPolicy": "Always"}
+            pod["containers"] = [{"name": "proxy", "image": "proxy:v9"}, web]
+            pod |= {"schedulerName": "other", "terminationGracePeriodSeconds": 30}
+        fill(resource, manifest)
+
+    monkeypatch.setattr(admission, "fill", mutate)
+    web = deployment("web")
+    web["spec"]["template"]["spec"]["terminationGracePeriodSeconds"] = 600
+
+    card = await whole.bot.applies(web)
+
+    for line in ("proxy:v9", "mirror.example/web:v1", "imagePullPolicy: Always", "schedulerName: other", "Seconds: 30"):
+        assert line in card.text
+    assert "dnsPolicy" not in card.text
+
+
+async def test_a_service_without_a_rollout_has_the_button_too(whole):
+    service = {"apiVersion": "v1", "kind": "Service", "metadata": {"name": "web"}, "spec": {"ports": [{"port": 80}]}}
+    await whole.bot.applies(service)
+
+    done = await whole.bot.clicks("Approve", by="bob")
+
+    assert "port: 80" in done.text
+    assert not any(default in done.text for default in ("clusterIP", "targetPort", "sessionAffinity", "TCP"))
+    assert "Show defaults" in [button.label for button in done.reply.buttons()]
+
+
+async def test_the_full_change_is_not_shown_to_a_person_of_another_namespace(whole):
+    others = tuple(grant for grant in GATED.grants if "carol" not in grant.people)
+    whole.people.adopt(replace(GATED, grants=(*others, Grant(("carol",), "viewer", namespaces=("data",)))))
+    await whole.bot.applies(deployment("web"))
+
+    answer = await whole.bot.clicks("Show defaults", by="carol")
+
+    assert "that you may see" in answer.text
+    assert "web:v1" not in answer.text
