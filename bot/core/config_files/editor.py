@@ -126,7 +126,7 @@ def check(name: str, text: str) -> tuple[Problem, ...]:
 
 def _typed(format_: Format, value: str, old: Entry | None) -> tuple[str, Kind]:
     """The value to write and what it is to be, by the rules at the top."""
-    if old and old.kind is Kind.TEXT and (old.quote or not _REFERENCE.search(old.value)):
+    if old and old.kind is Kind.TEXT and (old.quote or old.tag or not _REFERENCE.search(old.value)):
         return value, Kind.TEXT
     if old and old.value in ("true", "false"):
         value = _BOOLEANS.get(value.lower(), value)
@@ -143,10 +143,12 @@ def _splices(file: Opened, document: int, old: Entry | None, key: str, value: st
 
 
 def _reopened(file: Opened, text: str, key: str, document: int) -> Opened | None:
-    """The changed text, if it can be read and every other property is as before."""
+    """The changed text, if it can be read, has no new problem, and every other property is as before."""
     try:
         changed = Opened(file.name, text)
     except Refused:
+        return None
+    if (problems := check(file.name, text)) and len(problems) > len(check(file.name, file.text)):
         return None
     return changed if _others(changed, key, document) == _others(file, key, document) else None
 

@@ -51,6 +51,7 @@ class Entry:
     document: int = 1
     quote: str = ""  # the first character of a quoted or block text, `{` or `[`; empty without
     anchor: str = ""  # YAML's `&name`
+    tag: str = ""  # YAML's `!!int` or `!name`, in full
 
 
 class Splice(NamedTuple):

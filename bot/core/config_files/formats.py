@@ -23,6 +23,9 @@ _FORMATS: Final[dict[str, Format]] = {
     "conf": ini_file,
 }
 _BLOCK: Final = re.compile(r"""^[^#;=:'"{\r\n]*\{""", re.MULTILINE)
+_PLACEHOLDER: Final = re.compile(r"[$%]\{[^{}\r\n]*+\}|\{\{[^{}\r\n]*+\}\}")
+_FIRST_SECTION: Final = re.compile(r"\ufeff?(?:\s++|[#;@][^\r\n]*+)*+\[[^\]\r\n]++\]")  # `@`: Fluent Bit's commands
+_STATEMENT: Final = re.compile(r"^[ \t]*+\w++[ \t]++[^=:;#\s][^;#\r\n]*+;[ \t]*+(?:[#\r]|$)", re.MULTILINE)
 _DIRECTIVE: Final = re.compile(r";[ \t]*(?:[}#\r]|$)", re.MULTILINE)
 _NO_NGINX: Final = re.compile(r"^[ \t]*\}[ \t]*;", re.MULTILINE)  # BIND ends blocks so
 _NO_INI: Final = re.compile(r"^(?:[ \t]*<\w|(?:global|defaults|frontend|backend)\b[^=\r\n]*$)", re.MULTILINE)
@@ -32,7 +35,7 @@ def format_of(name: str, text: str) -> Format | None:
     """Return the format in which single properties can be read and changed, if it is known."""
     ending = "env" if name.startswith(".env.") else name.rpartition(".")[2].lower()
     found = _FORMATS.get(ending)
-    if found is ini_file and (name.lower() == "nginx.conf" or _BLOCK.search(text) or _NO_INI.search(text)):
+    if found is ini_file and (name.lower() == "nginx.conf" or not _is_ini(text)):
         return None
     return found
 
@@ -49,8 +52,20 @@ def entries_of(name: str, text: str) -> Sequence[Entry]:
 def checker_of(name: str, text: str) -> Callable[[str], Iterator[Problem]] | None:
     """Return the function that finds what is wrong in a file, if its format is known."""
     plain = name.lower().removesuffix(".template")
-    has_blocks = plain.endswith(".conf") and _BLOCK.search(text)
+    has_blocks = plain.endswith(".conf") and _has_blocks(text)
     if plain == "nginx.conf" or (has_blocks and _DIRECTIVE.search(text) and not _NO_NGINX.search(text)):
         return nginx_file.problems
     found = format_of(name, text)
     return found.problems if found else None
+
+
+def _is_ini(text: str) -> bool:
+    """Tell INI files from those with blocks, tags, or statements that end with `;`."""
+    if _FIRST_SECTION.match(text):
+        return True
+    return not (_has_blocks(text) or _NO_INI.search(text) or _STATEMENT.search(text))
+
+
+def _has_blocks(text: str) -> bool:
+    """Tell whether a brace opens a block. Those of `${NAME}` do not, nor any in a file that begins with a section."""
+    return not _FIRST_SECTION.match(text) and _BLOCK.search(_PLACEHOLDER.sub("x", text)) is not None

@@ -65,6 +65,10 @@ def spellings(text: str, entries: Sequence[Entry], entry: Entry, value: str, kin
     """Yield the value in the quotes of the present one; with a separator where the key has none yet."""
     if re.search(r"[\r\n][ \t]*+[#;]", text[entry.start : entry.end]):
         raise Impossible(f"There are comments between the lines of `{entry.name}`.")
+    if entry.quote and (entry.quote in value or value.endswith("\\")):
+        raise Impossible(
+            "The value would end the quotes around it, and programs disagree about escapes in this format."
+        )
     yield from (f"{entry.quote}{value}{entry.quote}", f"={value}")
 
 

@@ -7,10 +7,12 @@ import re
 from collections.abc import Iterator, Sequence
 from typing import Final
 
+import yaml
+
 from bot.core.config_files.entries import Entry, Impossible, Kind, Problem, Splice
 from bot.core.config_files.lines import line_numbers, line_start, new_line, next_line, without_lines
 from bot.core.config_files.nested import add_in_braces, children, emptied, home, remove_in_braces, repeated
-from bot.core.config_files.yaml_reader import kind, read
+from bot.core.config_files.yaml_reader import STANDARD, TAGS, kind, read
 
 __all__ = ["add", "kind", "problems", "read", "remove", "spellings"]
 
@@ -22,8 +24,16 @@ _ESCAPES: Final = {'"': '\\"', "\\": "\\\\", "\n": "\\n", "\t": "\\t", "\r": "\\
 def spellings(text: str, entries: Sequence[Entry], entry: Entry, value: str, kind: Kind) -> Iterator[str]:
     """Yield the value in the quotes of the present one, then in double quotes, which take everything."""
     _refuse_if_repeated(text, entries, entry)
-    gap = " " if entry.start == entry.end and text[entry.start - 1 : entry.start] in (":", "-") else ""
-    yield from (gap + source for source in _spelled(value, kind, entry.quote))
+    tag = entry.tag.replace(STANDARD, "!!")
+    if entry.tag and entry.tag not in TAGS:
+        raise Impossible(f"It has the tag `{tag}`, so the program would not read the value as it is typed.")
+    if entry.tag and (TAGS[entry.tag] is not kind or not _is_loadable(f"{tag} {_quoted(value)}")):
+        raise Impossible(f"It has the tag `{tag}`, and this value does not fit it.", "Edit the file to change the tag.")
+    if kind is not Kind.TEXT and not _is_loadable(value):
+        raise Impossible(f"This is not a valid {kind}.", "Correct the value.")
+    gap = " " if entry.start == entry.end and text[entry.start - 1 : entry.start].strip() else ""
+    quote = entry.quote or _choose_quote(entries, entry.parent, value)
+    yield from (gap + source for source in _spelled(value, kind, quote))
 
 
 def add(text: str, entries: Sequence[Entry], document: int, name: str, value: str, kind: Kind) -> Iterator[Splice]:
@@ -31,8 +41,10 @@ def add(text: str, entries: Sequence[Entry], document: int, name: str, value: st
     index, keys = home(entries, document, name) if entries else (-1, name.split("."))
     if index >= 0:
         _refuse_if_repeated(text, entries, entries[index])
+        if entries[index].tag in TAGS:
+            raise Impossible(f"`{entries[index].name}` has a tag that allows no keys.")
     keys = [key if _PLAIN_KEY.fullmatch(key) else _quoted(key) for key in keys]
-    for source in _spelled(value, kind):
+    for source in _spelled(value, kind, _choose_quote(entries, index, value)):
         if index >= 0 and entries[index].quote == "{":
             for key in reversed(keys[1:]):
                 source = f"{{{key}: {source}}}"
@@ -63,8 +75,29 @@ def remove(text: str, entries: Sequence[Entry], entry: Entry) -> Splice:
 
 
 def problems(text: str) -> Iterator[Problem]:
-    """Yield a problem for each key that is repeated in a YAML text."""
-    yield from repeated(text, read(text))
+    """Yield a problem for each key that is repeated in a YAML text, and each value that does not fit its tag."""
+    entries = read(text)
+    yield from repeated(text, entries)
+    line = line_numbers(text)
+    for entry in entries:
+        tag = entry.tag.replace(STANDARD, "!!")
+        filled_in_later = "${" in entry.value
+        if entry.tag in TAGS and not filled_in_later and not _is_loadable(f"{tag} {_quoted(entry.value)}"):
+            yield Problem(line(entry.at), f"This value does not fit its tag `{tag}`.", "Correct it, or remove the tag.")
+
+
+def _choose_quote(entries: Sequence[Entry], parent: int, value: str) -> str:
+    """Return the quote that a text needs between brackets, where parsers disagree about a bare `?` or `:`."""
+    return '"' if parent >= 0 and entries[parent].quote and re.search("[?:]", value) else ""
+
+
+def _is_loadable(scalar: str) -> bool:
+    """Tell whether a program can make a value of one scalar: `!!int 1.5` and `2024-13-01` only look like one."""
+    try:
+        yaml.load(scalar, Loader=yaml.CSafeLoader)
+    except (yaml.YAMLError, ValueError, LookupError, AttributeError):
+        return False
+    return True
 
 
 def _refuse_if_repeated(text: str, entries: Sequence[Entry], entry: Entry) -> None:

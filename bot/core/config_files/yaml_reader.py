@@ -13,6 +13,17 @@ import yaml
 from bot.core.config_files.entries import Entry, Kind, Malformed, bound
 from bot.core.config_files.lines import line_start
 
+STANDARD: Final = "tag:yaml.org,2002:"
+TAGS: Final = {
+    f"{STANDARD}str": Kind.TEXT,
+    f"{STANDARD}int": Kind.NUMBER,
+    f"{STANDARD}float": Kind.NUMBER,
+    f"{STANDARD}bool": Kind.BOOLEAN,
+    f"{STANDARD}null": Kind.NOTHING,
+    f"{STANDARD}timestamp": Kind.DATE,
+}
+"""The tags whose values are read as they are written. Under any other, the program decides what a value means."""
+
 # Words and numbers of YAML 1.1 and of 1.2: programs read one or the other.
 _WORDS: Final = {
     **dict.fromkeys(("true", "false", "yes", "no", "on", "off", "y", "n"), Kind.BOOLEAN),
@@ -24,7 +35,9 @@ _NUMBER: Final = re.compile(
     re.ASCII,
 )
 _DATE: Final = re.compile(r"\d{4}-\d\d?-\d\d?(?:(?:[Tt]|[ \t]+)\d\d?:\d\d\S*(?:[ \t]*(?:[+-]\d\S*|Z))?)?", re.ASCII)
-_PREFIXES: Final = re.compile(r"(?:[&!][^\s,\[\]{}]*+\s++)*+")  # `&name` and `!tag` before a value
+_PREFIXES: Final = re.compile(
+    r"(?:(?:!<[^\s>]*+>|[&!][^\s,\[\]{}]*+)(?:\s++|#[^\r\n]*+)++)*+"
+)  # `&name` and `!tag` before a value
 _UNPRINTABLE: Final = re.compile(r"[^\t\n\r\x20-\x7e\x85\xa0-\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]")
 
 
@@ -68,11 +81,14 @@ class _Reader:
         bound(name, at, len(self.entries), depth)
         anchor = getattr(event, "anchor", None) or ""
         start, end = _index(event.start_mark), _index(event.end_mark)
-        if not isinstance(event, yaml.AliasEvent) and (anchor or getattr(event, "tag", None)):
+        tag = getattr(event, "tag", None) or ""
+        if not isinstance(event, yaml.AliasEvent) and (anchor or tag):
             self._anchors.add(anchor)
             prefixes = _PREFIXES.match(self.text, start)
             start = prefixes.end() if prefixes else start
-        entry = Entry(name, Kind.TEXT, "", at, start, end, parent, self._document, anchor=anchor)
+            if isinstance(event, yaml.ScalarEvent) and not event.value and not event.style:
+                start = end
+        entry = Entry(name, Kind.TEXT, "", at, start, end, parent, self._document, anchor=anchor, tag=tag)
         match event:
             case yaml.AliasEvent():
                 self.entries.append(self._alias(entry))
@@ -111,9 +127,8 @@ class _Reader:
 def _scalar(text: str, entry: Entry, event: yaml.ScalarEvent) -> Entry:
     quote = event.style or ""
     end = _end_of_block(text, entry) if quote in ("|", ">") else entry.end
-    return replace(
-        entry, kind=kind(event.value) if event.implicit[0] else Kind.TEXT, value=event.value, end=end, quote=quote
-    )
+    what = kind(event.value) if event.implicit[0] else TAGS.get(entry.tag, Kind.TEXT)
+    return replace(entry, kind=what, value=event.value, end=end, quote=quote)
 
 
 def _end_of_block(text: str, entry: Entry) -> int:
