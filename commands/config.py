@@ -11,6 +11,7 @@ from bot.core.masking import hidden_value
 from bot.core.objects.describe.config import contents
 from bot.core.reply import Button, Buttons, Code, Fields, Note, Part, Reply, Table
 from bot.core.rights import FIND
+from bot.core.rollouts.config_change import explain_settings
 from bot.core.rollouts.config_lookup import ConfigArgs, config_maps_meant, unknown_setting
 from bot.core.text.suggest import listed
 from bot.core.text.tokenizer import quote
@@ -40,14 +41,16 @@ async def config_get(ctx: Context, args: ConfigGetArgs) -> Reply:
     if not values:
         raise await asyncio.to_thread(unknown_setting, ctx, found, args.name, f"config get {args.app} {{}} {ctx.at()}")
     [(first, value), *more] = values
+    notes = await explain_settings(ctx, [setting for setting, _ in values])
     if more:
         rows = tuple((setting.where, hidden_value(setting.key, value)) for setting, value in values)
-        return Reply(f"`{args.name}` is set in {len(rows)} places.", parts=(Table(("Where", "Value"), rows),))
+        return Reply(f"`{args.name}` is set in {len(rows)} places.", parts=(Table(("Where", "Value"), rows), *notes))
     if "\n" in value:
         shown = hidden_value(first.key, value)
         cut = f"The first {_LONGEST:,} of {len(shown):,} characters." if len(shown) > _LONGEST else ""
-        return Reply(f"{first.key} of {first.config_map.name}:", parts=(Code(shown[:_LONGEST], cut=cut),))
-    return Reply(f"`{first.key}` is `{hidden_value(first.key, value)}` in {first.where}.")
+        return Reply(f"{first.key} of {first.config_map.name}:", parts=(Code(shown[:_LONGEST], cut=cut), *notes))
+    shown = f"`{hidden_value(first.key, value)}`" if value else "empty"
+    return Reply(f"`{first.key}` is {shown} in {first.where}.", parts=notes)
 
 
 def _values(found: tuple[ConfigMap, ...], name: str) -> list[tuple[Setting, str]]:
@@ -64,7 +67,11 @@ def _all(ctx: Context, args: ConfigGetArgs, found: tuple[ConfigMap, ...]) -> Rep
         if plain:
             rows = tuple((key, hidden_value(key, text)) for key, text in plain.items())
             parts.append(Table(("Key", "Value"), rows))
-        parts += contents({key: text for key, text in one.data.items() if key not in plain})
+        codes = list(contents({key: text for key, text in one.data.items() if key not in plain}))
+        parts += codes
+        titles = {code.title for code in codes if isinstance(code, Code)}
+        if left_out := [key for key in one.data if key not in plain and key not in titles]:
+            parts.append(Note(f"Not shown, for lack of room: {listed(left_out)}. Name one to see it."))
         if one.immutable:
             parts.append(Note(f"{one.name} is immutable."))
         if binary := one.binary:

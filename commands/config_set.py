@@ -1,18 +1,18 @@
 """`config set`, `config unset`, `config copy`: settings in ConfigMaps, together with the restart that they need."""
 
 import asyncio
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import Annotated, Final
 
 from bot.core.args import Arg, ChangeArgs, Name, Opt
 from bot.core.command import Context, action, create, get, list_, patch
-from bot.core.config_maps.config_map import ConfigMap
+from bot.core.config_maps.config_map import ConfigMap, settings
 from bot.core.errors import Ambiguous, Choice, Refused
 from bot.core.plan import Plan, Risk
 from bot.core.reply import Reply
 from bot.core.rights import CHANGE_PODS
 from bot.core.rollouts.config_assignments import assigned, described, read_pair, removed
-from bot.core.rollouts.config_change import NewText, change_config, take_back
+from bot.core.rollouts.config_change import NewText, change_config, explain_settings, take_back
 from bot.core.rollouts.config_copy import copy_config, free_name
 from bot.core.rollouts.config_edit import new_text, read_draft
 from bot.core.rollouts.config_lookup import ConfigArgs, config_maps_meant
@@ -66,10 +66,15 @@ async def config_set(ctx: Context, args: ConfigSetArgs) -> Plan:
     for word in args.values:  # a secret is refused before anything is read
         read_pair(word)
     found = await config_maps_meant(ctx, args.app, lambda name: line(args.values, name))
-    texts = await asyncio.to_thread(assigned, found, args.values, line)
+    texts = await _assign_values(ctx, found, args.values, line)
     said = described(args.values)
     if not texts:
-        return Plan(f"{args.app} already has {said}", (), Risk.CHANGE)
+        present = [
+            setting for word in args.values for setting in await asyncio.to_thread(settings, found, read_pair(word)[0])
+        ]
+        notes = await explain_settings(ctx, present)
+        subject = f"The configuration of {args.app}" if notes else args.app
+        return Plan(f"{subject} already has {said}", (), Risk.CHANGE, notes=notes)
     for text in texts:
         if text.config_map.immutable:
             raise await _immutable(ctx, text.config_map, args.values)
@@ -121,8 +126,15 @@ async def config_copy(ctx: Context, args: ConfigCopyArgs) -> Plan | Reply:
         if isinstance(edited, Reply):
             return edited
         return await copy_config(ctx, found[0], args.name, (edited,) if edited else (), f"the edited {draft.name}")
-    texts = await asyncio.to_thread(assigned, found, args.values, line)
+    texts = await _assign_values(ctx, found, args.values, line)
     return await copy_config(ctx, found[0], args.name, texts, described(args.values))
+
+
+async def _assign_values(
+    ctx: Context, found: Sequence[ConfigMap], words: Sequence[str], line: Callable[[Sequence[str]], str]
+) -> tuple[NewText, ...]:
+    workloads = ctx.target.workloads if ctx.target else ()
+    return await asyncio.to_thread(assigned, found, words, line, workloads, ctx.at())
 
 
 async def _immutable(ctx: Context, config_map: ConfigMap, words: Sequence[str]) -> Refused:

@@ -2,28 +2,34 @@
 
 import re
 from collections.abc import Sequence
+from functools import partial
 from typing import Annotated, Final
 
 from bot.core.args import AppArgs, Arg, ChangeArgs, Label, Opt
-from bot.core.command import Context, action, query
-from bot.core.errors import Refused, UsageError
+from bot.core.command import Context, action, get, query
+from bot.core.config_maps.environment import find_providers
+from bot.core.errors import Choice, Refused, UsageError
 from bot.core.json_values import Json, items, pick
 from bot.core.masking import hidden, hidden_value, secretive
 from bot.core.plan import Plan, Risk
 from bot.core.reply import Note, Reply, Table
 from bot.core.rights import CHANGE_PODS, FIND
-from bot.core.rollouts.container_change import change_container, container_meant
+from bot.core.rollouts.config_assignments import refuse_repeats
+from bot.core.rollouts.config_reach import read_known_keys
+from bot.core.rollouts.container_change import container_meant
 from bot.core.rollouts.deploy_targets import DeployTarget
+from bot.core.rollouts.env_change import change_variables, find_setters, is_set, name_container, read_container
 from bot.core.text.suggest import did_you_mean, listed, nearest
 from bot.core.text.tokenizer import quote, short
 
 _NAME: Final = re.compile(r"[A-Za-z_][A-Za-z0-9_.-]*", re.ASCII)
-_CHANGES: Final = CHANGE_PODS
+_CHANGES: Final = (*CHANGE_PODS, get("configmaps"))
 _SOURCES: Final = (
     ("configMapKeyRef", "ConfigMap"),
     ("secretKeyRef", "Secret"),
     ("fieldRef", "field"),
     ("resourceFieldRef", "resource"),
+    ("fileKeyRef", "file"),
 )
 
 
@@ -51,6 +57,11 @@ class EnvUnsetArgs(ChangeArgs, AppArgs):
 async def env_get(ctx: Context, args: EnvGetArgs) -> Reply:
     target = _meant(ctx, "get", args.container, ())
     rows = [_row(one) for one in _variables(target)]
+    last = {name: index for index, (name, _) in enumerate(rows)}
+    rows = [
+        (name, value if last[name] == index else f"{value} (set again below)")
+        for index, (name, value) in enumerate(rows)
+    ]
     rows += [(f"{pick(one, 'prefix') or ''}*", _source_of_all(one)) for one in _variables(target, "envFrom")]
     name = target.container.name
     if not rows:
@@ -69,25 +80,15 @@ async def env_get(ctx: Context, args: EnvGetArgs) -> Reply:
     examples=("env set myapp LOG_LEVEL=debug", "env set myapp LOG_LEVEL=info CACHE=on --reason 'too much log'"),
 )
 async def env_set(ctx: Context, args: EnvSetArgs) -> Plan:
-    wanted = dict(_pair(word) for word in args.variables)
+    pairs = [_pair(word) for word in args.variables]
+    refuse_repeats(pairs)
+    wanted = dict(pairs)
     target = _meant(ctx, "set", args.container, args.variables)
-    present = {str(one.get("name")): one for one in _variables(target)}
-    changed = {name: value for name, value in wanted.items() if present.get(name) != {"name": name, "value": value}}
-    names = listed(list(wanted))
+    changed = {name: value for name, value in wanted.items() if not is_set(target, name, value)}
     if not changed:
-        return Plan(f"{args.app} already has these values of {names}", (), Risk.CHANGE)
-    variables: list[Json] = [
-        # A variable that came from elsewhere keeps its source unless that is taken away.
-        {"name": name, "value": value, **({"valueFrom": None} if "valueFrom" in present.get(name, {}) else {})}
-        for name, value in changed.items()
-    ]
-    return change_container(
-        ctx,
-        target,
-        {"env": variables},
-        f"Set {listed(list(changed))} of {args.app}",
-        f"{args.app} runs with {', '.join(f'{name}={short(value)}' for name, value in changed.items())}",
-    )
+        subject = name_container(target, str(args.app))
+        return Plan(f"{subject} already has these values of {listed(list(wanted))}", (), Risk.CHANGE)
+    return await change_variables(ctx, target, changed, str(args.app))
 
 
 @action(
@@ -100,24 +101,32 @@ async def env_unset(ctx: Context, args: EnvUnsetArgs) -> Plan:
     target = _meant(ctx, "unset", args.container, args.names)
     present = [str(one.get("name")) for one in _variables(target)]
     if missing := [name for name in args.names if name not in present]:
-        from_elsewhere = "It may come from a ConfigMap or Secret as a whole: `env get` shows them."
+        container = read_container(target)
+        provider, unread = find_providers(container, missing[0], await read_known_keys(ctx, [container], {}))
+        setters = find_setters(target, missing)
+        if provider:
+            hint = f"It comes from {provider} through `envFrom`. `{ctx.prefix} config unset` removes it there."
+        elif setters:
+            hint = f"Another container sets it: {listed(setters)}."
+        else:
+            elsewhere = f"It may come from {' or '.join(map(str, unread))} through `envFrom`." if unread else ""
+            hint = did_you_mean(nearest(missing[0], present)) or elsewhere or "`env get` lists its variables."
+        label = target.workload.label
         raise Refused(
-            f"{target.workload.label} sets no variable {listed(missing)}.",
-            hint=did_you_mean(nearest(missing[0], present)) or from_elsewhere,
+            f"{name_container(target, label)} sets no variable {listed(missing)}.",
+            hint=hint,
+            choices=[Choice(setter, _write_line(ctx, "unset", args.names, label, setter)) for setter in setters],
         )
-    removed: list[Json] = [{"name": name, "$patch": "delete"} for name in args.names]
-    names = listed(list(args.names))
-    return change_container(
-        ctx, target, {"env": removed}, f"Remove {names} from {args.app}", f"{args.app} runs without {names}"
-    )
+    return await change_variables(ctx, target, dict.fromkeys(args.names), str(args.app))
 
 
 def _meant(ctx: Context, verb: str, container: str | None, words: Sequence[str]) -> DeployTarget:
-    def line(label: str, name: str) -> str:
-        said = "".join(f" {quote(word)}" for word in words)
-        return f"env {verb} {label}{said}{f' --container {name}' if name else ''} {ctx.at()}"
+    return container_meant(ctx, container or "", partial(_write_line, ctx, verb, words))
 
-    return container_meant(ctx, container or "", line)
+
+def _write_line(ctx: Context, verb: str, words: Sequence[str], label: str, container: str) -> str:
+    said = "".join(f" {quote(word)}" for word in words)
+    return f"env {verb} {label}{said}{f' --container {container}' if container else ''} {ctx.at()}"
 
 
 def _pair(word: str) -> tuple[str, str]:
@@ -134,15 +143,16 @@ def _pair(word: str) -> tuple[str, str]:
 
 
 def _variables(target: DeployTarget, field: str = "env") -> tuple[Json, ...]:
-    at = f"spec.template.spec.{target.list_name}[name={target.container.name}].{field}"
-    return items(target.workload.manifest, at)
+    return items(read_container(target), field)
 
 
 def _row(variable: Json) -> tuple[str, str]:
     name = str(variable.get("name"))
     for key, kind in _SOURCES:
         if source := pick(variable, f"valueFrom.{key}"):
-            where = pick(source, "name") or pick(source, "fieldPath") or pick(source, "resource") or ""
+            where = (
+                pick(source, "name") or pick(source, "fieldPath") or pick(source, "resource") or pick(source, "path")
+            )
             part = f", key {pick(source, 'key')}" if pick(source, "key") else ""
             return name, f"from {kind} {where}{part}"
     return name, hidden_value(name, str(variable.get("value") or ""))

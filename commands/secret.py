@@ -6,7 +6,9 @@ from typing import Annotated, Final
 from bot.core.apps import app_names
 from bot.core.args import Arg, ChangeArgs, DataKey, Opt, PlaceArgs
 from bot.core.command import Context, action, create, get, patch, query
+from bot.core.config_maps.environment import Source
 from bot.core.config_maps.former import data_path
+from bot.core.config_maps.reach import find_reaches
 from bot.core.config_maps.uses import config_uses
 from bot.core.errors import Choice, NotFound, Refused
 from bot.core.json_values import Json, items, mapping, text, words
@@ -31,7 +33,8 @@ from bot.core.plan import (
 )
 from bot.core.reply import Note, Reply, Tone
 from bot.core.rights import CHANGE_PODS, FIND
-from bot.core.rollouts.config_readers import missed_keys, restart_write, to_restart, used_by
+from bot.core.rollouts.config_reach import explain_reaches
+from bot.core.rollouts.config_readers import list_readers, missed_keys, restart_write, to_restart, used_by
 from bot.core.text.suggest import did_you_mean, nearest
 
 _PLACEHOLDER: Final = "e30="
@@ -122,21 +125,21 @@ async def secret_unset(ctx: Context, args: SecretUnsetArgs) -> Plan:
 
 async def _with_readers(ctx: Context, args: SecretSetArgs, plan: Plan) -> Plan:
     """Add the restart of the workloads that read the key. The gates and locks of their apps apply."""
-    readers = [
-        (one, uses)
-        for one in await ctx.reader.workloads.list(ctx.place.namespace)
-        if (uses := tuple(it for it in config_uses(one, "secret") if it.config_map == args.name and it.reads(args.key)))
-    ]
-    missed = () if plan.secret_key else missed_keys(readers, [args.key])
+    workloads = await ctx.reader.workloads.list(ctx.place.namespace)
+    reaches = find_reaches(workloads, [(Source("secret", args.name), args.key)], {})
+    readers = list_readers(reaches)
+    missed = () if plan.secret_key else missed_keys(list_readers(reaches, declared=True), [args.key])
     restarted = [] if args.no_restart or missed else to_restart(readers)
     risk = Risk.DANGER if missed else plan.risk
+    used = used_by(ctx, readers, restarted, [args.key]) if readers or not reaches else ()
+    apps = [reach.workload for reach in reaches if any(use.reads(args.key) for use in reach.declared)]
     return replace(
         plan,
         steps=(*plan.steps, *(restart_write(ctx, one) for one in restarted)),
         risk=risk,
         follow=tuple(Followed(one.ref) for one in restarted),
-        notes=(*plan.notes, *missed, *used_by(ctx, readers, restarted, [args.key])),
-        effects=(Effect(ctx.place, (*(name for one, _ in readers for name in app_names(one)), args.name), risk),),
+        notes=(*plan.notes, *missed, *explain_reaches(ctx, reaches), *used),
+        effects=(Effect(ctx.place, (*(name for workload in apps for name in app_names(workload)), args.name), risk),),
     )
 
 

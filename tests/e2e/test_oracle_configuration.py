@@ -1,6 +1,9 @@
 """`env` and `resources` against `kubectl set env` and `kubectl set resources`: the same objects afterwards."""
 
+import json
+
 import pytest
+from rigs.config_maps import variables
 from rigs.oracle import Case, compare
 from rigs.oracle_kubectl import needs_kubectl
 from rigs.oracle_manifests import step, workload
@@ -36,4 +39,44 @@ def of_kind(kind):
 
 @pytest.mark.parametrize("case", [*of_kind("deploy"), *of_kind("sts"), *of_kind("ds")], ids=lambda case: case.title)
 async def test_the_bot_leaves_what_kubectl_set_leaves(twins, case) -> None:
+    await compare(twins, case)
+
+
+def hard_case(title, env, ours, theirs=None, **more):
+    """A Deployment whose container `web` comes after `side`, with an init container; each has these variables."""
+    web, side, setup = ({"name": name, "image": "web:v1", "env": env} for name in ("web", "side", "setup"))
+    manifest = workload("deploy", side, web, init=(setup,), replicas=1)
+    verb, _, rest = ours.partition(" ")
+    return Case(title, (manifest,), f"env {verb} web {rest}", theirs or f"set env deploy/web -c web {rest}", **more)
+
+
+def replaced(path, env):
+    """For what `kubectl set env` means to do and, by its version or its strategic patch, does not."""
+    operation = {"op": "replace", "path": f"/spec/template/spec/{path}/env", "value": env}
+    return f"patch deploy/web --type=json -p '{json.dumps([operation])}'"
+
+
+DATABASE = variables("HOST=db", "URL=pg://$(HOST)/a", "MODE=on")
+NODE = {"name": "NODE", "valueFrom": {"fieldRef": {"fieldPath": "spec.nodeName"}}}
+TWICE = variables("A=1", "B=2", "A=3", "C=4")
+HARD = [
+    hard_case("a new one comes last", DATABASE, "set 'RO=pg://$(HOST)/ro'"),
+    hard_case("changed ones keep their places", DATABASE, "set Z=1 MODE=off HOST=db2 A=2"),
+    hard_case("a source between values", [DATABASE[0], NODE, DATABASE[2]], "set NEW=1 NODE=n1"),
+    hard_case("an empty value", DATABASE, "set HOST= NEW="),
+    hard_case("another container", DATABASE, "set NEW=1 -c side", "set env deploy/web -c side NEW=1"),
+    hard_case("two go", DATABASE, "unset MODE HOST", "set env deploy/web -c web MODE- HOST-"),
+    hard_case("the last one goes", [NODE], "unset NODE", "set env deploy/web -c web NODE-"),
+    hard_case("both entries of a name go", TWICE, "unset A", replaced("containers/1", variables("B=2", "C=4"))),
+    hard_case("two entries of a name become one", TWICE, "set A=1",
+              replaced("containers/1", variables("A=1", "B=2", "C=4"))),
+    hard_case("two entries of another name stay", TWICE, "set D=5",
+              replaced("containers/1", [*TWICE, *variables("D=5")])),
+    hard_case("an init container", DATABASE, "set NEW=1 -c setup",
+              replaced("initContainers/0", [*DATABASE, *variables("NEW=1")])),
+]  # fmt: skip
+
+
+@pytest.mark.parametrize("case", HARD, ids=lambda case: case.title)
+async def test_env_leaves_the_order_that_kubectl_leaves(twins, case) -> None:
     await compare(twins, case)

@@ -16,13 +16,13 @@ class TextEdits:
     def __init__(self) -> None:
         self._texts: dict[tuple[str, str], tuple[ConfigMap, str | None]] = {}
 
-    def set(self, setting: Setting, value: str) -> None:
-        """Write a setting. Raises Refused, NotFound and WhichDocument."""
+    def set(self, setting: Setting, value: str) -> str:
+        """Write a setting, and return what it reads as now. Raises Refused, NotFound and WhichDocument."""
         now = self._now(setting)
         if setting.file:
             edit = editor.set_property(setting.file, now or "", setting.key, value, setting.document)
             self._put(setting, edit.text)
-            return
+            return edit.after.value if edit.after else value
         if now and "\n" in now.strip() and "\n" not in value:
             raise Refused(
                 f"`{setting.key}` is a file of {len(now.splitlines())} lines, and this is one line.",
@@ -30,6 +30,7 @@ class TextEdits:
             )
         refuse_malformed(setting.key, value)
         self._put(setting, value)
+        return value
 
     def unset(self, setting: Setting) -> None:
         """Remove a setting. Raises Refused, NotFound and WhichDocument."""

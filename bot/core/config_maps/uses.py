@@ -1,19 +1,23 @@
 """Which ConfigMaps a workload reads, how, and whether a change reaches it without a restart; pure."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from dataclasses import dataclass
-from typing import Literal
+from posixpath import normpath
+from typing import Final, Literal
 
 from bot.core.json_values import Json, JsonValue, items, pick, text
 from bot.core.workload import Workload
 
+VARIABLES: Final = "environment variables"
+
 
 @dataclass(frozen=True, slots=True)
 class ConfigUse:
-    """One way in which a workload reads a ConfigMap.
+    """One way in which a container of a workload reads a ConfigMap.
 
-    `keys` are the only ones that it takes, () for all. Files of a volume follow a change within about a minute;
-    environment variables and files that are mounted by `subPath` do so only in new pods.
+    `keys` are the only ones that it names, () for all. `mounted` are those of them that a `subPath` leaves (None: all),
+    and `covered` are hidden under another mount. Files of a volume follow a change within about a minute; environment
+    variables, files that are mounted by `subPath` and those that an init container reads do so only in new pods.
     """
 
     config_map: str
@@ -21,24 +25,33 @@ class ConfigUse:
     keys: tuple[str, ...] = ()
     follows: bool = False
     optional: bool = False
+    container: str = ""
+    mounted: tuple[str, ...] | None = None
+    covered: tuple[str, ...] = ()
 
     def reads(self, key: str) -> bool:
-        return not self.keys or key in self.keys
+        named = not self.keys or key in self.keys
+        return named and (self.mounted is None or key in self.mounted) and key not in self.covered
 
     def needs(self, key: str) -> bool:
         """Return whether new pods cannot start without the key."""
-        return key in self.keys and not self.optional
+        return key in self.keys and not self.optional and bool(self.container)
 
 
 def config_uses(workload: Workload, kind: Literal["configMap", "secret"] = "configMap") -> tuple[ConfigUse, ...]:
     """Return all ways in which the pods of a workload read ConfigMaps, or Secrets."""
-    spec = pick(workload.manifest, "spec.template.spec")
-    containers = [*items(spec, "containers"), *items(spec, "initContainers")]
-    mounts = [mount for container in containers for mount in items(container, "volumeMounts")]
+    containers = list_containers(workload)
+    volumes = items(workload.manifest, "spec.template.spec.volumes")
     return (
         *(use for container in containers for use in _environment(container, kind)),
-        *(use for volume in items(spec, "volumes") for use in _volume(volume, mounts, kind)),
+        *(use for volume in volumes for use in _volume(volume, workload, kind)),
     )
+
+
+def list_containers(workload: Workload) -> tuple[Json, ...]:
+    """Return the containers of a workload's pod template, then its init containers."""
+    spec = pick(workload.manifest, "spec.template.spec")
+    return (*items(spec, "containers"), *items(spec, "initContainers"))
 
 
 def config_maps_of(workload: Workload) -> tuple[str, ...]:
@@ -88,23 +101,56 @@ def _renamed(source: Json, field: str, old: str, new: str) -> Json:
 
 
 def _environment(container: Json, kind: str) -> Iterator[ConfigUse]:
+    reader = text(container, "name")
     for source in items(container, "envFrom"):
         if name := text(source, f"{kind}Ref.name"):
-            yield ConfigUse(name, "environment variables")
+            yield ConfigUse(name, VARIABLES, container=reader)
     for variable in items(container, "env"):
-        if name := text(variable, f"valueFrom.{kind}KeyRef.name"):
-            optional = pick(variable, f"valueFrom.{kind}KeyRef.optional") is True
-            yield ConfigUse(
-                name, "environment variables", (text(variable, f"valueFrom.{kind}KeyRef.key"),), optional=optional
-            )
+        reference = pick(variable, f"valueFrom.{kind}KeyRef")
+        if name := text(reference, "name"):
+            optional = pick(reference, "optional") is True
+            yield ConfigUse(name, VARIABLES, (text(reference, "key"),), optional=optional, container=reader)
 
 
-def _volume(volume: Json, mounts: Sequence[Json], kind: str) -> Iterator[ConfigUse]:
-    here = [mount for mount in mounts if mount.get("name") == volume.get("name")]
-    fixed = any(mount.get("subPath") or mount.get("subPathExpr") for mount in here)
-    sources = [volume.get(kind), *(source.get(kind) for source in items(volume, "projected.sources"))]
-    for source in sources:
+def _volume(volume: Json, workload: Workload, kind: str) -> Iterator[ConfigUse]:
+    for source in (volume.get(kind), *(source.get(kind) for source in items(volume, "projected.sources"))):
         if name := text(source, "name") or text(source, "secretName"):
-            keys = tuple(text(item, "key") for item in items(source, "items"))
-            optional = pick(source, "optional") is True
-            yield ConfigUse(name, "files (subPath)" if fixed else "files", keys, follows=not fixed, optional=optional)
+            mounts = [
+                (container, mount)
+                for container in list_containers(workload)
+                for mount in items(container, "volumeMounts")
+                if mount.get("name") == volume.get("name")
+            ]
+            yield from (_read_mount(name, source, workload, container, mount) for container, mount in mounts)
+            if not mounts:
+                yield ConfigUse(name, "a volume that no container mounts", follows=True, mounted=())
+
+
+def _read_mount(name: str, source: JsonValue, workload: Workload, container: Json, mount: Json) -> ConfigUse:
+    """Return which keys of a volume's source one mount shows, and when it sees a change."""
+    paths = [(text(item, "key"), normpath(text(item, "path"))) for item in items(source, "items")]
+    keys = tuple(key for key, _ in paths)
+    fixed = bool(mount.get("subPath") or mount.get("subPathExpr"))
+    part = normpath(text(mount, "subPath"))
+    mounted = None
+    if part != "." and not part.startswith("..data"):
+        mounted = tuple(key for key, path in paths or [(part, part)] if f"{path}/".startswith(f"{part}/"))
+    folder = f"{normpath(text(mount, 'mountPath')).rstrip('/')}/"
+    others = [normpath(text(other, "mountPath")) for other in items(container, "volumeMounts")]
+    inside = [path.removeprefix(folder) for path in others if path.startswith(folder) and not fixed]
+    covered = {key for key, path in paths if path in inside} - {key for key, path in paths if path not in inside}
+    reader = text(container, "name")
+    # An init container has ended before the files change, unless it is a sidecar.
+    once = container.get("restartPolicy") != "Always" and any(
+        candidate.init for candidate in workload.containers if candidate.name == reader
+    )
+    return ConfigUse(
+        name,
+        "files (subPath)" if fixed else "files (in an init container)" if once else "files",
+        keys,
+        follows=not fixed and not once,
+        optional=pick(source, "optional") is True,
+        container=reader,
+        mounted=mounted,
+        covered=tuple(sorted(covered) if paths else inside),
+    )

@@ -5,16 +5,20 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 from typing import Final
 
+from bot.core.config_files.lines import BREAK
 from bot.core.config_files.opened import WhichDocument
 from bot.core.config_maps.config_map import ConfigMap, Setting, settings
 from bot.core.config_maps.edits import TextEdits
+from bot.core.config_maps.uses import config_uses
 from bot.core.errors import Ambiguous, Choice, NotFound, Refused, UsageError
 from bot.core.masking import hidden, secretive
 from bot.core.rollouts.config_change import NewText
 from bot.core.text.suggest import did_you_mean, listed, nearest
-from bot.core.text.tokenizer import short
+from bot.core.text.tokenizer import quote, short
+from bot.core.workload import Workload
 
 _KEY: Final = re.compile(r"[-._a-zA-Z0-9]{1,253}", re.ASCII)
+_MOST_EDITS: Final = 5
 
 
 def read_pair(word: str) -> tuple[str, str]:
@@ -30,6 +34,14 @@ def read_pair(word: str) -> tuple[str, str]:
     return name, value
 
 
+def refuse_repeats(pairs: Sequence[tuple[str, str]]) -> None:
+    """Raise Refused if a line gives one name two values."""
+    values: dict[str, str] = {}
+    for name, value in pairs:
+        if values.setdefault(name, value) != value:
+            raise Refused(f"The line gives `{name}` two different values.", hint="Keep one. Nothing was changed.")
+
+
 def described(words: Sequence[str]) -> str:
     """Return assignments for a sentence: only the setting's own name, and long values cut."""
     pairs = [word.partition("=") for word in words]
@@ -37,24 +49,38 @@ def described(words: Sequence[str]) -> str:
 
 
 def assigned(
-    found: Sequence[ConfigMap], words: Sequence[str], line: Callable[[Sequence[str]], str]
+    found: Sequence[ConfigMap],
+    words: Sequence[str],
+    line: Callable[[Sequence[str]], str],
+    workloads: Sequence[Workload] = (),
+    place: str = "",
 ) -> tuple[NewText, ...]:
     """Write each `name=value` where its name is, and return the texts that change.
 
     `line` is the same command with other words: where it is not clear what is meant, Ambiguous has one for each answer.
+    `workloads` are those of the app that is named, and `place` are the options that say where it is.
     """
     edits = TextEdits()
+    written: list[tuple[str, str]] = []
     for word in words:
         name, value = read_pair(word)
 
         def instead(address: str, word: str = word, value: str = value) -> str:
             return line([f"{address}={value}" if each == word else each for each in words])
 
-        setting = _one(settings(found, name), name, instead) or _new(found, name, instead)
+        setting = _one(settings(found, name), name, instead) or _new(found, name, instead, workloads, place)
         try:
-            edits.set(setting, value)
+            stored = edits.set(setting, value)
         except WhichDocument as several:
             raise _which(setting, several, instead) from several
+        if stored != value:
+            raise Ambiguous(
+                f"`{setting.key}` in {setting.where} is `true` or `false`, and `{value}` is neither.",
+                hint=f"Did you mean `{stored}`?",
+                choices=[Choice(f"Set it to {stored}", instead(name, value=stored))],
+            )
+        written.append((setting.address, value))
+    refuse_repeats(written)
     return tuple(NewText(*each) for each in edits.changed())
 
 
@@ -89,22 +115,52 @@ def _one(found: Sequence[Setting], name: str, instead: Callable[[str], str]) -> 
     return found[0] if found else None
 
 
-def _new(found: Sequence[ConfigMap], name: str, instead: Callable[[str], str]) -> Setting:
+def _new(
+    found: Sequence[ConfigMap], name: str, instead: Callable[[str], str], workloads: Sequence[Workload], place: str
+) -> Setting:
     """Return where a setting goes that is nowhere yet. Raises Ambiguous if that is not clear, or it may be a typo."""
     near = nearest(name, [known for one in found for known in one.setting_names()])
     files = [Setting(one, name, file) for one in found for file in one.files]
     keys = [Setting(one, name) for one in found if _KEY.fullmatch(name)]
-    if not near and not files and len(keys) == 1:
+    texts = [(config_map, key) for config_map in found for key in _list_other_files(config_map, name)]
+    uses = [use for workload in workloads for use in config_uses(workload)]
+    unread = bool(uses) and not any(
+        use.config_map == setting.config_map.name and use.reads(name) for setting in keys for use in uses
+    )
+    if not near and not files and not texts and not unread and len(keys) == 1:
         return keys[0]
+    names = listed([one.name for one in found])
+    hints = [f"{did_you_mean(near)} Or is it new?" if near else "Where do you want to add it?"]
+    if texts:
+        hints.insert(
+            0, f"I cannot change single settings in {listed([key for _, key in texts])}: edit the text instead."
+        )
+    if unread and keys:
+        hints.insert(-1, f"{listed([workload.label for workload in workloads])} would not read a new key.")
     raise Ambiguous(
-        f"{listed([one.name for one in found])} has no `{name}`.",
-        hint=f"{did_you_mean(near)} Or is it new?".strip() if near else "Where do you want to add it?",
+        f"{names} has no key `{name}`." if texts else f"{names} has no `{name}`.",
+        hint=" ".join(hints),
         choices=[
             *(Choice(f"Change {other}", instead(other)) for other in near),
             *(Choice(f"Add it to {one.file}", instead(one.address)) for one in files),
+            *(
+                Choice(f"Edit {key}", f"config edit {config_map.name} {quote(key)} {place}")
+                for config_map, key in texts[:_MOST_EDITS]
+            ),
             *(Choice(f"Add it as a key of {one.config_map.name}", instead(one.address)) for one in keys),
         ],
     )
+
+
+def _list_other_files(config_map: ConfigMap, name: str) -> list[str]:
+    """Return the files of an unknown format that a setting may belong in.
+
+    These are the ones that mention it, and all of them if the ConfigMap has no file whose format is known.
+    """
+    word = re.compile(rf"(?<![\w.-]){re.escape(re.split('[.:]', name)[-1])}(?![\w.-])")
+    texts = {key: text for key, text in config_map.data.items() if key not in config_map.files}
+    files = [key for key, text in texts.items() if BREAK.search(text) or (word.search(text) and text != name)]
+    return [key for key in files if word.search(texts[key])] or ([] if config_map.files else files)
 
 
 def _unknown(found: Sequence[ConfigMap], name: str, instead: Callable[[str], str]) -> NotFound:

@@ -8,8 +8,10 @@ from typing import Final
 from bot.core.command import Context
 from bot.core.config_files.changes import ChangedSince
 from bot.core.config_maps import former
-from bot.core.config_maps.config_map import ConfigMap
-from bot.core.config_maps.uses import ConfigUse, config_uses
+from bot.core.config_maps.config_map import ConfigMap, Setting
+from bot.core.config_maps.environment import Source
+from bot.core.config_maps.reach import Reach, find_reaches
+from bot.core.config_maps.uses import config_maps_of, list_containers
 from bot.core.errors import Refused
 from bot.core.ledger import ActionRecord
 from bot.core.masking import hidden
@@ -27,7 +29,8 @@ from bot.core.plan import (
 from bot.core.reply import Note, Tone
 from bot.core.rollouts import change_warnings
 from bot.core.rollouts.config_lookup import read_config_maps
-from bot.core.rollouts.config_readers import in_words, missed_keys, restart_write, to_restart, used_by
+from bot.core.rollouts.config_reach import describe_misses, explain_reaches, read_known_keys
+from bot.core.rollouts.config_readers import in_words, list_readers, missed_keys, restart_write, to_restart, used_by
 from bot.core.workload import Workload
 
 NO_UNDO: Final = Note("There will be no undo: what is replaced looks like a secret and is not stored.", Tone.WARN)
@@ -58,11 +61,12 @@ async def change_config(ctx: Context, texts: Sequence[NewText], summary: str, ef
             f"{in_words(fixed)} is immutable: Kubernetes does not allow changes to it.", hint="Nothing was changed."
         )
     workloads = await ctx.reader.workloads.list(ctx.place.namespace)
-    readers = _readers(workloads, texts)
+    reaches = await trace_texts(ctx, workloads, texts)
+    readers = list_readers(reaches)
     restarted = to_restart(readers) if restart else []
     changed = in_words(list(config_maps))
     secret = await asyncio.to_thread(_any_secret, texts)
-    missed = missed_keys(readers, [text.key for text in texts if text.text is None])
+    missed = missed_keys(list_readers(reaches, declared=True), [text.key for text in texts if text.text is None])
     return Plan(
         summary=summary,
         steps=(*(_write(one, texts) for one in config_maps.values()), *(restart_write(ctx, one) for one in restarted)),
@@ -70,13 +74,12 @@ async def change_config(ctx: Context, texts: Sequence[NewText], summary: str, ef
         follow=tuple(Followed(one.ref) for one in restarted),
         notes=(
             *missed,
-            *used_by(ctx, readers, restarted, list(config_maps)),
+            *explain_reaches(ctx, reaches),
+            *(used_by(ctx, readers, restarted, list(config_maps)) if readers or not reaches else ()),
             *(note for one in restarted for note in change_warnings.held(one, ctx.prefix)),
             *((NO_UNDO,) if secret else ()),
         ),
-        done=f"{in_words([one.name for one in restarted])} restarted {effect}"
-        if restarted
-        else f"{changed} saved {effect}",
+        done=_describe_ending(ctx, reaches, restarted, changed, effect),
         undo="" if secret else THIS_ACTION,
         former=() if secret else await asyncio.to_thread(_former, texts),
     )
@@ -109,22 +112,39 @@ async def take_back(ctx: Context, change: ActionRecord) -> Plan:
     )
 
 
-def _readers(
-    workloads: Sequence[Workload], texts: Sequence[NewText]
-) -> tuple[tuple[Workload, tuple[ConfigUse, ...]], ...]:
-    """Return the workloads that read any of the texts, each with the ways in which it does."""
-    found = [
-        (
-            workload,
-            tuple(
-                use
-                for use in config_uses(workload)
-                if any(use.config_map == text.config_map.name and use.reads(text.key) for text in texts)
-            ),
-        )
-        for workload in workloads
-    ]
-    return tuple((workload, uses) for workload, uses in found if uses)
+async def trace_texts(ctx: Context, workloads: Sequence[Workload], texts: Sequence[NewText]) -> tuple[Reach, ...]:
+    """Return how each text gets into each of the workloads that name its ConfigMap."""
+    known = {Source("configMap", text.config_map.name): set(text.config_map.data) for text in texts}
+    keys = [(Source("configMap", text.config_map.name), text.key) for text in texts]
+    for (source, key), text in zip(keys, texts, strict=True):
+        known[source] = known[source] - {key} if text.text is None else known[source] | {key}
+    names = {source.name for source in known}
+    readers = [workload for workload in workloads if names.intersection(config_maps_of(workload))]
+    containers = [container for workload in readers for container in list_containers(workload)]
+    return find_reaches(readers, keys, await read_known_keys(ctx, containers, known))
+
+
+async def explain_settings(ctx: Context, settings: Sequence[Setting]) -> tuple[Note, ...]:
+    """Say where present settings do not reach the processes of the app that a command names."""
+    keys = [(setting.config_map, setting.file or setting.key) for setting in settings]
+    texts = [NewText(config_map, key, config_map.data.get(key)) for config_map, key in keys]
+    return explain_reaches(ctx, await trace_texts(ctx, ctx.target.workloads if ctx.target else (), texts))
+
+
+def _describe_ending(
+    ctx: Context, reaches: Sequence[Reach], restarted: Sequence[Workload], changed: str, effect: str
+) -> str:
+    """Return the headline of success. It says "restarted with" only if the restarted processes get all of it."""
+    misses = describe_misses(ctx, reaches)
+    names = in_words([workload.name for workload in restarted]) if restarted else ""
+    arrivals = [reach for reach in reaches if reach.workload in restarted]
+    keys = {(reach.source, reach.key) for reach in reaches}
+    whole = len(arrivals) == len(keys) * len(restarted)
+    if restarted and whole and all(reach.uses and not reach.overridden and not reach.fallbacks for reach in arrivals):
+        unread = dict.fromkeys(str(source) for reach in arrivals for source in reach.unread)
+        unless = f", unless {' or '.join(unread)} sets it too" if unread else ""
+        return "; ".join([f"{names} restarted {effect}{unless}", *misses])
+    return "; ".join([f"{changed} saved {effect}", *misses, *([f"{names} restarted"] if restarted else [])])
 
 
 def _write(config_map: ConfigMap, texts: Sequence[NewText]) -> ClusterWrite:

@@ -12,8 +12,9 @@ from bot.core.json_values import JsonValue
 from bot.core.plan import Absent, ClusterWrite, Followed, PatchType, Plan, Risk, Verb, same
 from bot.core.reply import Note
 from bot.core.rollouts import change_warnings
-from bot.core.rollouts.config_change import NewText
+from bot.core.rollouts.config_change import NewText, trace_texts
 from bot.core.rollouts.config_lookup import read_config_maps
+from bot.core.rollouts.config_reach import explain_reaches
 
 _NUMBER: Final = re.compile(r"-(\d{1,6})$")
 _TRIED: Final = 20
@@ -60,6 +61,7 @@ async def copy_config(ctx: Context, source: ConfigMap, name: str, texts: Sequenc
         follow=tuple(Followed(one.ref) for one in workloads),
         notes=(
             Note(f"{reads} {source.name} stays as it is."),
+            *explain_reaches(ctx, await trace_texts(ctx, workloads, texts)),
             *(note for one in workloads for note in change_warnings.owned(one)),
             *(note for one in workloads for note in change_warnings.held(one, ctx.prefix)),
         ),

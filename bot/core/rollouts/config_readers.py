@@ -5,10 +5,11 @@ from datetime import UTC
 from typing import Final, TypeAlias
 
 from bot.core.command import Context
+from bot.core.config_maps.reach import Reach
 from bot.core.config_maps.uses import ConfigUse
 from bot.core.json_values import Json
 from bot.core.objects.revisions import RESTARTED_AT
-from bot.core.plan import ClusterWrite, PatchType, Verb, same
+from bot.core.plan import ClusterWrite, ObjectRef, PatchType, Verb, same
 from bot.core.reply import Note, Tone
 from bot.core.workload import Workload
 
@@ -16,6 +17,15 @@ Readers: TypeAlias = Sequence[tuple[Workload, tuple[ConfigUse, ...]]]
 """Workloads, each with the ways in which it reads what changes."""
 
 _STAMP: Final = f'spec.template.metadata.annotations."{RESTARTED_AT}"'
+
+
+def list_readers(reaches: Sequence[Reach], *, declared: bool = False) -> Readers:
+    """Return the workloads whose processes get any of the keys; with `declared`, all that name their sources."""
+    workloads = {reach.workload.ref: reach.workload for reach in reaches}
+    uses: dict[ObjectRef, list[ConfigUse]] = {ref: [] for ref in workloads}
+    for reach in reaches:
+        uses[reach.workload.ref] += reach.declared if declared else reach.uses
+    return [(workloads[ref], tuple(found)) for ref, found in uses.items() if found]
 
 
 def to_restart(readers: Readers) -> list[Workload]:
@@ -59,12 +69,14 @@ def used_by(
 
 def missed_keys(readers: Readers, removed: Sequence[str]) -> tuple[Note, ...]:
     """Warn of workloads that name a key which is removed."""
-    return tuple(
-        Note(f"{workload.label} names the key `{key}`: its new pods will not start without it.", Tone.WARN)
-        for workload, uses in readers
-        for key in removed
-        if any(use.needs(key) for use in uses)
-    )
+    notes = []
+    for workload, uses in readers:
+        for key in removed:
+            if any(use.needs(key) for use in uses):
+                notes.append(f"{workload.label} names the key `{key}`: its new pods will not start without it.")
+            elif any(key in (use.mounted or ()) for use in uses):
+                notes.append(f"{workload.label} mounts `{key}` by subPath: its new pods may not start without it.")
+    return tuple(Note(note, Tone.WARN) for note in notes)
 
 
 def in_words(names: Sequence[str]) -> str:

@@ -55,13 +55,14 @@ def contents(data: Mapping[str, str]) -> Iterator[Part]:
     """Yield the texts of a ConfigMap, long ones cut, and what looks like a password hidden."""
     left = _ALL_CHARACTERS
     for key, value in data.items():
-        start = value[: min(_CHARACTERS, left)].splitlines()[:_LINES]
+        start = "".join(value[: min(_CHARACTERS, left)].splitlines(keepends=True)[:_LINES])
         if not start:
             continue
-        shown = "\n".join(start)
+        shown = "\n".join(start.splitlines())
         left -= len(shown)
-        whole = len(shown) >= len(value.rstrip("\n"))
-        cut = "" if whole else f"The first {size(len(shown.encode()))} of {size(len(value.encode()))}."
+        whole = len(start) >= len(value.rstrip("\r\n"))
+        count = len(start.rstrip("\r\n").encode())
+        cut = "" if whole else f"The first {size(count)} of {size(len(value.encode()))}."
         yield Code(hidden_value(key, shown), title=key, cut=cut)
 
 

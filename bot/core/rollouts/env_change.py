@@ -1,0 +1,155 @@
+"""Set and remove variables of one container as `kubectl set env` does, and say what its process will see."""
+
+import re
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
+from typing import Final
+
+from bot.core.command import Context
+from bot.core.config_maps.environment import KnownKeys, find_open_references, find_providers
+from bot.core.json_values import Json, items, mapping, text
+from bot.core.plan import ClusterWrite, PatchType, Plan, Verb, same
+from bot.core.reply import Note, Tone
+from bot.core.rollouts.config_reach import read_known_keys
+from bot.core.rollouts.config_readers import in_words
+from bot.core.rollouts.container_change import change_container
+from bot.core.rollouts.deploy_targets import DeployTarget
+from bot.core.text.suggest import listed
+from bot.core.text.tokenizer import short
+
+# The kubelet adds these for each Service of the namespace (pkg/kubelet/envvars).
+_OF_SERVICE: Final = re.compile(r"\w+_(?:SERVICE_HOST|SERVICE_PORT(?:_\w+)?|PORT(?:_\d+_(?:TCP|UDP|SCTP)\w*)?)")
+
+
+def read_container(target: DeployTarget) -> Json:
+    """Return the container as its workload's manifest has it."""
+    return mapping(target.workload.manifest, _locate_container(target))
+
+
+def name_container(target: DeployTarget, app: str) -> str:
+    """Return the name of the app, with the container where its pods have several."""
+    return f"{app} (container {target.container.name})" if len(target.workload.containers) > 1 else app
+
+
+def is_set(target: DeployTarget, name: str, value: str) -> bool:
+    """Tell whether a container has exactly one entry for a variable, with this value."""
+    entries = [variable for variable in items(read_container(target), "env") if variable.get("name") == name]
+    return [(text(variable, "value"), "valueFrom" in variable) for variable in entries] == [(value, False)]
+
+
+async def change_variables(ctx: Context, target: DeployTarget, values: Mapping[str, str | None], app: str) -> Plan:
+    """Return the plan that gives variables these values. None removes one; a plan either sets or removes."""
+    before = read_container(target)
+    variables, operations = _edit_variables(items(before, "env"), values)
+    after = {**before, "env": variables}
+    opened = [
+        (holder, name) for holder, name in dict.fromkeys(find_open_references(after)) if {holder, name} & set(values)
+    ]
+    removed = [name for name, value in values.items() if value is None]
+    known = await read_known_keys(ctx, [after], {}) if opened or removed else {}
+    notes = (
+        *_explain_containers(target, values),
+        *(note for holder, name in opened for note in _explain_reference(after, holder, name, known)),
+        *(note for name in removed for note in _explain_removal(after, name, known)),
+        *(
+            Note(f"Kubernetes reads each `$$` in `{name}` as one `$`. To keep both, write `$$$$`.", Tone.WARN)
+            for name, value in values.items()
+            if value and "$$" in value
+        ),
+    )
+    names = listed(list(values))
+    subject = name_container(target, app)
+    if not removed:
+        pairs = ", ".join(f"{name}={short(value or '')}" for name, value in values.items())
+        summary, done = f"Set {names} of {subject}", f"{subject} runs with {pairs}"
+    else:
+        providers = [find_providers(after, name, known) for name in removed]
+        inherited = any(provider for provider, _ in providers)
+        unread = list(dict.fromkeys(str(source) for _, sources in providers for source in sources))
+        summary, done = f"Remove {names} from {subject}", f"{subject} runs without {names}"
+        if inherited:
+            done = f"{subject} no longer sets {names} in its own `env`"
+        elif unread:
+            done += f", unless {' or '.join(unread)} sets it too"
+    plan = change_container(ctx, target, {}, summary, done, notes)
+    return replace(plan, steps=(_write_variables(target, operations),))
+
+
+def _edit_variables(present: Sequence[Json], values: Mapping[str, str | None]) -> tuple[list[Json], list[Json]]:
+    """Return the new `env`, and the operations of a JSON patch of the container that make it.
+
+    As kubectl's `updateEnv`: a variable keeps its first place and loses its other entries, and new ones come last.
+    """
+    variables: list[Json] = []
+    operations: list[Json] = [] if present else [{"op": "add", "path": "/env", "value": []}]
+    pending: dict[str, Json] = {
+        name: {"name": name, "value": value} for name, value in values.items() if value is not None
+    }
+    for variable in present:
+        name, path = text(variable, "name"), f"/env/{len(variables)}"
+        if name not in values:
+            variables.append(variable)
+        elif name in pending:
+            variables.append(pending.pop(name))
+            operations.append({"op": "replace", "path": path, "value": variables[-1]})
+        else:
+            operations.append({"op": "remove", "path": path})
+    operations += [{"op": "add", "path": "/env/-", "value": variable} for variable in pending.values()]
+    return [*variables, *pending.values()], operations
+
+
+def _write_variables(target: DeployTarget, operations: Sequence[Json]) -> ClusterWrite:
+    """Return a JSON patch: a strategic one puts new variables first, and cannot tell entries of one name apart."""
+    workload = target.workload
+    names = [container.name for container in workload.containers if container.init == target.container.init]
+    pointer = f"/spec/template/spec/{target.list_name}/{names.index(target.container.name)}"
+    guarded: list[Json] = [{"op": "test", "path": "/name", "value": target.container.name}, *operations]
+    body: Json = {"operations": [{**operation, "path": f"{pointer}{operation['path']}"} for operation in guarded]}
+    expects = same(workload.uid, workload.manifest, f"{_locate_container(target)}.env")
+    return ClusterWrite(workload.ref, Verb.PATCH, body, PatchType.JSON, expects)
+
+
+def _locate_container(target: DeployTarget) -> str:
+    return f"spec.template.spec.{target.list_name}[name={target.container.name}]"
+
+
+def find_setters(target: DeployTarget, names: Sequence[str]) -> list[str]:
+    """Return the other containers of the workload whose `env` has one of these variables."""
+    return [
+        container.name
+        for container in target.workload.containers
+        if container != target.container
+        and any(
+            variable.get("name") in names
+            for variable in items(read_container(DeployTarget(target.workload, container)), "env")
+        )
+    ]
+
+
+def _explain_containers(target: DeployTarget, values: Mapping[str, str | None]) -> Iterator[Note]:
+    if others := [container.name for container in target.workload.containers if container != target.container]:
+        yield Note(f"Only container {target.container.name} changes, not {in_words(others)}. `-c` chooses another.")
+    for name in values:
+        for setter in find_setters(target, [name]):
+            yield Note(f"Container {setter} keeps its own `{name}`.")
+
+
+def _explain_reference(container: Json, holder: str, name: str, known: KnownKeys) -> Iterator[Note]:
+    provider, unread = find_providers(container, name, known)
+    if provider or name in ("KUBERNETES_SERVICE_HOST", "KUBERNETES_SERVICE_PORT"):
+        return
+    where = f"`{holder}`" if holder else "the container's command"
+    candidates = [*map(str, unread), *(["a Service"] if _OF_SERVICE.fullmatch(name) else [])]
+    unless = f", unless {' or '.join(candidates)} sets it" if candidates else ""
+    if name == holder:
+        why = "A variable cannot refer to itself."
+    elif any(variable.get("name") == name for variable in items(container, "env")):
+        why = f"`{name}` comes after it, and only earlier variables count. Unset {where} and set it again to move it."
+    else:
+        why = "The container's `env` has no such variable, and those of the image do not count."
+    yield Note(f"`$({short(name)})` in {where} will not be expanded{unless}. {why}", Tone.WARN)
+
+
+def _explain_removal(container: Json, name: str, known: KnownKeys) -> Iterator[Note]:
+    if provider := find_providers(container, name, known)[0]:
+        yield Note(f"The container still gets `{name}`, now through `envFrom`: {provider} has it.", Tone.WARN)
