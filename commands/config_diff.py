@@ -55,7 +55,8 @@ async def config_diff(ctx: Context, args: ConfigDiffArgs) -> Reply:
 def _told(ctx: Context, action: ActionRecord) -> Iterator[Part]:
     yield Note(f"@{action.actor.name} {ago(action.ran, ctx.now)}: {action.summary}")
     for change in action.former:
-        lines = [line for field in change.fields for line in _lines(field.path, field.before, field.after)]
+        fields = [field for field in change.fields if field.path.startswith("data.")]
+        lines = [line for field in fields for line in _lines(field.path, field.before, field.after)]
         if lines:
             yield Diff(str(change.ref), tuple(lines))
 

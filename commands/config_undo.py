@@ -11,6 +11,7 @@ from bot.core.config_maps.config_map import ConfigMap
 from bot.core.errors import Choice, Refused
 from bot.core.json_values import time
 from bot.core.ledger import ActionRecord
+from bot.core.manifests.undo import plan_undo
 from bot.core.objects.managed_fields import CONTROLLERS, OURSELVES, FieldsEdit, edits
 from bot.core.plan import Plan, Risk, TakenBack
 from bot.core.reply import Button, Buttons, Reply, Tone
@@ -75,6 +76,8 @@ async def _back(ctx: Context, change: ActionRecord) -> Plan:
         raise Refused(
             f"{change.summary}: what was there before is not stored.", hint="Nothing was changed. It may hold a secret."
         )
+    if "apply" in (change.command, change.makes):  # it stored more than keys
+        return await plan_undo(ctx, change)
     return replace(await take_back(ctx, change), takes_back=TakenBack(change.id, change.makes or change.command))
 
 

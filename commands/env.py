@@ -14,7 +14,6 @@ from bot.core.masking import hidden, hidden_value, secretive
 from bot.core.plan import Plan, Risk
 from bot.core.reply import Note, Reply, Table
 from bot.core.rights import CHANGE_PODS, FIND
-from bot.core.rollouts.config_assignments import refuse_repeats
 from bot.core.rollouts.config_reach import read_known_keys
 from bot.core.rollouts.container_change import container_meant
 from bot.core.rollouts.deploy_targets import DeployTarget
@@ -80,9 +79,7 @@ async def env_get(ctx: Context, args: EnvGetArgs) -> Reply:
     examples=("env set myapp LOG_LEVEL=debug", "env set myapp LOG_LEVEL=info CACHE=on --reason 'too much log'"),
 )
 async def env_set(ctx: Context, args: EnvSetArgs) -> Plan:
-    pairs = [_pair(word) for word in args.variables]
-    refuse_repeats(pairs)
-    wanted = dict(pairs)
+    wanted = dict(_pair(word) for word in args.variables)
     target = _meant(ctx, "set", args.container, args.variables)
     changed = {name: value for name, value in wanted.items() if not is_set(target, name, value)}
     if not changed:

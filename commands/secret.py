@@ -11,13 +11,13 @@ from bot.core.config_maps.former import data_path
 from bot.core.config_maps.reach import find_reaches
 from bot.core.config_maps.uses import config_uses
 from bot.core.errors import Choice, NotFound, Refused
-from bot.core.json_values import Json, items, mapping, text, words
+from bot.core.json_values import Json, mapping, text, words
 from bot.core.listing import counted, listing
 from bot.core.masking import copies
 from bot.core.objects.diff import bare
 from bot.core.objects.managed_fields import OURSELVES, tool
 from bot.core.objects.secret_keys import SECRETS, SecretKeys, read_secret_keys
-from bot.core.parsing.object_args import ObjectName
+from bot.core.parsing.kind_words import SecretName
 from bot.core.plan import (
     ACTION_ID,
     Absent,
@@ -44,7 +44,7 @@ _PLACEHOLDER: Final = "e30="
 class SecretKeysArgs(PlaceArgs):
     """List the keys of a Secret, without their values."""
 
-    name: Annotated[ObjectName, Arg(help="the Secret", metavar="secret")]
+    name: Annotated[SecretName, Arg(help="the Secret", metavar="secret")]
 
 
 class SecretSetArgs(ChangeArgs, SecretKeysArgs):
@@ -172,11 +172,8 @@ def _patch(ref: ObjectRef, secret: SecretKeys, key: str, value: str | None) -> C
 
 
 def _other_writers(secret: SecretKeys) -> list[Note]:
-    owners = items(secret.manifest, "metadata.ownerReferences")
-    said = [f"{text(one, 'kind')} `{text(one, 'name')}` owns this Secret and may revert the change." for one in owners]
     copied = filter(copies, mapping(secret.manifest, "metadata.annotations"))
-    said += [f"The annotation `{name}` keeps a copy of the old values." for name in copied]
-    return [Note(sentence, Tone.WARN) for sentence in said]
+    return [Note(f"The annotation `{name}` keeps a copy of the old values.", Tone.WARN) for name in copied]
 
 
 def _ref(ctx: Context, args: SecretKeysArgs) -> ObjectRef:

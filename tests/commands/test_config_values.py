@@ -3,6 +3,8 @@
 import pytest
 from rigs.config_maps import data, make
 
+from bot.core.config_files.editor import find
+
 FLUENT_BIT = "[OUTPUT]\n    Name         es\n    Host         ${SEARCH_HOST}\n    Retry_Limit  5\n"
 
 
@@ -93,3 +95,22 @@ async def test_files_that_config_get_has_no_room_for_are_named(bot, world):
     make(world, "many", {f"{letter}.txt": "x" * 900 + "\n" for letter in "abcdefghi"})
 
     assert "Not shown, for lack of room: `i.txt`." in (await bot.says("config get many")).text
+
+
+@pytest.mark.parametrize("value", ["Thanks.", "why?!", ' a "b" ', "$HOME #1", "C:\\new\\", '["a","b"]', "`x`", "a: b"])
+async def test_a_value_is_stored_as_typed_in_a_key_and_in_each_format(bot, world, value):
+    files = {
+        "a.yaml": "y1: x\n",
+        "a.json": '{"j": "x"}',
+        "a.toml": 't = "x"\n',
+        "a.env": "E=x\n",
+        "a.properties": "p=x\n",
+    }
+    make(world, "texts", {"KEY": "x", **files})
+    names = ("y1", "j", "t", "E", "p")
+
+    await bot.says("config set texts " + " ".join(f"{name}='{value}'" for name in ("KEY", *names)))
+
+    stored = data(world, "texts")
+    read_back = [find(file, stored[file], name).value for file, name in zip(files, names, strict=True)]
+    assert [stored["KEY"], *read_back] == [value] * 6

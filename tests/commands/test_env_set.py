@@ -3,6 +3,9 @@
 import pytest
 from rigs.config_maps import make, make_reader, variables
 
+from bot.core.errors import Forbidden
+from bot.core.rollouts import config_reach
+
 DATABASE = variables("HOST=db", "URL=pg://$(HOST)/a", "MODE=on")
 
 
@@ -80,9 +83,22 @@ async def test_env_shows_a_repeated_variable_sets_it_once_and_undoes_that(bot, w
     assert read_variables(world) == repeated
 
 
-async def test_env_changes_nothing_for_an_empty_value_that_is_there_or_for_two_values(bot, world):
+async def test_env_changes_nothing_for_an_empty_value_that_is_there(bot, world):
     make_reader(world, "orders", {"env": [{"name": "A"}]})
 
     assert "already has" in (await bot.says("env set orders A=")).text
-    assert "gives `B` two different values" in (await bot.says("env set orders B=1 B=2")).text
     assert read_variables(world) == [{"name": "A"}]
+
+
+async def test_env_hedges_where_the_cluster_forbids_reading_a_config_map(bot, world, monkeypatch):
+    make(world, "colors", {"COLOR": "blue"})
+    make_reader(world, "orders", {"envFrom": [{"configMapRef": {"name": "colors"}}]})
+
+    async def forbid(*_):
+        raise Forbidden("The cluster does not let you get configmaps.")
+
+    monkeypatch.setattr(config_reach, "read_config_maps", forbid)
+    answer = await bot.says("env set orders A=$(COLOR)")
+
+    assert "will not be expanded, unless ConfigMap colors sets it." in answer.text
+    assert read_variables(world) == variables("A=$(COLOR)")

@@ -34,14 +34,6 @@ def read_pair(word: str) -> tuple[str, str]:
     return name, value
 
 
-def refuse_repeats(pairs: Sequence[tuple[str, str]]) -> None:
-    """Raise Refused if a line gives one name two values."""
-    values: dict[str, str] = {}
-    for name, value in pairs:
-        if values.setdefault(name, value) != value:
-            raise Refused(f"The line gives `{name}` two different values.", hint="Keep one. Nothing was changed.")
-
-
 def described(words: Sequence[str]) -> str:
     """Return assignments for a sentence: only the setting's own name, and long values cut."""
     pairs = [word.partition("=") for word in words]
@@ -61,7 +53,7 @@ def assigned(
     `workloads` are those of the app that is named, and `place` are the options that say where it is.
     """
     edits = TextEdits()
-    written: list[tuple[str, str]] = []
+    written: dict[str, str] = {}
     for word in words:
         name, value = read_pair(word)
 
@@ -79,8 +71,10 @@ def assigned(
                 hint=f"Did you mean `{stored}`?",
                 choices=[Choice(f"Set it to {stored}", instead(name, value=stored))],
             )
-        written.append((setting.address, value))
-    refuse_repeats(written)
+        if written.setdefault(setting.address, value) != value:
+            raise Refused(
+                f"The line gives `{setting.key}` two different values.", hint="Keep one. Nothing was changed."
+            )
     return tuple(NewText(*each) for each in edits.changed())
 
 

@@ -62,7 +62,6 @@ async def copy_config(ctx: Context, source: ConfigMap, name: str, texts: Sequenc
         notes=(
             Note(f"{reads} {source.name} stays as it is."),
             *explain_reaches(ctx, await trace_texts(ctx, workloads, texts)),
-            *(note for one in workloads for note in change_warnings.owned(one)),
             *(note for one in workloads for note in change_warnings.held(one, ctx.prefix)),
         ),
         done=f"{labels} reads {name}" if labels else f"{name} was created",
