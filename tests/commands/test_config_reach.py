@@ -25,7 +25,11 @@ def config_maps(world):
 
 
 MISSES = {
-    "own env": (OVERRIDDEN, {}, "deploy/orders sets `LEVEL=warn` in its own `env`, which overrides settings."),
+    "own env": (
+        OVERRIDDEN,
+        {},
+        "deploy/orders sets `LEVEL=warn` in its own `env`, which overrides ConfigMap settings.",
+    ),
     "own env from elsewhere": ({"envFrom": [SETTINGS], "env": [from_key("later", "LEVEL")]}, {}, "in its own `env`"),
     "later entry": ({"env": [from_key("settings", "LEVEL"), *variables("LEVEL=warn")]}, {}, "sets `LEVEL=warn`"),
     "later envFrom": ({"envFrom": [SETTINGS, LATER]}, {}, "gets `LEVEL` from ConfigMap later, which comes later"),

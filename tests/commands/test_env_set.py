@@ -3,7 +3,7 @@
 import pytest
 from rigs.config_maps import make, make_reader, variables
 
-from bot.core.errors import Forbidden
+from bot.core.errors import Forbidden, Judge
 from bot.core.rollouts import config_reach
 
 DATABASE = variables("HOST=db", "URL=pg://$(HOST)/a", "MODE=on")
@@ -95,7 +95,7 @@ async def test_env_hedges_where_the_cluster_forbids_reading_a_config_map(bot, wo
     make_reader(world, "orders", {"envFrom": [{"configMapRef": {"name": "colors"}}]})
 
     async def forbid(*_):
-        raise Forbidden("The cluster does not let you get configmaps.")
+        raise Forbidden("The cluster does not let you get configmaps.", judge=Judge.CLUSTER)
 
     monkeypatch.setattr(config_reach, "read_config_maps", forbid)
     answer = await bot.says("env set orders A=$(COLOR)")

@@ -87,10 +87,10 @@ def _explain_variables(ctx: Context, reach: Reach) -> Iterator[Note]:
 def _explain_override(ctx: Context, reach: Reach, container: str, trace: Trace) -> str:
     winner = trace.overridden_by
     if isinstance(winner, Source):
-        return f"gets `{reach.key}` from {winner}, which comes later in `envFrom` and overrides {reach.source.name}."
+        return f"gets `{reach.key}` from {winner}, which comes later in `envFrom` and overrides {reach.source}."
     name = text(winner, "name")
     value = "" if text(winner, "value") == "" else f"={short(hidden_value(name, text(winner, 'value')))}"
-    sets = f"sets `{name}{value}` in its own `env`, which overrides {reach.source.name}."
+    sets = f"sets `{name}{value}` in its own `env`, which overrides {reach.source}."
     if any(use.container == container and reach.key in use.keys for use in reach.declared):
         return sets  # `env unset` would also remove the entry that names the key
     chosen = f" -c {container}" if len(reach.traces) > 1 else ""
