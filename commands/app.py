@@ -31,6 +31,7 @@ from bot.core.rollouts.app_state import (
     versions,
 )
 from bot.core.rollouts.change_warnings import held
+from bot.core.rollouts.exact_undo import find_named_revision, write_serving_line
 from bot.core.rollouts.messages import cause_parts
 from bot.core.rollouts.recent_changes import undo_line
 from bot.core.rollouts.snapshot import RolloutSnapshot, take_snapshot
@@ -122,7 +123,7 @@ async def card(ctx: Context, args: AppCardArgs) -> Reply:
     how = app_health(app, stuck)
     explained = {sight.cause.fault.pod for sight in sights.values() if sight.cause}
     warning = () if stuck else _warning(ctx, how, [event for event in events if event.name not in explained])
-    buttons = _buttons(ctx, args, how, change)
+    buttons = _buttons(ctx, args, how, change, [snapshot for snapshot in sights.values() if snapshot.serving])
     parts = (facts, *_workloads(app, stuck), *_words(ctx, app, sights), *warning, *reads.notes, buttons)
     # Of several workloads the headline is about the one in trouble.
     told = app if how.fine else App(app.name, app.place, (_worst(app, stuck),))
@@ -271,7 +272,9 @@ def _warning(ctx: Context, how: Health, warnings: Sequence[Event]) -> tuple[Part
     return (Note(text, Tone.PLAIN if how.fine else Tone.WARN),)
 
 
-def _buttons(ctx: Context, args: AppCardArgs, how: Health, change: LastChange | None) -> Buttons:
+def _buttons(
+    ctx: Context, args: AppCardArgs, how: Health, change: LastChange | None, serving: Sequence[RolloutSnapshot]
+) -> Buttons:
     at = ctx.at()
     paused = [workload for workload in ctx.app.workloads if workload.paused]
     return Buttons(
@@ -279,16 +282,23 @@ def _buttons(ctx: Context, args: AppCardArgs, how: Health, change: LastChange | 
             Button("Deploy…", f"deploy {args.app} {at}"),
             Button("Logs", f"logs {args.app} {at}"),
             *(Button("Resume", f"rollout resume {workload.label} {at}") for workload in paused[:1]),
-            *(() if paused else (_undo(ctx, args, how, change),)),
+            *(() if paused else (_undo(ctx, args, how, change, serving),)),
             Button("Status", f"status {args.app} {at}"),
         )
     )
 
 
-def _undo(ctx: Context, args: AppCardArgs, how: Health, change: LastChange | None) -> Button:
-    """Return the Undo button for the card's change. For a healthy app it asks for confirmation."""
+def _undo(
+    ctx: Context, args: AppCardArgs, how: Health, change: LastChange | None, serving: Sequence[RolloutSnapshot]
+) -> Button:
+    """Return the Undo button: to the version that still serves, else for the card's change.
+
+    For a healthy app it asks for confirmation.
+    """
     action = change.action if change else None
     ask = f"Put {args.app} in {ctx.place} back to the version before?"
+    if any(map(find_named_revision, serving)):
+        return Button("Undo", write_serving_line(str(args.app), serving, ctx.at()), ask=ask if how.fine else "")
     if change and action and action.former:
         ask = f"Take back what {change.who} did: {change.what}?"
     return Button("Undo", undo_line(str(args.app), action, ctx.at()), ask=ask if how.fine else "")

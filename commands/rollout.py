@@ -18,7 +18,8 @@ from bot.core.rollouts.deploy_targets import only
 from bot.core.rollouts.rollback import no_history, not_paused, restore, wait_until_observed
 from bot.core.rollouts.status import status
 from bot.core.rollouts.undo_target import previous
-from bot.core.rollouts.version_undo import WayBack, taken_back, version_title, workload_history
+from bot.core.rollouts.undo_workloads import current_outcomes, workload_history
+from bot.core.rollouts.version_undo import WayBack, taken_back, version_title
 from bot.core.workload import Kind, Revision, Workload
 
 _STAMP: Final = f'spec.template.metadata.annotations."{RESTARTED_AT}"'
@@ -70,7 +71,7 @@ async def rollout_undo(ctx: Context, args: RolloutUndoArgs) -> Plan:
         )
     way = WayBack(history, target)
     version, stands = version_title(way), current(workload, history.revisions)
-    fate = last_fate(history.fates, target.name)
+    fate = last_fate(current_outcomes(history), target.name)
     bad = fate is not None and not fate.fate.good
     return Plan(
         summary=f"Undo {args.app} to {version}",

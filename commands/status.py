@@ -12,6 +12,7 @@ from bot.core.rights import FIND, PODS, REVISIONS
 from bot.core.rollouts import change_warnings
 from bot.core.rollouts.app_state import version
 from bot.core.rollouts.diagnosis import Cause
+from bot.core.rollouts.exact_undo import write_serving_line
 from bot.core.rollouts.messages import cause_parts
 from bot.core.rollouts.snapshot import RolloutSnapshot, examine
 from bot.core.rollouts.status import status
@@ -49,7 +50,7 @@ async def rollout_status(ctx: Context, args: StatusArgs) -> Reply:
     return Reply(
         headline,
         max(map(_tone, sights), key=_BY_GRAVITY.index),
-        (*parts, *reads.notes, _buttons(ctx, args)),
+        (*parts, *reads.notes, _buttons(ctx, args, sights)),
         str(ctx.place),
     )
 
@@ -89,12 +90,15 @@ def _parts(ctx: Context, sight: RolloutSnapshot, before: Sequence[RolloutSnapsho
     return parts
 
 
-def _buttons(ctx: Context, args: StatusArgs) -> Buttons:
+def _buttons(ctx: Context, args: StatusArgs, snapshots: Sequence[RolloutSnapshot]) -> Buttons:
     """Offer Undo, and Pause or Resume for unfinished Deployments. A healthy app gets only informational buttons."""
     at = ctx.at()
-    moving = [workload for workload in ctx.app.workloads if not status(workload).rolled_out]
+    unfinished = [snapshot for snapshot in snapshots if not status(snapshot.workload).rolled_out]
+    moving = [snapshot.workload for snapshot in unfinished]
     paused = any(workload.paused for workload in moving)  # not to be rolled back before it is resumed
-    found = [Button("Undo", f"undo {args.app} {at}")] if moving and not paused else []
+    # A workload that merely lacks pods does not go back together with one whose rollout is unfinished.
+    shown = [snapshot for snapshot in unfinished if snapshot.serving] or unfinished
+    found = [Button("Undo", write_serving_line(str(args.app), shown, at))] if moving and not paused else []
     for workload in moving:
         if workload.kind is Kind.DEPLOYMENT:
             word = "Resume" if workload.paused else "Pause"

@@ -5,7 +5,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import Annotated, Self
 
-from pydantic import model_validator
+from pydantic import field_validator, model_validator
 
 from bot.core.args import AppRef, Arg, ChangeArgs, Opt, PlaceArgs
 from bot.core.command import Action, Context, action
@@ -13,20 +13,35 @@ from bot.core.errors import Choice, Refused, SteersmanError, UsageError
 from bot.core.image import version_of
 from bot.core.ledger import ActionRecord
 from bot.core.objects.managed_fields import FieldsEdit, describe_fields
+from bot.core.objects.revisions import matches, same_version
 from bot.core.plan import Plan, Risk, TakenBack
 from bot.core.reply import Button, Buttons, Reply, Style, Text, Tone
 from bot.core.rights import CHANGE_PODS
 from bot.core.rollouts.app_state import main_container
+from bot.core.rollouts.exact_undo import ExactUndo
 from bot.core.rollouts.own_change import find_own_change, offer_own_change
 from bot.core.rollouts.recent_changes import WorkloadHistory, is_undo, newest_values
 from bot.core.rollouts.rollback import wait_until_observed
+from bot.core.rollouts.serving import (
+    ServingByUid,
+    add_companions,
+    check_newest,
+    find_unfinished,
+    ignore_restarts,
+    is_only_restarting,
+    read_serving,
+)
+from bot.core.rollouts.undo_target import UndoTarget
+from bot.core.rollouts.undo_workloads import choose_target, last_moved, workload_history
 from bot.core.rollouts.version_undo import (
-    last_moved,
+    WayBack,
     line_from,
-    to_last_good,
+    line_to,
+    plan_way_back,
     to_version,
     undone_already,
-    workload_history,
+    version_title,
+    write_exact_line,
 )
 from bot.core.text.durations import ago
 from bot.core.workload import Workload
@@ -38,15 +53,30 @@ class UndoArgs(ChangeArgs, PlaceArgs):
     app: Annotated[AppRef | None, Arg(help="app, or deploy/…, sts/…, ds/…", metavar="app")] = None
     to: Annotated[str, Opt("--to", help="go back to this version", metavar="v1")] = ""
     from_version: Annotated[str, Opt("--from", help="refuse unless this version runs now", metavar="v2")] = ""
-    change: Annotated[str, Opt(help="take back exactly this action, by its id", metavar="id")] = ""
-    mine: Annotated[bool, Opt(help="only your own newest change; needs no app")] = False
+    change: Annotated[
+        str, Opt(help="take back exactly this action, by its id", metavar="id", excludes=("to", "from_version"))
+    ] = ""
+    mine: Annotated[
+        bool, Opt(help="only your own newest change; needs no app", excludes=("to", "from_version", "change"))
+    ] = False
+    exactly: Annotated[
+        tuple[str, ...],
+        Opt(
+            help="the revisions to leave and to return to; Undo sets it",
+            metavar="id",
+            excludes=("to", "from_version", "change", "mine"),
+        ),
+    ] = ()
+
+    @field_validator("exactly")
+    @classmethod
+    def _check_exactly(cls, texts: tuple[str, ...]) -> tuple[str, ...]:
+        return tuple(str(ExactUndo.parse(text)) for text in texts)
 
     @model_validator(mode="after")
-    def _check_combination(self) -> Self:
+    def _check_app(self) -> Self:
         if self.app is None and not self.mine:
             raise UsageError("`undo` needs <app>.", field="app")
-        if self.mine and (self.to or self.from_version or self.change):
-            raise UsageError("`--mine` cannot be combined with `--to`, `--from` or `--change`.", field="mine")
         return self
 
 
@@ -63,27 +93,98 @@ async def undo(ctx: Context, args: UndoArgs) -> Plan | Reply:
         return await offer_own_change(ctx, here=bool(args.where))
     again = f"undo {args.app}{' --mine' if args.mine else ''} {ctx.at()}"
     histories = await asyncio.gather(*(_history(ctx, workload, again) for workload in ctx.app.workloads))
-    if args.mine and not (own := find_own_change(ctx, str(args.app), histories)).takes_back:
-        return await _take_back(ctx, args, own, histories)
+    found = await asyncio.gather(*(read_serving(ctx, history) for history in histories))
+    serving = {history.workload.uid: pods for history, pods in zip(histories, found, strict=True)}
+    app, versions = str(args.app), ignore_restarts(histories, serving)
+    if args.exactly and (exact := _plan_exact(ctx, args, histories, serving)):
+        return exact
+    if args.mine and not (own := find_own_change(ctx, app, histories)).takes_back:
+        return await _take_back(ctx, args, own, histories, versions)
     if args.change:
-        return await _take_back(ctx, args, await ctx.ledger.action(args.change), histories)
+        return await _take_back(ctx, args, await ctx.ledger.action(args.change), histories, versions)
     if args.to:
-        return to_version(ctx, str(args.app), histories, args.to)
+        if args.from_version:  # `undo myapp from v2 to v1`
+            _still_runs(ctx, args, [history.workload for history in histories])
+        return to_version(ctx, app, histories, args.to, versions)
     if args.from_version:
         moved = _moved(ctx, histories)
         for history in moved:
-            _still_runs(ctx, args, history.workload)
-        return to_last_good(ctx, str(args.app), moved)
-    match newest_values(histories):
+            _still_runs(ctx, args, [history.workload])
+        return plan_way_back(ctx, app, moved, versions)
+    return await _undo_newest(ctx, args, histories, serving)
+
+
+async def _undo_newest(
+    ctx: Context, args: UndoArgs, histories: Sequence[WorkloadHistory], serving: ServingByUid
+) -> Plan | Reply:
+    """Take back an unfinished rollout if there is one, else the newest change."""
+    app, newest = str(args.app), newest_values(histories)
+    if unfinished := find_unfinished(histories, serving):
+        moved = add_companions(unfinished, histories, serving)
+        if isinstance(newest, ActionRecord) and _restarts_for(newest, unfinished, serving):
+            # The earlier pod template would read the new configuration too.
+            restart = Button("Undo only the restart", write_exact_line(ctx, app, moved, serving))
+            return await _values(ctx, args, newest, histories, restart, "only the restart")
+        check_newest(ctx, moved, histories)
+        return plan_way_back(ctx, app, moved, serving)
+    serving = ignore_restarts(histories, serving)
+    match newest:
         case ActionRecord() as change:
-            return await _values(ctx, args, change, histories)
+            return await _values(ctx, args, change, histories, _to_version(ctx, args, histories, serving))
         case FieldsEdit() as edit:
-            return _unknown_before(ctx, args, edit, histories)
+            return _unknown_before(ctx, args, edit, _to_version(ctx, args, histories, serving))
         case None:
-            moved = _moved(ctx, histories)
-            if all(history.rolled_back_by for history in moved):
-                return undone_already(ctx, str(args.app), moved, ago(moved[0].since, ctx.now))
-            return to_last_good(ctx, str(args.app), moved)
+            last = _moved(ctx, histories)
+            if all(history.rolled_back_by for history in last):
+                return undone_already(ctx, app, last, ago(last[0].since, ctx.now))
+            return plan_way_back(ctx, app, last, serving)
+
+
+def _restarts_for(change: ActionRecord, unfinished: Sequence[WorkloadHistory], serving: ServingByUid) -> bool:
+    """Return whether the unfinished rollouts are restarts that bring in this change of configuration."""
+    configures = any(former.ref.kind == "ConfigMap" for former in change.former)
+    return configures and all(is_only_restarting(history, serving) for history in unfinished)
+
+
+def _plan_exact(
+    ctx: Context, args: UndoArgs, histories: Sequence[WorkloadHistory], serving: ServingByUid
+) -> Plan | Reply | None:
+    """Plan what a button stored; None if it stored no revision to return to. Raises Refused if it is out of date."""
+    app, chosen, narrowed = str(args.app), [], dict(serving)
+    undos = [ExactUndo.parse(text) for text in args.exactly]
+    newest = Choice("Undo the newest change", f"undo {app} {ctx.at()}")
+    for exact in undos:
+        history = next((history for history in histories if history.workload.label == exact.label), None)
+        if history is None:
+            raise _refuse_button(f"{exact.label} is no longer a part of {app}", newest)
+        workload = history.workload
+        if ExactUndo.of(workload).leaves != exact.leaves:
+            version = version_of(main_container(workload, ctx.app.name).image)
+            raise _refuse_button(f"{exact.label} was changed since, and is set to {version} now", newest)
+        chosen.append(history)
+        if not exact.to:
+            continue
+        target = next((revision for revision in history.revisions if revision.name == exact.to), None)
+        if target is None or matches(workload, target):
+            why = "is back on its revision already" if target else "no longer has the revision to return to"
+            raise _refuse_button(f"{exact.label} {why}", newest)
+        # The button holds only while a typed `undo` could choose the same version.
+        good = choose_target(history)
+        candidates = serving[workload.uid].revisions or ((good.to,) if isinstance(good, UndoTarget) else ())
+        if not any(same_version(workload, target, candidate) for candidate in candidates):
+            way = WayBack(history, target)
+            anyway = Choice(f"Go back to {version_title(way)}", line_to(ctx, app, [way]))
+            raise _refuse_button(f"{version_title(way)} no longer serves", newest, anyway)
+        if serving[workload.uid].revisions:
+            narrowed[workload.uid] = replace(serving[workload.uid], revisions=(target,))
+    if not any(exact.to for exact in undos):
+        return None
+    others = [history for history in histories if history not in chosen]
+    return plan_way_back(ctx, app, add_companions(chosen, histories, narrowed), ignore_restarts(others, narrowed))
+
+
+def _refuse_button(why: str, *choices: Choice) -> Refused:
+    return Refused(f"This button is out of date: {why}.", hint="Nothing was changed.", choices=choices)
 
 
 async def _history(ctx: Context, workload: Workload, again: str) -> WorkloadHistory:
@@ -95,7 +196,7 @@ def _moved(ctx: Context, histories: Sequence[WorkloadHistory]) -> tuple[Workload
 
 
 async def _take_back(
-    ctx: Context, args: UndoArgs, change: ActionRecord, histories: Sequence[WorkloadHistory]
+    ctx: Context, args: UndoArgs, change: ActionRecord, histories: Sequence[WorkloadHistory], serving: ServingByUid
 ) -> Plan | Reply:
     """Plan the undo of exactly one of our actions. Raises Refused if it is no longer in effect."""
     if change.former:
@@ -107,7 +208,7 @@ async def _take_back(
             hint="Nothing was changed.",
             choices=[Choice("Undo the newest change", f"undo {args.app} {ctx.at()}")],
         )
-    return to_last_good(ctx, str(args.app), moved)
+    return plan_way_back(ctx, str(args.app), moved, serving)
 
 
 async def _from_values(ctx: Context, change: ActionRecord) -> Plan:
@@ -120,16 +221,20 @@ async def _from_values(ctx: Context, change: ActionRecord) -> Plan:
 
 
 async def _values(
-    ctx: Context, args: UndoArgs, change: ActionRecord, histories: Sequence[WorkloadHistory]
+    ctx: Context,
+    args: UndoArgs,
+    change: ActionRecord,
+    histories: Sequence[WorkloadHistory],
+    version: Button | None,
+    other: str = "the version",
 ) -> Plan | Reply:
-    """The newest change is not a version: if both can be undone, ask which one is meant."""
-    version = _to_version(ctx, args, histories)
+    """The newest change is not a version: if both can be undone, ask which one is meant. `other` names the button."""
     try:
         plan = await _from_values(ctx, change)
     except Refused as refused:
         if version is None:
             raise
-        return Reply(f"{refused.message} Undo the version instead?", Tone.WAIT, (Buttons((version,)),))
+        return Reply(f"{refused.message} Undo {other} instead?", Tone.WAIT, (Buttons((version,)),))
     actions = {action.id: action for history in histories for action in history.actions}
     if is_undo(change, tuple(actions.values())):
         back = Button("Bring it back", f"undo {args.app} --change {change.id} {ctx.at()}")
@@ -140,12 +245,11 @@ async def _values(
     if version is None:
         return plan
     this = Button(plan.summary, f"undo {args.app} --change {change.id} {ctx.at()}", Style.PRIMARY)
-    return Reply(f"{plan.summary}, or the version?", Tone.WAIT, (Buttons((this, version)),))
+    return Reply(f"{plan.summary}, or {other}?", Tone.WAIT, (Buttons((this, version)),))
 
 
-def _unknown_before(ctx: Context, args: UndoArgs, edit: FieldsEdit, histories: Sequence[WorkloadHistory]) -> Reply:
+def _unknown_before(ctx: Context, args: UndoArgs, edit: FieldsEdit, version: Button | None) -> Reply:
     """Another tool made the newest change: the cluster does not keep what was there before."""
-    version = _to_version(ctx, args, histories)
     when = f" {ago(edit.at, ctx.now)}" if edit.at else ""
     said = f"{edit.who} changed {describe_fields(edit.fields)} of {args.app}{when}. What it was before is not known."
     if version is None:
@@ -153,22 +257,25 @@ def _unknown_before(ctx: Context, args: UndoArgs, edit: FieldsEdit, histories: S
     return Reply(said, Tone.WAIT, (Text("The version can go back:"), Buttons((version,))))
 
 
-def _to_version(ctx: Context, args: UndoArgs, histories: Sequence[WorkloadHistory]) -> Button | None:
+def _to_version(
+    ctx: Context, args: UndoArgs, histories: Sequence[WorkloadHistory], serving: ServingByUid
+) -> Button | None:
     """The button for the version, where it can go back."""
     try:
         moved = _moved(ctx, histories)
-        found = to_last_good(ctx, str(args.app), moved)
+        found = plan_way_back(ctx, str(args.app), moved, serving)
     except SteersmanError:
         return None
-    line = line_from(ctx, str(args.app), moved)
+    line = write_exact_line(ctx, str(args.app), moved, serving) or line_from(ctx, str(args.app), moved)
     return Button(found.summary if isinstance(found, Plan) else "Undo the version", line) if line else None
 
 
-def _still_runs(ctx: Context, args: UndoArgs, workload: Workload) -> None:
-    """Raises Refused where the version that was to be taken back runs no more."""
-    running = {word for container in workload.containers for word in (version_of(container.image), container.image)}
+def _still_runs(ctx: Context, args: UndoArgs, workloads: Sequence[Workload]) -> None:
+    """Raises Refused where the version that was to be taken back runs in none of these workloads."""
+    images = [container.image for workload in workloads for container in workload.containers]
+    running = {*images, *map(version_of, images)}
     if args.from_version not in running:
-        now = version_of(main_container(workload, ctx.app.name).image)
+        now = version_of(main_container(workloads[0], ctx.app.name).image)
         raise Refused(
             f"{args.app} no longer runs {args.from_version}: it was changed to {now} since.",
             hint="Nothing was changed.",

@@ -1,5 +1,6 @@
 """An alert shows its cause, the preceding change and the fix, with safely escaped text."""
 
+import re
 from dataclasses import replace
 from datetime import timedelta
 
@@ -51,7 +52,7 @@ def test_a_message_has_the_cause_the_change_before_it_and_buttons_that_are_comma
         "Just before: @alice: Deploy web v-bad (10:00 UTC)\n"
         "[Undo] [Acknowledge] [Silence 2 h] [Why]"
     )
-    assert reply.buttons()[0].line == "undo deploy/web --cluster lab -n shop"
+    assert re.fullmatch(r"undo deploy/web --exactly deploy/web:\w+ --cluster lab -n shop", reply.buttons()[0].line)
 
 
 def test_an_alert_in_another_channel_than_the_change_leads_to_the_message_of_that() -> None:

@@ -1,5 +1,7 @@
 """What `rollout status` says: kubectl's sentence, the progress, the cause with the field that did it, what to press."""
 
+import re
+
 import pytest
 from rigs.planning import DEV, NOW, Desk, desk, revision, workload
 
@@ -48,7 +50,8 @@ async def test_one_that_moves_shows_how_far_it_is() -> None:
     )
     assert reply.tone is Tone.WAIT
     assert reply.parts[0] == Progress(1, 3, "1/3 ready · 1 old left · v1 still serves 1/3")
-    assert buttons(reply)[:2] == [f"undo myapp {AT}", f"rollout pause deploy/myapp {AT}"]
+    assert re.fullmatch(rf"undo myapp --exactly deploy/myapp:\w+:myapp-1 {AT}", buttons(reply)[0])
+    assert buttons(reply)[1] == f"rollout pause deploy/myapp {AT}"
 
 
 async def test_an_image_that_cannot_be_pulled_is_told_with_the_field_that_did_it() -> None:
@@ -90,7 +93,7 @@ async def test_on_delete_has_no_status_in_kubectls_words(kind: Kind) -> None:
 
     assert reply.headline == "myapp v1: rollout status is only available for RollingUpdate strategy type"
     assert reply.tone is Tone.WARN
-    assert buttons(reply)[0] == f"undo myapp {AT}"
+    assert re.fullmatch(rf"undo myapp --exactly {kind.short}/myapp:\w+ {AT}", buttons(reply)[0])
 
 
 async def test_each_workload_of_an_app_is_told_and_the_gravest_sets_the_tone() -> None:

@@ -79,7 +79,7 @@ Changed
 Since Sun 14:00 Europe/Berlin.
 
 Status: payments: `status deploy/payments --cluster lab -n shop`
-Undo: cart: `undo deploy/cart --cluster lab -n shop`
+Undo: cart: `undo deploy/cart --exactly deploy/cart:06f5f2a030 --cluster lab -n shop`
 Changes: `changes 24h --cluster lab -n shop`\
 """)
     assert details("one app down") == snapshot("""\

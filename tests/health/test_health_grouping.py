@@ -1,6 +1,7 @@
 """One entry for each workload or node, with its cause; and what could not be read is never called healthy."""
 
 import itertools
+import re
 import uuid
 from dataclasses import fields, replace
 from datetime import UTC, datetime
@@ -44,7 +45,7 @@ def test_a_failed_rollout_is_one_entry_with_its_cause_first() -> None:
 
     assert [problem.rule for problem in group.problems] == [Rule.IMAGE_PULL, Rule.ROLLOUT_STUCK]
     assert group.severity is Severity.WARNING
-    assert group.lines == ("undo deploy/web --cluster lab -n shop",)
+    assert re.fullmatch(r"undo deploy/web --exactly deploy/web:\w+ --cluster lab -n shop", "\n".join(group.lines))
 
 
 def test_what_does_not_count_yet_is_told_only_where_it_explains_something_that_does() -> None:

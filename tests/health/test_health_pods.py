@@ -1,5 +1,6 @@
 """Pods in trouble are found with their cause, once for each workload, and only after it has lasted."""
 
+import re
 from datetime import datetime
 
 import pytest
@@ -52,7 +53,7 @@ def test_an_image_that_cannot_be_pulled_counts_after_two_minutes(lab: Lab) -> No
     assert (problem.severity, problem.subject.label) == (Severity.WARNING, "deploy/web")
     assert problem.title == "image cannot be pulled"
     assert problem.sentence == "The registry has no image `myapp:v-bad`."
-    assert problem.line == "undo deploy/web --cluster lab -n shop"
+    assert re.fullmatch(r"undo deploy/web --exactly deploy/web:\w+ --cluster lab -n shop", problem.line)
     assert dict(problem.values) == {
         "ready": "3 of 3",
         "container": "main",

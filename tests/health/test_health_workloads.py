@@ -1,5 +1,7 @@
 """Stuck rollouts, missing replicas and refused pods count after their time, and nothing that is on its way does."""
 
+import re
+
 import pytest
 from rigs.assessed_health import HOUR, MINUTE, SECOND, begins, condition, event, judged, objects, stamp
 from rigs.virtual_cluster import DAEMONS, DEPLOYMENTS, STATEFUL, Lab, deployed, workload
@@ -25,7 +27,7 @@ def test_a_rollout_past_its_deadline_is_stuck_at_once(lab: Lab) -> None:
 
     assert (problem.severity, problem.hold) == (Severity.WARNING, 0 * SECOND)
     assert problem.sentence == "The rollout has passed its progress deadline; 3 of 3 pods are ready."
-    assert problem.line == "undo deploy/web --cluster lab -n shop"
+    assert re.fullmatch(r"undo deploy/web --exactly deploy/web:\w+ --cluster lab -n shop", problem.line)
 
 
 @pytest.mark.parametrize("resource", [STATEFUL, DAEMONS])

@@ -374,7 +374,7 @@ async def played(
         updates.append(update)
         times.append((clock.now() - BEGAN).total_seconds())
 
-    async def remember(pin: TrackedWrite, revision: str, fate: Fate) -> None:
+    async def remember(pin: TrackedWrite, revision: str, fate: Fate, _number: int) -> None:
         fates.append((revision, fate))
 
     async def author(_: Workload) -> str:

@@ -54,9 +54,17 @@ def distinct(workload: Workload, revisions: Sequence[Revision]) -> tuple[tuple[R
 
 def runs(workload: Workload, revision: Revision) -> bool:
     """Return whether this is the workload's current revision, ignoring restarts."""
-    return _without_restart(mapping(workload.manifest, "spec.template")) == _without_restart(
-        template(workload.kind, revision)
-    )
+    return version_digest(workload) == _without_restart(template(workload.kind, revision))
+
+
+def same_version(workload: Workload, first: Revision, second: Revision) -> bool:
+    """Return whether two revisions differ by nothing but a restart."""
+    return len(distinct(workload, (first, second))) == 1
+
+
+def version_digest(workload: Workload) -> str:
+    """Return a hash of the workload's pod template that a restart does not change."""
+    return _without_restart(mapping(workload.manifest, "spec.template"))
 
 
 def _without_restart(pod_template: Json) -> str:

@@ -11,11 +11,13 @@ from typing import Final
 from bot.core.json_values import pick
 from bot.core.reply import Button, Buttons, Code, Fields, Note, Part, Progress, Style, Text, Tone
 from bot.core.rollouts.diagnosis import Cause
+from bot.core.rollouts.exact_undo import find_named_revision, write_serving_line
 from bot.core.rollouts.faults import CLOCK_SKEW
 from bot.core.rollouts.progress import Phase, RolloutProgress, Update
 from bot.core.rollouts.snapshot import RolloutSnapshot
 from bot.core.rollouts.status import RolloutVerdict, Verdict, status
 from bot.core.rollouts.tracked_write import TrackedWrite, is_restart
+from bot.core.rollouts.undo_target import previous
 from bot.core.text.durations import age, span
 from bot.core.workload import Kind
 
@@ -234,7 +236,9 @@ def _buttons(standings: Sequence[RolloutProgress], phase: Phase) -> tuple[Part, 
     found: list[Button] = []
     if verdicts <= {Verdict.ROLLED_OUT, Verdict.FAILED, Verdict.HELD}:
         style = Style.PRIMARY if troubled else Style.PLAIN
-        found += [Button("Undo", standing.pin.undo, style) for standing in standings if _may_undo(standing)]
+        own = [standing for standing in standings if _may_undo(standing)]
+        serving = _offer_serving(own, at) if troubled else ()
+        found += serving or [Button("Undo", standing.pin.undo, style) for standing in own]
     if phase is not Phase.MOVING and verdicts <= {Verdict.ROLLED_OUT, Verdict.FAILED}:
         found.append(_telling(first, at))
     found += [
@@ -250,6 +254,31 @@ def _buttons(standings: Sequence[RolloutProgress], phase: Phase) -> tuple[Part, 
         found.append(Button("Status", f"rollout status {label(first.pin)} {at}"))
     items = tuple({button.line: button for button in found}.values())
     return (Buttons(items),) if items else ()
+
+
+def _offer_serving(standings: Sequence[RolloutProgress], at: str) -> tuple[Button, ...]:
+    """Return the Undo buttons of a message that names a version as serving; () if the plan's own will do.
+
+    Undo returns to that version. A change of more than the pod template (replicas, configuration, an apply) keeps its
+    own button beside it.
+    """
+    named = [
+        (standing.pin, standing.sight)
+        for standing in standings
+        if standing.sight and find_named_revision(standing.sight) and not standing.sight.workload.paused
+    ]
+    if not named:
+        return ()
+    write, snapshots = named[0][0], [snapshot for _, snapshot in named]
+    command, app, *_ = write.undo.split()
+    made_version = not (write.scales_only or is_restart(write.changes))
+    direct = all(find_named_revision(snapshot) == previous(snapshot.revisions) for snapshot in snapshots)
+    if command == "apply" and made_version and direct:
+        return ()  # it returns to these revisions too, and takes the other objects along
+    if command != "undo":  # its line names no app
+        app, snapshots = label(write), snapshots[:1]
+    undo = Button("Undo", write_serving_line(app, snapshots, at), Style.PRIMARY)
+    return (undo,) if made_version and command != "apply" else (undo, Button("Undo only this change", write.undo))
 
 
 def _may_undo(standing: RolloutProgress) -> bool:
@@ -276,5 +305,5 @@ def _telling(standing: RolloutProgress, at: str) -> Button:
         return Button("Logs", f"logs {label(standing.pin)} {at}")
     if (log := cause.fault.log) is None:
         return Button("Events", f"events {label(standing.pin)} {at}")
-    previous = " --previous" if log.previous else ""
-    return Button("Logs", f"logs pod/{log.pod} --container {log.container}{previous} {at}")
+    option = " --previous" if log.previous else ""
+    return Button("Logs", f"logs pod/{log.pod} --container {log.container}{option} {at}")

@@ -24,10 +24,11 @@ _PROTECTED: Final = frozenset(
         "deprecated.deployment.rollback.to",
     }
 )
+_CHANGE_CAUSE: Final = "kubernetes.io/change-cause"
 
 
 def restore(workload: Workload, revision: Revision) -> ClusterWrite:
-    """Deployment: JSON patch of the template and, wholesale, the annotations (its own protected ones stay).
+    """Deployment: JSON patch of the template and of the annotations that `_restore_annotations` chooses.
 
     StatefulSet and DaemonSet: the ControllerRevision's data verbatim as a strategic patch, since it carries
     `$patch: replace`. Replicas, strategy and labels of the workload are not rolled back, and ConfigMaps neither.
@@ -36,17 +37,30 @@ def restore(workload: Workload, revision: Revision) -> ClusterWrite:
     if workload.kind is not Kind.DEPLOYMENT:
         expects = same(workload.uid, manifest, "spec.template")
         return ClusterWrite(workload.ref, Verb.PATCH, revision.payload, PatchType.STRATEGIC, expects)
-    own = {key: value for key, value in workload.annotations.items() if key in _PROTECTED}
-    old = {key: value for key, value in revision.annotations.items() if key not in _PROTECTED}
-    annotations: Json = {**own, **old}
     operations: Sequence[JsonValue] = [
         {"op": "replace", "path": "/spec/template", "value": template(workload.kind, revision)},
         # `add` and not `replace`: it sets the map whether or not there is one.
-        {"op": "add", "path": "/metadata/annotations", "value": annotations},
+        {"op": "add", "path": "/metadata/annotations", "value": _restore_annotations(workload, revision)},
     ]
     # The annotations are replaced as a whole, so another edit of them must stop this as well.
     expects = same(workload.uid, manifest, "spec.template", "spec.paused", "metadata.annotations")
     return ClusterWrite(workload.ref, Verb.PATCH, {"operations": operations}, PatchType.JSON, expects)
+
+
+def _restore_annotations(workload: Workload, revision: Revision) -> Json:
+    """Return a Deployment's annotations after an undo: as with kubectl, those of the old ReplicaSet.
+
+    If another tool manages the Deployment, only the change cause goes back. Helm and Argo CD recognise their objects by
+    annotations, and `kubectl apply` would never again remove one that its manifest has dropped.
+    """
+    applied = any(edit.operation == "Apply" or edit.manager == "kubectl-client-side-apply" for edit in workload.edits)
+    managed = applied or workload.owner is not None
+
+    def goes_back(key: str) -> bool:
+        return key == _CHANGE_CAUSE if managed else key not in _PROTECTED
+
+    own = {key: value for key, value in workload.annotations.items() if not goes_back(key)}
+    return {**own, **{key: value for key, value in revision.annotations.items() if goes_back(key)}}
 
 
 def not_paused(workload: Workload, resume: str) -> None:

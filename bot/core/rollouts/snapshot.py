@@ -15,7 +15,7 @@ from bot.core.masking import hidden, secrets_in, without
 from bot.core.objects.diff import changes
 from bot.core.objects.log_lines import newest_lines
 from bot.core.objects.lookup import PermittedReads
-from bot.core.objects.revisions import current, template
+from bot.core.objects.revisions import current, distinct, runs, template
 from bot.core.plan import FieldChange
 from bot.core.pod import Event, LogRequest, Pod
 from bot.core.rollouts.diagnosis import Cause, diagnose, find_blocking_pod
@@ -51,16 +51,35 @@ class RolloutSnapshot:
         return min(sum(pod.ready for pod in self.new), self.workload.replicas)
 
     @property
+    def serving_revisions(self) -> tuple[Revision, ...]:
+        """The earlier revisions that have ready pods, as `pick_serving` reduces them."""
+        ready = [pod for pod in self.old if pod.ready]
+        found = [revision for revision in self.revisions if any(_is_of(self.workload, revision, pod) for pod in ready)]
+        return pick_serving(self.workload, found)
+
+    @property
     def serving(self) -> str:
         """Which old pods still serve, as a clause: "v2 still serves 3/3"; "" where there are none."""
         ready = [pod for pod in self.old if pod.ready]
         if not ready:
             return ""
-        held = [one for one in self.revisions if any(_is_of(self.workload, one, pod) for pod in ready)]
+        held = self.serving_revisions
         # Several old revisions may serve side by side after a chain of failed ones.
         name = title(held[0], self.workload.containers) if len(held) == 1 else ""
+        if len(held) == 1 and not runs(self.workload, held[0]):  # pods from before a restart may be the new version's
+            present = [revision for revision in self.revisions if runs(self.workload, revision)]
+            ready = [pod for pod in ready if not any(_is_of(self.workload, revision, pod) for revision in present)]
         who = name if name and not name.startswith("revision ") else "the previous revision"
         return f"{who} still serves {len(ready)}/{self.workload.replicas}"
+
+
+def pick_serving(workload: Workload, revisions: Sequence[Revision]) -> tuple[Revision, ...]:
+    """Of the earlier revisions with ready pods, return one for each version, newest first.
+
+    The present version, as it was before a restart, counts only if no other serves.
+    """
+    versions = [version[-1] for version in reversed(distinct(workload, revisions))]
+    return tuple([revision for revision in versions if not runs(workload, revision)] or versions)
 
 
 async def take_snapshot(
@@ -172,9 +191,11 @@ def _brought_by(
 
 async def _revisions(reader: Reader, workload: Workload, before: RolloutSnapshot | None) -> tuple[Revision, ...]:
     # A template keeps its revision; only who has how many pods changes, which matters while the workload is paused.
+    # An old revision that returns keeps its former number until the controller has seen the change.
     if (
         before is not None
         and before.revision is not None
+        and all(revision.number <= before.revision.number for revision in before.revisions)
         and before.workload.generation == workload.generation
         and not workload.paused
     ):

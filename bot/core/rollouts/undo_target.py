@@ -1,6 +1,6 @@
 """Which revision an undo returns to, decided from the revisions and from what the ledger remembers of each; pure.
 
-There are two rules. `last_good` is Steersman's own: the newest earlier revision that ran well until it was replaced.
+Where no earlier pods serve, `last_good` decides: the newest earlier revision that ran well until it was replaced.
 `previous` is kubectl's (`rollout undo`): the one before, whatever became of it.
 """
 
@@ -43,6 +43,7 @@ class UndoTarget:
 
     `skipped` are the newer ones in between, newest first; the revision that is left is not among them. `known` tells
     that it ran well until it was replaced. Where nothing is known of a newer one, that is `unobserved`.
+    `serves` tells that the cluster chose it: its pods still serve.
     """
 
     to: Revision
@@ -50,6 +51,7 @@ class UndoTarget:
     rolled_out: datetime | None
     healthy: timedelta | None
     skipped: tuple[Skipped, ...]
+    serves: bool = False
 
     @property
     def unobserved(self) -> Revision | None:
@@ -73,14 +75,14 @@ def last_good(
 
     A revision's latest outcome counts: one that passed its deadline and ran well later is good. Where none is known to
     be good it is the newest of which nothing is recorded. Revisions that differ only by a restart are one. Those named
-    in `left` are no candidates: an undo has just left them.
+    whose newest revision is named in `left` are no candidates: an undo ended their last run.
     """
     versions = distinct(workload, revisions)
     stands = next((version for version in versions if runs(workload, version[-1])), None)
     earlier = [
         version
         for version in reversed(versions)
-        if (stands is None or version[-1].number < stands[-1].number) and not any(one.name in left for one in version)
+        if (stands is None or version[-1].number < stands[-1].number) and version[-1].name not in left
     ]
     lives = [[fate for fate in fates if fate.revision in {one.name for one in version}] for version in earlier]
     passed = tuple(
@@ -127,7 +129,7 @@ def words(choice: UndoTarget, leaving: Sequence[Container], now: datetime, usual
     elif choice.rolled_out is not None:
         why = f"rolled out {ago(choice.rolled_out, now)}"
     else:
-        why = "of which nothing is recorded"
+        why = "which still serves" if choice.serves else "of which nothing is recorded"
     skipped = f"; skipping {skipped_words(choice.skipped, leaving, usual)}" if choice.skipped else ""
     return f"Back to {title(choice.to, leaving, usual)}, {why}{skipped}"
 

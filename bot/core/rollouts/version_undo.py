@@ -1,14 +1,11 @@
 """The plan that takes the workloads of an app back to an earlier version, and the questions where several would do."""
 
-import asyncio
-from collections.abc import Callable, Sequence
-from dataclasses import dataclass
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
 from typing import Final
 
 from bot.core.command import Context
-from bot.core.config_maps.config_map import config_map_ref
-from bot.core.config_maps.uses import config_maps_of
-from bot.core.errors import Ambiguous, Choice, NotFound, Refused
+from bot.core.errors import Choice, NotFound, Refused
 from bot.core.image import version_of
 from bot.core.ledger import last_fate
 from bot.core.objects.revisions import distinct, runs
@@ -17,10 +14,13 @@ from bot.core.reply import Button, Buttons, Note, Reply, Tone
 from bot.core.rollouts import change_warnings
 from bot.core.rollouts.app_state import main_container
 from bot.core.rollouts.deploy_targets import obvious
+from bot.core.rollouts.exact_undo import ExactUndo, write_undo_line
 from bot.core.rollouts.recent_changes import WorkloadHistory
 from bot.core.rollouts.rollback import no_history, not_paused, restore
+from bot.core.rollouts.serving import Serving, ServingByUid
 from bot.core.rollouts.status import status
-from bot.core.rollouts.undo_target import NoUndoTarget, UndoTarget, last_good, skipped_words, title, words
+from bot.core.rollouts.undo_target import NoUndoTarget, UndoTarget, skipped_words, title, words
+from bot.core.rollouts.undo_workloads import choose_target, current_outcomes
 from bot.core.text.suggest import listed
 from bot.core.text.tokenizer import quote
 from bot.core.workload import Container, Revision, Workload
@@ -40,65 +40,20 @@ class WayBack:
         return self.history.workload
 
 
-async def workload_history(ctx: Context, workload: Workload) -> WorkloadHistory:
-    """Read what is known of a workload's past."""
-    config_maps = [config_map_ref(workload.place, name) for name in config_maps_of(workload)]
-    revisions, fates, found = await asyncio.gather(
-        ctx.reader.workloads.revisions(workload),
-        ctx.ledger.fates(workload.uid),
-        asyncio.gather(*(ctx.ledger.changes(ref) for ref in (workload.ref, *config_maps))),
-    )
-    actions = {action.id: action for changes in found for action in changes}
-    return WorkloadHistory(workload, revisions, fates, tuple(actions.values()))
+def plan_way_back(ctx: Context, app: str, moved: Sequence[WorkloadHistory], serving: ServingByUid) -> Plan | Reply:
+    """Plan the return of each workload to the revision that serves, else to its last good one.
 
-
-def last_moved(
-    app: str, histories: Sequence[WorkloadHistory], line: Callable[[str], str]
-) -> tuple[WorkloadHistory, ...]:
-    """Return the workloads whose present version the last of our actions on the app brought.
-
-    Of several workloads only those go back that changed together: undoing a deploy of web and worker leaves the
-    database of the same app alone. Raises Ambiguous, with `line` for each label, where another tool brought the last
-    version, and Refused where no workload has an earlier one.
+    Ask if several serve, or if a newer revision has no recorded outcome. Raises Refused if there is no candidate.
     """
-    if len(histories) == 1:
-        return tuple(histories)
-    makers = [(history, history.maker) for history in histories]
-    last = max((maker for _, maker in makers if maker), key=lambda maker: maker.ran, default=None)
-    able = [history for history in histories if len(distinct(history.workload, history.revisions)) > 1]
-    newer = [history for history in able if last and history.maker is None and history.since > last.ran]
-    if last is None or newer:
-        if not able:
-            raise Refused(
-                f"{app} cannot go back: its {len(histories)} workloads have no earlier version.",
-                hint="Nothing was changed.",
-            )
-        if len(able) == 1:
-            return tuple(able)
-        why = f"Another tool changed {newer[0].workload.label} since" if newer else "I have made no change to it"
-        raise Ambiguous(
-            f"`{app}` is {listed([history.workload.label for history in histories])}, "
-            "and what was changed last is not clear.",
-            hint=f"{why}. Which one do you want to take back?",
-            choices=[Choice(history.workload.label, line(history.workload.label)) for history in able],
-        )
-    return tuple(history for history, maker in makers if maker and maker.id == last.id)
-
-
-def to_last_good(ctx: Context, app: str, moved: Sequence[WorkloadHistory]) -> Plan | Reply:
-    """Plan the return to the last good version, each workload to its own.
-
-    If a newer revision has no recorded outcome, ask which of the two is meant. Raises Refused if there is no candidate.
-    """
-    choices = [
-        (history, last_good(history.workload, history.revisions, history.fates, history.left)) for history in moved
-    ]
+    if mixed := next((history for history in moved if len(serving[history.workload.uid].revisions) > 1), None):
+        return _ask_which_serving(ctx, app, mixed, moved, serving)
+    choices = [(history, choose_target(history, serving[history.workload.uid].revisions)) for history in moved]
     back = [(history, choice) for history, choice in choices if isinstance(choice, UndoTarget)]
     stay = [(history, choice) for history, choice in choices if isinstance(choice, NoUndoTarget)]
     if not back:
         raise _no_return(ctx, *stay[0])
     history, choice = back[0]
-    if len(moved) == 1 and choice.known and choice.unobserved:
+    if len(moved) == 1 and choice.known and choice.unobserved and not choice.serves:
         return _which(ctx, app, WayBack(history, choice.to), WayBack(history, choice.unobserved))
     alone = len(ctx.app.workloads) == 1
     notes = (
@@ -107,19 +62,35 @@ def to_last_good(ctx: Context, app: str, moved: Sequence[WorkloadHistory]) -> Pl
     )
     # An undo of an undo goes further back than to the last good version.
     restores = all(choice.known and not history.rolled_back_by for history, choice in back)
-    return _plan(ctx, app, [WayBack(history, choice.to) for history, choice in back], notes, restores=restores)
+    plan = _plan(ctx, app, [WayBack(history, choice.to) for history, choice in back], notes, restores=restores)
+    return replace(plan, undo="") if any(serving[history.workload.uid].stuck for history, _ in back) else plan
 
 
-def to_version(ctx: Context, app: str, histories: Sequence[WorkloadHistory], wanted: str) -> Plan:
+def write_exact_line(ctx: Context, app: str, moved: Sequence[WorkloadHistory], serving: ServingByUid) -> str:
+    """Return the line that takes these workloads back to what serves now; "" if no earlier pods serve."""
+    undos = [
+        ExactUndo.of(history.workload, revisions[0])
+        for history in moved
+        if len(revisions := serving[history.workload.uid].revisions) == 1
+    ]
+    return write_undo_line(app, undos, ctx.at()) if undos else ""
+
+
+def to_version(
+    ctx: Context, app: str, histories: Sequence[WorkloadHistory], wanted: str, serving: ServingByUid
+) -> Plan:
     """Plan the rollback to a version, for every workload that had it. Raises NotFound if none did."""
-    found = [WayBack(history, revision) for history in histories if (revision := _of_version(history, wanted))]
+    found = [
+        WayBack(history, revision)
+        for history in histories
+        if (revision := _of_version(history, wanted, serving[history.workload.uid].revisions))
+    ]
     if not found:
         raise _unknown(ctx, app, histories, wanted)
     ways = [way for way in found if not runs(way.workload, way.to)]
     if not ways:
         return Plan(f"{app} already runs {wanted}", (), Risk.CHANGE)
-    fates = [last_fate(way.history.fates, way.to.name) for way in ways]
-    bad = any(fate is not None and not fate.fate.good for fate in fates)
+    bad = any(way.to not in serving[way.workload.uid].revisions and not _worked(way.history, way.to) for way in ways)
     notes = (Note(f"{wanted} did not work when it ran last.", Tone.WARN),) if bad else ()
     return _plan(ctx, app, ways, notes, restores=all(_is_last_good(way) for way in ways))
 
@@ -137,9 +108,7 @@ def undone_already(ctx: Context, app: str, moved: Sequence[WorkloadHistory], whe
         or [version_of(main_container(one.workload, app).image) for one in moved]
     )
     further = [
-        WayBack(history, choice.to)
-        for history in moved
-        if isinstance(choice := last_good(history.workload, history.revisions, history.fates, history.left), UndoTarget)
+        WayBack(history, choice.to) for history in moved if isinstance(choice := choose_target(history), UndoTarget)
     ]
     buttons = (
         *((Button(f"Go back to {_versions(further)}", line_to(ctx, app, further)),) if further else ()),
@@ -154,7 +123,7 @@ def undone_already(ctx: Context, app: str, moved: Sequence[WorkloadHistory], whe
 
 def taken_back(ways: Sequence[WayBack], *, restores: bool) -> TakenBack:
     """Return what the undo of a version takes back. What changes an image passes the gates of `deploy`."""
-    makers = {maker.id for way in ways if (maker := way.history.maker)}
+    makers = {maker.id for way in ways if (maker := way.history.maker) and not runs(way.workload, way.to)}
     left = tuple(revision.name for way in ways if not runs(way.workload, way.to) for revision in way.history.now)
     return TakenBack(makers.pop() if len(makers) == 1 else "", "" if restores else "deploy", left)
 
@@ -231,15 +200,31 @@ def _which(ctx: Context, app: str, known: WayBack, unobserved: WayBack) -> Reply
     )
 
 
+def _ask_which_serving(
+    ctx: Context, app: str, mixed: WorkloadHistory, moved: Sequence[WorkloadHistory], serving: ServingByUid
+) -> Reply:
+    uid = mixed.workload.uid
+    buttons, versions = [], []
+    for revision in serving[uid].revisions:
+        version = version_title(WayBack(mixed, revision))
+        if version in versions:  # the same image with other settings
+            version = f"{version} (revision {revision.number})"
+        versions.append(version)
+        line = write_exact_line(ctx, app, moved, {**serving, uid: Serving((revision,))})
+        buttons.append(Button(f"Go back to {version}", line))
+    note = Note(f"Pods of {listed(versions)} serve {mixed.workload.label} side by side.")
+    return Reply(f"Go back to {' or to '.join(versions)}?", Tone.WAIT, (note, Buttons(tuple(buttons))))
+
+
 def _is_last_good(way: WayBack) -> bool:
     history = way.history
-    choice = last_good(history.workload, history.revisions, history.fates, history.left)
-    return isinstance(choice, UndoTarget) and choice.known and choice.to == way.to and not history.rolled_back_by
+    choice = choose_target(history, (way.to,))
+    return isinstance(choice, UndoTarget) and choice.known and not history.rolled_back_by
 
 
-def _of_version(history: WorkloadHistory, wanted: str) -> Revision | None:
-    """The newest revision of a version (`v1`, a full image, `revision 3`), one that worked before one that did not."""
-    versions = [version[-1] for version in reversed(distinct(history.workload, history.revisions))]
+def _of_version(history: WorkloadHistory, wanted: str, serving: Sequence[Revision]) -> Revision | None:
+    """The revision of a version (`v1`, a full image, `revision 3`): one that serves, else the newest that worked."""
+    versions = [*serving, *(version[-1] for version in reversed(distinct(history.workload, history.revisions)))]
     numbered = [one for one in history.revisions if f"revision {one.number}" == wanted]
     usual = _usual(history.workload)
     named = [
@@ -250,12 +235,12 @@ def _of_version(history: WorkloadHistory, wanted: str) -> Revision | None:
         if wanted in (version_of(container.image), container.image)
         and (not only_usual or (usual is not None and container.name == usual.name))
     ]
-    found = numbered or [one for one in named if _worked(history, one)] or named
+    found = numbered or [one for one in named if one in serving or _worked(history, one)] or named
     return found[0] if found else None
 
 
 def _worked(history: WorkloadHistory, revision: Revision) -> bool:
-    fate = last_fate(history.fates, revision.name)
+    fate = last_fate(current_outcomes(history), revision.name)
     return fate is None or fate.fate.good
 
 
@@ -305,7 +290,9 @@ def _no_return(ctx: Context, history: WorkloadHistory, choice: NoUndoTarget) -> 
 
 def _bring_back(ctx: Context, app: str, ways: Sequence[WayBack]) -> str:
     """The line that undoes the undo; "" where that is known to be bad, or where one line cannot say it."""
-    left = [WayBack(way.history, way.history.now[-1]) for way in ways if way.history.now]
+    left = [
+        WayBack(way.history, way.history.now[-1]) for way in ways if way.history.now and not runs(way.workload, way.to)
+    ]
     well = all(_worked(way.history, way.to) for way in left)
     if len(ways) > 1:
         well = well and all(way.workload.replicas and status(way.workload).rolled_out for way in ways)

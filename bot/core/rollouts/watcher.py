@@ -22,8 +22,8 @@ from bot.core.rollouts.tracked_write import TrackedWrite
 from bot.core.text.durations import span
 from bot.core.workload import Kind, Workload
 
-Remember: TypeAlias = Callable[[TrackedWrite, str, Fate], Awaitable[None]]
-"""Keeps what became of a revision (its stable name)."""
+Remember: TypeAlias = Callable[[TrackedWrite, str, Fate, int], Awaitable[None]]
+"""Keeps what became of a revision (its stable name) in one run (its number)."""
 ChangedBy: TypeAlias = Callable[[Workload], Awaitable[str]]
 """How one of our actions changed the workload after the pinned write ("rolled back to v1 by @bob"); "" for none."""
 
@@ -254,7 +254,7 @@ class RolloutWatcher:
         if fate.good and sight is not None and not sight.workload.replicas:
             return
         self._fate = fate
-        await self._remember(self.standing.pin, revision.name, fate)
+        await self._remember(self.standing.pin, revision.name, fate, revision.number)
 
     async def _end(self, ruling: RolloutVerdict, cause: Cause | None = None) -> None:
         pin, sight = self.standing.pin, self.standing.sight

@@ -43,8 +43,7 @@ def cure(facts: Facts, subject: Subject) -> str:
     item = facts.workload(subject)
     if item is None:
         return f"show {subject.label}"
-    rolling = health(item.workload) in (Health.ROLLING, Health.STUCK)
-    return f"{'undo' if rolling and item.returnable else 'status'} {subject.label}"
+    return item.undo or f"status {subject.label}"
 
 
 def logs(facts: Facts, subject: Subject, pod: str) -> str:

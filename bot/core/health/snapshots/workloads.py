@@ -9,6 +9,8 @@ from bot.core.apps import APP_LABELS
 from bot.core.health.snapshots.objects import IGNORE
 from bot.core.json_values import Json, items, mapping, text
 from bot.core.objects.managed_fields import CONTROLLERS, OURSELVES, edits
+from bot.core.rollouts.app_state import Health, health
+from bot.core.rollouts.exact_undo import ExactUndo
 from bot.core.workload import Kind, Workload
 
 _NO_TOOLS: Final = CONTROLLERS | {OURSELVES}
@@ -19,16 +21,16 @@ _REVISION: Final = "deployment.kubernetes.io/revision"
 class WorkloadSnapshot:
     """A workload with the labels that name its app, the edits by other tools, and of its manifest only memory limits.
 
-    `pod_labels` are those of its pods, which Services and disruption budgets select. `returnable`: there was another
-    version before this one, so that an undo has somewhere to go. `edited` is when it was last written to. `stopped_by`
-    is the tool that scaled it to 0: "" where it should run, or where this is not known.
+    `pod_labels` are those of its pods, which Services and disruption budgets select. `edited` is when it was last
+    written to. `undo` is the command that takes back this very rollout: "" if it is complete, or if there was no other
+    version before. `stopped_by` is the tool that scaled it to 0: "" where it should run, or where this is not known.
     """
 
     workload: Workload
     edited: datetime
     pod_labels: Mapping[str, str]
     ignores: str
-    returnable: bool
+    undo: str
     stopped_by: str = ""
 
 
@@ -46,13 +48,18 @@ def workload_snapshot(workload: Workload) -> WorkloadSnapshot:
         edited=max((edit.at for edit in workload.edits if edit.at is not None), default=workload.created),
         pod_labels={key: text(value) for key, value in mapping(template, "metadata.labels").items()},
         ignores=workload.annotations.get(IGNORE, ""),
-        returnable=_returnable(workload),
+        undo=_write_undo(workload),
         stopped_by="" if workload.replicas else _scaled_by(workload),
     )
 
 
 def _scaled_by(workload: Workload) -> str:
     return next((edit.who for edit in edits(workload.manifest) if "spec.replicas" in edit.fields), "")
+
+
+def _write_undo(workload: Workload) -> str:
+    rolling = health(workload) in (Health.ROLLING, Health.STUCK)
+    return f"undo {workload.label} --exactly {ExactUndo.of(workload)}" if rolling and _returnable(workload) else ""
 
 
 def _returnable(workload: Workload) -> bool:

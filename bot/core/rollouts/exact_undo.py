@@ -1,0 +1,56 @@
+"""The option `--exactly` of `undo`, in which a button stores what its message showed; pure."""
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from typing import Final, Self
+
+from bot.core.objects.revisions import runs, version_digest
+from bot.core.rollouts.snapshot import RolloutSnapshot
+from bot.core.workload import Revision, Workload
+
+_DIGITS: Final = 10
+
+
+@dataclass(frozen=True, slots=True)
+class ExactUndo:
+    """The undo of one workload, written as `deploy/web:3fa91c07de:web-5d9c7b8f6`.
+
+    `leaves` is the start of the hash of the pod template to take back. `to` is the name of the revision to return to,
+    "" if the message named none.
+    """
+
+    label: str
+    leaves: str
+    to: str = ""
+
+    def __str__(self) -> str:
+        return ":".join(filter(None, (self.label, self.leaves, self.to)))
+
+    @classmethod
+    def of(cls, workload: Workload, to: Revision | None = None) -> Self:
+        return cls(workload.label, version_digest(workload)[:_DIGITS], to.name if to else "")
+
+    @classmethod
+    def parse(cls, text: str) -> Self:
+        """Read the written form. Raises ValueError."""
+        parts = text.split(":")
+        if len(parts) not in (2, 3) or not all(parts):
+            raise ValueError("is set by Undo buttons; use `--to` to name a version")
+        return cls(*parts)
+
+
+def find_named_revision(snapshot: RolloutSnapshot) -> Revision | None:
+    """Return the earlier version that a message about this snapshot names as serving; None if it names none."""
+    serving = snapshot.serving_revisions
+    return serving[0] if len(serving) == 1 and not runs(snapshot.workload, serving[0]) else None
+
+
+def write_undo_line(app: str, undos: Sequence[ExactUndo], at: str) -> str:
+    """Return the line of an Undo button with these exact targets."""
+    return " ".join(("undo", app, *(f"--exactly {undo}" for undo in undos), at))
+
+
+def write_serving_line(app: str, snapshots: Sequence[RolloutSnapshot], at: str) -> str:
+    """Return the line of the Undo button under a message that shows these rollouts."""
+    undos = [ExactUndo.of(snapshot.workload, find_named_revision(snapshot)) for snapshot in snapshots]
+    return write_undo_line(app, undos, at)

@@ -1,0 +1,103 @@
+"""Undo against a model, over random histories in which versions repeat. More and longer ones with STEERSMAN_SOAK=1."""
+
+import os
+import random
+from pathlib import Path
+
+import pytest
+from rigs.chat import labels
+from rigs.oracle_kubectl import needs_kubectl
+from rigs.oracle_manifests import KINDS
+from rigs.undo_model import Stage, UndoModel, read_version, set_stage
+
+SOAK = bool(os.environ.get("STEERSMAN_SOAK"))
+TAGS = ("v1", "v2", "v3", "v4-bad", "v5-bad")
+STEPS = ("deploy",) * 5 + ("undo",) * 4 + ("restart", "config", "env", "scale", "kubectl image", "kubectl env")
+
+
+async def change(stage: Stage, model: UndoModel, step: str, chance: random.Random) -> str:
+    """Make one change in the cluster and in the model, and return its line."""
+    tag, mode = chance.choice(TAGS), chance.choice(("x", "y"))
+    match step:
+        case "deploy":
+            line = f"deploy web {tag}"
+            model.set_version(by_bot=True, tag=tag)
+        case "env":
+            line = f"env set web MODE={mode}"
+            model.set_version(by_bot=True, mode=mode)
+        case "config":
+            line = f"config set web LEVEL={mode}"
+            model.set_value("LEVEL", mode)
+        case "scale" if stage.kind != "ds":
+            replicas = chance.choice((3, 4, 5))
+            line = f"scale web {replicas}"
+            model.set_value("replicas", replicas)
+        case "kubectl image":
+            line = f"set image {stage.kind}/web web=web:{tag}"
+            model.set_version(by_bot=False, tag=tag)
+        case "kubectl env":
+            line = f"set env {stage.kind}/web MODE={mode}"
+            model.set_version(by_bot=False, mode=mode)
+        case _:
+            line = "restart web"
+            model.observe()
+    await (stage.run_kubectl(line) if step.startswith("kubectl") else stage.say(line))
+    return line
+
+
+async def undo_stuck_rollout(stage: Stage, model: UndoModel, served: dict, way: str) -> None:
+    """Type `undo`, or press the button of a message that names what serves."""
+    assert stage.serving == {read_version(served)}
+    answer = await stage.say(way)
+    if way != "undo web":
+        assert "still serves" in answer.text
+        answer = await stage.click("Undo")
+    assert stage.template == served, answer.text
+    model.go_back(read_version(served))
+
+
+async def undo_complete_rollout(stage: Stage, model: UndoModel) -> None:
+    answer = await stage.say("undo web")
+    earlier = [run for run in model.list_earlier_runs() if not (run.undone and run.seen)]
+    good = next((run for run in earlier if not run.version.bad and not run.undone), None)
+    unseen = [run.version for run in earlier[: earlier.index(good) + 1 if good else None] if not run.seen]
+    if model.newest == "undo":
+        assert answer.reply.headline.startswith("Already undone by @alice ")
+    elif model.newest == "values":
+        if answer.reply.headline.endswith("?"):
+            await stage.click(labels(answer.reply.buttons())[0])
+        model.values, model.newest = model.values_before, "undo"
+        model.observe()
+    elif unseen:  # kubectl set and replaced a version: the bot may ask, or take that one
+        if stage.version != model.version:
+            assert stage.version in (*unseen, good and good.version), answer.text
+            model.observe()
+            model.go_back(stage.version)
+    elif good:
+        model.observe()
+        model.go_back(good.version)
+    else:
+        assert "cannot go back" in answer.reply.headline
+
+
+@needs_kubectl
+@pytest.mark.parametrize("seed", range(90 if SOAK else 3))
+async def test_undo_does_what_its_model_does(seed: int, tmp_path: Path) -> None:
+    chance, model, story = random.Random(seed), UndoModel(), []  # noqa: S311 - a history to repeat, nothing secret
+    async with set_stage(KINDS[seed % len(KINDS)], tmp_path) as stage:
+        served = stage.template
+        for step in (*chance.choices(STEPS, k=30 if SOAK else 14), "undo"):
+            try:
+                if step != "undo":
+                    story.append(await change(stage, model, step, chance))
+                elif model.version.bad:
+                    story.append(way := chance.choice(("undo web", "undo web", "status web", "app web")))
+                    await undo_stuck_rollout(stage, model, served, way)
+                else:
+                    story.append("undo web")
+                    await undo_complete_rollout(stage, model)
+
+                assert (stage.version, stage.values) == (model.version, model.values)
+            except (AssertionError, TimeoutError) as error:
+                raise AssertionError(f"{stage.kind}, at {step} after: {'; '.join(story)}\n{error}") from error
+            served = served if model.version.bad else stage.template

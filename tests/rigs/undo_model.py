@@ -1,0 +1,193 @@
+"""What `undo` must do, written from docs/undo.md and apart from the product's code, and a bot to compare it with."""
+
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager
+from dataclasses import dataclass, field, replace
+from datetime import UTC, datetime, timedelta
+from pathlib import Path
+
+from rigs.apiserver import eventually
+from rigs.chat import Answer
+from rigs.oracle_kubectl import Kubectl
+from rigs.oracle_manifests import container, workload
+from rigs.whole_bot import Whole, config_map, whole_bot
+
+from bot.app import new_uid
+from bot.demo import admission
+from bot.demo.clusters import ADMIN, DemoClusters
+from bot.demo.controllers.tempo import FAST
+
+RESOURCES = {"deploy": "deployments.apps", "sts": "statefulsets.apps", "ds": "daemonsets.apps"}
+
+
+@dataclass(frozen=True)
+class Version:
+    """What the histories vary in a pod template, restarts aside: the tag and the variable MODE."""
+
+    tag: str
+    mode: str = ""
+
+    @property
+    def bad(self) -> bool:
+        return "bad" in self.tag
+
+
+@dataclass
+class Run:
+    """The time in which one version was set. `seen`: the bot can know how it ran."""
+
+    version: Version
+    seen: bool
+    undone: bool = False
+
+
+@dataclass
+class UndoModel:
+    """`newest` is the kind of the newest change: version, values, undo, or "" for none."""
+
+    runs: list[Run] = field(default_factory=lambda: [Run(Version("v1"), seen=False)])
+    values: dict[str, object] = field(default_factory=lambda: {"replicas": 3, "LEVEL": "a"})
+    values_before: dict[str, object] = field(default_factory=dict)
+    newest: str = ""
+
+    @property
+    def version(self) -> Version:
+        return self.runs[-1].version
+
+    def observe(self) -> None:
+        """Before each rollout of its own the bot notes whether the present version runs well."""
+        self.runs[-1].seen |= not self.version.bad
+
+    def set_version(self, *, by_bot: bool, **fields: str) -> None:
+        version = replace(self.version, **fields)
+        if version != self.version:
+            if by_bot:
+                self.observe()
+            self.runs.append(Run(version, seen=by_bot))
+            self.newest = "version"
+
+    def set_value(self, name: str, value: object) -> None:
+        if self.values[name] != value:
+            self.observe()
+            self.values_before, self.values = self.values, {**self.values, name: value}
+            self.newest = "values"
+
+    def list_earlier_runs(self) -> list[Run]:
+        """Return the last run of each other version, newest first."""
+        last_runs: dict[Version, Run] = {}
+        for run in reversed(self.runs):
+            last_runs.setdefault(run.version, run)
+        return list(last_runs.values())[1:]
+
+    def go_back(self, version: Version) -> None:
+        self.runs[-1].undone = True
+        self.runs.append(Run(version, seen=True))
+        self.newest = "undo"
+
+
+@dataclass
+class Stage:
+    """The workload `web`, a bot and kubectl. The bot and the cluster share a clock that each step moves on."""
+
+    kind: str
+    whole: Whole
+    kubectl: Kubectl
+
+    @property
+    def manifest(self) -> dict:
+        return self.whole.world.clusters["dev"].store.get(RESOURCES[self.kind], "shop", "web")
+
+    @property
+    def template(self) -> dict:
+        return self.manifest["spec"]["template"]
+
+    @property
+    def version(self) -> Version:
+        return read_version(self.template)
+
+    @property
+    def values(self) -> dict[str, object]:
+        settings = self.whole.world.clusters["dev"].store.get("configmaps", "shop", "web-config")["data"]
+        return {"replicas": self.manifest["spec"].get("replicas", 3), "LEVEL": settings["LEVEL"]}
+
+    @property
+    def pods(self) -> list[dict]:
+        pods = self.whole.world.clusters["dev"].store.list("pods")
+        return [pod for pod in pods if pod["metadata"]["labels"].get("app") == "web"]
+
+    @property
+    def serving(self) -> set[Version]:
+        return {read_version(pod) for pod in self.pods if is_ready(pod)}
+
+    async def say(self, line: str, by: str = "alice") -> Answer:
+        self.whole.clock.by += timedelta(seconds=2)
+        answer = await self.whole.bot.says(line, by=by)
+        await eventually(self._is_at_rest)
+        return answer
+
+    async def click(self, label: str, by: str = "alice") -> Answer:
+        return await self.press(self.whole.bot.button(label).id, by)
+
+    async def press(self, button_id: str, by: str = "alice") -> Answer:
+        self.whole.clock.by += timedelta(seconds=2)
+        answer = await self.whole.bot.presses(button_id, by=by)
+        await eventually(self._is_at_rest)
+        return answer
+
+    async def run_kubectl(self, line: str, text: str = "") -> None:
+        self.whole.clock.by += timedelta(seconds=2)
+        await self.kubectl.run(f"{line} -n shop", text=text)
+        await eventually(self._is_at_rest)
+
+    def _is_at_rest(self) -> bool:
+        """Return whether the rollout is complete, or has come as far as a bad version lets it."""
+        manifest, pods, version = self.manifest, self.pods, self.version
+        status = manifest.get("status", {})
+        if status.get("observedGeneration") != manifest["metadata"]["generation"]:
+            return False
+        if any("deletionTimestamp" in pod["metadata"] for pod in pods):
+            return False
+        if version.bad:
+            return any(read_version(pod) == version and "ImagePull" in str(pod.get("status")) for pod in pods)
+        wanted = manifest["spec"].get("replicas", status.get("desiredNumberScheduled"))
+        updated = status.get("updatedReplicas", status.get("updatedNumberScheduled"))
+        available = status.get("availableReplicas", status.get("numberAvailable"))
+        return bool(pods) and len(pods) == wanted == updated == available and all(map(is_ready, pods))
+
+
+def read_version(pod_or_template: dict) -> Version:
+    first = pod_or_template["spec"]["containers"][0]
+    mode = next((variable["value"] for variable in first.get("env", ()) if variable["name"] == "MODE"), "")
+    return Version(first["image"].partition(":")[2], mode)
+
+
+def is_ready(pod: dict) -> bool:
+    conditions = pod.get("status", {}).get("conditions", ())
+    return any(condition["type"] == "Ready" and condition["status"] == "True" for condition in conditions)
+
+
+@asynccontextmanager
+async def set_stage(kind: str, folder: Path, policy=None, **spec: object) -> AsyncIterator[Stage]:
+    """Run `web:v1`, which reads the ConfigMap `web-config`, as a workload of this kind."""
+    clocks = []
+
+    def now() -> datetime:
+        return clocks[0].now() if clocks else datetime.now(UTC)
+
+    async with (
+        DemoClusters(tempo=FAST, clock=now, new_uid=new_uid, seeded=False) as world,
+        whole_bot(world, policy=policy) as whole,
+    ):
+        clocks.append(whole.clock)
+        store = world.clusters["dev"].store
+        reader = {**container(), "envFrom": [{"configMapRef": {"name": "web-config"}}]}
+        # In order, a StatefulSet waits for its broken pod even after an undo.
+        manifest = workload(kind, reader, **({"podManagementPolicy": "Parallel"} if kind == "sts" else {}), **spec)
+        manifest["metadata"]["namespace"] = "shop"
+        admission.create(store, "configmaps", config_map("web-config", LEVEL="a"))
+        admission.create(store, RESOURCES[kind], manifest)
+        world.write_kubeconfig(folder / "kubeconfig", ADMIN)
+        stage = Stage(kind, whole, Kubectl(folder / "kubeconfig", folder, "dev"))
+        await stage.say("status web")
+        yield stage
+        assert whole.bugs == []
