@@ -165,3 +165,40 @@ def test_each_pod_has_a_claim_of_its_own_that_outlives_it(lab: Lab) -> None:
         ("data-web-1", "Bound"),
     ]
     assert lab.pod()["spec"]["volumes"] == [{"name": "data", "persistentVolumeClaim": {"claimName": "data-web-0"}}]
+
+
+def start_with_claim(lab: Lab, claim_spec: dict[str, object], **spec: object) -> None:
+    default = {"name": "standard", "annotations": {"storageclass.kubernetes.io/is-default-class": "true"}}
+    lab.create("storageclasses.storage.k8s.io", {"metadata": default, "provisioner": "x"}, namespace="")
+    size = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}
+    claim = {"metadata": {"name": "data", "annotations": {"backup": "daily"}}, "spec": size | claim_spec}
+    started(lab, replicas=1, volumeClaimTemplates=[claim], **spec)
+
+
+@pytest.mark.parametrize(
+    ("claim_spec", "storage_class", "phase"),
+    [({}, "standard", "Bound"), ({"storageClassName": ""}, "", "Pending"), ({"storageClassName": "x"}, "x", "Pending")],
+)
+def test_claim_gets_the_default_class_only_if_it_names_none(lab: Lab, claim_spec, storage_class, phase) -> None:
+    start_with_claim(lab, claim_spec)
+
+    claim = lab.get("persistentvolumeclaims", "data-web-0")
+    assert (claim["spec"]["storageClassName"], claim["status"]["phase"]) == (storage_class, phase)
+    assert claim["metadata"]["annotations"]["backup"] == "daily"
+
+
+def test_claim_stays_while_its_pod_uses_it(lab: Lab) -> None:
+    start_with_claim(lab, {})
+
+    lab.delete("persistentvolumeclaims", "data-web-0")
+    lab.wait()
+
+    assert lab.get("persistentvolumeclaims", "data-web-0")["metadata"]["deletionTimestamp"]
+
+
+@pytest.mark.parametrize(("policy", "owners"), [("Delete", ["web"]), ("Retain", [])])
+def test_claim_belongs_to_the_set_if_its_policy_says_so(lab: Lab, policy: str, owners: list[str]) -> None:
+    start_with_claim(lab, {}, persistentVolumeClaimRetentionPolicy={"whenDeleted": policy})
+
+    meta = lab.get("persistentvolumeclaims", "data-web-0")["metadata"]
+    assert [owner["name"] for owner in meta.get("ownerReferences", ())] == owners

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
 
+from bot.demo import admission
 from bot.demo.controllers import podstate, revisions
 from bot.demo.controllers.events import Recorder
 from bot.demo.controllers.loop import Key
-from bot.demo.controllers.owners import adopt, owned, owner_keys
+from bot.demo.controllers.owners import adopt, owned, owner_keys, reference
 from bot.demo.controllers.revisions import History
 from bot.demo.controllers.shares import replicas
 from bot.demo.controllers.template import CreatePod, pod_from
@@ -122,8 +123,8 @@ class StatefulSetController:
             "apps.kubernetes.io/pod-index": str(ordinal),
         }
         pod["spec"] |= {"hostname": name, "subdomain": owner["spec"].get("serviceName", "")}
-        pod["spec"]["volumes"] = self._claimed(owner, name, pod["spec"].get("volumes") or [])
         try:
+            pod["spec"]["volumes"] = self._claimed(owner, name, pod["spec"].get("volumes") or [])
             created = self._create_pod(pod)
         except ApiError as refusal:
             failed = f"create Pod {name} in StatefulSet {name_of(owner)} failed error: {refusal.message}"
@@ -143,24 +144,18 @@ class StatefulSetController:
                 "persistentVolumeClaim": {"claimName": name},
             }
             if self._store.find(_CLAIMS, namespace_of(owner), name) is None:
-                meta = {
-                    "name": name,
-                    "namespace": namespace_of(owner),
-                    "labels": {
-                        **template["metadata"].get("labels", {}),
-                        **(owner["spec"]["selector"].get("matchLabels") or {}),
-                    },
-                }
-                claim = {
-                    "apiVersion": "v1",
-                    "kind": "PersistentVolumeClaim",
-                    "metadata": meta,
-                    "spec": copied(template["spec"]),
-                }
-                self._store.create(_CLAIMS, {**claim, "status": {"phase": "Pending"}})
-                done = f"create Claim {name} Pod {pod} in StatefulSet {name_of(owner)} success"
-                self._events.tell(owner, "Normal", "SuccessfulCreate", done)
+                self._create_claim(owner, pod, name, template)
         return [*claims.values(), *(volume for volume in volumes if volume["name"] not in claims)]
+
+    def _create_claim(self, owner: Json, pod: str, name: str, template: Json) -> None:
+        """Create a claim through admission, which gives it the default class and its finalizer, and checks quotas."""
+        labels = {**template["metadata"].get("labels", {}), **(owner["spec"]["selector"].get("matchLabels") or {})}
+        meta = {**template["metadata"], "name": name, "namespace": namespace_of(owner), "labels": labels}
+        if (owner["spec"].get("persistentVolumeClaimRetentionPolicy") or {}).get("whenDeleted") == "Delete":
+            meta["ownerReferences"] = [reference(owner)]
+        admission.create(self._store, _CLAIMS, copied({"metadata": meta, "spec": template["spec"]}))
+        done = f"create Claim {name} Pod {pod} in StatefulSet {name_of(owner)} success"
+        self._events.tell(owner, "Normal", "SuccessfulCreate", done)
 
     # -- status --------------------------------------------------------------------------------------------------------
 
