@@ -1,6 +1,7 @@
 """`logs`: the newest lines that a container wrote."""
 
 import asyncio
+import json
 from typing import Annotated
 
 from bot.core.args import AppRef, Arg, Duration, Label, Opt, PlaceArgs
@@ -18,7 +19,8 @@ from bot.core.text.durations import span
 from bot.core.text.suggest import did_you_mean, listed, nearest
 from bot.core.text.tokenizer import quote
 
-_SHOWN_CHARACTERS = 12_000
+_SHOWN_BYTES = 8_500  # as JSON; a Slack message has 12,000 for these, the headline and the buttons
+_MOST_LINES = 1000
 _MOST_PODS = 3
 _ENDED = frozenset({"Failed", "Succeeded"})
 
@@ -30,7 +32,7 @@ class LogsArgs(PlaceArgs):
     container: Annotated[Label | None, Opt("-c", help="which container, where there are several")] = None
     previous: Annotated[bool, Opt("-p", help="of the run before the last restart")] = False
     since: Annotated[Duration | None, Opt(help="not older than this", metavar="10m")] = None
-    tail: Annotated[int, Opt(help="how many lines, 1 to 1000", metavar="n", ge=1, le=1000)] = 50
+    tail: Annotated[int, Opt(help="how many lines, 1 to 1000", metavar="n", ge=1, le=_MOST_LINES)] = 50
 
 
 @query(
@@ -64,7 +66,13 @@ async def logs(ctx: Context, args: LogsArgs) -> Reply:
         return Reply(
             f"{_first(_what(pod, container))} wrote nothing{_within(args)}.", parts=buttons, place=str(ctx.place)
         )
-    return Reply(_headline(args, log, pod, container), parts=(*_shown(args, log), *buttons), place=str(ctx.place))
+    log = log.rstrip("\n")
+    redacted = hidden(log)
+    shown = _fit_message(redacted)
+    count = shown.count("\n") + 1
+    code = Code(shown, cut=_explain_cut(args, count, redacted.count("\n") + 1))
+    notes = (Note("Values that look like secrets are hidden."),) if redacted != log else ()
+    return Reply(_headline(args, count, pod, container), parts=(code, *notes, *buttons), place=str(ctx.place))
 
 
 async def _pods(ctx: Context, args: LogsArgs) -> list[Pod]:
@@ -143,25 +151,25 @@ def _silence(args: LogsArgs, pod: Pod, container: ContainerState) -> str:
     return ""
 
 
-def _headline(args: LogsArgs, log: str, pod: Pod, container: ContainerState) -> str:
+def _headline(args: LogsArgs, count: int, pod: Pod, container: ContainerState) -> str:
     state = "ready" if container.ready else "not ready"
     restarts = f", {counted(container.restarts, 'restart')}" if container.restarts else ""
     run = " before its last restart" if args.previous else ""
-    lines = counted(len(log.splitlines()), "line")
-    return f"{lines} of {_what(pod, container)}{run}{_within(args)} ({state}{restarts})."
+    return f"{counted(count, 'line')} of {_what(pod, container)}{run}{_within(args)} ({state}{restarts})."
 
 
-def _shown(args: LogsArgs, log: str) -> tuple[Part, ...]:
-    clean = hidden(log.rstrip("\n"))
-    kept = newest_lines(clean, _SHOWN_CHARACTERS).rstrip("\n")
-    count = len(kept.splitlines())
-    cut = ""
-    if count < len(clean.splitlines()):
-        cut = f"The last {counted(count, 'line')}: a message holds no more."
-    elif count >= args.tail:
-        cut = f"The last {counted(count, 'line')}; `--tail` and `--since` ask for others."
-    notes = (Note("Values that look like secrets are hidden."),) if clean != log.rstrip("\n") else ()
-    return (Code(kept, cut=cut), *notes)
+def _fit_message(log: str) -> str:
+    """Return the newest lines that a Slack message holds uncut, so that their count is true wherever it is read."""
+    characters = _SHOWN_BYTES
+    while len(json.dumps(kept := newest_lines(log, characters), ensure_ascii=False).encode()) > _SHOWN_BYTES:
+        characters -= characters // 20
+    return kept.removesuffix("\n")
+
+
+def _explain_cut(args: LogsArgs, shown: int, read: int) -> str:
+    if shown < read:
+        return "Older lines are left out: a message holds no more."
+    return "`--tail` asks for more lines." if args.tail <= shown < _MOST_LINES else ""
 
 
 def _buttons(ctx: Context, args: LogsArgs, pods: list[Pod], container: ContainerState) -> tuple[Part, ...]:
