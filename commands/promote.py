@@ -1,19 +1,23 @@
 """`promote`: bring the version that runs in one place to another, by its digest."""
 
+import asyncio
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Annotated
 
 from bot.core.args import AppArgs, ChangeArgs, Label, Opt
 from bot.core.command import Context, action
-from bot.core.errors import NotFound, Refused
-from bot.core.image import Image, version_beside
+from bot.core.errors import Ambiguous, Choice, NotFound, Refused
+from bot.core.image import version_beside
 from bot.core.parsing.other_place import other_place
-from bot.core.plan import Plan, Risk
+from bot.core.plan import Place, Plan, Risk
 from bot.core.reply import Note, Reply, Tone
 from bot.core.rights import CHANGE_PODS
 from bot.core.rollouts.app_state import Health, health
-from bot.core.rollouts.deploy_targets import containers_for, repository_of
+from bot.core.rollouts.deploy_targets import DeployTarget, containers_for, obvious, repository_of
 from bot.core.rollouts.running_image import running_image
+from bot.core.text.suggest import listed
+from bot.core.workload import Workload
 from commands.deploy import DeployArgs, deploy
 
 
@@ -40,30 +44,77 @@ async def promote(ctx: Context, args: PromoteArgs) -> Plan | Reply:
     place, reader = other_place(ctx, args.from_, "status")
     if place == ctx.place:
         raise Refused(f"{args.app} is in {place} already.", hint="Say where to bring it: `to prod`.")
-    target = containers_for(ctx.app, args.container or "", line).selected[0]
-    name = target.workload.label
-    there = [one for one in await reader.workloads.list(place.namespace) if one.label == name]
-    source = there[0].container(target.container.name) if there else None
-    if source is None:
-        raise NotFound(
-            f"{name} does not run in {place}.", hint=f"`apps -n {place.namespace} on {place.cluster}` lists."
+    targets = containers_for(ctx.app, args.container or "", line).selected
+    workloads = {workload.label: workload for workload in await reader.workloads.list(place.namespace)}
+    sources = _find_sources(targets, workloads, place)
+    images = await asyncio.gather(*(running_image(reader, source.workload, source.container) for source in sources))
+    if len({image.digest for image in images}) > 1:
+        labels = [source.workload.label for source in sources]
+        raise Ambiguous(
+            f"{listed(labels)} run different images in {place}.",
+            hint="Promote one at a time.",
+            choices=[Choice(label, line(label, args.container or "")) for label in labels],
         )
-    state = health(there[0])
-    if state is not Health.UP:
-        raise Refused(
-            f"{name} is {state.word} in {place}: only what runs well is promoted.", hint="Nothing was changed."
-        )
-    runs = await running_image(reader, there[0], source)
-    repository = repository_of(target.container)
-    image = Image(repository, runs.tag, runs.digest)
-    name = target.container.name
-    said = DeployArgs(app=args.app, version=str(image), container=name)
-    plan = await deploy.plan(ctx, said.model_copy(update={"reason": args.reason}))
+    source, target = sources[0].container, targets[0].container
+    image = replace(images[0], repository=repository_of(target))
+    deploy_args = DeployArgs(app=args.app, version=str(image), container=args.container)
+    plan = await deploy.plan(ctx, deploy_args.model_copy(update={"reason": args.reason}))
+    differences = _note_other_containers(targets, workloads, place)
     if isinstance(plan, Reply):
-        return plan
-    version = version_beside(source.image, target.container.image)
-    sides = Note(f"{place} runs {source.image}, {ctx.place} runs {target.container.image}.")
-    elsewhere = f"It comes from another repository there: `{repository}` must hold the same image."
-    notes = (Note(elsewhere, Tone.WARN),) if runs.repository != repository else ()
+        return replace(plan, parts=(*differences, *plan.parts))
+    version = version_beside(source.image, target.image)
+    if target != obvious(targets[0].workload, ctx.app.name):
+        version = f"{target.name} {version}"
+    sides = Note(f"{place} runs {source.image}, {ctx.place} runs {target.image}.")
+    elsewhere = f"It comes from another repository there: `{image.repository}` must hold the same image."
+    notes = (Note(elsewhere, Tone.WARN),) if images[0].repository != image.repository else ()
     summary = f"Promote {args.app} {version} from {place} to {ctx.place}"
-    return replace(plan, summary=summary, notes=(sides, *notes, *plan.notes)).gated_by("deploy")
+    return replace(plan, summary=summary, notes=(sides, *notes, *differences, *plan.notes)).gated_by("deploy")
+
+
+def _find_sources(
+    targets: Sequence[DeployTarget], workloads: Mapping[str, Workload], place: Place
+) -> list[DeployTarget]:
+    """Return the same containers in the other place. Raises NotFound if there is none, Refused if one is not well."""
+    sources = [
+        DeployTarget(workload, container)
+        for target in targets
+        if (workload := workloads.get(target.workload.label))
+        and (container := workload.container(target.container.name))
+    ]
+    label = targets[0].workload.label
+    if not sources and label in workloads:
+        names = listed([container.name for container in workloads[label].containers])
+        raise NotFound(f"{label} has no container `{targets[0].container.name}` in {place}.", hint=f"It has {names}.")
+    if not sources:
+        raise NotFound(
+            f"{label} does not run in {place}.", hint=f"`apps -n {place.namespace} on {place.cluster}` lists."
+        )
+    # A worker that is scaled to zero there does not speak against what the rest of the app runs.
+    sources = [source for source in sources if health(source.workload) is not Health.STOPPED] or sources
+    for source in sources:
+        if (state := health(source.workload)) is not Health.UP:
+            raise Refused(
+                f"{source.workload.label} is {state.word} in {place}: only what runs well is promoted.",
+                hint="Nothing was changed.",
+            )
+    return sources
+
+
+def _note_other_containers(
+    targets: Sequence[DeployTarget], workloads: Mapping[str, Workload], place: Place
+) -> list[Note]:
+    """Name the sidecars and init containers that still differ between the two places afterwards."""
+    return [
+        Note(
+            f"`{container.name}` of {workload.label} stays on {container.image}, while {place} runs {source.image}: "
+            f"`--container {container.name}` promotes it.",
+            Tone.WARN,
+        )
+        for target in targets
+        if (workload := workloads.get(target.workload.label))
+        for container in target.workload.containers
+        if container != target.container
+        and (source := workload.container(container.name))
+        and source.image not in (container.image, container.image.partition("@")[0])
+    ]

@@ -3,8 +3,9 @@
 from bot.core.cluster import Reader
 from bot.core.errors import Refused
 from bot.core.image import Image
+from bot.core.pod import Pod
 from bot.core.rollouts.status import status
-from bot.core.workload import Container, Workload
+from bot.core.workload import Container, Kind, Workload
 
 
 async def running_image(reader: Reader, workload: Workload, container: Container) -> Image:
@@ -17,12 +18,29 @@ async def running_image(reader: Reader, workload: Workload, container: Container
             f"A rollout of {workload.label} is under way in {workload.place}.", hint="Wait until it has ended."
         )
     pods = await reader.pods.list(workload.place.namespace, workload.selector)
-    states = [state for pod in pods if pod.ready for state in pod.containers if state.name == container.name]
-    digests = {state.image_id.rpartition("@")[2] for state in states if "@" in state.image_id}
-    if len(digests) != 1:
-        runs = f"{len(digests)} different digests run" if digests else "no ready pod tells its digest"
+    states = [state for pod in pods if _serves(pod, workload) for state in pod.containers]
+    digests = {
+        state.image_id.rpartition("@")[2] for state in states if state.name == container.name and "@" in state.image_id
+    }
+    unclear = f"The digest of {workload.label} in {workload.place} is not clear"
+    if not digests:
         raise Refused(
-            f"The digest of {workload.label} in {workload.place} is not clear: {runs}.",
-            hint="Wait until a rollout has ended, then try again.",
+            f"{unclear}: no ready pod reports one.", hint="An image has a digest only if it was pulled from a registry."
+        )
+    if len(digests) > 1:
+        raise Refused(
+            f"{unclear}: {len(digests)} different digests run as `{container.image}`.",
+            hint="Deploy one of them there by its digest, then try again.",
         )
     return Image(image.repository, image.tag, digests.pop())
+
+
+def _serves(pod: Pod, workload: Workload) -> bool:
+    """Tell whether the pod is the workload's own, is ready, and stays.
+
+    A terminating pod is still ready for a while, and a selector may match the pods of a canary or a Job too.
+    """
+    owner = workload.name
+    if workload.kind is Kind.DEPLOYMENT:
+        owner += f"-{pod.labels.get('pod-template-hash')}"
+    return pod.owner == owner and pod.phase == "Running" and pod.ready and not pod.deleting
