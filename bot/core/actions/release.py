@@ -12,6 +12,7 @@ from bot.core.clock import Clock
 from bot.core.cluster import Stamp, Writer
 from bot.core.errors import Forbidden, NotFound, Stale, SteersmanError
 from bot.core.json_values import Json, items, mapping, text
+from bot.core.manifests.guest import return_record
 from bot.core.objects.diff import ACTION_ANNOTATION
 from bot.core.objects.managed_fields import list_appliers
 from bot.core.plan import ClusterWrite, ObjectRef, PatchType, Verb, same
@@ -47,7 +48,7 @@ async def release_fields(writer: Writer, write: ClusterWrite, written: Json, sta
 async def _try_release(writer: Writer, target: ObjectRef, manifest: Json, stamp: Stamp) -> bool:
     """Return False if the object has changed since it was read, as it does whenever a controller reports its status."""
     entries = items(manifest, "metadata.managedFields")
-    released = _strip_entries(manifest, writer.manager)
+    released = return_record(_strip_entries(manifest, writer.manager), manifest)
     if released == entries or not released:  # without any entry, the server invents a manager that owns everything
         return True
     body: Json = {"metadata": {"managedFields": released}}
