@@ -5,7 +5,7 @@ from datetime import timedelta
 
 import pytest
 from rigs.apiserver import eventually
-from rigs.whole_bot import budget, small_world, whole_bot
+from rigs.whole_bot import budget, deployment, small_world, whole_bot
 
 from bot.core.policy.rules import Consent, Gate, Grant
 from bot.demo import admission
@@ -125,3 +125,18 @@ async def test_a_role_for_one_namespace_cannot_drain(whole):
 
     assert "You may not" in answer.text
     assert len(on_node(whole)) == 2
+
+
+async def test_a_pod_that_may_come_back_is_named_before_and_a_second_drain_does_not_call_the_node_drained(whole):
+    sticky = deployment("sticky", 1)
+    tolerations = [{"key": "node.kubernetes.io/unschedulable", "operator": "Exists"}]
+    sticky["spec"]["template"]["spec"] |= {"nodeName": NODE, "tolerations": tolerations}
+    admission.create(store(whole), "deployments.apps", sticky)
+    await eventually(lambda: len(on_node(whole)) == 3)
+
+    first, second = await whole.bot.says(f"drain {NODE}"), await whole.bot.says(f"drain {NODE}")
+
+    assert "Pods of deploy/sticky tolerate the cordon and may come back." in first.text
+    assert first.text.startswith(f"[warn] dev {NODE} is not empty: 3 pods evicted, but 1 pod came back.")
+    assert "1 pod evicted, but 1 pod came back" in second.text
+    assert [record.kind for record in await whole.ledger.records()].count("EVICTING") == 4

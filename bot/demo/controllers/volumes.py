@@ -119,7 +119,7 @@ class VolumeController:
         self._events.tell(claim, "Normal", "ProvisioningSucceeded", done)
 
     def _let_go(self, claim: Json) -> None:
-        """Release a deleted claim once no scheduled pod has it, finished or not (pkg/controller/volume/pvcprotection)."""
+        """Release a deleted claim once no pod on a node has it, ended or not (pkg/controller/volume/pvcprotection)."""
         pods = self._store.list("pods", namespace_of(claim))
         if any(name_of(claim) in claims_of(pod) and pod["spec"].get("nodeName") for pod in pods):
             return
