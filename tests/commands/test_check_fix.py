@@ -41,7 +41,7 @@ async def test_a_request_is_proposed_from_what_the_pods_use_and_a_limit_is_not(w
 @pytest.mark.parametrize(
     ("check", "wrong", "value", "path", "written"),
     [
-        ("memory-limit", "512", "512Mi", f"{CONTAINER}.resources.limits.memory", "512Mi"),
+        ("memory-limit", "lots", "512Mi", f"{CONTAINER}.resources.limits.memory", "512Mi"),
         ("cpu-request", "much", "50m", f"{CONTAINER}.resources.requests.cpu", "50m"),
         ("readiness-probe", "http/ready", "8080/ready", f"{CONTAINER}.readinessProbe.httpGet.port", 8080),
         ("owner", "the shop", "shop", "metadata.labels.team", "shop"),
@@ -57,6 +57,14 @@ async def test_a_value_is_asked_for_checked_set_and_taken_back(whole, check, wro
     assert "web has no such finding." in (await whole.bot.says(f"check fix web {check}")).text
     await whole.bot.clicks("Undo")
     assert template(whole, path) is None
+
+
+async def test_check_fix_asks_about_an_amount_without_a_unit(whole) -> None:
+    assert "is 512 bytes" in (await whole.bot.says("check fix web memory-limit --value 512")).text
+
+    await whole.bot.clicks("Use 512Mi")
+
+    assert template(whole, f"{CONTAINER}.resources.limits.memory") == "512Mi"
 
 
 async def test_of_several_containers_one_is_chosen(whole) -> None:

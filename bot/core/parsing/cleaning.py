@@ -5,7 +5,8 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Final
 
-from bot.core.parsing.vocabulary import OPENERS, POLITE
+from bot.core.parsing.place_words import PREPOSITIONS
+from bot.core.parsing.vocabulary import NOISE, OPENERS, POLITE
 from bot.core.text.tokenizer import Token
 
 END: Final = "!?.,;:…)"
@@ -37,15 +38,18 @@ def cleaned(words: Sequence[Token]) -> tuple[Token, ...]:
 
 
 def _quote_texts(words: Sequence[Token]) -> Iterator[Token]:
-    """Mark the text of `--reason` and its like as quoted, so that no later step changes it."""
+    """Mark the text of `--reason` and its like as quoted, so that no later step changes or shortens it."""
+    in_text = False
     for before, word in zip((Token(""), *words), words, strict=False):
         name, equals, _ = word.text.partition("=")
         if before.text in _TEXT_OPTIONS and not before.quoted and not word.text.startswith("-"):
+            in_text = not word.quoted
             yield Token(word.typed or word.text, quoted=True)
         elif name in _TEXT_OPTIONS and equals and not word.quoted:
             yield from (Token(name), Token((word.typed or word.text).partition("=")[2], quoted=True))
         else:
-            yield word
+            in_text = in_text and word.text.lower().rstrip(END) in NOISE - POLITE - PREPOSITIONS
+            yield replace(word, quoted=True) if in_text else word  # the `it` of `--reason fix it` is no filler
 
 
 def _shortened(words: Sequence[Token]) -> list[Token]:

@@ -1,6 +1,7 @@
 """Tell the requester which words of a kubectl line had no effect."""
 
 from collections.abc import Sequence
+from itertools import pairwise
 from typing import Final
 
 from bot.core.parsing.command_parser import Parsed
@@ -40,6 +41,6 @@ def _find_job_name(words: Sequence[Token], parsed: Parsed) -> str:
     texts = [word.text for word in words]
     if "create" not in texts or not any(text.startswith("--from") for text in texts):
         return ""
-    pairs = list(zip(texts, texts[1:], strict=False))[texts.index("create") + 1 :]
+    pairs = list(pairwise(texts))[texts.index("create") + 1 :]
     names = (text for before, text in pairs if before == "job" or "cronjob/" in before or "cj/" in before)
     return next((name for name in names if name[:1].isalpha() and name not in parsed.said.split()), "")
