@@ -23,7 +23,14 @@ class ApplyArgs(ChangeArgs, PlaceArgs):
     force_conflicts: Annotated[bool, Opt(help="overwrite fields that other tools have set")] = False
     skip_unsupported: Annotated[bool, Opt(help="leave out the kinds of objects that I do not apply")] = False
     draft: Annotated[str, Opt(help="the YAML that was sent, by its id; the form sets it", metavar="id")] = ""
-    undo: Annotated[str, Opt(help="take this apply back; its Undo button sets it", metavar="id")] = ""
+    undo: Annotated[
+        str,
+        Opt(
+            help="take this apply back; its Undo button sets it",
+            metavar="id",
+            excludes=("draft", "filename", "force_conflicts", "skip_unsupported"),
+        ),
+    ] = ""
     only: Annotated[str, Opt(help="with --undo: only this object", metavar="kind/name")] = ""
     delete: Annotated[bool, Opt(help="with --undo: agree to delete the objects that it created")] = False
 
@@ -41,8 +48,6 @@ class ApplyArgs(ChangeArgs, PlaceArgs):
 )
 async def apply(ctx: Context, args: ApplyArgs) -> Plan | Reply:
     flags = f"{' --force-conflicts' * args.force_conflicts}{' --skip-unsupported' * args.skip_unsupported}"
-    if args.undo and flags:
-        raise UsageError(f"`{flags.split()[0]}` does not work with `--undo`.", hint="Nothing was changed.")
     if args.undo:
         return await plan_undo(ctx, await ctx.ledger.action(args.undo), args.only.lower(), delete=args.delete)
     if args.only or args.delete:

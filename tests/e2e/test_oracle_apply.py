@@ -174,6 +174,31 @@ async def test_apply_beside_helm_removes_only_its_own_keys_and_names_what_stays(
     assert "last-applied" not in answer.all_text
 
 
+@pytest.mark.parametrize("made", ["apply", f"{SERVER_SIDE} --field-manager=helm"])
+async def test_apply_conflicts_neither_with_itself_nor_with_another_spelling_of_a_quantity(served, made):
+    namespace = await served.namespace()
+    line = f"apply -n {namespace}"
+
+    def sized(cpu, image):
+        return web(container(image=image, resources={"requests": {"cpu": cpu, "memory": "1024Mi"}}))
+
+    await run_kubectl(served, made, namespace, sized(0.5, "web:v1"))
+    await served.bot.applies(sized(0.6, "web:v2"), line=f"{line} --force-conflicts")
+    again = await served.bot.applies(sized(0.7, "web:v3"), line=line)
+
+    assert again.reply.headline.startswith("deployment/web applied"), again.text
+
+
+async def test_apply_conflicts_with_a_chat_command_on_an_object_of_kubectl_apply(served):
+    namespace = await served.namespace()
+    await run_kubectl(served, "apply", namespace, web())
+    await served.bot.says(f"deploy web v9 -n {namespace}")
+
+    refused = await served.bot.applies(web(), line=f"apply -n {namespace}")
+
+    assert "containers[name=web].image  an earlier chat command" in refused.text
+
+
 async def test_apply_orders_variables_as_server_side_apply_does(served):
     ours, theirs = await served.namespace(), await served.namespace()
     for variables in ("AB", "CBA"):

@@ -6,13 +6,17 @@ It records the manifest in an annotation, from which the next apply knows what t
 """
 
 import json
+import re
 from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from typing import Final
 
+from bot.core.autoscaling.horizontal import still_holds
 from bot.core.json_values import Json, items, mapping, pick, text
 from bot.core.manifests.fields import changed_fields, json_patch, unchanged
 from bot.core.manifests.merge import merge_manifest
 from bot.core.objects.managed_fields import OURSELVES
+from bot.core.objects.quantity import quantity
 from bot.core.plan import ClusterWrite, FieldChange, ObjectRef, PatchType, Verb
 
 _KUBECTL_ANNOTATION: Final = "kubectl.kubernetes.io/last-applied-configuration"
@@ -20,7 +24,8 @@ KUBECTL_RECORD: Final = f'metadata.annotations."{_KUBECTL_ANNOTATION}"'
 OUR_RECORD: Final = 'metadata.annotations."steersman.dev/last-applied"'
 RECORDS: Final = {"kubectlManifest": KUBECTL_RECORD, "ourManifest": OUR_RECORD}
 """The annotations that record a manifest, by the paths under which an action stores them for its undo."""
-KUBECTL_APPLY: Final = frozenset({"kubectl-client-side-apply", "kubectl-last-applied", "kubectl"})
+_CLIENT_SIDE: Final = "kubectl-client-side-apply"
+_KUBECTL_APPLY: Final = frozenset({_CLIENT_SIDE, "kubectl-last-applied", "kubectl"})
 """The managers under which `kubectl apply` holds the fields of its record."""
 
 
@@ -29,7 +34,7 @@ def choose_record(live: Json) -> str:
     entries = [entry for entry in items(live, "metadata.managedFields") if not text(entry, "subresource")]
     appliers = {text(entry, "manager") for entry in entries if text(entry, "operation") == "Apply"}
     # Argo CD writes kubectl's annotation too. What it has set is not ours to remove.
-    if read_record(live, KUBECTL_RECORD) and _list_recorders(live) <= {*KUBECTL_APPLY, OURSELVES}:
+    if read_record(live, KUBECTL_RECORD) and _list_recorders(live) <= {*_KUBECTL_APPLY, OURSELVES}:
         return KUBECTL_RECORD
     return OUR_RECORD if OURSELVES not in appliers and (appliers or read_record(live, OUR_RECORD)) else ""
 
@@ -50,7 +55,7 @@ def encode_record(manifest: Json) -> str | None:
 
 def plan_patch(ref: ObjectRef, live: Json, manifest: Json, record: str, *, keep_replicas: bool) -> ClusterWrite:
     """Return the patch that leaves what `kubectl apply --server-side --force-conflicts` would leave."""
-    replaced = {OURSELVES, *(KUBECTL_APPLY if record == KUBECTL_RECORD else ())}
+    replaced = {OURSELVES, *(_KUBECTL_APPLY if record == KUBECTL_RECORD else ())}
     held = [
         mapping(entry, "fieldsV1")
         for entry in items(live, "metadata.managedFields")
@@ -66,6 +71,36 @@ def plan_patch(ref: ObjectRef, live: Json, manifest: Json, record: str, *, keep_
     return ClusterWrite(ref, Verb.PATCH, json_patch(live, fields) or {}, PatchType.JSON, expects)
 
 
+def select_conflicts(conflicts: Sequence[tuple[str, str]], live: Json, after: Json) -> tuple[tuple[str, str], ...]:
+    """Return the (field, manager) pairs in which the patch overwrites more than the recorded manifest has set."""
+    record = choose_record(live)
+    previous, changes = read_record(live, record), changed_fields(live, after)
+    recorders = {OURSELVES, *(_KUBECTL_APPLY if record == KUBECTL_RECORD else ())}
+    selected = []
+    for path, manager in conflicts:
+        stem = re.split(r"\[(?!name=)", path)[0]  # the server tells ports and mounts apart by other keys than we do
+        near = [change for change in changes if _overlap(stem, change.path.replace('"', ""))]
+        respelled = not near and ".resources." in path  # the server compares `0.5` with `500m` as texts
+        recorded = manager in recorders and all(_is_recorded(change, previous) for change in near)
+        if not (respelled or recorded or (manager in recorders and manager == _CLIENT_SIDE)):
+            selected.append((path, manager))
+    return tuple(selected)
+
+
+def _overlap(first: str, second: str) -> bool:
+    return any(
+        re.match(rf"{re.escape(outer)}(?:$|[.\[])", inner) for outer, inner in ((first, second), (second, first))
+    )
+
+
+def _is_recorded(change: FieldChange, previous: Json) -> bool:
+    """Tell whether a field still has the value of the recorded manifest, which the server completes and respells."""
+    if ".resources." in change.path:
+        with suppress(ValueError):
+            return quantity(text(change.before)) == quantity(text(previous, change.path))
+    return still_holds(change.before, pick(previous, change.path))
+
+
 def return_record(entries: Sequence[Json], manifest: Json) -> tuple[Json, ...]:
     """Return managedFields in which the client-side apply holds its annotation again, after we have written it.
 
@@ -73,7 +108,7 @@ def return_record(entries: Sequence[Json], manifest: Json) -> tuple[Json, ...]:
     """
     returned = list(entries)
     for index, entry in enumerate(entries):
-        if text(entry, "manager") == "kubectl-client-side-apply" and OURSELVES in _list_recorders(manifest):
+        if text(entry, "manager") == _CLIENT_SIDE and OURSELVES in _list_recorders(manifest):
             fields = mapping(entry, "fieldsV1")
             metadata = mapping(fields, "f:metadata")
             annotations: Json = {**mapping(metadata, "f:annotations"), f"f:{_KUBECTL_ANNOTATION}": {}}

@@ -3,7 +3,6 @@
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 
-from bot.core.autoscaling.horizontal import still_holds
 from bot.core.command import Context
 from bot.core.errors import FieldConflict, Forbidden, Invalid, NotFound, Refused
 from bot.core.json_values import Json, items, mapping, number, pick, text
@@ -100,15 +99,7 @@ async def _try_patch(ctx: Context, applied: ClusterWrite, live: Json, patch: Clu
         after = await ctx.dry_run(patch)
     except Invalid as error:
         raise invalid or error from None
-    record = guest.choose_record(live)
-    replaced = set(guest.KUBECTL_APPLY) if record == guest.KUBECTL_RECORD else set()
-    previous = guest.read_record(live, record)
-    overwritten = [field for field in changed_fields(live, after) if None not in (field.before, field.after)]
-    if all(still_holds(field.before, pick(previous, field.path)) for field in overwritten):
-        replaced.add(OURSELVES)  # the values are those of our last apply, not of another chat command
-    else:
-        replaced.discard("kubectl")  # `kubectl scale` has this name too
-    return Trial(ObjectWrite(patch, live, after), tuple(pair for pair in conflicts if pair[1] not in replaced))
+    return Trial(ObjectWrite(patch, live, after), guest.select_conflicts(conflicts, live, after))
 
 
 def _explain_result(change: ObjectWrite, manifest: Json) -> Iterator[Note]:
