@@ -261,7 +261,7 @@ async def test_apply_without_replicas_leaves_them_to_an_autoscaler(served, maker
     [
         (settings(A="1"), """patch cm web -p '{"data":{"THEIRS":"x"}}'""", "It differs in: data.THEIRS."),
         (settings(A="1"), "label cm web team=a", "It differs in: label team."),
-        (settings(A="1"), f"{SERVER_SIDE} --field-manager=helm -f -", "It is now also managed by Helm."),
+        (settings(A="1"), "annotate cm web team=a", "It differs in: annotation team."),
         (web(), "set env deploy/web X=1", "It differs in: env X of web."),
         (web(), "rollout restart deploy/web", "is undone"),
         (web(), "scale deploy/web --replicas 1", "is undone"),
@@ -271,7 +271,7 @@ async def test_apply_undo_deletes_only_an_object_to_which_nothing_was_added(serv
     namespace = await served.namespace()
     await served.bot.applies(manifest, line=f"apply -n {namespace}")
     undo = served.bot.button("Undo").line
-    await served.kubectl.run(f"{edit} -n {namespace}", text=as_yaml(manifest))
+    await served.kubectl.run(f"{edit} -n {namespace}")
 
     answer = await served.bot.says(f"{undo} --delete")
 

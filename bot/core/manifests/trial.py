@@ -49,11 +49,12 @@ async def _respect_autoscaler(ctx: Context, trial: Trial, manifest: Json, *, has
     try:
         workload = await ctx.reader.workloads.get(Kind.of(ref.kind), ref.namespace, ref.name)
         autoscaler = await ctx.reader.workloads.autoscaler(workload)
+        warned = change_warnings.autoscaled(workload, autoscaler, then, now) if autoscaler else ()
     except (Forbidden, NotFound):
-        autoscaler, why = None, why or "the YAML names none, and I cannot see whether an autoscaler sets them"
+        autoscaler, warned = None, ()
+        why = why or "the YAML names none, and I cannot see whether an autoscaler sets them"
     if pick(manifest, REPLICAS) is not None:
-        warned = change_warnings.autoscaled(workload, autoscaler, then, now) if autoscaler and not why else ()
-        return replace(trial, notes=warned)
+        return replace(trial, notes=() if has_autoscaler else warned)  # the YAML may change the autoscaler's bounds
     if autoscaler:
         why = f"the YAML leaves them to the autoscaler `{autoscaler.name}`"
     if not why:

@@ -99,10 +99,6 @@ async def _delete(ctx: Context, change: ActionRecord, ref: ObjectRef, live: Json
     changed = (field.path for field in changed_fields(live, again))
     if moved := [path for path in (*changed, *_list_additions(again)) if path != REPLICAS]:
         raise _changed_since(ctx, change, ref, _differs(moved))
-    if appliers := [
-        edit.who for edit in edits(live) if edit.operation == "Apply" and edit.wanted and edit.manager != OURSELVES
-    ]:
-        raise _changed_since(ctx, change, ref, f"It is now also managed by {appliers[0]}.")
     return ObjectWrite(ClusterWrite(ref, Verb.DELETE, {}, None, expects), live, {})
 
 
