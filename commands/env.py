@@ -102,7 +102,8 @@ async def env_unset(ctx: Context, args: EnvUnsetArgs) -> Plan:
         provider, unread = find_providers(container, missing[0], await read_known_keys(ctx, [container], {}))
         setters = find_setters(target, missing)
         if provider:
-            hint = f"It comes from {provider} through `envFrom`. `{ctx.prefix} config unset` removes it there."
+            line = f"{ctx.prefix} config get {provider.name} {ctx.at()}"
+            hint = f"It comes from {provider} through `envFrom`. `{line}` shows it."
         elif setters:
             hint = f"Another container sets it: {listed(setters)}."
         else:

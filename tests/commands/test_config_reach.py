@@ -201,3 +201,14 @@ async def test_a_new_key_beside_plain_keys_is_added_at_once(bot, world):
     make_reader(world, "orders", {"envFrom": [SETTINGS]})
 
     assert "orders restarted with COLOR=blue" in (await bot.says("config set orders COLOR=blue")).text
+
+
+async def test_settings_in_quick_succession_each_restart_their_reader(bot, world):
+    make_reader(world, "orders", {"envFrom": [SETTINGS]})
+    stamps = set()
+
+    for level in ("a", "b", "c"):
+        await bot.says(f"config set orders LEVEL={level}")
+        stamps.add(restarts(world, "orders"))
+
+    assert len(stamps) == 3

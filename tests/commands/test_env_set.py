@@ -102,3 +102,12 @@ async def test_env_hedges_where_the_cluster_forbids_reading_a_config_map(bot, wo
 
     assert "will not be expanded, unless ConfigMap colors sets it." in answer.text
     assert read_variables(world) == variables("A=$(COLOR)")
+
+
+async def test_env_unset_names_the_config_map_that_a_variable_comes_from(bot, world):
+    make(world, "colors", {"COLOR": "blue"})
+    make_reader(world, "orders", {"envFrom": [{"configMapRef": {"name": "colors"}}]})
+
+    refused = await bot.says("env unset orders COLOR")
+
+    assert "It comes from ConfigMap colors through `envFrom`." in refused.text

@@ -1,13 +1,13 @@
 """What a changed ConfigMap or Secret means for the workloads that read it: a restart, or a note."""
 
 from collections.abc import Sequence
-from datetime import UTC
+from datetime import UTC, timedelta
 from typing import Final, TypeAlias
 
 from bot.core.command import Context
 from bot.core.config_maps.reach import Reach
 from bot.core.config_maps.uses import ConfigUse
-from bot.core.json_values import Json
+from bot.core.json_values import Json, time
 from bot.core.objects.revisions import RESTARTED_AT
 from bot.core.plan import ClusterWrite, ObjectRef, PatchType, Verb, same
 from bot.core.reply import Note, Tone
@@ -35,7 +35,11 @@ def to_restart(readers: Readers) -> list[Workload]:
 
 def restart_write(ctx: Context, workload: Workload) -> ClusterWrite:
     """Return the write of `kubectl rollout restart`."""
-    now = ctx.now.astimezone(UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
+    moment = ctx.now.astimezone(UTC).replace(microsecond=0)
+    last = time(workload.manifest, _STAMP)
+    if last and last.tzinfo and moment <= last < moment + timedelta(minutes=1):
+        moment = last.astimezone(UTC) + timedelta(seconds=1)  # the same stamp again would restart nothing
+    now = moment.strftime("%Y-%m-%dT%H:%M:%SZ")
     body: Json = {"spec": {"template": {"metadata": {"annotations": {RESTARTED_AT: now}}}}}
     expects = same(workload.uid, workload.manifest, "spec.paused", _STAMP)
     return ClusterWrite(workload.ref, Verb.PATCH, body, PatchType.STRATEGIC, expects)
