@@ -3,13 +3,9 @@
 import asyncio
 from collections.abc import Sequence
 from dataclasses import replace
-from typing import Annotated, Self
 
-from pydantic import field_validator, model_validator
-
-from bot.core.args import AppRef, Arg, ChangeArgs, Opt, PlaceArgs
 from bot.core.command import Action, Context, action
-from bot.core.errors import Choice, Refused, SteersmanError, UsageError
+from bot.core.errors import Choice, Refused, SteersmanError
 from bot.core.image import version_of
 from bot.core.ledger import ActionRecord
 from bot.core.objects.managed_fields import FieldsEdit, describe_fields
@@ -31,6 +27,7 @@ from bot.core.rollouts.serving import (
     is_only_restarting,
     read_serving,
 )
+from bot.core.rollouts.undo_args import UndoArgs
 from bot.core.rollouts.undo_target import UndoTarget
 from bot.core.rollouts.undo_workloads import choose_target, last_moved, workload_history
 from bot.core.rollouts.version_undo import (
@@ -45,39 +42,6 @@ from bot.core.rollouts.version_undo import (
 )
 from bot.core.text.durations import ago
 from bot.core.workload import Workload
-
-
-class UndoArgs(ChangeArgs, PlaceArgs):
-    """Take back the newest change, or go back to a version."""
-
-    app: Annotated[AppRef | None, Arg(help="app, or deploy/…, sts/…, ds/…", metavar="app")] = None
-    to: Annotated[str, Opt("--to", help="go back to this version", metavar="v1")] = ""
-    from_version: Annotated[str, Opt("--from", help="refuse unless this version runs now", metavar="v2")] = ""
-    change: Annotated[
-        str, Opt(help="take back exactly this action, by its id", metavar="id", excludes=("to", "from_version"))
-    ] = ""
-    mine: Annotated[
-        bool, Opt(help="only your own newest change; needs no app", excludes=("to", "from_version", "change"))
-    ] = False
-    exactly: Annotated[
-        tuple[str, ...],
-        Opt(
-            help="the revisions to leave and to return to; Undo sets it",
-            metavar="id",
-            excludes=("to", "from_version", "change", "mine"),
-        ),
-    ] = ()
-
-    @field_validator("exactly")
-    @classmethod
-    def _check_exactly(cls, texts: tuple[str, ...]) -> tuple[str, ...]:
-        return tuple(str(ExactUndo.parse(text)) for text in texts)
-
-    @model_validator(mode="after")
-    def _check_app(self) -> Self:
-        if self.app is None and not self.mine:
-            raise UsageError("`undo` needs <app>.", field="app")
-        return self
 
 
 @action(

@@ -2,9 +2,11 @@
 
 import json
 from dataclasses import replace
+from datetime import timedelta
 from pathlib import Path
 
 import pytest
+from rigs import planning
 from rigs.apiserver import eventually
 from rigs.chat import Bot, labels
 from rigs.oracle_kubectl import needs_kubectl
@@ -12,6 +14,7 @@ from rigs.oracle_manifests import KINDS, container, workload
 from rigs.undo_model import Stage, Version, set_stage
 
 from bot.core.policy.rules import Consent, Gate
+from bot.core.workload import Status
 from bot.demo.clusters import DemoClusters
 from bot.demo.policy import demo_policy
 
@@ -283,3 +286,34 @@ async def test_undo_twice_does_not_return_to_the_pods_that_the_first_still_repla
 
         assert again.reply.headline.startswith("Already undone by @alice ")
         assert stage.version == Version("v2-slow")
+
+
+async def test_undo_without_the_right_to_list_pods_goes_by_the_ready_counts_of_replica_sets() -> None:
+    myapp = planning.workload(images={"myapp": "myapp:v3"}, status=Status(4, 4, 1, 3, 3))
+    first, *later = (planning.revision(myapp, number, f"myapp:v{number}") for number in (1, 2, 3))
+    desk = planning.desk(myapp, revisions={"myapp": [replace(first, ready=3), *later]})
+    desk.reader.may_see_pods = False
+
+    plan = await desk.plans("undo myapp")
+
+    assert (plan.summary, plan.restores) == ("Undo myapp to v1", False)
+
+
+async def test_undo_button_of_a_digest_does_not_take_back_the_fix(tmp_path: Path) -> None:
+    async with set_stage("deploy", tmp_path) as stage:
+        await stage.say("deploy web v2-bad")
+        stage.whole.clock.by += timedelta(minutes=5)
+        await stage.say("digest")
+        old = stage.whole.bot.button("Undo: web")
+        await stage.say("deploy web v3")
+
+        refused = await stage.press(old.id)
+
+        assert refused.reply.headline.startswith("This button is out of date: ")
+        assert stage.version == Version("v3")
+
+
+async def test_undo_with_a_target_that_no_button_wrote_is_refused(bot: Bot) -> None:
+    answer = await bot.says("undo myapp --exactly v1")
+
+    assert answer.reply.headline.startswith("`v1` is not valid for --exactly: it is set by Undo buttons; ")
