@@ -6,7 +6,7 @@ from typing import Final
 from bot.core.args import AppRef
 from bot.core.command import Context
 from bot.core.errors import Ambiguous, Choice
-from bot.core.image import MOVING_TAGS
+from bot.core.image import MOVING_TAGS, Image
 from bot.core.parsing.command_parser import CommandParser, Parsed
 from bot.core.parsing.conditions import find_condition, is_time
 from bot.core.parsing.marks import is_question, is_quotation
@@ -63,6 +63,10 @@ async def require_version(grammar: CommandParser, parsed: Parsed, typed: str, co
         return write(app=AppRef.parse(app), container=container or None)
 
     targets = containers_for(context.app, getattr(parsed.args, "container", None) or "", write_for, word)
+    try:
+        Image.resolve(word, targets.selected[0].container.image)
+    except ValueError:  # `deploy` says what is wrong with it
+        return
     if await is_known_tag(context, targets.selected[0], word):
         return
     raise Ambiguous(
