@@ -180,6 +180,7 @@ async def test_refusals_give_the_true_reason(bot: Bot) -> None:
         ("restart search if it is down", "a time or a condition such as `if it is down`"),
         ("lock myapp for 2h at 5pm", "I did not understand `at 5pm`"),
         ("silence myapp 2h if it fires", "`if it fires` may be a time or a condition"),
+        ("restart search, it is down", "I did not understand `is`"),
         ("scale up search", "`scale` needs `<n>`"),
         ("restart the search cache", "I did not understand `cache`"),
         ("scale deploy/mailer --replicas=2 --bogus", "has no option `--bogus`"),
@@ -250,3 +251,14 @@ async def test_dry_run_stays_on_every_button_for_a_change(bot: Bot) -> None:
 
 async def test_set_env_with_a_dash_removes_variables(bot: Bot) -> None:
     assert await understood(bot, "set env deploy/search A- b-") == "env unset deploy/search A b --cluster dev -n shop"
+
+
+async def test_sentence_keeps_a_value_as_it_was_typed(bot: Bot) -> None:
+    assert (await understood(bot, "change HEAP=2g for myapp")).startswith("ASK env set myapp HEAP=2g")
+
+
+async def test_amount_that_kubectl_is_given_twice_is_not_dropped(bot: Bot) -> None:
+    found = await understood(bot, "set resources deploy/search --requests=cpu=1 --requests=cpu=2")
+
+    assert "cpu=1" in found
+    assert "cpu=2" in found

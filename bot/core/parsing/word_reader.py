@@ -7,7 +7,7 @@ from functools import cached_property
 from itertools import islice, product
 from typing import Final, TypeAlias
 
-from bot.core.command import Command, Query
+from bot.core.command import Action, Command, Query
 from bot.core.errors import HelpWanted, UsageError
 from bot.core.parsing.cleaning import END, cleaned
 from bot.core.parsing.command_parser import CommandParser, Parsed
@@ -157,7 +157,9 @@ class WordReader:
                 else:
                     yield from found
             at += length or 1
-        yield from weak
+        command, rest = self._grammar.find(words)
+        if not (isinstance(command, Action) and rest and rest[0].text.lower() in names.apps):
+            yield from weak  # `restart myapp, it is down` does not ask whether it is down
         if named:
             return
         if any(word in names.apps or names.pod_owner(word) for word in head):
