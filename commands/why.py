@@ -9,7 +9,6 @@ from bot.core.args import AppArgs, AppRef, Arg
 from bot.core.command import Context, get, query
 from bot.core.config_maps.config_map import config_map_ref
 from bot.core.config_maps.uses import config_maps_of
-from bot.core.deletions import Deletion, list_deletions
 from bot.core.health.alerting.explanation import explanation
 from bot.core.health.alerting.readable import check_all_readable
 from bot.core.json_values import text
@@ -17,6 +16,7 @@ from bot.core.ledger import ActionRecord, Span
 from bot.core.listing import counted
 from bot.core.objects.lookup import PermittedReads
 from bot.core.objects.managed_fields import CONTROLLERS, OURSELVES, FieldsEdit, describe_fields, edits
+from bot.core.objects.past_deletions import Deletion, list_deletions
 from bot.core.reply import Button, Buttons, Diff, Note, Part, Reply, Sign, Style, Table, Tone
 from bot.core.rights import FIND, PODS, REVISIONS
 from bot.core.rollouts import change_warnings
