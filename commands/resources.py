@@ -4,9 +4,7 @@ from collections.abc import Callable, Sequence
 from functools import partial
 from typing import Annotated, Final
 
-from pydantic import field_validator
-
-from bot.core.args import AppArgs, Arg, ChangeArgs, Label, Opt
+from bot.core.args import Amount, AppArgs, Arg, ChangeArgs, Label, Opt
 from bot.core.command import Context, action
 from bot.core.errors import UsageError
 from bot.core.json_values import Json, mapping, pick
@@ -27,18 +25,12 @@ class ResourcesArgs(ChangeArgs, AppArgs):
     """Show or change the resource requests and limits of an app."""
 
     values: Annotated[
-        tuple[str, ...],
+        tuple[Amount, ...],
         Arg(
             help="request and limit, as cpu=100m/500m; cpu=100m or cpu=/500m sets one of them", metavar="cpu=100m/500m"
         ),
     ] = ()
     container: Annotated[Label | None, Opt("-c", help="which container, where a pod has several")] = None
-
-    @field_validator("values")
-    @classmethod
-    def _drop_punctuation(cls, words: tuple[str, ...]) -> tuple[str, ...]:
-        """No amount ends with a mark, so `cpu=1, memory=1Gi.` is a sentence."""
-        return tuple(word.rstrip(".,;!?…") or word for word in words)
 
 
 @action(

@@ -146,6 +146,8 @@ Name = Annotated[str, AfterValidator(_subdomain)]
 """An RFC 1123 subdomain: what most objects are named by. Never empty."""
 DataKey = Annotated[str, AfterValidator(_data_key)]
 """The name of a key in a Secret."""
+Amount = Annotated[str, AfterValidator(lambda word: word.rstrip(".,;!?…") or word)]
+"""A word such as `cpu=1`. No amount ends with a mark, so one after it belongs to the sentence."""
 ClusterName = Annotated[str, AfterValidator(cluster_name)]
 """The name of a cluster in the policy, or of a kubeconfig context."""
 Duration = Annotated[timedelta, BeforeValidator(_duration)]

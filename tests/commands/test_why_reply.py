@@ -217,3 +217,13 @@ async def test_why_names_a_setting_that_was_changed_without_a_restart(bot: Bot) 
     await bot.says("config set myapp feature.beta-api=true --no-restart")
 
     assert "feature.beta-api" in (await bot.says("why myapp")).reply.headline
+
+
+async def test_why_of_a_deleted_app_names_who_deleted_it(bot: Bot) -> None:
+    await bot.says("delete deploy/recommender")
+    await bot.clicks("Confirm")
+
+    answers = [await bot.says(line) for line in ("why recommender", "why deploy/recommender", "status recommender")]
+
+    assert all("@alice deleted deployment/recommender in dev/shop" in answer.text for answer in answers)
+    assert "deleted" not in (await bot.says("why nosuch")).text

@@ -109,6 +109,8 @@ class ObjectArgs(PlaceArgs):
     @classmethod
     def _join(cls, values: object) -> object:
         """`ingress web` is `ingress/web` in two words."""
+        if isinstance(values, dict) and "/" in str(values.get("app", "")) and values.get("name"):
+            raise ValueError(f"takes one object, and `{values['name']}` is one word too many")
         if isinstance(values, dict) and isinstance(kind := values.get("app"), str) and "/" not in kind:
             name = values.get("name")
             return {**values, "app": f"{kind}/{name}", "name": None} if isinstance(name, str) and name else values

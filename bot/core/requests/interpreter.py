@@ -31,6 +31,7 @@ from bot.core.plan import Place
 from bot.core.policy.engine import Policy
 from bot.core.reply import MANIFESTS_FORM, NO_MANIFESTS, SECRET_FORM, Button, Draft
 from bot.core.request import Request
+from bot.core.requests.deleted_apps import explain_deletion
 from bot.core.requests.form_answers import checked_answer
 from bot.core.requests.known_names import cluster_names, known_names
 from bot.core.requests.last_apps import LastApps
@@ -305,6 +306,7 @@ class RequestInterpreter:
                 hint = "It may have ended long ago. `alerts` lists those that are open."
                 raise NotFound(f"There is no alert `{named}`, and no app of that name.", hint=hint) from error
             if not args.names_config_map:
+                await explain_deletion(error, grounds, self._ledger, self._clock.now())
                 raise
             target = await resolve(replace(wish, app=None), grounds)  # a ConfigMap that no workload reads
         grounds.permit(target.place)

@@ -1,0 +1,22 @@
+"""Explain a missing app by its deletion, if that went through the bot."""
+
+from datetime import datetime
+
+from bot.core.ledger import LedgerReader
+from bot.core.objects.past_deletions import list_deletions
+from bot.core.parsing.place_resolver import UnknownApp
+from bot.core.plan import Place
+from bot.core.requests.scope import RequestScope
+from bot.core.text.durations import ago
+
+
+async def explain_deletion(error: UnknownApp, scope: RequestScope, ledger: LedgerReader, now: datetime) -> None:
+    """Add to the error who deleted the app, where the requester may run this command."""
+    name = error.name.rpartition("/")[2]
+    for cluster in scope.clusters:
+        reach = scope.policy.reach(scope.actor, cluster, scope.command)
+        for deletion in await list_deletions(ledger, Place(cluster, ""), now):
+            action, target = deletion.action, deletion.action.targets[0]
+            if target.api_version == "apps/v1" and name in action.names and reach.covers(target.namespace):
+                error.message += f" @{action.actor.name} deleted {target} in {target.place} {ago(action.ran, now)}."
+                return
