@@ -11,8 +11,11 @@ from rigs.oracle_manifests import KINDS
 from rigs.undo_model import Stage, UndoModel, read_version, set_stage
 
 SOAK = bool(os.environ.get("STEERSMAN_SOAK"))
-TAGS = ("v1", "v2", "v3", "v4-bad", "v5-bad")
+BAD_TAGS = ("v4-bad", "v5-bad")
+TAGS = ("v1", "v2", "v3", *BAD_TAGS)
 STEPS = ("deploy",) * 5 + ("undo",) * 4 + ("restart", "config", "env", "scale", "kubectl image", "kubectl env")
+# Every history ends with bad rollouts of which nothing is recorded: only the cluster knows the way back.
+ENDING = ("undo", "kubectl bad", "kubectl bad", "kubectl env", "undo")
 
 
 async def change(stage: Stage, model: UndoModel, step: str, chance: random.Random) -> str:
@@ -32,7 +35,8 @@ async def change(stage: Stage, model: UndoModel, step: str, chance: random.Rando
             replicas = chance.choice((3, 4, 5))
             line = f"scale web {replicas}"
             model.set_value("replicas", replicas)
-        case "kubectl image":
+        case "kubectl image" | "kubectl bad":
+            tag = tag if step == "kubectl image" else chance.choice(BAD_TAGS)
             line = f"set image {stage.kind}/web web=web:{tag}"
             model.set_version(by_bot=False, tag=tag)
         case "kubectl env":
@@ -86,7 +90,7 @@ async def test_undo_does_what_its_model_does(seed: int, tmp_path: Path) -> None:
     chance, model, story = random.Random(seed), UndoModel(), []  # noqa: S311 - a history to repeat, nothing secret
     async with set_stage(KINDS[seed % len(KINDS)], tmp_path) as stage:
         served = stage.template
-        for step in (*chance.choices(STEPS, k=30 if SOAK else 14), "undo"):
+        for step in (*chance.choices(STEPS, k=30 if SOAK else 12), *ENDING):
             try:
                 if step != "undo":
                     story.append(await change(stage, model, step, chance))

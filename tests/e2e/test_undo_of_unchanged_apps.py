@@ -36,12 +36,17 @@ async def redis(bot: Bot, world: DemoClusters) -> Bot:
     return bot
 
 
-async def changed_by_another_tool(world: DemoClusters, name: str) -> None:
+async def changed_by_another_tool(world: DemoClusters, name: str, tag: str = "v2") -> None:
     store = world.clusters["dev"].store
     now = copy.deepcopy(store.get("deployments.apps", "shop", name))
-    now["spec"]["template"]["spec"]["containers"][0]["image"] = f"{name}:v2"
+    now["spec"]["template"]["spec"]["containers"][0]["image"] = f"{name}:{tag}"
     admission.update(store, "deployments.apps", now)
     await eventually(lambda: store.get("deployments.apps", "shop", name)["status"].get("observedGeneration", 0) > 1)
+
+
+def old_pods_of(world: DemoClusters, name: str) -> int:
+    status = world.clusters["dev"].store.get("deployments.apps", "shop", name)["status"]
+    return status["replicas"] - status.get("updatedReplicas", 0)
 
 
 async def test_workloads_without_an_earlier_version_are_not_offered(redis: Bot) -> None:
@@ -67,8 +72,19 @@ async def test_the_only_workload_with_an_earlier_version_goes_back(redis: Bot, w
 async def test_of_two_that_were_changed_each_is_offered(redis: Bot, world: DemoClusters) -> None:
     for name in PARTS:
         await changed_by_another_tool(world, name)
+    await eventually(lambda: not any(old_pods_of(world, name) for name in PARTS))
 
     answer = await redis.says("undo redis")
 
     assert labels(answer.reply.buttons()) == ["deploy/redis-follower", "deploy/redis-leader"]
     assert (await redis.clicks("deploy/redis-leader")).reply.headline.startswith("deploy/redis-leader runs v1 again")
+
+
+async def test_undo_takes_back_all_workloads_that_another_tool_left_stuck(redis: Bot, world: DemoClusters) -> None:
+    for name in PARTS:
+        await changed_by_another_tool(world, name, "v-bad")
+
+    answer = await redis.says("undo redis")
+
+    assert answer.reply.headline.startswith("redis runs v1 again")
+    assert [old_pods_of(world, name) for name in PARTS] == [0, 0]

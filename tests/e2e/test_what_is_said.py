@@ -29,7 +29,7 @@ async def test_of_two_who_press_the_same_undo_only_one_undoes(bot: Bot) -> None:
     second = await bot.presses(undo.id, by="bob")
 
     assert first.reply.headline.startswith("myapp runs v2 again")
-    assert second.reply.headline == "myapp no longer runs v-bad: it was changed to v2 since."
+    assert second.reply.headline == "This button is out of date: deploy/myapp was changed since, and is set to v2 now."
     assert "myapp is up: v2" in (await bot.says("myapp")).text
 
 
