@@ -1,5 +1,6 @@
 """The audit in the database: records are appended to one chain, and read as that chain or by who, where and when."""
 
+import re
 from collections.abc import AsyncIterator
 from dataclasses import dataclass
 from datetime import UTC, datetime
@@ -122,8 +123,15 @@ def _within(span: Span) -> list[ColumnElement[bool]]:
 
 
 def _covers(place: Place) -> ColumnElement[bool]:
-    whole = audit.c.cluster == place.cluster
-    return and_(whole, audit.c.namespace == place.namespace) if place.namespace else whole
+    whole = _match(audit.c.cluster, place.cluster)
+    return and_(whole, _match(audit.c.namespace, place.namespace)) if place.namespace else whole
+
+
+def _match(column: ColumnElement[str], pattern: str) -> ColumnElement[bool]:
+    """Compare with a name, or with a pattern of the policy, in which `*` stands for any text."""
+    if "*" not in pattern:
+        return column == pattern
+    return column.like(re.sub(r"[%_!]", r"!\g<0>", pattern).replace("*", "%"), escape="!")
 
 
 def _columns(record: Record) -> dict[str, object]:

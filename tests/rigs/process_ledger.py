@@ -3,6 +3,7 @@
 from collections.abc import Callable, Collection, Sequence
 from dataclasses import replace
 from datetime import UTC, datetime
+from fnmatch import fnmatchcase
 
 from bot.core.errors import Late, NotFound, Stale, SteersmanError
 from bot.core.ledger import NEWEST, TIMELY, ActionRecord, Record, RevisionFate, Span, State, leads
@@ -171,4 +172,4 @@ def _within(record: Record, action: ActionRecord | None, span: Span) -> bool:
 
 
 def _covers(wanted: Place, place: Place) -> bool:
-    return wanted.cluster == place.cluster and wanted.namespace in ("", place.namespace)
+    return fnmatchcase(place.cluster, wanted.cluster) and fnmatchcase(place.namespace, wanted.namespace or "*")

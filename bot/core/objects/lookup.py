@@ -1,7 +1,7 @@
 """Handle reads that are forbidden or find nothing: continue without them, or suggest similar names."""
 
 from collections.abc import Awaitable, Callable
-from typing import TypeVar
+from typing import Final, TypeVar
 
 from bot.core.cluster import Reader, ServedKind
 from bot.core.errors import Choice, Forbidden, NotFound, SteersmanError
@@ -9,6 +9,9 @@ from bot.core.reply import Note, Tone
 from bot.core.text.suggest import did_you_mean, nearest
 
 T = TypeVar("T")
+
+NOT_EVERYTHING: Final = "Not everything is shown."
+"""Begins the note of an answer that covers only a part. The pipeline never lets such an answer be green."""
 
 
 class PermittedReads:
@@ -37,7 +40,7 @@ class PermittedReads:
         if not self._refusals:
             return ()
         hint = next(iter(self._refusals.values())).hint if len(self._refusals) == 1 else ""
-        return (Note(" ".join(filter(None, ("Not everything is shown.", *self._refusals, hint))), Tone.WARN),)
+        return (Note(" ".join(filter(None, (NOT_EVERYTHING, *self._refusals, hint))), Tone.WARN),)
 
 
 async def not_found(

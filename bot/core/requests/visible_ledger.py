@@ -1,0 +1,135 @@
+"""The ledger as one person may read it. The filter is part of each query, so a limit counts only what they may see."""
+
+from collections.abc import Awaitable, Callable, Sequence
+from dataclasses import dataclass, replace
+from typing import Final
+
+from bot.core.command import Permissions
+from bot.core.errors import NotFound
+from bot.core.ledger import NEWEST, ActionRecord, LedgerReader, Record, RevisionFate, Span
+from bot.core.plan import ObjectRef, Place
+from bot.core.policy.visibility import Visibility
+from bot.core.reply import Button
+
+_WITHHELD: Final = "details withheld: it also changes places that you may not see"
+
+
+@dataclass(frozen=True, slots=True)
+class VisibleLedger:
+    """A `LedgerReader` of the places that a person may read, and of the actions that they asked for or decide on."""
+
+    ledger: LedgerReader
+    visibility: Visibility
+    permissions: Permissions
+
+    async def records(self, span: Span = NEWEST) -> tuple[Record, ...]:
+        if self.visibility.is_unlimited:
+            return await self.ledger.records(span)
+        if span.action and (action := await self._find(span.action)) and self._takes_part(action):
+            return await self.ledger.records(span)
+        places = self.visibility.narrow(span.places)
+        found = await self.ledger.records(replace(span, places=places)) if places else ()
+        records = await self._withhold_details([record for record in found if self.visibility.covers(record.place)])
+        if own := await self._read_own_elsewhere(span):
+            records = sorted((*records, *own), key=lambda record: record.at)
+        return tuple(records[-span.limit :])
+
+    async def action(self, action_id: str) -> ActionRecord:
+        action = await self._find(action_id)
+        if action is None or not self._may_see(action):
+            hint = "It may have been answered, or it expired. Run the command again."
+            raise NotFound(f"There is no action `{action_id}`.", hint=hint)
+        return self._trim(action)
+
+    async def changes(self, target: ObjectRef, newest: int = 0) -> tuple[ActionRecord, ...]:
+        return self._keep_visible(await self.ledger.changes(target, newest))
+
+    async def told_of(self, key: str) -> ActionRecord | None:
+        action = await self.ledger.told_of(key)
+        return self._trim(action) if action and self._may_see(action) else None
+
+    async def pending(self, limit: int) -> tuple[ActionRecord, ...]:
+        return await self._read_first(self.ledger.pending, limit)
+
+    async def unreviewed(self, limit: int) -> tuple[ActionRecord, ...]:
+        return await self._read_first(self.ledger.unreviewed, limit)
+
+    async def fates(self, workload_uid: str) -> tuple[RevisionFate, ...]:
+        """Only a person who has read a workload knows its uid."""
+        return await self.ledger.fates(workload_uid)
+
+    async def button(self, button_id: str) -> Button:
+        """A button says itself who may press it."""
+        return await self.ledger.button(button_id)
+
+    async def _read_own_elsewhere(self, span: Span) -> list[Record]:
+        """Return the person's own records at places that they may not read, and with `whole` those of their actions."""
+        actor, covers = self.visibility.actor, self.visibility.covers
+        if span.actor.lower() not in ("", actor.id.lower(), actor.name.lower()):
+            return []
+        if span.places and all(map(covers, span.places)):
+            return []
+        records = await self.ledger.records(replace(span, actor=actor.id))
+        actions = {record.action for record in records if record.action and record.actor.id == actor.id}
+        own = (record for record in records if record.actor.id == actor.id or record.action in actions)
+        return [record for record in own if not covers(record.place)]
+
+    async def _withhold_details(self, records: Sequence[Record]) -> list[Record]:
+        """Blank the records of actions on several objects, of which some are at places that may not be read."""
+        withheld = set()
+        for action_id in {record.action for record in records if _count_objects(record) > 1}:
+            if (action := await self._find(action_id)) and not self._may_see_all(action):
+                withheld.add(action_id)
+        return [
+            replace(record, detail=_WITHHELD, diff=()) if record.action in withheld else record for record in records
+        ]
+
+    async def _read_first(
+        self, read: Callable[[int], Awaitable[tuple[ActionRecord, ...]]], limit: int
+    ) -> tuple[ActionRecord, ...]:
+        """Read on until `limit` visible actions are found. The database cannot tell who may approve one."""
+        count = limit
+        while True:
+            actions = await read(count)
+            visible = self._keep_visible(actions)
+            if len(visible) >= limit or len(actions) < count:
+                return visible[:limit]
+            count *= 4
+
+    async def _find(self, action_id: str) -> ActionRecord | None:
+        try:
+            return await self.ledger.action(action_id)
+        except NotFound:
+            return None
+
+    def _keep_visible(self, actions: Sequence[ActionRecord]) -> tuple[ActionRecord, ...]:
+        return tuple(self._trim(action) for action in actions if self._may_see(action))
+
+    def _trim(self, action: ActionRecord) -> ActionRecord:
+        """Leave out the words of an action that is only partly visible. Undo still knows that it happened."""
+        if self._may_see_all(action):
+            return action
+        return replace(action, summary=f"{action.command} ({_WITHHELD})", result="", reason="")
+
+    def _may_see(self, action: ActionRecord) -> bool:
+        return any(map(self.visibility.covers, _list_places(action))) or self._takes_part(action)
+
+    def _may_see_all(self, action: ActionRecord) -> bool:
+        return all(map(self.visibility.covers, _list_places(action))) or self._takes_part(action)
+
+    def _takes_part(self, action: ActionRecord) -> bool:
+        """Tell whether the person asked for an action, has approved it, or is asked to approve or review it."""
+        return (
+            self.visibility.actor.id in (action.actor.id, *(vote.actor.id for vote in action.votes))
+            or (action.state.undecided and self.permissions.may_approve(action))
+            or (bool(action.break_glass) and self.permissions.may_review(action))
+        )
+
+
+def _list_places(action: ActionRecord) -> set[Place]:
+    return {action.place, *(target.place for target in action.targets)}
+
+
+def _count_objects(record: Record) -> int:
+    """Count the titles of a record's diff: the lines without a sign."""
+    return sum(1 for line in record.diff if line and line[1:2] != " ")

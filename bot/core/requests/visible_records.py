@@ -1,0 +1,119 @@
+"""Put the reader's filter before every store in a `Context`, so that no command can read past it."""
+
+from collections.abc import Collection
+from dataclasses import dataclass, replace
+from datetime import datetime
+
+from bot.core.alerts.incident import UNREACHABLE, AlertState, Incident
+from bot.core.alerts.settings import Setting
+from bot.core.alerts.store import AlertsReader
+from bot.core.command import Command, Context
+from bot.core.health.digest.subscribed import scope_of
+from bot.core.locks import ChangeLock, HoldsReader
+from bot.core.plan import Place
+from bot.core.policy.engine import Policy
+from bot.core.policy.visibility import Visibility, find_visibility
+from bot.core.requests.visible_ledger import VisibleLedger
+from bot.core.samples import SampledHour, SamplesReader
+from bot.core.schedules.subscriptions import Subscription, SubscriptionsReader
+
+
+def restrict_records(context: Context, policy: Policy, command: Command) -> Context:
+    """Return the context with only those records that its person may read. Guards read the stores themselves."""
+    visibility = find_visibility(policy, context.actor, context.registry, command)
+    if visibility.is_unlimited:
+        return context
+    return replace(
+        context,
+        ledger=VisibleLedger(context.ledger, visibility, context.permissions),
+        holds=_VisibleHolds(context.holds, visibility),
+        subscriptions=_VisibleSubscriptions(context.subscriptions, visibility),
+        alerts=_VisibleAlerts(context.alerts, visibility),
+        samples=_VisibleSamples(context.samples, visibility),
+    )
+
+
+@dataclass(frozen=True, slots=True)
+class _VisibleHolds:
+    holds: HoldsReader
+    visibility: Visibility
+
+    async def standing(self, clusters: Collection[str] = ()) -> tuple[ChangeLock, ...]:
+        return tuple(
+            hold
+            for hold in await self.holds.standing(clusters)
+            if self.visibility.overlaps(hold.place) or hold.owner.id == self.visibility.actor.id
+        )
+
+
+@dataclass(frozen=True, slots=True)
+class _VisibleSubscriptions:
+    subscriptions: SubscriptionsReader
+    visibility: Visibility
+
+    async def standing(self) -> tuple[Subscription, ...]:
+        return tuple(filter(self._may_see, await self.subscriptions.standing()))
+
+    def _may_see(self, subscription: Subscription) -> bool:
+        scope = scope_of(subscription)
+        may_read = self.visibility.covers if scope.app else self.visibility.overlaps  # the app may be anywhere in it
+        return subscription.owner.id == self.visibility.actor.id or all(map(may_read, scope.places))
+
+
+@dataclass(frozen=True, slots=True)
+class _VisibleAlerts:
+    alerts: AlertsReader
+    visibility: Visibility
+
+    async def state(self, cluster: str) -> AlertState:
+        state, covers = await self.alerts.state(cluster), self.visibility.covers
+        incidents = tuple(
+            replace(incident, affects=tuple(about for about in incident.affects if covers(about.place)))
+            for incident in state.incidents
+            if self._may_see(incident)
+        )
+        return replace(state, incidents=incidents)
+
+    async def settings(self) -> tuple[Setting, ...]:
+        return tuple(
+            setting
+            for setting in await self.alerts.settings()
+            if self.visibility.overlaps(setting.place) or setting.owner.id == self.visibility.actor.id
+        )
+
+    async def posted(self, channel: str, since: datetime) -> int:
+        return await self.alerts.posted(channel, since)
+
+    def _may_see(self, incident: Incident) -> bool:
+        """An incident of the whole cluster is visible through what it affects; one that affects nothing, to all."""
+        if any(self.visibility.covers(about.place) for about in (incident.about, *incident.affects)):
+            return True
+        concerns_all = not incident.affects or incident.main.rule == UNREACHABLE
+        return concerns_all and self.visibility.overlaps(incident.about.place)
+
+
+@dataclass(frozen=True, slots=True)
+class _VisibleSamples:
+    samples: SamplesReader
+    visibility: Visibility
+
+    async def hours(self, cluster: str, since: datetime) -> tuple[SampledHour, ...]:
+        hours = await self.samples.hours(cluster, since)
+        if self.visibility.covers(Place(cluster, "")):
+            return hours
+        return tuple(map(self._trim, hours)) if self.visibility.overlaps(Place(cluster, "")) else ()
+
+    def _trim(self, hour: SampledHour) -> SampledHour:
+        def may_see(key: str) -> bool:
+            return self.visibility.overlaps(Place(hour.cluster, key.partition("/")[0]))
+
+        return SampledHour(
+            hour.cluster,
+            hour.hour,
+            hour.at,
+            hour.samples,
+            namespaces={key: counts for key, counts in hour.namespaces.items() if may_see(key)},
+            workloads={key: counts for key, counts in hour.workloads.items() if may_see(key)},
+            problems=tuple(problem for problem in hour.problems if may_see(problem.namespace)),
+            scores=tuple(score for score in hour.scores if may_see(score.namespace)),
+        )
