@@ -39,6 +39,7 @@ class Run:
     version: Version
     seen: bool
     undone: bool = False
+    by_undo: bool = False
 
 
 @dataclass
@@ -80,9 +81,11 @@ class UndoModel:
         return list(last_runs.values())[1:]
 
     def go_back(self, version: Version) -> None:
+        """Take back the present version. To take back an undo is to bring a change back, which can be undone again."""
+        brings_back = self.runs[-1].by_undo
         self.runs[-1].undone = True
-        self.runs.append(Run(version, seen=True))
-        self.newest = "undo"
+        self.runs.append(Run(version, seen=True, by_undo=not brings_back))
+        self.newest = "version" if brings_back else "undo"
 
 
 @dataclass
