@@ -13,15 +13,14 @@ from contextlib import asynccontextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
-import pytest
 from rigs.controlplane.programs import binaries
+from rigs.program_versions import require_version
 
 _BUILT = binaries()
 KUBECTL = shutil.which(os.environ.get("KUBECTL") or ("kubectl" if _BUILT is None else str(_BUILT / "kubectl")))
 
-needs_kubectl = pytest.mark.skipif(
-    KUBECTL is None, reason="There is no kubectl on this machine: what it would have judged was not judged."
-)
+# The oldest that all these tests are known to pass with. 1.27, for one, prints and writes several things otherwise.
+needs_kubectl = require_version(KUBECTL, "1.32", "A comparison with kubectl")
 
 _WITHIN = 30.0
 
