@@ -36,6 +36,8 @@ def test_shifted_clock_and_zone_reach_a_child_process(tmp_path: Path) -> None:
     [
         ("Client Version: v1.32.4-dispatcher\nKustomize Version: v5.5.0", "1.34", True),
         ("Client Version: v1.34.0", "1.34", False),
+        ('Client Version: version.Info{Major:"1", Minor:"27", GitVersion:"v1.27.16"}', "1.27", False),
+        ("systemd 255 (255)", "247", False),
         ("v3.9.4+gdbc6d8e", "3.19", True),
         ("postgres (PostgreSQL) 15.14 (Debian 15.14-0+deb12u1)", "13", False),
         ("unknown option", "1", True),

@@ -24,7 +24,7 @@ def read_version(program: str | Path | None) -> Version | None:
         ran = subprocess.run([program, *question], env=environment, capture_output=True, text=True, check=False)
     except OSError:
         return None
-    number = re.search(r"\d+(\.\d+)*", ran.stdout)
+    number = re.search(r"\d+(\.\d+)+", ran.stdout) or re.search(r"\d+", ran.stdout)
     return Version(number[0]) if number else None
 
 
