@@ -155,6 +155,8 @@ def _about_the_same(ctx: Context, other: ChangeLock, hold: ChangeLock, names: tu
 
 def _prolonged(ctx: Context, args: LockArgs, hold: ChangeLock) -> Plan:
     longer = replace(hold, reason=args.reason or hold.reason, since=ctx.now, until=ctx.now + args.for_)
+    waiters = tuple(waiter.actor for waiter in hold.queue)
+    moved = f"your turn moves: @{hold.owner.name} keeps {hold.what} until {_until(ctx, longer)}."
     waiting = f"@{hold.queue[0].actor.name} waits for it." if hold.queue else ""
     return Plan(
         summary=f"Keep the lock of {hold.what} for {lasting(args.for_)} from now",
@@ -163,19 +165,23 @@ def _prolonged(ctx: Context, args: LockArgs, hold: ChangeLock) -> Plan:
         notes=(Note(waiting),) if waiting else (),
         done=f"{hold.what} is yours until {_until(ctx, longer)}",
         undo=lifting_line(hold),
+        told=(Mention(waiters, (), moved),) if waiters else (),
     )
 
 
 def _queued(ctx: Context, args: LockArgs, hold: ChangeLock) -> Plan:
     waits = replace(hold, queue=(*hold.queue, Waiting(ctx.actor, args.reason, args.for_)))
     before = (hold.queue[-1].actor if hold.queue else hold.owner).name
-    latest = format_time(hold.ends or hold.until, zone_named(hold.zone), ctx.now)
+    start = format_time(hold.ends or hold.until, zone_named(hold.zone), ctx.now)
     return Plan(
         summary=f"Wait for {hold.what} behind @{before}",
         steps=(put(waits, hold.expects),),
         risk=_risk(hold.name),
         notes=(Note(f"{sentence(hold, ctx.now)}."),),
-        done=f"You are in the queue: {hold.what} is yours for {lasting(args.for_)}, from {latest} at the latest",
+        done=(
+            f"You are in the queue: {hold.what} is yours for {lasting(args.for_)}, "
+            f"from {start} unless it is released earlier or extended"
+        ),
         undo=f"{lifting_line(hold)} --queue",
     )
 

@@ -64,6 +64,7 @@ async def test_its_owner_prolongs_it_by_locking_again_and_hears_who_waits(chat: 
 
     assert "myapp in dev/shop is yours until 12:30 UTC" in said
     assert "@bob waits for it." in said
+    assert "@bob your turn moves: @alice keeps myapp in dev/shop until 12:30 UTC." in said
     stands = await chat.only()
     assert (stands.reason, [one.actor.name for one in stands.queue]) == ("database migration", ["bob"])
 
@@ -74,7 +75,8 @@ async def test_who_waits_gets_it_when_it_is_unlocked_and_is_told(chat: Holding) 
 
     said = await chat.says("unlock myapp")
 
-    assert "You are in the queue: myapp in dev/shop is yours for 1 h 30 m, from 10:00 UTC at the latest" in queued
+    assert "You are in the queue: myapp in dev/shop is yours for 1 h 30 m, from 10:00 UTC unless it is" in queued
+    assert "at the latest" not in queued
     assert "myapp in dev/shop is @bob's now, for 1 h 30 m" in said
     assert "@bob you are next: myapp in dev/shop is yours for 1 h 30 m." in said
     stands = await chat.only()
