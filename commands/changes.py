@@ -12,17 +12,19 @@ from bot.core.args import AppRef, Arg, WidePlaceArgs
 from bot.core.command import Context, list_, query
 from bot.core.config_maps.uses import config_maps_of
 from bot.core.errors import NotFound, UsageError
-from bot.core.json_values import Json, pick
+from bot.core.json_values import Json, pick, text
 from bot.core.ledger import Record, Span, State
 from bot.core.listing import counted, listing
-from bot.core.objects.lookup import PermittedReads
+from bot.core.objects.lookup import NOT_EVERYTHING, PermittedReads
 from bot.core.objects.managed_fields import OURSELVES, describe_fields, edits
-from bot.core.reply import Button, Buttons, Reply, Tone
+from bot.core.objects.past_deletions import Deletion
+from bot.core.reply import Button, Buttons, Note, Reply, Tone
 from bot.core.rights import FIND
 from bot.core.text.durations import age
 from bot.core.text.suggest import did_you_mean, nearest
 from bot.core.text.time_range import HOW, TimeRange, period
 from bot.core.text.tokenizer import short
+from bot.core.workload import Workload
 
 _USUAL: Final = "24h"
 _TIMELY: Final = re.compile(r"\d+[smhdw].*|\d{4}-.*|.*\.\..*|today|yesterday")
@@ -32,6 +34,11 @@ _KINDS: Final = (
 )
 _OF_CHANNELS: Final = ("alert/", "subscription/")  # these change what is posted, not what runs
 _ENDINGS: Final = frozenset(state.value.upper() for state in State if state.final)
+_DELETE: Final = "delete "
+_MOST_READ: Final = 10_000
+_CUT: Final = Note(
+    f"{NOT_EVERYTHING} Only the newest {_MOST_READ:,} records were read: name a shorter time.", Tone.WARN
+)
 
 
 class ChangesArgs(WidePlaceArgs):
@@ -50,6 +57,7 @@ class _Change:
     what: str
     who: str
     how: str
+    namespace: str = ""
 
 
 @query(
@@ -59,28 +67,39 @@ class _Change:
 )
 async def changes(ctx: Context, args: ChangesArgs) -> Reply:
     span, app = _wanted(args.words, ctx.now)
+    reads, unknown = PermittedReads(), None
+    workloads: Sequence[Workload] = ()
     try:
-        names = await _names(ctx, app) if app else None
-    except NotFound:
-        if args.where.namespace or str(app) not in await ctx.reader.namespaces():  # those that the policy allows
-            raise
-        ctx, app, names = replace(ctx, place=replace(ctx.place, namespace=str(app))), None, None
-    reads = PermittedReads()
+        workloads = await _find_workloads(ctx, app) if app else ()
+    except NotFound as error:
+        unknown = error
+        if not args.where.namespace and str(app) in await ctx.reader.namespaces():  # those that the policy allows
+            ctx, app, unknown = replace(ctx, place=replace(ctx.place, namespace=str(app))), None, None
+    records, cut = await _read_records(ctx, span, app, workloads)
+    ours = await _list_ours(ctx, span, records, app, workloads)
+    if unknown and not ours:  # otherwise the app was deleted
+        raise unknown
     kinds = (*_KINDS, *(("nodes",) if ctx.namespace is None and app is None else ()))
-    found = await asyncio.gather(_ours(ctx, span), *(_theirs(ctx, kind, span, reads) for kind in kinds))
-    told = [
-        one for some in found for one in some if names is None or any(name in names for name in one.what.split(", "))
-    ]
+    found = await asyncio.gather(*(_theirs(ctx, kind, span, reads) for kind in kinds))
+    objects = _list_objects_of(workloads)
+    theirs = [change for some in found for change in some if app is None or (change.namespace, change.what) in objects]
+    told = [*ours, *theirs]
+    notes = (*reads.notes, *((_CUT,) if cut else ()))
     told.sort(key=lambda one: one.at, reverse=True)
     about = f" of {app}" if app else ""
     if not told:
-        return Reply(f"Nothing changed{about} {span.words()}.", Tone.PLAIN, reads.notes, str(ctx.place))
+        return Reply(
+            f"{'I found no change' if cut else 'Nothing changed'}{about} {span.words()}.",
+            Tone.PLAIN,
+            notes,
+            str(ctx.place),
+        )
     rows = [(age(one.at, ctx.now), one.what, one.who, one.how) for one in told]
     parts = listing(("When", "What", "Who", "How"), rows, "Name an app or a shorter time: `changes myapp 1h`.")
     why = (Buttons((Button("Why", f"why {app} {ctx.at()}"),)),) if app else ()
     return Reply(
-        f"{counted(len(told), 'change')}{about} {span.words()}.",
-        parts=(*parts, *reads.notes, *why),
+        f"{'At least ' if cut else ''}{counted(len(told), 'change')}{about} {span.words()}.",
+        parts=(*parts, *notes, *why),
         place=str(ctx.place),
     )
 
@@ -98,27 +117,74 @@ def _wanted(words: Sequence[str], now: datetime) -> tuple[TimeRange, AppRef | No
         raise UsageError(f"`{short((times or names)[0])}` {error}.", hint=f"A time range is {HOW}.") from error
 
 
-async def _names(ctx: Context, app: AppRef) -> frozenset[str]:
-    """The objects that belong to an app, as `kind/name`. Raises NotFound."""
+async def _find_workloads(ctx: Context, app: AppRef) -> Sequence[Workload]:
+    """Return the workloads of an app. Raises NotFound."""
     workloads = await ctx.reader.workloads.list(ctx.namespace)
     found = match(app, workloads)
     if not found:
         near = nearest(str(app), map(app_name, workloads))
         raise NotFound(f"There is no app `{app}` in {ctx.place}.", hint=did_you_mean(near) or "`apps` lists them.")
-    scalers = [f"horizontalpodautoscaler/{one.name}" for one in found]
-    settings = [f"configmap/{name}" for one in found for name in config_maps_of(one)]
-    return frozenset((*(str(one.ref) for one in found), *scalers, *settings))
+    return found
 
 
-async def _ours(ctx: Context, span: TimeRange) -> tuple[_Change, ...]:
-    """What went through the bot: each action that wrote, with its outcome."""
-    records = await ctx.ledger.records(Span(span.since, span.until, (ctx.place,)))
+def _list_objects_of(workloads: Sequence[Workload]) -> frozenset[tuple[str, str]]:
+    """Return the workloads, their autoscalers and their ConfigMaps, each as its namespace and `kind/name`."""
+    return frozenset(
+        (workload.place.namespace, name)
+        for workload in workloads
+        for name in (
+            str(workload.ref),
+            f"horizontalpodautoscaler/{workload.name}",
+            *(f"configmap/{name}" for name in config_maps_of(workload)),
+        )
+    )
+
+
+async def _read_records(
+    ctx: Context, span: TimeRange, app: AppRef | None, workloads: Sequence[Workload]
+) -> tuple[Sequence[Record], bool]:
+    """Return the records that may be about the app, and whether there are more. Other apps do not use up the limit."""
+    names = (name.partition("/")[2] for _, name in _list_objects_of(workloads))
+    words = sorted({app.name, _DELETE, *names}) if app else [""]
+    asked = Span(span.since, span.until, (ctx.place,), whole=True, limit=_MOST_READ)
+    found = [await ctx.ledger.records(replace(asked, word=word)) for word in words]
+    records = dict.fromkeys(record for some in found for record in some)
+    return list(records), any(len(some) >= _MOST_READ for some in found)
+
+
+async def _list_ours(
+    ctx: Context, span: TimeRange, records: Sequence[Record], app: AppRef | None, workloads: Sequence[Workload]
+) -> list[_Change]:
+    """Return what went through the bot: each action that wrote, with its outcome."""
     outcomes = {record.action: record for record in records if record.kind in _ENDINGS}
-    return tuple(
+    return [
         _Change(record.at, _objects(record), f"@{record.actor.name}", _outcome(record, outcomes.get(record.action)))
         for record in records
-        if record.kind == "STARTED" and not all(one.startswith(_OF_CHANNELS) for one in _objects(record).split(", "))
-    )
+        if record.kind == "STARTED"
+        and _is_within(record.at, span)
+        and not all(name.startswith(_OF_CHANNELS) for name in _objects(record).split(", "))
+        and (app is None or await _belongs_to_app(ctx, record, app, workloads))
+    ]
+
+
+async def _belongs_to_app(ctx: Context, record: Record, app: AppRef, workloads: Sequence[Workload]) -> bool:
+    """Tell whether an action changed an object of the app, was made under its name, or deleted what it used."""
+    titles = {title.partition(" ")[0] for title in _objects(record).split(", ")}
+    if not _list_objects_of(workloads).isdisjoint((record.place.namespace, title) for title in titles):
+        return True
+    try:
+        action = await ctx.ledger.action(record.action)
+    except NotFound:  # one that this person stopped or reviewed, at a place that they may not read
+        return False
+    if app.kind is None and app.name in action.names:
+        return True
+    deletion = Deletion(action, frozenset(line.rpartition(": ")[2] for line in record.diff))
+    neighbours = (workload for workload in workloads if workload.place == record.place)
+    return record.line.startswith(_DELETE) and any(map(deletion.concerns, neighbours))
+
+
+def _is_within(moment: datetime, span: TimeRange) -> bool:
+    return (span.since is None or moment >= span.since) and (span.until is None or moment < span.until)
 
 
 def _objects(record: Record) -> str:
@@ -140,13 +206,9 @@ async def _theirs(ctx: Context, word: str, span: TimeRange, reads: PermittedRead
     def read(manifest: Json) -> tuple[_Change, ...]:
         name = f"{kind.kind.lower()}/{pick(manifest, 'metadata.name')}"
         return tuple(
-            _Change(edit.at, name, edit.who, describe_fields(edit.fields))
+            _Change(edit.at, name, edit.who, describe_fields(edit.fields), text(manifest, "metadata.namespace"))
             for edit in edits(manifest)
-            if edit.at
-            and edit.wanted
-            and edit.manager != OURSELVES
-            and (span.since is None or edit.at >= span.since)
-            and (span.until is None or edit.at < span.until)
+            if edit.at and edit.wanted and edit.manager != OURSELVES and _is_within(edit.at, span)
         )
 
     found = await reads.get(ctx.reader.objects.each(kind, ctx.namespace if kind.namespaced else "", read), ())

@@ -48,3 +48,19 @@ async def test_alerts_and_digests_of_channels_are_no_changes(bot) -> None:
     await bot.says("digest daily 9:00")
 
     assert "Nothing changed since" in (await bot.says("changes 1h")).text
+
+
+@pytest.mark.parametrize(
+    ("deleted", "shown"),
+    [
+        ("svc/myapp", "service/myapp"),
+        ("hpa/myapp", "horizontalpodautoscaler/myapp"),
+        ("deploy/myapp", "deployment/myapp"),
+    ],
+)
+async def test_deletions_count_to_their_app_and_to_no_other(bot, deleted: str, shown: str) -> None:
+    await bot.says(f"delete {deleted}")
+    await bot.says(f"confirm {bot.button('Cancel').line.split()[-1]}")
+
+    assert f"{shown}  @alice" in (await bot.says("changes myapp 1h")).text
+    assert "Nothing changed of cart" in (await bot.says("changes cart 1h")).text
