@@ -12,6 +12,7 @@ from bot.core.errors import Choice, Forbidden, NotFound, Refused, UsageError
 from bot.core.health.alerting.readable import check_all_readable
 from bot.core.listing import counted, listing
 from bot.core.lock_messages import at
+from bot.core.objects.lookup import NOT_EVERYTHING
 from bot.core.plan import Place, Plan, Risk
 from bot.core.reply import Button, Buttons, Note, Part, Reply, Tone
 from bot.core.severity import Severity
@@ -22,6 +23,7 @@ from commands.silence import unsilence_line
 
 _UTC: Final = "UTC"
 _MOST_BUTTONS: Final = 3
+_ONLY_READABLE: Final = Note(f"{NOT_EVERYTHING} These are the alerts of the namespaces that you may read.", Tone.WARN)
 
 
 class AlertsArgs(WidePlaceArgs):
@@ -50,7 +52,7 @@ class OffArgs(ChangeArgs, WidePlaceArgs):
 @query("alerts", needs=(list_("namespaces"),), examples=("alerts", "alerts on prod"), then="alerts here")
 async def alerts(ctx: Context, args: AlertsArgs) -> Reply:
     state, settings = await ctx.alerts.state(ctx.place.cluster), await ctx.alerts.settings()
-    places = await _readable(ctx, state)
+    places = await _readable(ctx, state, settings)
     found = [one for one in state.incidents if one.resolved is None and concerned(one, places)]
     found.sort(key=lambda one: (-one.severity, one.since, one.id))
     cares = {one.id: one for one in settings if isinstance(one, Acknowledgement)}
@@ -67,6 +69,7 @@ async def alerts(ctx: Context, args: AlertsArgs) -> Reply:
         *(listing(("Id", "What", "Problem", "Since", "State"), rows, "Name a namespace to see fewer.") if rows else ()),
         *(_silent(ctx, one) for one in quiet),
         *_subscribed(ctx, settings),
+        *(() if ctx.place in places else (_ONLY_READABLE,)),
         *((Buttons(buttons),) if buttons else ()),
     )
     if state.begun is None:
@@ -139,7 +142,7 @@ async def off(ctx: Context, args: OffArgs) -> Plan:
     )
 
 
-async def _readable(ctx: Context, state: AlertState) -> Sequence[Place]:
+async def _readable(ctx: Context, state: AlertState, settings: Sequence[Setting]) -> Sequence[Place]:
     """Return the places whose alerts this person may read. Raises Forbidden if a named place is not among them.
 
     Where all namespaces are asked for, those that may be read are enough.
@@ -152,6 +155,9 @@ async def _readable(ctx: Context, state: AlertState) -> Sequence[Place]:
     else:
         return [ctx.place]
     named = {about.place for one in state.incidents for about in (one.about, *one.affects) if about.place.namespace}
+    named |= {
+        setting.place for setting in settings if setting.place.cluster == state.cluster and setting.place.namespace
+    }
     places = []
     for place in sorted(named):
         try:

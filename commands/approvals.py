@@ -6,11 +6,13 @@ from typing import Annotated, Final
 from bot.core.args import Arg, Args, Opt
 from bot.core.command import Context, query
 from bot.core.errors import NotFound, UsageError
+from bot.core.health.digest.subscribed import whole
 from bot.core.ledger import ActionRecord, Span
-from bot.core.reply import Button, Buttons, Part, Reply, Table, Text, Tone, fields
+from bot.core.objects.lookup import NOT_EVERYTHING
+from bot.core.reply import Button, Buttons, Note, Part, Reply, Table, Text, Tone, fields
 from bot.core.text.durations import ago, span
 
-_MOST: Final = 200
+_MOST: Final = 1000
 _SHOWN: Final = 20
 _BUTTONS: Final = 10
 
@@ -38,16 +40,22 @@ async def approvals(ctx: Context, args: ApprovalsArgs) -> Reply:
         to_give, to_get = ([one for one in some if args.id in (one.id, *one.names)] for some in (to_give, to_get))
         if len(to_give) + len(to_get) < 2:
             return _one(ctx, args.id, (*to_give, *to_get))
+    cut = _note_cut(waiting)
     if len(to_give) == 1 and not to_get:
-        return ctx.permissions.card(to_give[0])
+        return ctx.permissions.card(to_give[0]).plus(*cut)
     if not to_give and not to_get:
-        return Reply("Nothing waits for your approval, and none of your requests waits for one.", Tone.GOOD)
+        return Reply("Nothing waits for your approval, and none of your requests waits for one.", Tone.GOOD, cut)
     parts: list[Part] = []
     if to_give:
         parts += [Text("Waiting for you:"), _table(ctx, to_give), _buttons(to_give)]
     if to_get:
         parts += [Text("Your requests:"), _table(ctx, to_get), _buttons(to_get)]
-    return Reply(_headline(len(to_give), len(to_get)), Tone.WAIT, tuple(parts))
+    return Reply(_headline(len(to_give), len(to_get)), Tone.WAIT, (*parts, *cut))
+
+
+def _note_cut(actions: Sequence[ActionRecord]) -> tuple[Note, ...]:
+    note = Note(f"{NOT_EVERYTHING} Only the oldest {_MOST:,} requests were read.", Tone.WARN)
+    return (note,) if len(actions) >= _MOST else ()
 
 
 async def _show_full_change(ctx: Context, action_id: str) -> Reply:
@@ -70,15 +78,16 @@ def _may_read(ctx: Context, action: ActionRecord) -> bool:
     if ctx.actor.id in (action.actor.id, *(vote.actor.id for vote in action.votes)):
         return True
     audit = ctx.registry.find("audit")
-    places = {action.place, *(target.place for target in action.targets)}
+    places = {whole(action.place), *(whole(target.place) for target in action.targets)}
     audits = audit is not None and all(ctx.permissions.ruling(audit, place).allowed for place in places)
     return audits or ctx.permissions.may_approve(action)
 
 
 async def _to_review(ctx: Context) -> Reply:
-    due = [action for action in await ctx.ledger.unreviewed(_MOST) if ctx.permissions.may_review(action)]
+    unreviewed = await ctx.ledger.unreviewed(_MOST)
+    due = [action for action in unreviewed if ctx.permissions.may_review(action)]
     if not due:
-        return Reply("Nothing waits for your review.", Tone.GOOD)
+        return Reply("Nothing waits for your review.", Tone.GOOD, _note_cut(unreviewed))
     parts: list[Part] = []
     for action in due[:_SHOWN]:
         facts = fields(
@@ -93,7 +102,7 @@ async def _to_review(ctx: Context) -> Reply:
         parts += [facts, *ended]
     left = (Text(f"{len(due) - _SHOWN} more."),) if len(due) > _SHOWN else ()
     times = "once" if len(due) == 1 else f"{len(due)} times"
-    return Reply(f"Break-glass was used {times}; a review is due.", Tone.WARN, (*parts, *left))
+    return Reply(f"Break-glass was used {times}; a review is due.", Tone.WARN, (*parts, *left, *_note_cut(unreviewed)))
 
 
 def _one(ctx: Context, action_id: str, actions: Sequence[ActionRecord]) -> Reply:

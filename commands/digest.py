@@ -1,6 +1,7 @@
 """`digest`: the health of a place and what happened there, now or on a schedule; `digests` lists the schedules."""
 
 import asyncio
+from dataclasses import replace
 from datetime import datetime
 from typing import Annotated, Final
 
@@ -11,12 +12,13 @@ from bot.core.health.digest.findings import Findings, findings
 from bot.core.health.digest.message import Digest, digest_message
 from bot.core.health.digest.report import DAY, WEEK, Sources, gather
 from bot.core.health.digest.scope import DigestScope
-from bot.core.health.digest.subscribed import digests_of, is_declared, is_digest, scope_of
+from bot.core.health.digest.subscribed import digests_of, is_declared, is_digest, scope_of, whole
 from bot.core.health.reading import SEEN
 from bot.core.listing import counted, listing
 from bot.core.lock_messages import at
+from bot.core.objects.lookup import NOT_EVERYTHING
 from bot.core.plan import Place
-from bot.core.reply import Button, Buttons, Note, Reply
+from bot.core.reply import Button, Buttons, Note, Reply, Tone
 from bot.core.schedules.subscriptions import Subscription
 from bot.core.text.calendar import format_time, zone_named
 
@@ -78,7 +80,11 @@ async def digest_now(ctx: Context, scope: DigestScope, since: datetime) -> Diges
     async def read(place: Place) -> Findings:
         sources = Sources(reader_at(ctx, place), ctx.samples, ctx.ledger, ctx.holds, ctx.alerts, ctx.channel)
         report = await gather(sources, place, since, ctx.now, scope.app)
-        return findings(report, zone_named(ctx.zone or _UTC), cure="Your roles do not give them.")
+        found = findings(report, zone_named(ctx.zone or _UTC), cure="Your roles do not give them.")
+        if place == ctx.place or ctx.permissions.ruling(digest, whole(place)).allowed:
+            return found  # the pipeline marks a part of the request's own place
+        note = Note(f"{NOT_EVERYTHING} Your roles cover only some namespaces of {place}.", Tone.WARN)
+        return replace(found, tone=Tone.PLAIN if found.tone is Tone.GOOD else found.tone, notes=(*found.notes, note))
 
     return digest_message(await asyncio.gather(*map(read, scope.places)))
 

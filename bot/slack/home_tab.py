@@ -14,8 +14,9 @@ from bot.core.people import Actor, Directory
 from bot.core.plain_reply import plain_reply
 from bot.core.plan import Place
 from bot.core.policy.engine import Policy
-from bot.core.reply import Buttons, Fields, Reply, Text, Tone
+from bot.core.reply import Buttons, Fields, Note, Reply, Text, Tone
 from bot.core.requests.permissions import PolicyPermissions
+from bot.core.requests.visible_ledger import VisibleLedger, restrict_ledger
 from bot.core.responder import with_stored_buttons
 from bot.core.text.durations import ago
 from bot.slack.api_client import SlackApi
@@ -59,7 +60,9 @@ class HomeTab:
         try:
             actor = await self._directory.person(person)
             permissions = PolicyPermissions(self._policy(), actor, self._registry)
-            return [*await self._waiting(permissions), await self._under_way(actor), self._abilities(permissions)]
+            ledger = restrict_ledger(self._ledger, permissions.policy, actor, self._registry)
+            waiting = await self._waiting(ledger, permissions)
+            return [*waiting, await self._under_way(ledger), self._abilities(permissions)]
         except SteersmanError as error:
             return [error_reply(error)]
 
@@ -81,9 +84,12 @@ class HomeTab:
             return Reply(f"Hello {actor.name}. You hold no role yet.", parts=(help_line,))
         return Reply("What you may change:", parts=(Fields(tuple(facts)), help_line))
 
-    async def _waiting(self, permissions: PolicyPermissions) -> Sequence[Reply]:
+    async def _waiting(self, ledger: VisibleLedger, permissions: PolicyPermissions) -> Sequence[Reply]:
         """Show the first pending approvals as cards with buttons, and list the rest by name."""
-        waiting = [one for one in await self._ledger.pending(_MOST_WAITING) if permissions.may_approve(one)]
+        pending = await ledger.pending(_MOST_WAITING)
+        waiting = [one for one in pending if permissions.may_approve(one)]
+        if not waiting and len(pending) >= _MOST_WAITING:
+            return [Reply(f"None of the oldest {_MOST_WAITING} requests waits for you. `approvals` reads more.")]
         if not waiting:
             return [Reply("Nothing waits for your approval.", Tone.GOOD)]
         shown = [await self._pressable(permissions.card(one), permissions.actor) for one in waiting[:_CARDS]]
@@ -102,19 +108,21 @@ class HomeTab:
         )
         return await with_stored_buttons(replace(card, parts=theirs), f"home-{actor.id}", self._ledger)
 
-    async def _under_way(self, actor: Actor) -> Reply:
-        now, policy = self._clock.now(), self._policy()
-        records = await self._ledger.records(Span(since=now - _LONGEST_FOLLOW, limit=_RECORDS))
+    async def _under_way(self, ledger: VisibleLedger) -> Reply:
+        now = self._clock.now()
+        records = await ledger.records(Span(since=now - _LONGEST_FOLLOW, limit=_RECORDS))
         started: dict[str, Record] = {}
         for record in records:
             if record.kind == "STARTED":
                 started[record.action] = record
             elif record.kind in _ENDINGS:
                 started.pop(record.action, None)
-        seen = [record for record in started.values() if policy.grants_of(actor.id, record.place)]
+        seen = list(started.values())
+        cut = (Note(f"Only the newest {_RECORDS:,} records were read.", Tone.WARN),) if len(records) >= _RECORDS else ()
         if not seen:
-            return Reply("Nothing is under way.", Tone.GOOD)
+            where = "" if ledger.visibility.is_unlimited else " where you may read"
+            return Reply(f"Nothing is under way{where}.", Tone.PLAIN if cut or where else Tone.GOOD, cut)
         newest = list(reversed(seen[-_UNDER_WAY:]))
         lines = [f"`{one.line}` in {one.place}, by @{one.actor.name}, {ago(one.at, now)}" for one in newest]
         rest = f"\nand {len(seen) - len(newest)} more" if len(seen) > len(newest) else ""
-        return Reply("Under way now:", Tone.WAIT, (Text("\n".join(lines) + rest),))
+        return Reply("Under way now:", Tone.WAIT, (Text("\n".join(lines) + rest), *cut))

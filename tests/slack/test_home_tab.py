@@ -149,3 +149,13 @@ async def test_when_slack_does_not_say_who_one_is_that_is_said(slack: SlackRig, 
     slack.fault("users.info", Fault(status=503), times=9)
 
     assert "Slack" in await opened(slack, home, ALICE.id)
+
+
+async def test_changes_under_way_are_shown_only_where_one_may_read(
+    slack: SlackRig, home: HomeTab, store: Store
+) -> None:
+    action = deploy("a1", State.EXECUTING)
+    await store.ledger.begin(action, started(action))
+
+    assert "--reason a1" in await opened(slack, home, BOB.id)
+    assert "Nothing is under way where you may read." in await opened(slack, home, EVE.id)

@@ -44,11 +44,13 @@ from bot.core.parsing.ignored_options import note_ignored
 from bot.core.people import Actor, Directory, TimelyDirectory
 from bot.core.plan import Place
 from bot.core.policy.engine import Policy
-from bot.core.reply import SECRET_FORM, Button, Buttons, Reply
+from bot.core.reply import SECRET_FORM, Button, Buttons
 from bot.core.request import Conversation, Request
 from bot.core.requests.interpreter import RequestInterpreter
+from bot.core.requests.partial_answers import mark_partial
 from bot.core.requests.suggestions import SuggestionCheck, keep_dry_run
 from bot.core.requests.typed_secrets import refuse_typed_secret
+from bot.core.requests.visible_ledger import restrict_ledger
 from bot.core.responder import Responder
 from bot.core.rollouts.watcher import Limits as FollowLimits
 from bot.core.samples import NO_SAMPLES, SamplesReader
@@ -224,6 +226,9 @@ class Pipeline:
                     if not isinstance(parsed.args, DecisionArgs):
                         raise TypeError(f"{decision.name} must take the id of an action")
                     args, value = parsed.args, request.text if said.form == SECRET_FORM else None
+                    if not request.button:  # who presses a button has seen the card
+                        visible = restrict_ledger(self._ledger, self._policy(), actor, self._registry)
+                        await visible.require_decidable(args.id)
                     await self._decisions.decide(decision.verdict, args.id, args.reason, actor, voice, value)
                 case Query() | Action() as command:
                     parsed, context = await self._understanding.resolve(parsed, actor, request, line, topic)
@@ -271,7 +276,9 @@ class Pipeline:
                 case Query():
                     async with asyncio.timeout(self._limits.answer.total_seconds()):
                         reply = await command.run(context, parsed.args)
-                    placed = _placed(reply, context.place)
+                    reach = self._policy().reach(context.actor, context.place.cluster, command)
+                    reply = mark_partial(reply, parsed.args, context.place, reach)
+                    placed = replace(reply, place=reply.place or str(context.place))
                     if openly:
                         await voice(placed)
                         return
@@ -337,8 +344,3 @@ def _let_press(actor: Actor, button: Button) -> None:
 
 def _share(line: str) -> Buttons:
     return Buttons((Button("Share", line, open=True),))
-
-
-def _placed(reply: Reply, place: Place) -> Reply:
-    """Set the reply's place, unless it has one."""
-    return reply if reply.place else replace(reply, place=str(place))

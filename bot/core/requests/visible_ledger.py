@@ -4,12 +4,15 @@ from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass, replace
 from typing import Final
 
-from bot.core.command import Permissions
+from bot.core.command import Permissions, Registry
 from bot.core.errors import NotFound
 from bot.core.ledger import NEWEST, ActionRecord, LedgerReader, Record, RevisionFate, Span
+from bot.core.people import Actor
 from bot.core.plan import ObjectRef, Place
-from bot.core.policy.visibility import Visibility
+from bot.core.policy.engine import Policy
+from bot.core.policy.visibility import Visibility, find_visibility
 from bot.core.reply import Button
+from bot.core.requests.permissions import PolicyPermissions
 
 _WITHHELD: Final = "details withheld: it also changes places that you may not see"
 
@@ -37,9 +40,14 @@ class VisibleLedger:
     async def action(self, action_id: str) -> ActionRecord:
         action = await self._find(action_id)
         if action is None or not self._may_see(action):
-            hint = "It may have been answered, or it expired. Run the command again."
-            raise NotFound(f"There is no action `{action_id}`.", hint=hint)
+            raise _report_unknown(action_id)
         return self._trim(action)
+
+    async def require_decidable(self, action_id: str) -> None:
+        """Raise NotFound for a decided action of others: the answer "this is done already" would quote it."""
+        action = await self.ledger.action(action_id)
+        if not (action.state.undecided or self._may_see_all(action) or self.permissions.may_review(action)):
+            raise _report_unknown(action_id)
 
     async def changes(self, target: ObjectRef, newest: int = 0) -> tuple[ActionRecord, ...]:
         return self._keep_visible(await self.ledger.changes(target, newest))
@@ -124,6 +132,16 @@ class VisibleLedger:
             or (action.state.undecided and self.permissions.may_approve(action))
             or (bool(action.break_glass) and self.permissions.may_review(action))
         )
+
+
+def restrict_ledger(ledger: LedgerReader, policy: Policy, actor: Actor, registry: Registry) -> VisibleLedger:
+    """Return the ledger as a person may read it where no command has a place: the Home tab, a decision."""
+    return VisibleLedger(ledger, find_visibility(policy, actor, registry), PolicyPermissions(policy, actor, registry))
+
+
+def _report_unknown(action_id: str) -> NotFound:
+    hint = "It may have been answered, or it expired. Run the command again."
+    return NotFound(f"There is no action `{action_id}`.", hint=hint)
 
 
 def _list_places(action: ActionRecord) -> set[Place]:

@@ -286,6 +286,8 @@ def _notes(report: Report, health: Health, cure: str) -> Iterator[Note]:
     missing = dict.fromkeys(name.replace("_", " ") for names in health.assessment.unassessed.values() for name in names)
     if missing:
         yield Note(f"Not checked, for lack of rights: {', '.join(missing)}. {cure}".strip(), Tone.WARN)
+    if report.cut:
+        yield Note("Only the newest changes are counted: `audit` has all of them.", Tone.WARN)
     if _blind(report, report.trends):
         covered = report.trends.now.coverage if report.trends else Fraction(0)
         yield Note(f"I have data for only {percent(covered)} of the time since the last digest.", Tone.WARN)

@@ -74,6 +74,7 @@ class Report:
 
     `begun` is when the history begins, None where there is none. `changes` are the newest, oldest first;
     `deploys` are all, by app. `alerts` are the open ones, and `alerted` counts the messages that the channel got.
+    `cut` tells that the time has more audit records than were read.
     """
 
     place: Place
@@ -92,6 +93,7 @@ class Report:
     alerts: Sequence[Shown] = ()
     alerted: int = 0
     standing: Standing | None = None
+    cut: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -160,6 +162,7 @@ async def gather(sources: Sources, place: Place, since: datetime, now: datetime,
         begun=hours[0].hour if hours else None,
         changes=_newest(await _changes(sources.ledger, records, here), _by_other_tools(snapshot, place, since, here)),
         deploys=_deploys(records, here),
+        cut=len(records) >= _MOST_RECORDS,
         waiting=[action for action in waiting if here(action.place, action.names)],
         alerts=[one for alert in await _alerts(sources.alerts, place.cluster, now) for one in as_seen(alert)],
         alerted=await sources.alerts.posted(sources.channel, since),
