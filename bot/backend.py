@@ -20,6 +20,7 @@ from bot.core.audit.checkpoints import Checkpointer
 from bot.core.command import Registry
 from bot.core.errors import NotFound, SteersmanError, StoreUnavailable
 from bot.core.ledger import Ledger
+from bot.core.masking import redact_line
 from bot.core.message import Outbox
 from bot.core.people import Directory
 from bot.core.policy.directory import PolicyDirectory
@@ -67,8 +68,8 @@ class Service:
     async def accept(self, *requests: Request) -> tuple[Request, ...]:
         """Record what came in, before it is acknowledged; returns those that are new.
 
-        The value of a Secret is not recorded: this process answers it from memory. Raises StoreUnavailable, Refused for
-        a line with such a value, and TooManyRequests for a person who has typed too many commands.
+        A text with a secret is not recorded: this process answers it from memory. Raises StoreUnavailable, Refused for
+        a line with the value of a Secret, and TooManyRequests for a person who has typed too many commands.
         """
         for request in requests:
             self._limit(request)
@@ -83,10 +84,14 @@ class Service:
         return new
 
     async def _holds_secret(self, request: Request) -> bool:
-        try:
-            return bool(request.button and request.text) and (await self.button(request.button)).form == SECRET_FORM
-        except NotFound:
-            return True  # the answer to an unknown form may be one
+        if request.button and request.text:
+            try:
+                button = await self.button(request.button)
+            except NotFound:
+                return True  # the answer to an unknown form may be one
+            if button.form == SECRET_FORM or button.draft is not None:  # a draft is checked while its form is open
+                return button.form == SECRET_FORM
+        return redact_line(request.text) != request.text
 
     async def button(self, button_id: str) -> Button:
         """Return the button stored under an id. Raises NotFound, StoreUnavailable."""

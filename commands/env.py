@@ -10,7 +10,7 @@ from bot.core.command import Context, action, get, query
 from bot.core.config_maps.environment import find_providers
 from bot.core.errors import Choice, Refused, UsageError
 from bot.core.json_values import Json, items, pick
-from bot.core.masking import hidden, hidden_value, secretive
+from bot.core.masking import hidden_value, holds_secret
 from bot.core.plan import Plan, Risk
 from bot.core.reply import Note, Reply, Table
 from bot.core.rights import CHANGE_PODS, FIND
@@ -132,7 +132,7 @@ def _pair(word: str) -> tuple[str, str]:
     name, equals, value = word.partition("=")
     if not equals or not _NAME.fullmatch(name):
         raise UsageError(f"`{short(word)}` sets no variable.", hint="Write it as `LOG_LEVEL=debug`.", field="variables")
-    if secretive(name) or hidden(word) != word:
+    if holds_secret(name, value):
         raise Refused(
             f"{name} looks like a secret, and a command line is no place for one.",
             hint="Keep it in a Secret. If you have typed a real one here, replace it: others may have read it.",

@@ -14,6 +14,7 @@ from bot.core.health.alerting.readable import check_all_readable
 from bot.core.json_values import text
 from bot.core.ledger import ActionRecord, Span
 from bot.core.listing import counted
+from bot.core.masking import hidden, redact_line
 from bot.core.objects.lookup import PermittedReads
 from bot.core.objects.managed_fields import CONTROLLERS, OURSELVES, FieldsEdit, describe_fields, edits
 from bot.core.objects.past_deletions import Deletion, list_deletions
@@ -221,10 +222,10 @@ def _row(ctx: Context, one: _Ours | _Theirs) -> tuple[str, ...]:
     match one:
         case _Ours(_, action):
             result = action.result or ("under way" if action.state.held else action.state.value)
-            said = action.line.rpartition(" --cluster ")[0] or action.line
+            said = redact_line(action.line.rpartition(" --cluster ")[0] or action.line)
             who = ", ".join(filter(None, (f"@{action.actor.name}", action.approved_by)))
             glass = f"break-glass ({action.break_glass}): " if action.break_glass else ""
-            return (age(action.ran, ctx.now), who, f"{ctx.prefix} {said}", f"{glass}{result}")
+            return (age(action.ran, ctx.now), who, f"{ctx.prefix} {said}", hidden(f"{glass}{result}"))
         case _Theirs(_, edit):
             when = age(edit.at, ctx.now) if edit.at else ""
             return (when, edit.who, edit.how, describe_fields(edit.fields))

@@ -34,7 +34,7 @@ async def run_script(session: Session, lines: AsyncIterator[str], *, confirms: b
                 continue
             case Press(by, word, filled):
                 button = session.board.button(word)
-                shown = filled if button is not None and button.form not in ("", SECRET_FORM) else MASK
+                shown = without_value(filled) if button is not None and button.form not in ("", SECRET_FORM) else MASK
                 said = f"click {word}{filled and f': {shown}'}"
             case Say(by, text):
                 said = f"{session.speaking.prefix} {without_value(text)}"

@@ -11,7 +11,7 @@ from bot.core.config_files.formats import entries_of
 from bot.core.config_files.lines import BREAK, line_numbers
 from bot.core.config_maps.edits import refuse_malformed
 from bot.core.errors import Refused
-from bot.core.masking import MASK, secret_parts, secretive
+from bot.core.masking import MASK, is_secret, secret_parts
 from bot.core.reply import Draft
 
 _PLACEHOLDER: Final = re.compile(rf"{re.escape(MASK)}\d+")
@@ -22,7 +22,7 @@ def shown_text(name: str, text: str) -> str:
 
     Raises Refused if the whole text is a secret.
     """
-    if secretive(name):
+    if is_secret(name, text):
         raise Refused(f"{name} looks like a secret, so no form shows it.", hint="Keep it in a Secret.")
     return "\n".join(_shown_lines(name, _body(text)))
 
@@ -109,7 +109,7 @@ def _secrets(name: str, text: str) -> Iterator[tuple[int, int]]:
     """Yield the positions of values that look secret, by their property's full name or by their pattern."""
     done = 0
     for entry in entries_of(name, text):
-        if entry.value and entry.kind not in COLLECTIONS and secretive(entry.name):
+        if entry.value and entry.kind not in COLLECTIONS and is_secret(entry.name, entry.value):
             yield entry.start, entry.end
             yield from _moved(secret_parts(text[done : entry.start]), done)
             done = entry.end

@@ -8,7 +8,7 @@ from bot.core.config_files.changes import LineChange, changed_lines, restore
 from bot.core.config_files.lines import BREAK
 from bot.core.errors import Refused
 from bot.core.json_values import Json, JsonValue, split_path
-from bot.core.masking import hidden, secretive
+from bot.core.masking import hidden, is_secret, secretive
 from bot.core.plan import FieldChange
 
 
@@ -26,7 +26,7 @@ def former(key: str, before: str | None, after: str | None) -> tuple[FieldChange
 
 def holds_secret(key: str, before: str | None, after: str | None) -> bool:
     """Return whether a secret is in what `former` would store, also one that only its place in the file tells."""
-    if secretive(key):
+    if any(is_secret(key, text) for text in (before, after) if text):
         return True
     if before is None or after is None:
         return any(_secret_lines(key, text, None) for text in (before, after) if text)
@@ -103,7 +103,7 @@ def _secret_lines(key: str, text: str, lines: Sequence[int] | None) -> bool:
     except Refused:
         found = ()
     within = None if lines is None else frozenset(lines)
-    if any(one.value and secretive(one.name) and (within is None or one.line in within) for one in found):
+    if any(one.value and is_secret(one.name, one.value) and (within is None or one.line in within) for one in found):
         return True
     rows, shown = BREAK.split(text), BREAK.split(hidden(text))
     if within is None or len(shown) != len(rows):
@@ -112,4 +112,4 @@ def _secret_lines(key: str, text: str, lines: Sequence[int] | None) -> bool:
 
 
 def _shown(key: str, value: JsonValue) -> str:
-    return "not there" if value is None else "hidden" if secretive(key) else f"`{hidden(str(value))}`"
+    return "not there" if value is None else "hidden" if is_secret(key, str(value)) else f"`{hidden(str(value))}`"

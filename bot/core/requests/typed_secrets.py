@@ -1,23 +1,66 @@
-"""Refuse a line that holds the value of a Secret, before it is stored, audited or quoted in an error."""
+"""Refuse a line that holds a secret, before it is stored, audited or quoted in an error."""
 
 import re
+from dataclasses import replace
 from typing import Final
 
-from bot.core.errors import HelpWanted, Refused, UsageError
-from bot.core.masking import MASK
+from bot.core.errors import Forbidden, HelpWanted, Refused, SteersmanError, UsageError
+from bot.core.masking import MASK, redact_line
 from bot.core.parsing.command_parser import CommandParser
+from bot.core.people import Actor
+from bot.core.request import Request
+from bot.core.requests.interpreter import RequestInterpreter
+from bot.core.text.tokenizer import short
 
+_ROTATE: Final = "If you typed a real value, rotate it: others may have read it."
+_ADVICE: Final = f"Keep it in a Secret. {_ROTATE}"
+_SETTING: Final = re.compile(rf"(?<!\S)(\w[\w./:-]*)={re.escape(MASK)}")
 _PLACE: Final = re.compile(r"\s(?:in|on|-n|--cluster)\s+[-a-z0-9/]+(?!\S)")
 _SETS: Final = re.compile(r"\b(?:secrets?\s+(?:set|unset|add|create|put)|(?:set|add|create|patch)\s+secrets?)\b", re.I)
 
 
 def without_value(line: str) -> str:
-    """Return a line that sets a Secret with everything hidden that follows the command, if it has `=` in it."""
+    """Return a line without its secrets. Of one that sets a Secret and has `=`, only the command is left."""
     found = _SETS.search(line)
-    return f"{line[: found.end()]} {MASK}" if found and "=" in line else line
+    return f"{line[: found.end()]} {MASK}" if found and "=" in line else redact_line(line)
 
 
 def refuse_typed_secret(parser: CommandParser, line: str) -> None:
+    """Raise Refused for a line that must not be stored."""
+    _refuse_secret_value(parser, line)
+    refuse_secret(line)
+
+
+def refuse_secret(line: str) -> None:
+    """Raise Refused for a line that holds a secret."""
+    if (shown := redact_line(line)) != line:
+        setting = _SETTING.search(shown)
+        what = f"{short(setting[1])} looks like a secret" if setting else "This line seems to hold a secret"
+        raise Refused(f"{what}, so I did not run the line or store the secret.", hint=_ADVICE)
+
+
+async def refuse_redacted(interpreter: RequestInterpreter, request: Request, actor: Actor) -> None:
+    """Raise for a typed line that holds a secret: Forbidden if the policy refuses it anyway, else Refused.
+
+    The redacted line is interpreted only to find that out. It is never run, and never offered as a button.
+    """
+    if request.button or (shown := redact_line(request.text)) == request.text:
+        return
+    redacted = replace(request, text=shown, attachment="")
+    try:
+        topic = await interpreter.topic(redacted)
+        await interpreter.resolve(
+            await interpreter.parsed(shown, actor, redacted, topic), actor, redacted, shown, topic
+        )
+    except Forbidden as error:
+        error.hint = f"{error.hint} The line seems to hold a secret. {_ROTATE}".lstrip()
+        raise
+    except SteersmanError:
+        pass
+    refuse_secret(request.text)
+
+
+def _refuse_secret_value(parser: CommandParser, line: str) -> None:
     """Raise Refused for a line that sets a Secret, is no valid command, and has more than a name and a key."""
     found = _SETS.search(line)
     if found is None:
@@ -31,6 +74,5 @@ def refuse_typed_secret(parser: CommandParser, line: str) -> None:
         if len(rest.split()) > 2 or "=" in rest or ":" in rest:
             raise Refused(
                 "This line may hold the value of a Secret, so I did not run or store it.",
-                hint="If you typed a real value, rotate it: others may have read it. "
-                f"`{parser.prefix} secret set NAME KEY` asks for the value in a form.",
+                hint=f"{_ROTATE} `{parser.prefix} secret set NAME KEY` asks for the value in a form.",
             ) from None

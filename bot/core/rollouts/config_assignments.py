@@ -11,7 +11,7 @@ from bot.core.config_maps.config_map import ConfigMap, Setting, settings
 from bot.core.config_maps.edits import TextEdits
 from bot.core.config_maps.uses import config_uses
 from bot.core.errors import Ambiguous, Choice, NotFound, Refused, UsageError
-from bot.core.masking import hidden, secretive
+from bot.core.masking import holds_secret
 from bot.core.rollouts.config_change import NewText
 from bot.core.text.suggest import did_you_mean, listed, nearest
 from bot.core.text.tokenizer import quote, short
@@ -26,7 +26,7 @@ def read_pair(word: str) -> tuple[str, str]:
     name, equals, value = word.partition("=")
     if not equals or not name:
         raise UsageError(f"`{short(word)}` sets nothing.", hint="Write it as `LOG_LEVEL=debug`.", field="values")
-    if secretive(name) or hidden(word) != word:
+    if holds_secret(name, value):
         raise Refused(
             f"{name} looks like a secret, and neither a command line nor a ConfigMap is a place for one.",
             hint="Keep it in a Secret. If you have typed a real one here, replace it: others may have read it.",

@@ -8,22 +8,11 @@ from bot.core.config_maps.uses import config_maps_of
 from bot.core.health.checks.check import Category, Check, Result, of_pods
 from bot.core.health.checks.inventory import Application, Inventory
 from bot.core.json_values import Json, items, mapping, text, words
-from bot.core.masking import hidden, secretive
+from bot.core.masking import holds_secret
 from bot.core.severity import Severity
 
 _PLACEHOLDER: Final = re.compile(r"\$\{[A-Za-z_]\w*\}|\{\{[^{}]*\}\}|<[A-Z][A-Z_ -]+>", re.ASCII)
-_HARMLESS: Final = re.compile(r"(true|false|yes|no|[\d.,:smhd%-]+|[a-z]+://[^@]*|/.*|\$.*)", re.ASCII | re.IGNORECASE)
-_SHORT: Final = 8
 _CLASS: Final = "kubernetes.io/ingress.class"
-
-
-def looks_secret(name: str, value: str) -> bool:
-    """Tell whether a setting holds a secret in plain text, by its name or by its form."""
-    if _PLACEHOLDER.search(value):
-        return False
-    return hidden(value) != value or (
-        secretive(name) and len(value) >= _SHORT and not _HARMLESS.fullmatch(value) and "\n" not in value
-    )
 
 
 def _literal(app: Application) -> str | None:
@@ -31,7 +20,7 @@ def _literal(app: Application) -> str | None:
         text(one, "name")
         for container in app.all_containers
         for one in items(container, "env")
-        if looks_secret(text(one, "name"), text(one, "value"))
+        if holds_secret(text(one, "name"), text(one, "value"))
     ]
     return f"{', '.join(found)} has its value in the manifest" if found else ""
 

@@ -10,9 +10,9 @@ from bot.core.cluster import Reader, Right, ServedKind
 from bot.core.command import list_
 from bot.core.config_maps.uses import config_maps_of
 from bot.core.errors import Forbidden, NotFound, Unavailable
-from bot.core.health.checks.exposure import looks_secret
 from bot.core.health.checks.inventory import Inventory, Objects, inventory
 from bot.core.json_values import Json, mapping, text
+from bot.core.masking import holds_secret
 from bot.core.workload import Workload
 
 _OF_THE_CLUSTER: Final = {
@@ -96,5 +96,5 @@ def _keys(config_map: Json) -> Json:
     return {
         "metadata": {"name": text(config_map, "metadata.name"), "namespace": _namespace(config_map)},
         "files": [key for key, value in data.items() if "\n" in value.strip() or "." in key],
-        "secrets": [key for key, value in data.items() if looks_secret(key, value)],
+        "secrets": [key for key, value in data.items() if holds_secret(key, value)],
     }

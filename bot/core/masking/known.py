@@ -1,0 +1,80 @@
+"""Remove values that are known to be secret from a text that repeats them, such as a cluster's error message."""
+
+import base64
+import json
+from collections.abc import Collection, Iterator
+from functools import lru_cache
+from typing import Final
+from urllib.parse import quote, quote_plus
+
+from bot.core.masking.text import MASK
+
+_FRAGMENT: Final = 8  # this many consecutive characters of a secret count as a leak
+_SHORTEST: Final = 5
+_LONGEST: Final = 4096
+# Separators inside a value that was wrapped, escaped or concatenated.
+_BETWEEN: Final = frozenset("\\\"'+|>")
+
+
+def without(text: str, secrets: Collection[str]) -> str:
+    """Text without these values, in whatever form it repeats them, and without fragments of eight characters of them.
+
+    The forms are: plain, escaped for JSON, URL-encoded, base64, hexadecimal, each also broken over lines.
+    """
+    if not secrets or not text:
+        return text
+    for bare in (one for one in secrets if len(_tight(one)) < _SHORTEST):  # hardly a letter in it
+        text = text.replace(bare, MASK)
+    places = [at for at, char in enumerate(text) if not _between(char)]
+    tight = _tight(text)
+    shown = []
+    done = 0
+    for start, end in _runs(tight, _fragments(frozenset(secrets))):
+        shown += [text[done : places[start]], MASK]
+        done = places[end - 1] + 1
+    return "".join(shown) + text[done:]
+
+
+def _runs(tight: str, fragments: frozenset[str]) -> Iterator[tuple[int, int]]:
+    """Find the spans of these fragments in a text, merging adjacent ones."""
+    sizes = sorted({len(fragment) for fragment in fragments}, reverse=True)
+    start = end = -1
+    for at in range(len(tight)):
+        piece = next((piece for size in sizes if (piece := tight[at : at + size]) in fragments), "")
+        if not piece:
+            continue
+        if at > end and end >= 0:
+            yield start, end
+        start, end = at if at > end else start, max(end, at + len(piece))
+    if end >= 0:
+        yield start, end
+
+
+@lru_cache(maxsize=16)
+def _fragments(secrets: frozenset[str]) -> frozenset[str]:
+    """Return the fragments of every encoding of these values. A short value is a single fragment."""
+    found: set[str] = set()
+    for form in {_tight(form) for secret in secrets for form in _forms(secret[:_LONGEST])}:
+        if len(form) >= _SHORTEST:
+            found.update(form[at : at + _FRAGMENT] for at in range(max(1, len(form) - _FRAGMENT + 1)))
+    return frozenset(found)
+
+
+def _forms(secret: str) -> Iterator[str]:
+    raw = secret.encode(errors="replace")
+    encoded = base64.b64encode(raw).decode().rstrip("=")
+    yield from (secret, quote(secret, safe=""), quote(secret), quote_plus(secret), json.dumps(secret)[1:-1])
+    yield from (encoded, encoded.replace("+", "-").replace("/", "_"), raw.hex())
+
+
+def _tight(text: str) -> str:
+    return "".join(_folded(char) for char in text if not _between(char))
+
+
+def _between(char: str) -> bool:
+    return char.isspace() or char in _BETWEEN
+
+
+def _folded(char: str) -> str:
+    small = char.lower()
+    return small if len(small) == 1 else char

@@ -1,0 +1,109 @@
+"""What the name of a variable, setting or flag says about its value."""
+
+import re
+from enum import Enum, auto
+from functools import lru_cache
+from typing import Final
+
+
+class Promise(Enum):
+    """What a name promises."""
+
+    NOTHING = auto()
+    """`LOG_LEVEL`, `secretName`, `TOKEN_EXPIRY`."""
+    MAYBE = auto()
+    """`ROUTING_KEY`, `HASH_SALT`: a secret if the value looks generated."""
+    OBJECT = auto()
+    """`existingSecret`, `TLS_SECRET`: the name of a Secret, unless the value cannot be one."""
+    TOKEN = auto()
+    """`API_KEY`, `clientSecret`: a secret, unless the value is a small number or a sentence."""
+    PASSWORD = auto()
+    """`PGPASSWORD`, `PIN`: chosen by a person, so words and numbers count too."""
+
+
+def _read_words(text: str) -> frozenset[str]:
+    return frozenset(text.split())
+
+
+STEM: Final = re.compile("pass|pw|secret|token|key|cred|jwt|auth|pin|psk|salt|pepper|sig|cookie")
+"""Every name that promises anything has one of these in its lower-case form."""
+
+_LONGEST: Final = 200
+_WORDS: Final = re.compile(r"[A-Z]+(?![a-z])|[A-Z]?[a-z]+")
+_PASSWORD: Final = re.compile(
+    r"\w*(?:passwords?|passwd|passphrase|passcode|pwd)|pw|pin|pincode|masterauth"
+    r"|(?:require|store|key|db|pg|ssh|smtp|admin|root|user|bind)(?:pass|pw)|pass"
+)
+_TOKEN: Final = re.compile(r"\w*(?:secret|token)|credentials?|creds|jwt|psk")
+_KEY: Final = re.compile(r"(?:api|access|private|encryption|signing|secret|master|license|preshared|hmac)key")
+_MAYBE: Final = re.compile(r"\w*(?:keys?|secrets|tokens)|auth|authorization|salt|pepper|sig|signature|cookie")
+_SWITCHES: Final = _read_words("no skip ask use enable disable allow has show hide max min num automount")
+_PUBLIC: Final = _read_words("public pub publishable site cache idempotency partition gpg host checksum")
+_OBJECTS: Final = _read_words("existing tls ssl cert certs certificate ca pull credentials creds password config k")
+_PROXIES: Final = _read_words("proxy_pass fastcgi_pass uwsgi_pass scgi_pass grpc_pass memcached_pass")
+# After the secret word, these say which secret it is or how it is written.
+_WHICH: Final = _read_words(
+    "value data string base b hex hash plain old new current previous primary secondary default prod production "
+    "staging dev test txt json yaml yml properties env conf ini toml xml pem"
+)
+# After the secret word, these make the setting one about a secret.
+_ABOUT: Final = _read_words(
+    "name names ref refs path file files dir directory location mount volume url uri endpoint host port address "
+    "type types kind format class method mode scheme strategy provider backend source store storage engine driver "
+    "manager service server region project namespace arn version label selector annotation prefix suffix "
+    "header field param parameter attribute claim claims property column table var variable command cmd stdin helper "
+    "issuer audience subject scope scopes realm user username email role "
+    "ttl seconds minutes hours days expiry expiration expires lifetime lifespan validity age timeout interval duration "
+    "length len size count limit min max "
+    "rounds iterations attempts history cost strength complexity policy pattern regex rules "
+    "algorithm alg algo encoder encoding encryption hasher hashing cipher checksum digest fingerprint sha "
+    "enabled disabled required reset rotation refresh change authentication auth login "
+    "template message text prompt hint title description error status html sh py js lua sql md tmpl tpl"
+)
+
+
+def secretive(name: str) -> bool:
+    """Return whether a name suggests a secret value: DB_PASSWORD, apiKey and jwt.secret do, secretName does not."""
+    return judge_name(name) in (Promise.TOKEN, Promise.PASSWORD)
+
+
+def judge_name(name: str) -> Promise:
+    """Return what a name promises. Its last word about secrets decides, together with the words after it."""
+    name = name[-_LONGEST:]
+    return _judge_words(name) if STEM.search(name.lower()) else Promise.NOTHING
+
+
+@lru_cache(maxsize=2048)
+def _judge_words(name: str) -> Promise:
+    prefix, _, own = name.rpartition("/")
+    words = [word.lower() for word in _WORDS.findall(own)]
+    if not words or words[0] in _SWITCHES or own in _PROXIES or "checksum" in name.lower():
+        return Promise.NOTHING
+    promises = [_judge_word(before, word) for before, word in zip(["", *words], words, strict=False)]
+    sure = [at for at, promise in enumerate(promises) if promise in (Promise.TOKEN, Promise.PASSWORD)]
+    if not sure:
+        last = next((at for at in reversed(range(len(words))) if words[at] not in _WHICH), 0)
+        return promises[last] if _PUBLIC.isdisjoint(words) else Promise.NOTHING
+    at = sure[-1]
+    if after := [word for word in words[at + 1 :] if word not in _WHICH]:
+        return _judge_ending(promises[at], after)
+    # An annotation such as `nginx.ingress.kubernetes.io/auth-secret` names a Secret.
+    names_object = "." in prefix or own.endswith("auth-secret") or (at > 0 and words[at - 1] in _OBJECTS)
+    return Promise.OBJECT if words[at] == "secret" and names_object else promises[at]
+
+
+def _judge_word(before: str, word: str) -> Promise:
+    if _PASSWORD.fullmatch(word):
+        return Promise.PASSWORD
+    if _TOKEN.fullmatch(word) or _KEY.fullmatch(word) or _KEY.fullmatch(before + word):
+        return Promise.TOKEN
+    return Promise.MAYBE if _MAYBE.fullmatch(word) else Promise.NOTHING
+
+
+def _judge_ending(promise: Promise, after: list[str]) -> Promise:
+    """Judge a name that goes on after its secret word: `DB_PASSWORD_REPLICA`, `TOKEN_ISSUER`, `VAULT_SECRET_ID`."""
+    if after[-1] in ("id", "key") and "public" not in after:
+        return Promise.MAYBE
+    if after[-1] in _ABOUT or "public" in after:
+        return Promise.NOTHING
+    return promise if promise is Promise.PASSWORD and _ABOUT.isdisjoint(after) else Promise.MAYBE

@@ -1,0 +1,168 @@
+"""Find the settings in a text whose values are secrets, in the ways in which files, commands and messages write them.
+
+A name is found first, and then a bounded piece of text after it is read, so that matching stays linear.
+"""
+
+import re
+from collections.abc import Iterator
+from typing import Final
+
+from bot.core.masking.forms import Span
+from bot.core.masking.names import STEM, Promise, judge_name, secretive
+from bot.core.masking.values import is_secret, looks_generated
+
+_BEFORE: Final = 120  # characters that are read before a name
+_AFTER: Final = 600
+_GUESSED: Final = 48
+_SHORTEST_GUESS: Final = 6
+
+_NAME: Final = re.compile(r"[\w./-]*")
+_QUOTE: Final = r"""\\{0,3}["']"""
+_LINE_START: Final = re.compile(r"""[ \t]*(?:[-+#;][ \t]*){0,2}(?:(?:export|ENV|ARG|set)[ \t]+)?["']?""")
+_SIGN: Final = re.compile(rf"(?:{_QUOTE}\]?)?(?P<sign>[ \t]*(?:=>|:=|=(?!=)|:(?!:))[ \t]*)")
+_SPACE: Final = re.compile(r"[ \t]+")
+_NEXT_ARGUMENT: Final = re.compile(rf"{_QUOTE},\s*(?={_QUOTE})")
+_NAME_FIELD: Final = re.compile(rf"(?:name|key)(?:{_QUOTE})?\s?[:=>]\s?(?:{_QUOTE})?\Z", re.IGNORECASE)
+_VALUE_FIELD: Final = re.compile(
+    rf"(?:{_QUOTE})?,?\s*(?:[-+] +)?(?:{_QUOTE})?value(?:{_QUOTE})?\s?[:=] ?", re.IGNORECASE
+)
+_ELEMENT: Final = re.compile(
+    r"""(?:["']?(?: [^<>]*)?|</name>\s*<value)>\s*+(?:<!\[CDATA\[(?P<data>.*?)\]\]>|(?P<text>[^<]*[^<\s])\s*+)</"""
+)
+_TAG: Final = re.compile(r"""<(?:\w+:)?\Z|(?:name|key)(?:=["']|>)\Z""")
+_CALL: Final = re.compile(r"""(?:define|setdefault|setProperty|put|set)\(\s?["']\Z""")
+# Shell quotes have no escapes, so the last quote ends the value. JSON strings do have escapes.
+_QUOTED: Final = re.compile(
+    r"""\"{3}.*?\"{3}|'[^'\n]*'(?![^\s,;/>)\]}"])|'[^\n]*'(?![^\s,;)\]}])"""
+    rf"""|{_QUOTE}(?:\\.|[^"\\\n])*?{_QUOTE}(?![^\s,:;/>)\]}}'])|{_QUOTE}[^\n]*"""
+)
+_BARE: Final = re.compile(r"(?:\{\{.*?\}\}|\$\([^()\n]*\)|<[\w -]+>|\S)+")
+_IN_QUERY: Final = re.compile(r"""(?:(?!&(?:amp;)?[\w.-]+=)[^\s"])+""")
+_IN_CONNECTION: Final = re.compile(r"""\{[^{}\n]*\}(?!\})|(?:(?!;(?:[\w ]+=|\s|["']|$))[^\n"])+""")
+_IN_BRACES: Final = re.compile(r"(?:\$?\{++[^{}\n]*+\}{1,2}|[^,}\n])+")
+_REST: Final = re.compile(r"[^\r\n]*")
+_COMMENT: Final = re.compile(r"\s+(?:#|\\$|\((?:before|after)\)$).*")
+_BLOCK: Final = re.compile(r"(?:[|>][-+\d]{0,2})?[ \t]*(?: #[^\n]*)?\r?(?=\n)")
+_ROW: Final = re.compile(r"\n(?P<indent>[ \t]*)(?P<item>- +)?(?P<value>[^\r\n]*)\r?")
+_MAPPING: Final = re.compile(r"""[#{\[]|["']?[\w./-]+["']?:(?:\s|$)""")
+_ANCHOR: Final = re.compile(r"\A(?:&[\w-]+|!!\w+) +")
+_ALIAS: Final = re.compile(r"[*&][A-Za-z][A-Za-z_-]*")
+_GUESS: Final = re.compile(r"(?=.*[a-z])(?=.*\d)[^./=]+")
+_PLAIN_WORDS: Final = frozenset(
+    {"password", "passwords", "passphrase", "pass", "pin", "secret", "token", "credential", "credentials", "jwt"}
+)
+_DIRECTIVES: Final = frozenset({"requirepass", "masterauth", "insecure-password"})
+_NSSWITCH: Final = re.compile(r"(?:files|compat|sss)\b")
+
+
+def find_settings(text: str, lowered: str) -> Iterator[Span]:
+    """Yield where the secret values of named settings are, with their quotes."""
+    at = 0
+    while stem := STEM.search(lowered, at):
+        lead = text[max(0, stem.start() - _BEFORE) : stem.start()].rpartition("\n")[2]
+        length = _match_end(_NAME, lead[::-1], 0)
+        start, at = stem.start() - length, _match_end(_NAME, text, stem.start())
+        name = text[start:at]
+        if judge_name(name) is not Promise.NOTHING:
+            for span in _find_values(text, lead[: len(lead) - length], name, at):
+                yield span
+                at = span[1]
+
+
+def _find_values(text: str, lead: str, name: str, at: int) -> Iterator[Span]:
+    """Yield the secrets that follow a name. `lead` is its line before it, and `at` is where it ends."""
+    limit = at + _AFTER
+    if _TAG.search(lead) and (element := _ELEMENT.match(text, at, limit)):
+        group = "text" if element["data"] is None else "data"
+        if is_secret(name, element[group]):
+            yield element.span(group)
+    elif _NAME_FIELD.search(lead) and (field := _VALUE_FIELD.match(text, at, limit)):
+        yield from _read_value(text, name, field.end(), _REST if "\n" in field[0] else _BARE)
+    elif (name.startswith("-") or _CALL.search(lead)) and (comma := _NEXT_ARGUMENT.match(text, at, limit)):
+        if not text.startswith("-", comma.end() + 1):
+            yield from _read_value(text, name, comma.end(), _BARE)
+    elif sign := _SIGN.match(text, at, limit):
+        yield from _read_assigned(text, lead, name, sign)
+    elif (space := _SPACE.match(text, at, limit)) and _is_directive(text, lead, name, space.end()):
+        yield from _read_value(text, name, space.end(), _BARE)
+
+
+def _read_assigned(text: str, lead: str, name: str, sign: re.Match[str]) -> Iterator[Span]:
+    """Yield the secrets after `=` or `:`. What stands before the name says where a value without quotes ends."""
+    at, colon = sign.end(), sign["sign"].strip() == ":"
+    quoted = _QUOTED.match(text, at, at + _AFTER) is not None
+    tight = sign["sign"] == ":" and not quoted and text[at : at + 1].strip()
+    if tight and ("/" in name or lead.endswith(":") or not _is_guess(text, at)):
+        return  # an image, an address or an ARN
+    if sign["sign"].startswith("= ") and lead.strip():
+        return  # an empty value, and then the next word
+    if _LINE_START.fullmatch(lead) and not name.startswith("-"):
+        if colon and (block := _BLOCK.match(text, at, at + _AFTER)):
+            yield from _read_block(text, name, block, len(lead))
+        elif not (name == "passwd" and _NSSWITCH.match(text, at)):
+            yield from _read_value(text, name, at, _REST)
+    elif not colon:
+        ending = _IN_QUERY if lead.endswith(("?", "&", "&amp;")) else _IN_CONNECTION if lead.endswith(";") else _BARE
+        yield from _read_value(text, name, at, ending)
+    elif "{" in lead and lead.rstrip("\"'\\ ").endswith(("{", ",")):
+        yield from _read_value(text, name, at, _IN_BRACES)
+    elif quoted or _is_guess(text, at):  # in a sentence a colon says little: "anonymous token: unexpected status"
+        yield from _read_value(text, name, at, _BARE)
+
+
+def _read_value(text: str, name: str, at: int, ending: re.Pattern[str]) -> Iterator[Span]:
+    """Yield the value that begins here if it is a secret. `ending` matches one without quotes."""
+    limit = at + _AFTER
+    quoted = _QUOTED.match(text, at, limit)
+    found = quoted or ending.match(text, at, limit)
+    if found is None:
+        return
+    value = found[0].strip("\"'\\") if quoted else _ANCHOR.sub("", _COMMENT.sub("", found[0])).rstrip("\"',; ")
+    if is_secret(name, value) and (quoted or not _ALIAS.fullmatch(value)):
+        yield at, _match_end(_REST, text, at) if ending is _REST or found.end() == limit else found.end()
+
+
+def _read_block(text: str, name: str, header: re.Match[str], indent: int) -> Iterator[Span]:
+    """Yield the secret lines below a YAML key: its text, or the items of its list."""
+    literal, at = header[0].startswith(("|", ">")), header.end()
+    if literal and not secretive(name):
+        return
+    while row := _ROW.match(text, at):
+        at, value = row.end(), row["value"].strip()
+        if not value:
+            continue
+        if len(row["indent"]) + bool(row["item"]) <= indent or (not literal and _MAPPING.match(value)):
+            return
+        if not is_secret(name, value.strip("\"'")):
+            return
+        yield row.span("value")
+
+
+def _is_directive(text: str, lead: str, name: str, at: int) -> bool:
+    """Return whether the word after a name and a space is its value, as in `requirepass x`, rather than prose."""
+    word = text[at : _match_end(_BARE, text, at, _AFTER)]
+    if name.startswith("-") or name in _DIRECTIVES:
+        return not word.startswith("-")
+    if "/" in name or not word:
+        return False
+    plain = name.lower() in _PLAIN_WORDS
+    password = judge_name(name) is Promise.PASSWORD
+    if word[0] in "\"'":
+        return password or (not plain and not lead.strip())
+    alone = _LINE_START.fullmatch(lead) and not text[at + len(word) : _match_end(_REST, text, at, _AFTER)].strip()
+    if alone and (name.isupper() or "-" not in name) and (not plain or (password and lead.isspace())):
+        return True
+    # Not after what may be the name of an app: its version would be taken for a secret.
+    app = name.islower() and "_" not in name and name != "password"
+    return not app and (password or not plain) and _is_guess(text, at)
+
+
+def _is_guess(text: str, at: int) -> bool:
+    """Return whether the word here is unlike prose: it mixes letters and digits."""
+    word = text[at : _match_end(_BARE, text, at, _GUESSED)].rstrip(".")
+    return len(word) >= _SHORTEST_GUESS and (_GUESS.fullmatch(word) is not None or looks_generated(word, shortest=16))
+
+
+def _match_end(pattern: re.Pattern[str], text: str, at: int, most: int | None = None) -> int:
+    found = pattern.match(text, at, len(text) if most is None else at + most)
+    return found.end() if found else at
