@@ -38,6 +38,7 @@ _SECRET_WORD: Final = re.compile("PASSWORD|SECRET|TOKEN|KEY")
 _URL: Final = re.compile(r"(?:jdbc:)?[a-z][a-z0-9+.-]*://\S*", re.IGNORECASE)
 _PATH: Final = re.compile(r"(?:~|\.{1,2})?/[\w.@/-]*|[\w./-]+\.(?:json|pem|key|crt|txt|ya?ml|p12|jks)")
 _OBJECT_NAME: Final = re.compile(r"[a-z0-9][a-z0-9./-]*")
+_LOGIN: Final = re.compile(r"(?:\w+:|neo4j/)(?!\d{1,5}$|latest$|v?\d+\.)[^\s/:]{4,}")
 _SENTENCE: Final = re.compile(r"[A-Za-z']+[,:]? [A-Za-z']+\b.*")
 _UUID: Final = re.compile(r"[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}", re.IGNORECASE)
 _RUN: Final = re.compile(r"[A-Za-z0-9+]{10,}")
@@ -66,7 +67,8 @@ def is_secret(name: str, value: str) -> bool:
         case Promise.OBJECT:
             return not _OBJECT_NAME.fullmatch(value) or looks_generated(value, shortest=16)
         case _:
-            return " " not in value and looks_generated(value)
+            login = name.lower().endswith("auth") and _LOGIN.fullmatch(value) is not None
+            return login or (" " not in value and looks_generated(value))
 
 
 def is_stand_in(value: str) -> bool:
