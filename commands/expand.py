@@ -15,6 +15,7 @@ from bot.core.parsing.kind_words import ClaimName
 from bot.core.plan import ClusterWrite, Followed, PatchType, Plan, Risk, Verb, same
 from bot.core.reply import Note, Reply, Tone
 
+_LIKELY_MISTAKE = 500  # times the size: about one unit too large, and there is no way back
 _PATH = "spec.resources.requests.storage"
 
 
@@ -67,6 +68,7 @@ async def expand(ctx: Context, args: ExpandArgs) -> Plan | Reply:
     storage, users = await asyncio.gather(
         reads.get(_storage_class(ctx, claim), None), reads.get(pods_with(ctx.reader, ref.namespace, ref.name), None)
     )
+    times = bytes_wanted / quantity(now)
     return Plan(
         summary=f"Expand {ref.name} from {now} to {args.size}",
         steps=(
@@ -82,6 +84,7 @@ async def expand(ctx: Context, args: ExpandArgs) -> Plan | Reply:
         follow=(Followed(ref),),
         notes=(*_notes(storage, users), *reads.notes),
         done=f"{ref.name} has {args.size}",
+        question=f"That is {times:,.0f} times its size. Is the unit right?" if times >= _LIKELY_MISTAKE else "",
     )
 
 

@@ -262,3 +262,39 @@ async def test_amount_that_kubectl_is_given_twice_is_not_dropped(bot: Bot) -> No
 
     assert "cpu=1" in found
     assert "cpu=2" in found
+
+
+@pytest.mark.parametrize(("typed", "relative"), [("scale up search 1", 4), ("scale search down to 5", 0)])
+async def test_scale_against_its_direction_asks(demo, typed: str, relative: int) -> None:
+    bot, world = demo
+    await bot.says("scale search 3")
+
+    asked = await bot.says(typed)
+    replicas = read_deployment(world, "search")["spec"]["replicas"]
+    shown = await bot.says(f"{asked.reply.buttons()[0].line} --dry-run")
+
+    assert replicas == 3
+    assert f"from 3 to {relative}" in shown.text
+    assert "search has 4 replicas" in (await bot.says("scale up search to 4")).text
+
+
+async def test_silence_keeps_its_app_before_further_words(bot: Bot) -> None:
+    asked = await bot.says("silence 2h for cart after 18:00")
+    silenced = await bot.says("silence 2h for search db migration")
+
+    assert "--app cart" in asked.reply.buttons()[0].line
+    assert "No new alerts of deploy/search" in silenced.text
+
+
+async def test_deploy_asks_about_a_number_with_a_unit(bot: Bot) -> None:
+    for word in ("1h30m", "5p.m.", "26th", "2morrow"):
+        assert "an image tag?" in (await bot.says(f"deploy mailer {word} --dry-run")).text, word
+    for word in ("3fa91c7", "1.2b", "rc1", "2026-12"):
+        assert "Dry run" in (await bot.says(f"deploy mailer {word} --dry-run")).text, word
+
+
+async def test_expand_by_a_thousand_times_asks_about_the_unit(bot: Bot) -> None:
+    answer = await bot.says("expand myapp-data 20Ti")
+
+    assert "That is 2,048 times its size." in answer.text
+    assert [button.label for button in answer.reply.buttons()] == ["Confirm", "Cancel"]

@@ -10,7 +10,7 @@ from bot.core.objects.quantity import quantity
 _AMOUNT: Final = re.compile(r"([0-9]{1,30}(?:\.[0-9]{1,9})?|\.[0-9]{1,9})([A-Za-z]{0,3})")
 _BYTE_UNIT: Final = re.compile(r"([mgt])i?b?", re.IGNORECASE)
 _FEWEST_BYTES: Final = 2**20
-_MOST_CORES: Final = 100
+_MOST_CORES: Final = 50
 _FEWEST_MEBIBYTES: Final = 32  # a smaller number without a unit is meant as Gi
 
 

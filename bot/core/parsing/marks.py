@@ -8,7 +8,9 @@ from bot.core.parsing.vocabulary import ASKING, POLITE, QUESTIONS
 from bot.core.text.tokenizer import Token, words
 
 # Slack sends the emoji of a question mark by its name.
-_MARK: Final = "[?\u00bf\u061f\u203d\u2047-\u2049\u2753\u2754\uff1f]|:(?:grey_)?question:|:interrobang:"
+_MARK: Final = (
+    "[?\u00bf\u061f\u203d\u2047-\u2049\u2753\u2754\uff1f\U0001f914]|:((grey_)?question|interrobang|thinking_face):"
+)
 _MARKS: Final = re.compile(_MARK)
 _CLOSING_MARKS: Final = re.compile(f"(?:{_MARK})(?:{_MARK}|[!.,)]){{0,8}}(?=`*(?:\\s|$))")
 _QUOTATION_MARKS: Final = re.compile(r"(?:(?:>|&gt;)\s*)+")

@@ -35,7 +35,7 @@ from bot.core.requests.deleted_apps import explain_deletion
 from bot.core.requests.form_answers import checked_answer
 from bot.core.requests.known_names import cluster_names, known_names
 from bot.core.requests.last_apps import LastApps
-from bot.core.requests.orders import require_order, require_version
+from bot.core.requests.orders import require_direction, require_order, require_version
 from bot.core.requests.permissions import PolicyPermissions
 from bot.core.requests.scope import RequestScope
 from bot.core.samples import SamplesReader
@@ -163,6 +163,7 @@ class RequestInterpreter:
             self._last_apps.remember(actor.id, request.channel, app.name, app.place, context.now)
         if not request.button and is_change(parsed):
             await require_version(self.grammar, parsed, line, context)
+            require_direction(self.grammar, parsed, line, context)
             # The button may be pressed outside the thread, and another app may be mentioned before that.
             placed = parsed.line_at(context.place.cluster, context.place.namespace)
             require_order(self.grammar, parsed, line, placed if context.target or topic else parsed.said)

@@ -1,12 +1,14 @@
 """Let only an order change anything. For any other typed line, offer the change as a button."""
 
 import re
+from itertools import takewhile
 from typing import Final
 
 from bot.core.args import AppRef
 from bot.core.command import Context
 from bot.core.errors import Ambiguous, Choice
 from bot.core.image import MOVING_TAGS, Image
+from bot.core.listing import counted
 from bot.core.parsing.command_parser import CommandParser, Parsed
 from bot.core.parsing.conditions import find_condition, is_time
 from bot.core.parsing.marks import is_question, is_quotation
@@ -16,6 +18,8 @@ from bot.core.rollouts.known_images import is_known_tag
 from bot.core.text.tokenizer import Token, quote, short
 
 _VERSION: Final = re.compile(r"[0-9/:@]|^v[-._]")
+_NUMBER_WITH_UNIT: Final = re.compile(r"(?![0-9a-f]{6,}$)[0-9]+[a-z][a-z0-9.]*")  # `26th`, `1h30m`, but no commit
+_DIRECTIONS: Final = {"up": "more", "out": "more", "down": "fewer"}
 
 
 def require_order(grammar: CommandParser, parsed: Parsed, typed: str, button: str) -> None:
@@ -48,12 +52,35 @@ def _takes_any_words(parsed: Parsed) -> bool:
     return not model.takes_schedule and any(slot.positional and slot.repeated for slot in parameters(model))
 
 
+def require_direction(grammar: CommandParser, parsed: Parsed, typed: str, context: Context) -> None:
+    """Raise Ambiguous if `scale up` would remove replicas, or `scale down` add some."""
+    if parsed.command.name != "scale" or getattr(parsed.args, "more", False) or getattr(parsed.args, "fewer", False):
+        return
+    wanted: int = getattr(parsed.args, "replicas", 0)
+    words = [word.text.lower() for word in takewhile(lambda word: word.text[:2] != "--", grammar.words(typed))]
+    word = next((word for word in words if word in _DIRECTIONS and word != context.app.name), "")
+    if not word or len(context.app.workloads) > 1:  # of several workloads, `scale` asks which, with the exact line
+        return
+    now, direction = context.app.workloads[0].replicas, _DIRECTIONS[word]
+    if wanted >= now if direction == "more" else wanted <= now:
+        return
+    place = (context.place.cluster, context.place.namespace)
+    raise Ambiguous(
+        f"{context.app.name} has {counted(now, 'replica')}, so {wanted} is not `{word}`. I changed nothing.",
+        hint="Which one do you mean?",
+        choices=[
+            Choice(f"{wanted} {direction}", grammar.changed(parsed, **{direction: True}).line_at(*place)),
+            Choice(f"Scale to {wanted}", parsed.line_at(*place)),
+        ],
+    )
+
+
 async def require_version(grammar: CommandParser, parsed: Parsed, typed: str, context: Context) -> None:
     """Raise Ambiguous if the version of a deploy is an unquoted word that the app is not known by."""
     word: str = getattr(parsed.args, "version", "")
     if parsed.command.name != "deploy" or not word or Token(word, quoted=True) in grammar.words(typed):
         return
-    if word in MOVING_TAGS or (_VERSION.search(word) and not is_time(word)):
+    if word in MOVING_TAGS or (_VERSION.search(word) and not is_time(word) and not _NUMBER_WITH_UNIT.fullmatch(word)):
         return
 
     def write(**fields: object) -> str:

@@ -35,9 +35,11 @@ class SilenceArgs(ChangeArgs, WidePlaceArgs):
             return values
         before = [word for word in words[:found] if word != "for"]
         behind = list(words[found + 1 :])
-        if len(behind) > 1 and behind[-2] == "for":
-            before.append(behind.pop())
-            behind.pop()
+        # Taken for a part of the reason, `for myapp` would silence all other apps too.
+        last_for = max((at for at, word in enumerate(behind[:-1]) if word == "for"), default=None)
+        if last_for is not None and (last_for == len(behind) - 2 or not (before or "app" in values)):
+            before.append(behind.pop(last_for + 1))
+            behind.pop(last_for)
         said = {"app": before, "reason": [" ".join(behind)] if behind else []}
         if any(len(texts) + (name in values) > 1 for name, texts in said.items()):
             raise ValueError("names the app or the reason twice")
