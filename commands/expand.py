@@ -68,7 +68,7 @@ async def expand(ctx: Context, args: ExpandArgs) -> Plan | Reply:
     storage, users = await asyncio.gather(
         reads.get(_storage_class(ctx, claim), None), reads.get(pods_with(ctx.reader, ref.namespace, ref.name), None)
     )
-    times = bytes_wanted / quantity(now)
+    times = bytes_wanted // quantity(now)
     return Plan(
         summary=f"Expand {ref.name} from {now} to {args.size}",
         steps=(
@@ -84,7 +84,7 @@ async def expand(ctx: Context, args: ExpandArgs) -> Plan | Reply:
         follow=(Followed(ref),),
         notes=(*_notes(storage, users), *reads.notes),
         done=f"{ref.name} has {args.size}",
-        question=f"That is {times:,.0f} times its size. Is the unit right?" if times >= _LIKELY_MISTAKE else "",
+        question=f"That is {times:,} times its size. Is the unit right?" if times >= _LIKELY_MISTAKE else "",
     )
 
 
