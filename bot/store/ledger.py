@@ -9,6 +9,7 @@ from typing import Any, Final
 from sqlalchemy import ColumnElement, Integer, Row, and_, bindparam, exists, insert, or_, select, update
 from sqlalchemy.ext.asyncio import AsyncConnection
 
+from bot.core.audit.redaction import redact_record
 from bot.core.codec import dumps
 from bot.core.errors import Late, NotFound, Stale, SteersmanError, Superseded
 from bot.core.ledger import BEGINNINGS, NEWEST, TIMELY, WROTE, ActionRecord, Record, RevisionFate, Span, State, leads
@@ -176,7 +177,7 @@ class SqlLedger:
             await self._tell(transaction, record, messages)
 
     async def records(self, span: Span = NEWEST) -> tuple[Record, ...]:
-        return await audit.records(self._database, span)
+        return tuple(map(redact_record, await audit.records(self._database, span)))
 
     async def changes(self, target: ObjectRef, newest: int = 0) -> tuple[ActionRecord, ...]:
         if newest:

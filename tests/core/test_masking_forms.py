@@ -2,6 +2,8 @@
 
 import time
 from datetime import UTC, datetime
+from random import Random
+from string import ascii_letters, digits, punctuation
 
 import pytest
 from rigs.made_up_secrets import read_secrets
@@ -130,6 +132,7 @@ def test_a_text_without_a_secret_is_shown(text):
         "smtp:\n  password: >\n    §\n    §\n  port: 25\n",
         "smtp:\r\n  password: §\r\n  port: 25\r\n",
         "<db><password>§</password><user>app</user></db>",
+        "credentials:\n  user: app\n  db: §\n  mail: §\nhost: db",
         "requirepass §\nport 6379",
         "İİİ token=$(X) password=§ user=app",
     ],
@@ -205,3 +208,12 @@ def test_an_audit_record_of_an_earlier_version_is_shown_without_its_secret():
 
     assert (shown.line, shown.detail) == ("env set myapp PGPASSWORD=*** in prod", "myapp has PGPASSWORD=***")
     assert shown.diff == ("configmap/db", "+ PGPASSWORD: ***")
+
+
+def test_a_generated_password_is_hardly_ever_taken_for_a_reference():
+    generator = Random(1)  # noqa: S311 - the same at every run
+    passwords = ["".join(generator.choices(ascii_letters + digits + punctuation, k=16)) for _ in range(5_000)]
+
+    shown = [password for password in passwords if not holds_secret("DB_PASSWORD", password)]
+
+    assert len(shown) <= 5, shown

@@ -59,3 +59,12 @@ async def test_a_setting_that_is_no_secret_is_set_and_shown(bot, world, setting)
     pod = world.clusters["dev"].store.get("deployments.apps", "shop", "myapp")["spec"]["template"]["spec"]
     assert {"name": name, "value": value} in pod["containers"][0]["env"]
     assert value in (await bot.says("env myapp")).text
+
+
+async def test_a_line_that_the_policy_refuses_is_audited_without_its_secret(bot):
+    await bot.says(f"env set myapp DB_PASSWORD={PASSWORD} in prod", by="carol")
+
+    audit = await bot.says("audit", by="bob")
+
+    assert "env set myapp DB_PASSWORD=*** in prod" in audit.text
+    assert "refused: You may not `env set` in prod/shop." in audit.text

@@ -50,6 +50,7 @@ _WHICH: Final = _read_words(
 _ABOUT: Final = _read_words(
     "name names ref refs path file files dir directory location mount volume url uri endpoint host port address "
     "type types kind format class method mode scheme strategy provider backend source store storage engine driver "
+    "cache bucket profile "
     "manager service server region project namespace arn version label selector annotation prefix suffix "
     "header field param parameter attribute claim claims property column table var variable command cmd stdin helper "
     "issuer audience subject scope scopes realm user username email role "
@@ -86,7 +87,8 @@ def _judge_words(name: str) -> Promise:
         return promises[last] if _PUBLIC.isdisjoint(words) else Promise.NOTHING
     at = sure[-1]
     if after := [word for word in words[at + 1 :] if word not in _WHICH]:
-        return _judge_ending(promises[at], after)
+        promise = _judge_ending(words[at], promises[at], after)
+        return Promise.OBJECT if promise is Promise.TOKEN and words[at] == "secret" and "." in prefix else promise
     # An annotation such as `nginx.ingress.kubernetes.io/auth-secret` names a Secret.
     names_object = "." in prefix or own.endswith("auth-secret") or (at > 0 and words[at - 1] in _OBJECTS)
     return Promise.OBJECT if words[at] == "secret" and names_object else promises[at]
@@ -100,10 +102,11 @@ def _judge_word(before: str, word: str) -> Promise:
     return Promise.MAYBE if _MAYBE.fullmatch(word) else Promise.NOTHING
 
 
-def _judge_ending(promise: Promise, after: list[str]) -> Promise:
+def _judge_ending(word: str, promise: Promise, after: list[str]) -> Promise:
     """Judge a name that goes on after its secret word: `DB_PASSWORD_REPLICA`, `TOKEN_ISSUER`, `VAULT_SECRET_ID`."""
     if after[-1] in ("id", "key") and "public" not in after:
         return Promise.MAYBE
     if after[-1] in _ABOUT or "public" in after:
         return Promise.NOTHING
-    return promise if promise is Promise.PASSWORD and _ABOUT.isdisjoint(after) else Promise.MAYBE
+    chosen = promise is Promise.PASSWORD or (len(after) == 1 and word not in ("token", "jwt"))  # tokens are generated
+    return promise if chosen and _ABOUT.isdisjoint(after) else Promise.MAYBE

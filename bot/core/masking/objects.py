@@ -102,10 +102,7 @@ def _decoded(value: JsonValue) -> JsonValue:
 
 def _hidden_words(words: Sequence[str], found: set[str]) -> list[str]:
     """Redact the words of a command line, including the whole word after a flag such as `--password`."""
-    shown = [
-        _hide(word, found) if _is_flag_value(before, word) else redact_text(word, found)
-        for before, word in pairwise(("", *words))
-    ]
+    shown = [_redact_word(before, word, found) for before, word in pairwise(("", *words))]
     line = " ".join(shown)  # `redis-cli`, `-a`, `…` are three words
     starts = sorted(start for start, _ in find_forms(line, lower_ascii(line)))
     for index, end in enumerate(accumulate(len(word) + 1 for word in tuple(shown))):
@@ -115,5 +112,10 @@ def _hidden_words(words: Sequence[str], found: set[str]) -> list[str]:
     return shown
 
 
-def _is_flag_value(flag: str, word: str) -> bool:
-    return flag.startswith("-") and "=" not in flag and not word.startswith("--") and is_secret(flag, word)
+def _redact_word(before: str, word: str, found: set[str]) -> str:
+    if before.startswith("-") and "=" not in before and not word.startswith("--") and is_secret(before, word):
+        return _hide(word, found)
+    flag, _, value = word.partition("=")
+    if flag.startswith("-") and " " not in flag and is_secret(flag, value):
+        return f"{flag}={_hide(value, found)}"
+    return redact_text(word, found)

@@ -44,6 +44,8 @@ _REST: Final = re.compile(r"[^\r\n]*")
 _COMMENT: Final = re.compile(r"\s+(?:#|\\$|\((?:before|after)\)$).*")
 _BLOCK: Final = re.compile(r"(?:[|>][-+\d]{0,2})?[ \t]*(?: #[^\n]*)?\r?(?=\n)")
 _ROW: Final = re.compile(r"\n(?P<indent>[ \t]*)(?P<item>- +)?(?P<value>[^\r\n]*)\r?")
+_FIRST_CHILD: Final = re.compile(r":[ \r]*\n(?P<indent> +)")
+_CHILD: Final = re.compile(r"\n(?P<indent> *)(?P<key>[\w.-]+): *")
 _MAPPING: Final = re.compile(r"""[#{\[]|["']?[\w./-]+["']?:(?:\s|$)""")
 _ANCHOR: Final = re.compile(r"\A(?:&[\w-]+|!!\w+) +")
 _ALIAS: Final = re.compile(r"[*&][A-Za-z][A-Za-z_-]*")
@@ -64,6 +66,7 @@ def find_settings(text: str, lowered: str) -> Iterator[Span]:
         start, at = stem.start() - length, _match_end(_NAME, text, stem.start())
         name = text[start:at]
         if judge_name(name) is not Promise.NOTHING:
+            yield from _read_children(text, name, at)
             for span in _find_values(text, lead[: len(lead) - length], name, at):
                 yield span
                 at = span[1]
@@ -96,7 +99,7 @@ def _read_assigned(text: str, lead: str, name: str, sign: re.Match[str]) -> Iter
         return  # an image, an address or an ARN
     if sign["sign"].startswith("= ") and lead.strip():
         return  # an empty value, and then the next word
-    if _LINE_START.fullmatch(lead) and not name.startswith("-"):
+    if _LINE_START.fullmatch(lead) and (not name.startswith("-") or lead.strip() == "-"):
         if colon and (block := _BLOCK.match(text, at, at + _AFTER)):
             yield from _read_block(text, name, block, len(lead))
         elif not (name == "passwd" and _NSSWITCH.match(text, at)):
@@ -136,6 +139,22 @@ def _read_block(text: str, name: str, header: re.Match[str], indent: int) -> Ite
         if not is_secret(name, value.strip("\"'")):
             return
         yield row.span("value")
+
+
+def _read_children(text: str, name: str, at: int) -> Iterator[Span]:
+    """Yield the secrets of a YAML mapping, judged by their full names: `db` below `credentials` is `credentials.db`."""
+    if not (first := _FIRST_CHILD.match(text, at, at + _AFTER)):
+        return
+    line = text[max(0, at - _BEFORE) : at].rpartition("\n")[2]
+    indent = len(first["indent"])
+    if indent <= len(line) - len(line.lstrip(" -")):
+        return
+    for row in _CHILD.finditer(text, at, at + _AFTER):
+        if len(row["indent"]) < indent:
+            return
+        if len(row["indent"]) == indent:
+            child = "key" if row["key"] == "key" else f"{name}.{row['key']}"  # `key` is part of a reference
+            yield from _read_value(text, child, row.end(), _REST)
 
 
 def _is_directive(text: str, lead: str, name: str, at: int) -> bool:

@@ -13,17 +13,19 @@ _CHANGES: Final = 3  # between letters and digits, in a generated value
 
 _DEFAULT: Final = re.compile(r"\$\{[A-Za-z_][\w.-]*:[-=]?(?P<default>[^?${}][^{}]*)\}")
 _REFERENCE: Final = re.compile(
-    r"\$\([^()]*\)?|\$\{[^{}]*\}?|\{\{[^{}]*(?:\}\}|$)|[#%]\{[^{}]*\}|%\(\w+\)s|<%.*|\$__\w+\{[^{}]*\}"
+    r"\$\((?:[\w.-]+|[a-z<][\w-]* [^()]*)(?:\)|$)|\$\{[\w.-]+(?:[:#][^{}]*)?\}|\$?\{\{[^{}]*\}\}|^\{\{ .*"
+    r"|[#%]\{[\w.'\"\[\]]+\}|%\(\w+\)s|<%[= ].*|\$__\w+\{[^{}]*\}"
     r"|(?<![\w$])\${1,2}(?:[A-Z_][A-Z0-9_]*|[a-z_][a-z_.-]*|\d|[a-z]+[-_.:][\w.:-]+)(?![\w!#%*])"
-    r"|^(?:%\w+%|@[\w.]+@|__\w+__|\{[A-Za-z_.]*\}|`[^`]*`|\$[A-Za-z]+)$"
+    r"|^(?:%\w+%|@[\w.]+@|__\w+__|\{[A-Za-z_.]*\}|`[a-z]+ [^`]*`|\$[A-Za-z]+)$"
 )
+_BESIDE: Final = re.compile(r"[\w .:/@=,;&?\"'\\)}-]*")  # what may stand beside a reference, unlike `!`, `#` or `^`
 _ELSEWHERE: Final = re.compile(
     r"(?:vault|env|file|secret|secretref|ssm|sm|classpath|arn|ref\+\w+):\S|![A-Za-z]+ |ENC[\[(]|projects/[^/]+/secrets/"
     r"|(?:os|process|var|local|self|this|config|settings|secrets|env|args)\.[A-Za-z_]"
-    r"|[A-Za-z_][\w.]*(?:\(\)|[(\[]\s*[\"'])|[A-Za-z_]+(?:\.\w+)+[(\[]"
+    r"|[A-Za-z_][\w.]*(?:\(\)|[(\[]\s*[\"'][\w./ -]+(?:[\"']|$))|[A-Za-z_]+(?:\.\w+)+[(\[]"
 )
 _PLACEHOLDER: Final = re.compile(
-    r"<[\w .:/|'-]*>|\[[A-Za-z _-]*\]|[*x.#_-]+|\*\*\*\d+|[\[{(|>]|\{\}|%[sv]|\?"
+    r"<[\w .:/|'-]*>|\[[A-Za-z _-]*\]|[*x.#_-]+|\*\*\*\d*\W*|[\[{(|>]|\{\}|%[sv]|\?"
     r"|(?:your|insert|replace|enter|put)(?:[ _-][a-z _-]*|[a-z]*(?:password|secret|token|key)(?:here)?)"
     r"|(?:change|replace|fill)[ _-]?(?:me|this)|[a-z _-]*[ _-]here|todo|tbd|placeholder|redacted",
     re.IGNORECASE,
@@ -78,7 +80,7 @@ def is_stand_in(value: str) -> bool:
     if _VARIABLE.fullmatch(value) and _SECRET_WORD.search(value):
         return True
     rest, references = _REFERENCE.subn(" ", value)
-    return references > 0 and not looks_generated(rest)
+    return references > 0 and not looks_generated(rest) and (" " in value or _BESIDE.fullmatch(rest) is not None)
 
 
 def looks_generated(value: str, shortest: int = 10) -> bool:

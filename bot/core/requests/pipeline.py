@@ -37,6 +37,7 @@ from bot.core.errors import (
 )
 from bot.core.ledger import ActionRecord, Ledger, Record, State
 from bot.core.locks import Holds
+from bot.core.masking import redact_line
 from bot.core.parsing.command_parser import Parsed
 from bot.core.parsing.corrections import with_hinted
 from bot.core.parsing.help import command_help
@@ -49,7 +50,7 @@ from bot.core.request import Conversation, Request
 from bot.core.requests.interpreter import RequestInterpreter
 from bot.core.requests.partial_answers import mark_partial
 from bot.core.requests.suggestions import SuggestionCheck, keep_dry_run
-from bot.core.requests.typed_secrets import refuse_typed_secret
+from bot.core.requests.typed_secrets import refuse_redacted, refuse_secret, refuse_typed_secret
 from bot.core.requests.visible_ledger import restrict_ledger
 from bot.core.responder import Responder
 from bot.core.rollouts.watcher import Limits as FollowLimits
@@ -165,7 +166,7 @@ class Pipeline:
         return True
 
     def screen(self, request: Request) -> None:
-        """Raise Refused for a typed line that must not be stored."""
+        """Raise Refused for a typed line with the value of a Secret."""
         if not request.button:
             refuse_typed_secret(self._understanding.grammar, request.text)
 
@@ -212,10 +213,12 @@ class Pipeline:
     async def _answer(self, request: Request, voice: Responder) -> None:
         # What is refused is recorded with as much as is known by then.
         actor, place, topic = Actor(request.actor_id, request.actor_id), Place("", ""), None
-        line = f"the button {request.button}" if request.button else request.text
+        line = f"the button {request.button}" if request.button else redact_line(request.text)
         try:
             actor = await self._directory.person(request.actor_id)
+            await refuse_redacted(self._understanding, request, actor)
             said = await self._understanding.said(request)
+            refuse_secret(said.line)  # with the answer to a form
             line = said.line
             _let_press(actor, said)
             topic = await self._understanding.topic(request)

@@ -25,12 +25,6 @@ def without_value(line: str) -> str:
     return f"{line[: found.end()]} {MASK}" if found and "=" in line else redact_line(line)
 
 
-def refuse_typed_secret(parser: CommandParser, line: str) -> None:
-    """Raise Refused for a line that must not be stored."""
-    _refuse_secret_value(parser, line)
-    refuse_secret(line)
-
-
 def refuse_secret(line: str) -> None:
     """Raise Refused for a line that holds a secret."""
     if (shown := redact_line(line)) != line:
@@ -60,7 +54,7 @@ async def refuse_redacted(interpreter: RequestInterpreter, request: Request, act
     refuse_secret(request.text)
 
 
-def _refuse_secret_value(parser: CommandParser, line: str) -> None:
+def refuse_typed_secret(parser: CommandParser, line: str) -> None:
     """Raise Refused for a line that sets a Secret, is no valid command, and has more than a name and a key."""
     found = _SETS.search(line)
     if found is None:
