@@ -8,7 +8,7 @@ from itertools import groupby
 from operator import attrgetter
 from typing import Final
 
-from bot.core.apps import apps_of
+from bot.core.apps import app_names, apps_of
 from bot.core.args import AppArgs, WidePlaceArgs
 from bot.core.command import Context, list_, query
 from bot.core.ledger import ActionRecord
@@ -32,6 +32,7 @@ from bot.core.rollouts.app_state import (
 )
 from bot.core.rollouts.change_warnings import held
 from bot.core.rollouts.exact_undo import find_named_revision, write_serving_line
+from bot.core.rollouts.lock_notes import describe_locks, list_active_locks
 from bot.core.rollouts.messages import cause_parts
 from bot.core.rollouts.recent_changes import undo_line
 from bot.core.rollouts.snapshot import RolloutSnapshot, take_snapshot
@@ -124,7 +125,9 @@ async def card(ctx: Context, args: AppCardArgs) -> Reply:
     explained = {sight.cause.fault.pod for sight in sights.values() if sight.cause}
     warning = () if stuck else _warning(ctx, how, [event for event in events if event.name not in explained])
     buttons = _buttons(ctx, args, how, change, [snapshot for snapshot in sights.values() if snapshot.serving])
-    parts = (facts, *_workloads(app, stuck), *_words(ctx, app, sights), *warning, *reads.notes, buttons)
+    names = [name for workload in app.workloads for name in app_names(workload)]
+    locks = describe_locks(ctx, await list_active_locks(ctx, app.place, names))
+    parts = (facts, *_workloads(app, stuck), *_words(ctx, app, sights), *warning, *locks, *reads.notes, buttons)
     # Of several workloads the headline is about the one in trouble.
     told = app if how.fine else App(app.name, app.place, (_worst(app, stuck),))
     serving = [sights[one.uid].serving for one in told.workloads if one.uid in sights and sights[one.uid].serving]

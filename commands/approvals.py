@@ -25,7 +25,7 @@ class ApprovalsArgs(Args):
     full: Annotated[bool, Opt(help="the change of one action, with the API server's defaults")] = False
 
 
-@query("approvals", examples=("approvals", "approvals 7k2m4q", "approvals --review"))
+@query("approvals", examples=("approvals", "approvals 7k2m4q", "approvals --review"), open_to_all=True)
 async def approvals(ctx: Context, args: ApprovalsArgs) -> Reply:
     if args.full:
         if not args.id:

@@ -7,8 +7,11 @@ from bot.core.args import Arg, PlaceArgs
 from bot.core.cluster import Right
 from bot.core.command import Action, Command, Context, Decision, Ruling, list_, query
 from bot.core.errors import NotFound
+from bot.core.locks import HoldKind
+from bot.core.plan import Place
 from bot.core.reply import Note, Part, Reply, Table, Tone
-from bot.core.rights import for_whom, named_needs, refused
+from bot.core.rights import changes_cluster, for_whom, named_needs, refused, writes_to_cluster
+from bot.core.rollouts.lock_notes import describe_locks, list_active_locks
 from bot.core.text.suggest import did_you_mean, nearest
 
 _MOST_RIGHTS = 3
@@ -26,6 +29,8 @@ async def can(ctx: Context, args: CanArgs) -> Reply:
     if args.command:
         command, rest = _find_command(ctx, args.command)
         reply = _one(ctx, command, await refused(ctx.reader, named_needs(command), ctx.place.namespace))
+        if reply.tone is Tone.GOOD and writes_to_cluster(command):
+            reply = await _add_locks(ctx, reply, command, rest[0] if rest else "")
         # `can scale myapp 0`: a permission is for a place, not for one app or one value.
         if len(rest) > 1 and isinstance(command, Action) and reply.tone is Tone.GOOD:
             return reply.plus(Note("A risky change can need more. Add `--dry-run` to your line to see what it needs."))
@@ -36,8 +41,21 @@ async def can(ctx: Context, args: CanArgs) -> Reply:
     rows = [(command.name, *_words(ruling, _missing(command, closed))) for command, ruling in rulings]
     free = sum(ruling.allowed and not _missing(command, closed) for command, ruling in rulings)
     note = Note("Both must allow a command. `can deploy` says more, `who-can deploy` who else may.")
-    parts = (Table(("Command", "Policy", "Cluster"), tuple(rows)), note)
+    locks = describe_locks(ctx, await list_active_locks(ctx, ctx.place))
+    parts: tuple[Part, ...] = (Table(("Command", "Policy", "Cluster"), tuple(rows)), *locks, note)
     return Reply(f"You may run {free} of {len(asked)} commands in {ctx.place}.", parts=parts)
+
+
+async def _add_locks(ctx: Context, reply: Reply, command: Command, word: str) -> Reply:
+    """Name what stops a permitted change now. `word` follows the command in the question, and may be an app."""
+    place = Place(ctx.place.cluster, "") if changes_cluster(command) else ctx.place
+    holds = await list_active_locks(ctx, place)
+    holds = [hold for hold in holds if hold.kind is HoldKind.FREEZE or hold.owner.id != ctx.actor.id]
+    notes = describe_locks(ctx, holds)
+    if any(not hold.name or word.rpartition("/")[2] in (hold.name, *hold.workloads) for hold in holds):
+        headline = f"Not now: you may `{command.name}` in {ctx.place}, but a lock or freeze stops it."
+        return Reply(headline, Tone.WARN, (*notes, *reply.parts))
+    return reply.plus(*notes)
 
 
 def _find_command(ctx: Context, words: Sequence[str]) -> tuple[Command, Sequence[str]]:

@@ -56,7 +56,7 @@ async def digest(ctx: Context, args: DigestArgs) -> Reply:
     return shown.main.plus(Buttons((Button("Details", f"{scope.line}{' --week' if args.week else ''} --details"),)))
 
 
-@query("digests", examples=("digests",))
+@query("digests", examples=("digests",), open_to_all=True)
 async def digests(ctx: Context, args: DigestsArgs) -> Reply:
     standing = [one for one in await ctx.subscriptions.standing() if _may(ctx, "digest", one)]
     here = digests_of(standing, ctx.channel)

@@ -5,12 +5,12 @@ from typing import Annotated, ClassVar, TypeVar
 from zoneinfo import ZoneInfo
 
 from bot.core.args import Arg, ChangeArgs, Duration, Opt, WidePlaceArgs
-from bot.core.command import Command, Context, action, list_
-from bot.core.errors import Choice, Forbidden, Judge, NotFound, UsageError
-from bot.core.lock_messages import ANYWHERE, at, lifting_line
+from bot.core.command import Context, action, list_
+from bot.core.errors import Choice, NotFound, UsageError
+from bot.core.lock_messages import at, lifting_line
 from bot.core.locks import ChangeLock, HoldKind, drop, freeze_id, put, sentence
 from bot.core.parsing.usage import line
-from bot.core.plan import Absent, Place, Plan, Risk
+from bot.core.plan import Absent, Plan, Risk
 from bot.core.reply import Button, Buttons, Note, Reply, Text, Tone
 from bot.core.text.calendar import HOW, Week, coming, format_time, instant, told_week, weekly, zone_named
 from bot.core.text.suggest import did_you_mean, nearest
@@ -52,7 +52,6 @@ class UnfreezeArgs(ChangeArgs, WidePlaceArgs):
 )
 async def freeze(ctx: Context, args: FreezeArgs) -> Plan | Reply:
     """Plan a freeze. The reply repeats its times in full, with the time zone."""
-    _over_all_of_it(ctx, "freeze")
     zone = _fits("--zone", args.zone, lambda: zone_named(args.zone))
     if bool(args.until) is (args.for_ is not None):
         raise UsageError(
@@ -94,7 +93,6 @@ async def freeze(ctx: Context, args: FreezeArgs) -> Plan | Reply:
 )
 async def unfreeze(ctx: Context, args: UnfreezeArgs) -> Plan:
     """Return the plan. To end another person's freeze is dangerous, and the plan says whose it is."""
-    _over_all_of_it(ctx, "unfreeze")
     hold = await _found(ctx, args.id.lower())
     mine = hold.owner.id == ctx.actor.id
     whose = "" if mine else "This is not yours: "
@@ -146,21 +144,6 @@ def _fits(option: str, text: str, read: Callable[[], T]) -> T:
         return read()
     except ValueError as error:
         raise UsageError(f"`{short(text)}` is not valid for {option}: it {error}.", field=option) from error
-
-
-def _over_all_of_it(ctx: Context, name: str) -> None:
-    """For a whole cluster it takes a role in all of its namespaces. Raises Forbidden."""
-    command: Command | None = ctx.registry.find(name)
-    if ctx.place.namespace or command is None:
-        return
-    ruling = ctx.permissions.ruling(command, Place(ctx.place.cluster, ANYWHERE))
-    if not ruling.allowed:
-        raise Forbidden(
-            f"You may not `{name}` all of {ctx.place}, but only where your role is.",
-            judge=Judge.POLICY,
-            hint="Name a namespace: `in shop`.",
-            at=(ctx.place.cluster, ""),
-        )
 
 
 async def _found(ctx: Context, freeze_id: str) -> ChangeLock:

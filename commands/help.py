@@ -14,7 +14,7 @@ class HelpArgs(Args):
     command: Annotated[tuple[str, ...], Arg(help="a command, such as deploy or rollout undo", metavar="command")] = ()
 
 
-@query("help", examples=("help", "help deploy", "help rollout undo"), aliases=("?",))
+@query("help", examples=("help", "help deploy", "help rollout undo"), aliases=("?",), open_to_all=True)
 async def explain(ctx: Context, args: HelpArgs) -> Reply:
     if not args.command:
         return overview(ctx.registry, ctx.prefix)

@@ -33,7 +33,6 @@ async def image_pin(ctx: Context, args: ImagePinArgs) -> Plan:
     if "@" in container.image:
         return Plan(f"{args.app} is pinned already: {container.image}", (), Risk.CHANGE)
     pinned = await running_image(ctx.reader, target.workload, container)
-    plan = change_container(
+    return change_container(
         ctx, target, {"image": str(pinned)}, f"Pin {args.app} to {pinned}", f"{args.app} is pinned to {pinned}"
     )
-    return plan.gated_by("deploy")

@@ -69,7 +69,7 @@ async def promote(ctx: Context, args: PromoteArgs) -> Plan | Reply:
     elsewhere = f"It comes from another repository there: `{image.repository}` must hold the same image."
     notes = (Note(elsewhere, Tone.WARN),) if images[0].repository != image.repository else ()
     summary = f"Promote {args.app} {version} from {place} to {ctx.place}"
-    return replace(plan, summary=summary, notes=(sides, *notes, *differences, *plan.notes)).gated_by("deploy")
+    return replace(plan, summary=summary, notes=(sides, *notes, *differences, *plan.notes))
 
 
 def _find_sources(

@@ -22,7 +22,6 @@ from bot.core.plan import (
     ACTION_ID,
     Absent,
     ClusterWrite,
-    Effect,
     Followed,
     ObjectRef,
     PatchType,
@@ -124,7 +123,7 @@ async def secret_unset(ctx: Context, args: SecretUnsetArgs) -> Plan:
 
 
 async def _with_readers(ctx: Context, args: SecretSetArgs, plan: Plan) -> Plan:
-    """Add the restart of the workloads that read the key. The gates and locks of their apps apply."""
+    """Add the restart of the workloads that read the key."""
     workloads = await ctx.reader.workloads.list(ctx.place.namespace)
     reaches = find_reaches(workloads, [(Source("secret", args.name), args.key)], {})
     readers = list_readers(reaches)
@@ -132,14 +131,12 @@ async def _with_readers(ctx: Context, args: SecretSetArgs, plan: Plan) -> Plan:
     restarted = [] if args.no_restart or missed else to_restart(readers)
     risk = Risk.DANGER if missed else plan.risk
     used = used_by(ctx, readers, restarted, [args.key]) if readers or not reaches else ()
-    apps = [reach.workload for reach in reaches if any(use.reads(args.key) for use in reach.declared)]
     return replace(
         plan,
         steps=(*plan.steps, *(restart_write(ctx, one) for one in restarted)),
         risk=risk,
         follow=tuple(Followed(one.ref) for one in restarted),
         notes=(*plan.notes, *missed, *explain_reaches(ctx, reaches), *used),
-        effects=(Effect(ctx.place, (*(name for workload in apps for name in app_names(workload)), args.name), risk),),
     )
 
 

@@ -12,7 +12,8 @@ from bot.core.errors import NotFound, SteersmanError, UsageError
 from bot.core.listing import listing
 from bot.core.plan import Place
 from bot.core.reply import Note, Reply, Tone
-from bot.core.rights import FIND, for_whom
+from bot.core.rights import FIND, for_whom, writes_to_cluster
+from bot.core.rollouts.lock_notes import describe_locks, list_active_locks
 from bot.core.text.suggest import did_you_mean, nearest
 from bot.core.text.tokenizer import short
 from bot.core.workload import Workload
@@ -50,6 +51,9 @@ async def who_can(ctx: Context, args: WhoCanArgs) -> Reply:
     told = ", ".join(names) if len(names) < 4 else f"{len(names)} people"
     parts = listing(("Place", "Who", "As", "How"), rows, "Name a place: `in shop`.")
     note = Note("This is what the policy allows; the cluster's RBAC must allow it too.")
+    for place in places if writes_to_cluster(command) else ():
+        holds = await list_active_locks(ctx, place, [app.name] if app else None)
+        notes = (*describe_locks(ctx, holds), *notes)
     return Reply(f"{told} may `{command.name}` in {where}.", parts=(*parts, note, *notes), place=spoken_of)
 
 

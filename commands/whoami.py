@@ -13,7 +13,7 @@ class WhoamiArgs(Args):
     """Show who you are here, your roles, and your Kubernetes user on each cluster."""
 
 
-@query("whoami", examples=("whoami",))
+@query("whoami", examples=("whoami",), open_to_all=True)
 async def whoami(ctx: Context, args: WhoamiArgs) -> Reply:
     roles = "\n".join(f"{role}: {where}" for role, where in ctx.permissions.roles())
     facts = fields(

@@ -150,7 +150,8 @@ class Context:
 class Query:
     """A command that only reads.
 
-    `then` is the command to try if this one cannot parse its arguments: `digest daily 09:00`.
+    `then` is the command to try if this one cannot parse its arguments: `digest daily 09:00`. With `open_to_all` every
+    role has it, also one without `reads`.
     """
 
     name: str
@@ -160,6 +161,7 @@ class Query:
     aliases: tuple[str, ...]
     run: Callable[[Context, Any], Awaitable[Reply]]
     then: str = ""
+    open_to_all: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -224,11 +226,12 @@ def query(
     examples: Sequence[str] = (),
     aliases: Sequence[str] = (),
     then: str = "",
+    open_to_all: bool = False,
 ) -> Callable[[Callable[[Context, A], Awaitable[Reply]]], Query]:
     """Declare a reading command. The args model is read from the handler's second annotation."""
 
     def declare(handler: Callable[[Context, A], Awaitable[Reply]]) -> Query:
-        return Query(name, _model(handler), tuple(needs), tuple(examples), tuple(aliases), handler, then)
+        return Query(name, _model(handler), tuple(needs), tuple(examples), tuple(aliases), handler, then, open_to_all)
 
     return declare
 

@@ -132,6 +132,9 @@ ACTION_ID: Final = "{action}"
 OURS: Final = "steersman.dev/v1"
 """The apiVersion of what the bot itself keeps: no cluster serves it."""
 
+EVERY_APP: Final = "*"
+"""Among the names of an effect whose apps could not be found out: the gates and locks of all apps apply."""
+
 
 class Risk(IntEnum):
     """What the policy matches on, beside the command."""
@@ -182,10 +185,10 @@ class TakenBack:
 
 @dataclass(frozen=True, slots=True)
 class Effect:
-    """What a plan does to one object, for the policy, which judges each effect in its own place.
+    """What a plan does at one place, for the policy and the locks. `actions/effects.py` finds them for every plan.
 
-    `names` are the object's and its app's. `gates_of` are the other commands that make such a change: their gates apply
-    too. An effect without a namespace takes a grant for the whole cluster.
+    `names` are the objects' and their apps'. `gates_of` are the other commands that make such a change: their gates
+    apply too. An effect without a namespace takes a grant for the whole cluster.
     """
 
     place: Place
@@ -239,9 +242,11 @@ class Plan:
     drain: Drain | None = field(default=None, metadata=ADDED)
     question: str = field(default="", metadata=ADDED)
     """Why the requester must confirm, even where the policy would run the plan at once."""
+    dangerous: tuple[ObjectRef, ...] = field(default=(), metadata=ADDED)
+    """The objects that `risk` is about, where it is not about all. The others have the risk of the command."""
 
     def gated_by(self, command: str) -> Self:
-        """Return the plan judged by the gates of another command too: what changes an image is a deploy."""
+        """Return the plan as one of another command too: its gates apply, and but for `deploy` its grant is needed."""
         return replace(self, gates_of=command)
 
     @property

@@ -70,6 +70,18 @@ def is_secret_command(command: Command) -> bool:
     return command.name.startswith("secret ")
 
 
+def writes_to_cluster(command: Command) -> bool:
+    """Tell whether a command changes objects on a cluster, so that locks and freezes stop it."""
+    return any(right.verb not in READING for right in command.needs)
+
+
+def list_guard_reads(command: Command) -> tuple[Right, ...]:
+    """Return the rights with which the pipeline finds the apps that a command's change concerns."""
+    if all(right.verb in READING or of_no_namespace(right) for right in command.needs):
+        return ()
+    return (*map(list_, _KINDS), list_("cronjobs.batch"), list_("services"))
+
+
 def named_needs(command: Command) -> tuple[Right, ...]:
     """Return the distinct rights that a command needs regardless of its arguments."""
     optional = (*ANY_KIND, *WRITE_STORAGE_CLASSES, *(command.optional if isinstance(command, Action) else ()))

@@ -126,7 +126,8 @@ async def test_a_script_with_yes_writes_and_each_write_is_in_the_audit(
         ("STARTED", "scale myapp 5 --cluster dev -n shop"),
         ("DONE", "scale myapp 5 --cluster dev -n shop"),
     ]
-    assert written[0].diff == ("deployment/myapp", "- image: myapp:v1", "+ image: myapp:v2")
+    where = "@ spec.template.spec.containers[name=myapp]"
+    assert written[0].diff == ("deployment/myapp", where, "- image: myapp:v1", "+ image: myapp:v2")
 
     await runs(steersman, folder, "deploy myapp v3\n", "--context", "dev", "--yes")
 

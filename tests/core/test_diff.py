@@ -62,11 +62,15 @@ def test_values_of_secrets_are_never_shown() -> None:
     assert "data.token" in text
 
 
-def test_one_change_reads_as_two_lines() -> None:
+def test_one_change_reads_as_two_lines_under_its_container() -> None:
     shown = lines(ObjectChange(REF, changes(deployment(), deployment("myapp:v2"))))
 
     assert shown.title == "deployment/myapp"
-    assert shown.lines == ((Sign.GONE, "image: myapp:v1"), (Sign.NEW, "image: myapp:v2"))
+    assert shown.lines == (
+        (Sign.WHERE, "spec.template.spec.containers[name=myapp]"),
+        (Sign.GONE, "image: myapp:v1"),
+        (Sign.NEW, "image: myapp:v2"),
+    )
 
 
 def test_changes_at_several_places_say_where_each_stands() -> None:
@@ -87,7 +91,7 @@ def test_an_added_list_reads_as_yaml() -> None:
 
     shown = lines(ObjectChange(REF, changes(deployment(), after)))
 
-    assert [text for _, text in shown.lines] == ["env:", "  - name: A", '    value: "true"']
+    assert [text for _, text in shown.lines[1:]] == ["env:", "  - name: A", '    value: "true"']
 
 
 TEXT = st.text("aZ0.-_:#=?!'\"\\ {}[]&*|>%@`,~/éß\n", max_size=12)

@@ -6,6 +6,7 @@ from rigs.chat import Bot
 
 import commands
 from bot.core.command import Query, Registry
+from bot.core.rights import list_guard_reads
 from bot.demo.clusters import DemoClusters
 
 REGISTRY = Registry.of(commands)
@@ -131,7 +132,7 @@ def undeclared(line: str, world: DemoClusters) -> set:
     asked = {right for cluster in world.clusters.values() for entry in cluster.audit if (right := right_of(entry))}
     if command.name in ("get", "show"):  # the kind that is asked for is the person's own word
         asked = {right for right in asked if right.verb not in ("get", "list")}
-    return asked - set(command.needs)
+    return asked - {*command.needs, *list_guard_reads(command)}
 
 
 def forget(world: DemoClusters) -> None:

@@ -7,13 +7,14 @@ The current policy applies, not the one at the time of the request.
 from dataclasses import replace
 from datetime import datetime
 
+from bot.core.actions.action_request import ActionRequest
 from bot.core.command import Action
 from bot.core.errors import Forbidden, Judge, Stale
 from bot.core.ledger import ActionRecord, Record, State, Vote
 from bot.core.people import Actor
 from bot.core.plan import Place
 from bot.core.policy.engine import Ask, Policy, PolicyDecision
-from bot.core.policy.rules import Consent
+from bot.core.policy.rules import Consent, widen_place
 from bot.core.reply import Mention
 from bot.core.text.suggest import listed
 
@@ -30,6 +31,13 @@ def judged(record: ActionRecord, command: Action, policy: Policy) -> PolicyDecis
         makes=record.makes,
         effects=record.effects,
     )
+
+
+def check_scope(call: ActionRequest, policy: Policy) -> None:
+    """Raise Forbidden, before anything is planned, unless the requester has a grant for all of the place."""
+    place = call.context.place
+    if denial := policy.check_grant(call.context.actor, call.action, widen_place(place)):
+        raise Forbidden(denial.reason, judge=Judge.POLICY, hint=denial.way_out, at=(place.cluster, place.namespace))
 
 
 def closed_to_break_glass(record: ActionRecord, policy: Policy) -> Place | None:

@@ -213,7 +213,8 @@ class Decisions:
             return Closed(State.STALE, error.message)
         if isinstance(offer, Reply):
             return Closed(State.STALE, offer.headline)
-        if not record.break_glass and (held := await self._actions.held_up(call, record)) is not None:
+        present = replace(record, effects=offer.plan.effects)  # other apps may use its objects by now
+        if not record.break_glass and (held := await self._actions.held_up(call, present)) is not None:
             raise await self._not_now(record, actor, held.refusal.message, voice)
         if (twin := await made_since(self._ledger, record)) is not None:
             return Closed(State.STALE, f"@{twin.actor.name} has made this change since it was requested")

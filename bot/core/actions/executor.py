@@ -11,7 +11,7 @@ from typing import Final, TypeAlias, assert_never
 
 from bot.core.actions.arrived_writes import Overtaken, carries_action_id, is_applied, last_action_id
 from bot.core.actions.preconditions import CONFLICT_PAUSE, CONFLICT_TRIES, read_expected, resource_version
-from bot.core.actions.previewer import Previewer
+from bot.core.actions.previewer import Previewer, Transition
 from bot.core.actions.redacting_writer import RedactingWriter
 from bot.core.actions.release import release_fields
 from bot.core.actions.state_writer import StateWriter
@@ -115,7 +115,12 @@ class Executor:
 
     async def preview(self, plan: Plan, identity: Identity) -> Preview:
         """Ask the API server what every step would do, so that people see refusals and defaults before they confirm."""
-        return await self._previewer.preview(plan, identity)
+        preview, _ = await self.try_plan(plan, identity)
+        return preview
+
+    async def try_plan(self, plan: Plan, identity: Identity) -> tuple[Preview, tuple[Transition, ...]]:
+        """Return the preview, and the objects before and after it, from which the effects are found."""
+        return await self._previewer.try_plan(plan, identity)
 
     async def dry_run(self, identity: Identity, write: ClusterWrite) -> Json:
         """Return the object as one write would leave it. Raises what the write would raise."""

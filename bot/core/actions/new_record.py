@@ -4,6 +4,7 @@ from bot.core.actions.action_request import ActionRequest
 from bot.core.actions.proposal import Proposal
 from bot.core.apps import app_names
 from bot.core.ledger import ActionRecord, State
+from bot.core.plan import EVERY_APP
 
 
 def new_record(action_id: str, call: ActionRequest, offer: Proposal) -> ActionRecord:
@@ -38,5 +39,5 @@ def _names(call: ActionRequest, offer: Proposal) -> tuple[str, ...]:
     """Return all names under which the policy and locks may match an action, whichever of them was typed."""
     target = call.context.target
     apps = (target.name, *(name for workload in target.workloads for name in app_names(workload))) if target else ()
-    affected = (name for effect in offer.plan.effects for name in effect.names)
+    affected = (name for effect in offer.plan.effects for name in effect.names if name != EVERY_APP)
     return tuple(dict.fromkeys([*apps, *affected, *(step.target.name for step in offer.plan.steps)]))

@@ -157,8 +157,9 @@ class ActionRunner:
         failure = error_reply(stop, deed.record.place)
         again = (Buttons((Button("Run it again", deed.record.line),)),) if state is State.STALE else ()
         plan = deed.work.offer.plan
-        # A plan with effects is undone object by object, so also when only some of its steps ran.
-        back = (Buttons((Button("Undo", plan.undo),)),) if stop.done and plan.effects and plan.undo else ()
+        # These are undone object by object, so also when only some of their steps ran.
+        piecewise = plan.undo.startswith(("apply ", "secret "))
+        back = (Buttons((Button("Undo", plan.undo),)),) if stop.done and piecewise else ()
         reply = replace(failure, parts=(*deed.work.offer.add_warnings(stop.done).parts, *failure.parts, *again, *back))
         record = replace(deed.record, untouched=not stop.done and not stop.unsure)
         await self.end(record, state, stop.message, deed.voice, reply)

@@ -13,11 +13,13 @@ from typing import Final, TypeAlias, assert_never
 
 from bot.core.actions import approval_card
 from bot.core.actions.action_request import ActionRequest
-from bot.core.actions.approvals import approver_mention, closed_to_break_glass, judged
+from bot.core.actions.approvals import approver_mention, check_scope, closed_to_break_glass, judged
 from bot.core.actions.dry_run import describe_dry_run
 from bot.core.actions.duplicates import waiting_already
+from bot.core.actions.effects import add_effects
 from bot.core.actions.executor import Executor
 from bot.core.actions.former_values import storable, with_undo
+from bot.core.actions.lock_check import HeldUp, find_blocking_locks
 from bot.core.actions.new_record import new_record
 from bot.core.actions.proposal import Proposal
 from bot.core.actions.replies import error_reply, nothing_to_do
@@ -30,23 +32,15 @@ from bot.core.command import Action
 from bot.core.errors import Ambiguous, Choice, Forbidden, Judge, Refused, SteersmanError, StoreUnavailable, Superseded
 from bot.core.ledger import ActionRecord, Ledger, Record, State
 from bot.core.lock_messages import lock_refusal
-from bot.core.locks import ChangeLock, HoldsReader, blocking_locks, sentence
+from bot.core.locks import ChangeLock, HoldsReader, sentence
 from bot.core.message import Message
-from bot.core.people import Actor, Identity
+from bot.core.people import Identity
 from bot.core.plan import ClusterWrite
 from bot.core.policy.engine import Allow, Ask, Confirm, Deny, Policy, PolicyDecision
 from bot.core.reply import Mention, Note, Reply, Tone
 from bot.core.responder import Responder
 
 CONFIRM_WITHIN: Final = timedelta(minutes=5)
-
-
-@dataclass(frozen=True, slots=True)
-class HeldUp:
-    """The refusal of a change that locks or freezes block, and their owners."""
-
-    refusal: Refused
-    owners: tuple[Actor, ...]
 
 
 Enter: TypeAlias = Callable[[ActionRecord, State, Record | None, tuple[Message, ...]], Awaitable[ActionRecord]]
@@ -160,10 +154,11 @@ class ActionSubmitter:
     async def _stops(self, record: ActionRecord) -> tuple[tuple[ChangeLock, ...], datetime]:
         holds = await self._holds.standing({target.cluster for target in record.targets})
         now = await self._ledger.now()
-        return blocking_locks(holds, record.targets, record.names, record.actor, now), now
+        return find_blocking_locks(record, holds, now), now
 
     async def offer(self, call: ActionRequest) -> Proposal | Reply:
         """The plan with its preview; a reply where the command asked back or nothing is to be done."""
+        check_scope(call, self._policy())
         context = replace(call.context, dry_run=partial(self._executor.dry_run, call.context.identity))
         async with asyncio.timeout(self._plan_within.total_seconds()):
             try:
@@ -176,8 +171,8 @@ class ActionSubmitter:
                 return asked.with_buttons(lambda button: replace(button, line=call.wished(button.line)))
             if not plan.steps:
                 return nothing_to_do(plan, context.place)
-            plan = storable(plan)
-            return Proposal(plan, await self._executor.preview(plan, context.identity))
+            preview, transitions = await self._executor.try_plan(plan, context.identity)
+            return Proposal(await add_effects(context, call.action, storable(plan), transitions), preview)
 
     async def start(
         self,

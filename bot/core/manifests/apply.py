@@ -55,11 +55,8 @@ async def plan_apply(ctx: Context, contents: Contents, line: str, *, force: bool
         notes.append(Note(f"No change in {named(equal)}."))
     plan = await plan_of(ctx, writes, f"Apply {named(changed)}", f"{named(changed)} applied", notes)
     foreign = {ref for ref, fields in conflicts.items() if any(manager != OURSELVES for _, manager in fields)}
-    effects = [
-        replace(effect, risk=Risk.DANGER) if ref in foreign else effect
-        for ref, effect in zip(changed, plan.effects, strict=True)
-    ]
-    return replace(plan, effects=tuple(effects), risk=max(effect.risk for effect in effects))
+    dangerous = tuple(ref for ref in changed if ref in foreign or ref in plan.dangerous)
+    return replace(plan, dangerous=dangerous, risk=Risk.DANGER if dangerous else plan.risk)
 
 
 def offer_rest(contents: Contents, line: str) -> Reply:

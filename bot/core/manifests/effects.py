@@ -1,16 +1,15 @@
-"""Judge the change of one object: its risk, and the commands whose gates it must pass.
+"""Judge how dangerous the change of one applied object is.
 
 The object before is compared with the server's dry run. The manifest alone would not show what it removes.
 """
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Final
 
-from bot.core.apps import APP_LABELS
 from bot.core.json_values import Json, items, mapping, number, pick, text
 from bot.core.manifests.fields import REPLICAS
-from bot.core.plan import ClusterWrite, Effect, Followed, ObjectRef, Risk
+from bot.core.plan import ClusterWrite, Followed, ObjectRef
 from bot.core.reply import Note, Tone
 from bot.core.workload import Workload
 
@@ -21,20 +20,13 @@ _DANGERS: Final = (
     ("security context", ("securityContext", "runtimeClassName", "shareProcessNamespace"), ("securityContext",)),
     ("host access", ("hostNetwork", "hostPID", "hostIPC", "hostUsers", "nodeName"), ("hostPorts",)),
 )
-_GATES_OF_FIELDS: Final = {"image": ("deploy",), "env": ("env set", "env unset"), "resources": ("resources",)}
-_GATES_OF_KINDS: Final = {
-    "ConfigMap": ("config set", "config unset", "config edit"),
-    "HorizontalPodAutoscaler": ("autoscale", "scale"),
-    "PersistentVolumeClaim": ("expand",),
-    "Job": ("job run",),
-}
 
 
 @dataclass(frozen=True, slots=True)
 class ObjectWrite:
     """A write with its object before and after it; empty where the object does not exist.
 
-    `users` are the workloads that it is about: itself, those that read it, or the one that it scales.
+    `users` are the workloads that read it.
     """
 
     write: ClusterWrite
@@ -47,11 +39,8 @@ class ObjectWrite:
         return self.write.target
 
     @property
-    def effect(self) -> Effect:
-        objects = (self.before, self.after, *(one.manifest for one in self.users))
-        names = (name for one in objects for name in (*_apps(one), text(one, "metadata.name")) if name)
-        risk = Risk.DANGER if self._danger() else Risk.CHANGE
-        return Effect(self.ref.place, tuple(dict.fromkeys(names)), risk, tuple(dict.fromkeys(self._gates())))
+    def dangerous(self) -> bool:
+        return bool(self._danger())
 
     @property
     def notes(self) -> tuple[Note, ...]:
@@ -80,21 +69,6 @@ class ObjectWrite:
             return "deletes the volumes of the pods that it removes"
         return "" if replicas else "stops all its pods"
 
-    def _gates(self) -> Iterator[str]:
-        if not self.after:
-            yield "delete"
-            return
-        before, after = _pod(self.before), _pod(self.after)
-        yield from _GATES_OF_KINDS.get(self.ref.kind, ())
-        for key, commands in _GATES_OF_FIELDS.items():
-            if _each(before, key) != _each(after, key):
-                yield from commands
-        # Under another app's name, the next change of the image would pass other gates.
-        if after and (_apps(self.before) != _apps(self.after) or _mounted_images(before) != _mounted_images(after)):
-            yield "deploy"
-        if pick(self.before, REPLICAS) != pick(self.after, REPLICAS):
-            yield "scale"
-
 
 def followed(writes: Sequence[ObjectWrite]) -> tuple[Followed, ...]:
     """Return what is watched to its end: the workloads whose spec changes, or else a single new Job."""
@@ -106,14 +80,6 @@ def followed(writes: Sequence[ObjectWrite]) -> tuple[Followed, ...]:
 
 def _pod(manifest: Json) -> Json:
     return mapping(manifest, "spec.template.spec") or mapping(manifest, "spec.jobTemplate.spec.template.spec")
-
-
-def _apps(manifest: Json) -> list[str]:
-    return [text(manifest, f'metadata.labels."{label}"') for label in APP_LABELS]
-
-
-def _mounted_images(pod: Json) -> set[str]:
-    return {text(volume, "image.reference") for volume in items(pod, "volumes")} - {""}
 
 
 def _each(pod: Json, key: str) -> Json:

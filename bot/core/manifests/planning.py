@@ -8,12 +8,12 @@ from bot.core.command import Context
 from bot.core.config_maps import former
 from bot.core.config_maps.uses import config_uses
 from bot.core.errors import Forbidden, Judge, NotFound
-from bot.core.json_values import Json, mapping, text
+from bot.core.json_values import Json, mapping
 from bot.core.listing import counted
 from bot.core.manifests.effects import ObjectWrite, followed
 from bot.core.manifests.fields import changed_fields
 from bot.core.manifests.guest import RECORDS, read_record
-from bot.core.plan import ACTION_ID, FieldChange, ObjectChange, ObjectRef, Place, Plan
+from bot.core.plan import ACTION_ID, FieldChange, ObjectChange, ObjectRef, Place, Plan, Risk
 from bot.core.reply import Note
 from bot.core.rollouts.config_change import NO_UNDO
 from bot.core.workload import Workload
@@ -42,17 +42,17 @@ def named(refs: Sequence[ObjectRef]) -> str:
 
 
 async def plan_of(ctx: Context, writes: Sequence[ObjectWrite], summary: str, done: str, notes: Sequence[Note]) -> Plan:
-    """Return the plan of these writes, with their effects for the policy and the former values for an undo."""
-    namespaces = sorted({one.ref.namespace for one in writes} - {""})
+    """Return the plan of these writes, with the former values for an undo."""
+    namespaces = sorted({one.ref.namespace for one in writes if one.ref.kind == "ConfigMap"})
     lists = await asyncio.gather(*map(ctx.reader.workloads.list, namespaces))
     writes = [replace(one, users=tuple(it for some in lists for it in some if _uses(it, one))) for one in writes]
     secret = any(former.holds_secret(*change) for one in writes for change in _texts(one))
     stored = () if secret or not all(one.after for one in writes) else tuple(map(_former, writes))
-    effects = tuple(one.effect for one in writes)
+    dangerous = tuple(write.ref for write in writes if write.dangerous)
     return Plan(
         summary=summary,
         steps=tuple(one.write for one in writes),
-        risk=max(effect.risk for effect in effects),
+        risk=Risk.DANGER if dangerous else Risk.CHANGE,
         follow=followed(writes),
         notes=(
             *(note for one in writes for note in one.notes),
@@ -63,17 +63,13 @@ async def plan_of(ctx: Context, writes: Sequence[ObjectWrite], summary: str, don
         done=done,
         undo=f"apply --undo {ACTION_ID} {ctx.at()}" if stored else "",
         former=stored,
-        effects=effects,
+        dangerous=dangerous,
     )
 
 
 def _uses(workload: Workload, one: ObjectWrite) -> bool:
-    if workload.place != one.ref.place:
-        return False
-    if one.ref.kind == "ConfigMap":
-        return any(use.config_map == one.ref.name for use in config_uses(workload))
-    scaled = {text(side, "spec.scaleTargetRef.name") for side in (one.before, one.after)}
-    return workload.ref == one.ref or workload.name in scaled
+    reads = one.ref.kind == "ConfigMap" and any(use.config_map == one.ref.name for use in config_uses(workload))
+    return reads and workload.place == one.ref.place
 
 
 def _not_restarted(ctx: Context, writes: Sequence[ObjectWrite]) -> Iterator[Note]:

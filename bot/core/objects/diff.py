@@ -35,6 +35,8 @@ _NOISE: Final = frozenset(
 )
 # Maps that may contain ignored keys: compared key by key, even if one side is missing.
 _MAPS: Final = ("metadata", "metadata.annotations", "metadata.labels")
+# Under these parents a field's own name says what it is. Any other is named: it tells the container or the variable.
+_OBVIOUS: Final = ("", "spec", "data")
 # Strings that YAML reads as strings without quotes: words, images, quantities.
 _PLAIN: Final = re.compile(r"[A-Za-z_/][\w./@+-]*(:[\w./@+-]+)*( [\w./@+-]+)*|\d+([numkMGTPE]|[KMGTPE]i|%|s)", re.ASCII)
 _SPECIAL: Final = frozenset({"true", "false", "null", "yes", "no", "on", "off", "y", "n"})
@@ -82,7 +84,7 @@ def lines(change: ObjectChange) -> Diff:
             shown.extend((Sign.GONE, line) for line in lines_of(field.before))
             shown.extend((Sign.NEW, line) for line in lines_of(field.after))
             continue
-        if len(parents) > 1 and parent != last:
+        if (len(parents) > 1 or parent not in _OBVIOUS) and parent != last:
             shown.append((Sign.WHERE, parent or "object"))
             last = parent
         shown.extend((Sign.GONE, line) for line in _render(key, field.before))

@@ -45,7 +45,7 @@ class NodePod:
 
 async def pods_on(reader: Reader, node: str) -> tuple[NodePod, ...]:
     """Return the pods of all namespaces on a node; for "" those that have no node yet."""
-    return await reader.objects.each(PODS, None, partial(_pod, reader.cluster), fields=f"spec.nodeName={node}")
+    return await reader.objects.each(PODS, None, partial(read_node_pod, reader.cluster), fields=f"spec.nodeName={node}")
 
 
 def team_of(manifest: Json) -> str:
@@ -54,7 +54,7 @@ def team_of(manifest: Json) -> str:
     return next((found for path in paths if (found := text(manifest, path))), "")
 
 
-def _pod(cluster: str, pod: Json) -> NodePod:
+def read_node_pod(cluster: str, pod: Json) -> NodePod:
     owner = next((one for one in items(pod, "metadata.ownerReferences") if one.get("controller")), None)
     kind, name = text(owner, "kind").lower(), text(owner, "name")
     if kind == "replicaset" and (suffix := text(pod, "metadata.labels.pod-template-hash")):

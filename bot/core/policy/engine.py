@@ -15,7 +15,7 @@ from bot.core.command import Action, Command
 from bot.core.errors import Forbidden, Judge
 from bot.core.json_values import digest
 from bot.core.people import Actor, Impersonated
-from bot.core.plan import Effect, Place, Risk
+from bot.core.plan import EVERY_APP, Effect, Place, Risk
 from bot.core.policy.rules import (
     GROUP_PREFIX,
     NOBODY,
@@ -36,7 +36,9 @@ from bot.core.policy.rules import (
     Role,
     UserGroup,
     matches,
+    widen_place,
 )
+from bot.core.policy.usual_effects import ALWAYS_MAKES
 from bot.core.reply import Mention
 from bot.core.rights import changes_cluster
 
@@ -148,22 +150,20 @@ class Policy:
 
         `names` are the app's and its workloads', as far as they are known; `restores` tells that the plan goes back to
         the last good revision and no further. `makes` is the command whose change an undo makes: the gates of both
-        apply, and for all but a version the right to make such a change is needed too. Where there are `effects`,
-        each needs a grant in its own place, and the gates of all of them apply.
+        apply, and for all but a version the right to make such a change is needed too. Each of a plan's `effects`
+        needs a grant for all of its place, and meets its own gates. Without a plan, the usual effect is judged.
         """
         granted = self.grants_of(actor.id, place, command)
         if not granted:
             return self._denial(actor, command, place)
         if not isinstance(command, Action):
             return Allow(granted[0])
-        made = replace(command, name=makes) if makes else command
-        if makes != _DEPLOY and not self.grants_of(actor.id, place, made):
-            return self._denial(actor, made, place)
-        for there in (Place(effect.place.cluster, effect.place.namespace or "*") for effect in effects):
-            if not self.grants_of(actor.id, there, made):
-                return self._denial(actor, made, there)
-        judged = effects or (Effect(place, tuple(names), risk),)
-        commands = (command.name, made.name)
+        needed = replace(command, name=makes) if makes not in ("", _DEPLOY) else command
+        for there in (place, *(widen_place(effect.place) for effect in effects)):
+            if denial := self.check_grant(actor, needed, there):
+                return denial
+        judged = effects or (Effect(place, tuple(names), risk, ALWAYS_MAKES.get(command.name, ())),)
+        commands = (command.name, makes or command.name)
         gates = [one for one in self.gates if any(self._stands(one, actor, commands, it, restores) for it in judged)]
         if not gates:
             return Allow(granted[0])
@@ -180,6 +180,10 @@ class Policy:
                 unmet=True,
             )
         return Ask(" and ".join(dict.fromkeys(words)), reason, tuple(consent for _, consent in asks), asks[0][0])
+
+    def check_grant(self, actor: Actor, command: Command, place: Place) -> Deny | None:
+        """Return the denial if no grant gives this person the command at the place."""
+        return None if self.grants_of(actor.id, place, command) else self._denial(actor, command, place)
 
     def may_break_glass(self, actor: Actor, place: Place) -> bool:
         return any(glass.opens_for(actor.id, place) for glass in self.glass)
@@ -220,7 +224,7 @@ class Policy:
 
     def roles_of(self, actor: Actor) -> tuple[tuple[str, str], ...]:
         """(role, where) pairs in words."""
-        return tuple((grant.role, _where(grant)) for grant in self.grants if actor.id in grant.people)
+        return tuple((grant.role, grant.where) for grant in self.grants if actor.id in grant.people)
 
     def called(self, ids: Iterable[str]) -> list[str]:
         """Return the names of the people in the rules: `@bob`, `anyone in sre`. Undefined people are left out."""
@@ -286,7 +290,9 @@ class Policy:
             and matches(gate.clusters, place.cluster)
             and (not place.namespace or matches(gate.namespaces, place.namespace))  # a whole cluster includes them all
             and any(matches(gate.commands, name) for name in (*commands, *effect.gates_of))
-            and ("*" in gate.apps or any(matches(gate.apps, name) for name in effect.names))
+            and (
+                "*" in gate.apps or EVERY_APP in effect.names or any(matches(gate.apps, name) for name in effect.names)
+            )
         )
 
     def _others(self, consent: Consent, actor: Actor) -> list[str]:
@@ -309,6 +315,9 @@ class Policy:
         holders = [f"@{person.name}" for person, _ in self.holders(command, place) if person.id != actor.id]
         may_see = isinstance(command, Action) or self.grants_of(actor.id, place)
         reason = f"You may not {f'`{command.name}`' if may_see else 'see anything'} in {place}."
+        if place.namespace == "*" and self.grants_of(actor.id, Place(place.cluster, ""), command):
+            reason = f"You may not `{command.name}` all of {place.cluster}, but only where your role is."
+            return Deny(reason, "Name a namespace: `in shop`.")
         if not holders:
             return Deny(reason, "Nobody in the policy may; its owner can change that.")
         return Deny(reason, f"The role {_or(helpful)} may: ask {some(holders)}.")
@@ -320,13 +329,6 @@ def unknown_person(actor_id: str) -> Forbidden:
         judge=Judge.POLICY,
         hint="The owner of the policy can add you to it.",
     )
-
-
-def _where(grant: Grant) -> str:
-    clusters, namespaces = ", ".join(grant.clusters), ", ".join(grant.namespaces)
-    if "*" in grant.namespaces:
-        return "everywhere" if "*" in grant.clusters else clusters
-    return f"{namespaces} on {'every cluster' if '*' in grant.clusters else clusters}"
 
 
 def some(names: Sequence[str]) -> str:

@@ -7,15 +7,22 @@ from dataclasses import dataclass, replace
 from typing import assert_never
 
 from bot.core.args import AppRef, ClusterArgs, PlaceArgs, Where
-from bot.core.command import Command, Decision
+from bot.core.command import Action, Command, Decision
 from bot.core.errors import NotFound, UsageError
 from bot.core.parsing.command_parser import CommandParser
 from bot.core.parsing.place_words import split_place
 from bot.core.people import Actor
 from bot.core.plan import Place, Risk
 from bot.core.policy.engine import Allow, Ask, Confirm, Deny, Policy, PolicyDecision
-from bot.core.policy.rules import Gate, Grant, Person, least_risk
-from bot.core.policy.wording import bypass_options, gate_reach, gate_words, glass_words, terms
+from bot.core.policy.rules import Gate, Grant, Person, least_risk, widen_place
+from bot.core.policy.wording import (
+    bypass_options,
+    describe_stricter_changes,
+    gate_reach,
+    gate_words,
+    glass_words,
+    terms,
+)
 from bot.core.reply import Note, Part, Reply, Tone, fields
 from bot.core.rights import for_whom
 from bot.core.text.suggest import did_you_mean, listed, nearest
@@ -41,14 +48,15 @@ def explain(policy: Policy, grammar: CommandParser, asked: Asked) -> Reply:
     if not isinstance(parsed.args, ClusterArgs):
         return Reply(f"@{person.name} may `{command.name}`: everyone in the policy may.", Tone.GOOD)
     home = policy.home(named.name) if isinstance(named, AppRef) else ""
-    place = _place(policy, parsed.where, home, asked.channel, namespaced=isinstance(parsed.args, PlaceArgs))
+    place = _place(policy, parsed.where, home, asked.channel, args=parsed.args)
     actor = Actor(person.id, person.name)
-    asked_of = _Case(policy, actor, command, place, (named.name,) if isinstance(named, AppRef) else ())
+    scope = widen_place(place) if isinstance(command, Action) else place
+    asked_of = _Case(policy, actor, command, scope, (named.name,) if isinstance(named, AppRef) else ())
     decision = asked_of.decision()
     identity = policy.identity(actor, place.cluster)
-    others = [f"@{one.name}" for one, _ in policy.holders(command, place) if one.id != person.id]
+    others = [f"@{one.name}" for one, _ in policy.holders(command, scope) if one.id != person.id]
     tone, sentence = _verdict(decision, person, command, place)
-    granted = policy.grants_of(person.id, place, command)
+    granted = policy.grants_of(person.id, scope, command)
     facts: tuple[tuple[str, str | None], ...] = (
         ("Granted by", _grant(granted[0]) if granted else None),
         ("Held up by", "\n".join(_gate(gate, policy) for gate in asked_of.standing()) or None),
@@ -81,7 +89,10 @@ class _Case:
     def decision(self, risk: Risk = Risk.LOW) -> PolicyDecision:
         """Return the decision, at no less than the command's own risk."""
         risk = max(risk, least_risk(self.command))
-        return self.policy.decide(self.actor, self.command, self.place, risk, names=self.names)
+        # The gates of every namespace stand before a change of the whole cluster.
+        place = Place(self.place.cluster, "") if self.place.namespace == "*" else self.place
+        denial = self.policy.check_grant(self.actor, self.command, self.place)
+        return denial or self.policy.decide(self.actor, self.command, place, risk, names=self.names)
 
     def standing(self, risk: Risk = Risk.LOW) -> tuple[Gate, ...]:
         """Return the gates that apply, testing each one separately."""
@@ -111,7 +122,7 @@ def _person(policy: Policy, said: str) -> Person:
     raise NotFound(f"The policy names no person called `{wanted}`.", hint=hint)
 
 
-def _place(policy: Policy, where: Where, home: str, channel: str, *, namespaced: bool) -> Place:
+def _place(policy: Policy, where: Where, home: str, channel: str, *, args: ClusterArgs) -> Place:
     """A word is a cluster where the policy has one of that name, else a namespace."""
     names = [rule.name for rule in policy.clusters]
     default = policy.default_place(channel)
@@ -125,13 +136,14 @@ def _place(policy: Policy, where: Where, home: str, channel: str, *, namespaced:
             namespace = said or namespace
         else:
             namespace = word
+    whole = args.cluster_is_whole and bool(cluster) and not namespace and not getattr(args, "app", None)
     cluster = cluster or (default.cluster if default else "") or (names[0] if len(names) == 1 else "")
     if not cluster:
         raise UsageError("On which cluster?", hint=f"Say for example `on {names[0]}`, or name a --channel.")
     if cluster not in names:
         hint = did_you_mean(nearest(cluster, names)) or f"There are {listed(names)}."
         raise NotFound(f"The policy knows no cluster `{cluster}`.", hint=hint)
-    if not namespaced or where.everywhere:
+    if not isinstance(args, PlaceArgs) or where.everywhere or whole:
         return Place(cluster, "")
     namespace = namespace or home or (default.namespace if default else "")
     if not namespace:
@@ -163,9 +175,11 @@ def _more(asked_of: _Case, decision: PolicyDecision, *, granted: bool) -> tuple[
     policy, actor, command, place = asked_of.policy, asked_of.actor, asked_of.command, asked_of.place
     ways = bypass_options(policy, actor, command, place, least_risk(command), asked_of.names)
     usual = asked_of.standing()
+    stricter = describe_stricter_changes(policy, actor, command, place, asked_of.names)
     worse = [_gate(gate, policy) for gate in asked_of.standing(Risk.DANGER) if gate not in usual]
     return (
         *(Note(f"At once {way}.") for way in ways),
+        *(Note(f"{words[0].upper()}{words[1:]}.") for words in stricter),
         *(Note(f"If the change is dangerous: {words}") for words in worse),
         Note("The cluster's own rights count as well: `can` asks it."),
     )

@@ -101,8 +101,8 @@ class Role:
         if is_secret_command(command):
             return matches([pattern for pattern in self.commands if pattern.startswith("secret")], command.name)
         match command:
-            case Query():  # one that needs no cluster rights is only about the bot
-                return self.reads or not command.needs or matches(self.commands, command.name)
+            case Query():
+                return self.reads or command.open_to_all or matches(self.commands, command.name)
             case Action():
                 return matches(self.commands, command.name)
             case Decision():
@@ -123,6 +123,14 @@ class Grant:
     clusters: tuple[str, ...] = ("*",)
     namespaces: tuple[str, ...] = ("*",)
     line: int = field(default=0, compare=False)
+
+    @property
+    def where(self) -> str:
+        """Its clusters and namespaces in words."""
+        clusters, namespaces = ", ".join(self.clusters), ", ".join(self.namespaces)
+        if "*" in self.namespaces:
+            return "everywhere" if "*" in self.clusters else clusters
+        return f"{namespaces} on {'every cluster' if '*' in self.clusters else clusters}"
 
     def holds_at(self, place: Place) -> bool:
         """Return whether it covers a place. For a whole cluster, any one namespace is enough."""
@@ -222,6 +230,11 @@ class AppRule:
 def matches(patterns: Sequence[str], name: str) -> bool:
     """Return whether the name matches any of the patterns (`*`, `web-*`)."""
     return "*" in patterns or any(fnmatchcase(name, pattern) for pattern in patterns)
+
+
+def widen_place(place: Place) -> Place:
+    """Return the place that a change needs a grant for: without a namespace, all of them instead of any."""
+    return Place(place.cluster, place.namespace or "*")
 
 
 def least_risk(command: Command) -> Risk:

@@ -1,14 +1,17 @@
 """The conditions of a grant in words, for replies and for the list of rules. Pure."""
 
 from collections.abc import Sequence
+from dataclasses import replace
 from datetime import timedelta
 from typing import Final, assert_never
 
 from bot.core.command import Command
 from bot.core.people import Actor
-from bot.core.plan import Place, Risk
+from bot.core.plan import Effect, Place, Risk
 from bot.core.policy.engine import Ask, Confirm, Deny, Policy, PolicyDecision, some
-from bot.core.policy.rules import Consent, Environment, Gate, Glass
+from bot.core.policy.rules import Consent, Environment, Gate, Glass, least_risk
+from bot.core.policy.usual_effects import ALWAYS_MAKES, MAY_MAKE
+from bot.core.text.suggest import listed
 
 _UNITS: Final = ((86400, "d"), (3600, "h"), (60, "min"), (1, "s"))
 
@@ -36,6 +39,21 @@ def bypass_options(
     back = policy.decide(actor, command, place, risk, names=names, restores=True)
     undo = () if _needs_others(back) else ("back to the last good revision",)
     return (*undo, "in an emergency, with `--break-glass`") if policy.may_break_glass(actor, place) else undo
+
+
+def describe_stricter_changes(
+    policy: Policy, actor: Actor, command: Command, place: Place, names: Sequence[str] = ()
+) -> tuple[str, ...]:
+    """Return the conditions that only some plans of a command meet, because they make another command's change."""
+    effect = Effect(place, tuple(names), least_risk(command), ALWAYS_MAKES.get(command.name, ()))
+    usual = policy.decide(actor, command, place, effect.risk, names=names)
+    stricter: dict[str, list[str]] = {}
+    for other in MAY_MAKE.get(command.name, ()) if place.namespace and not isinstance(usual, Deny) else ():
+        made = replace(effect, gates_of=(*effect.gates_of, other))
+        if (decision := policy.decide(actor, command, place, effect.risk, effects=(made,))) != usual:
+            words = terms(decision) if isinstance(decision, Confirm | Ask) else "nobody could approve it"
+            stricter.setdefault(words, []).append(other)
+    return tuple(f"where it does what {listed(others, 'or')} does: {words}" for words, others in stricter.items())
 
 
 def _needs_others(decision: PolicyDecision) -> bool:

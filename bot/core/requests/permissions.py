@@ -14,7 +14,7 @@ from bot.core.people import Actor
 from bot.core.plan import Place
 from bot.core.policy.engine import Allow, Ask, Confirm, Deny, Policy, PolicyDecision
 from bot.core.policy.rules import least_risk
-from bot.core.policy.wording import bypass_options, terms
+from bot.core.policy.wording import bypass_options, describe_stricter_changes, terms
 from bot.core.reply import Diff, Reply
 
 
@@ -69,15 +69,17 @@ class PolicyPermissions:
             for pattern in gate.apps
             if (differs := self._decision(command, place, (pattern,))) != decision
         }
+        by_effect = describe_stricter_changes(self.policy, self.actor, command, place)
         if not isinstance(decision, Allow):
             yield f"{terms(decision)} ({decision.reason.rstrip('.')})" if decision.reason else terms(decision)
-        elif stricter:
+        elif stricter or by_effect:
             yield "at once"
         if isinstance(decision, Ask):
             for way in bypass_options(self.policy, self.actor, command, place, least_risk(command)):
                 yield f"at once {way}"
         for app, differs in stricter.items():
             yield f"{app}: {terms(differs) if isinstance(differs, Confirm | Ask) else 'nobody could approve it'}"
+        yield from by_effect
 
     def may_approve(self, action: ActionRecord) -> bool:
         command = self.registry.find(action.command)

@@ -131,7 +131,7 @@ def newest_values(histories: Sequence[WorkloadHistory]) -> ActionRecord | Fields
 
 def _is_newer(action: ActionRecord, since: datetime, histories: Sequence[WorkloadHistory]) -> bool:
     """Tell whether no other version came after an action. One that began during an apply is that apply's own."""
-    during = bool(action.effects) and (action.ended or _NOT_YET) > since
+    during = "apply" in (action.command, action.makes) and (action.ended or _NOT_YET) > since
     return action.ran > since or (during and not any(one.maker and one.maker.ran > action.ran for one in histories))
 
 

@@ -36,7 +36,8 @@ async def change_before(incident: Incident, ledger: LedgerReader) -> Change | No
         if action.ran - _SKEW <= incident.since < action.ran + _JUST_BEFORE:
             words = f"@{action.actor.name}: {action.summary}"
             undo = undo_line(incident.about.label, action, at(incident.about.place).strip())
-            deployed = "deploy" in (action.command, action.gates_of)
+            made = (name for effect in action.effects for name in effect.gates_of if not action.takes_back)
+            deployed = "deploy" in (action.command, action.gates_of, *made)
             return Change(action.ran, words, action.channel, action.request, undo if deployed else "")
     return None
 

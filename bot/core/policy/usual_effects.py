@@ -1,0 +1,40 @@
+"""What commands usually do besides what they are called, for questions that come before a plan: `can`, `explain`.
+
+Nothing is enforced by these tables. A plan is judged by its own effects (`actions/effects.py`).
+"""
+
+from typing import Final
+
+_CONFIGURES: Final = ("rollout restart", "env set")
+_CHANGES_PODS: Final = ("deploy", "env set", "resources", "rollout restart")
+
+ALWAYS_MAKES: Final = {
+    "autoscale": ("scale",),
+    "config copy": ("config set", "config unset", "config edit"),
+    "config edit": ("config set", "config unset"),
+    "config undo": ("config set",),
+    "config unset": ("config set",),
+    "env unset": ("env set",),
+    "image pin": ("deploy",),
+    "promote": ("deploy",),
+    "rollout undo": ("deploy",),
+    "secret unset": ("secret set",),
+}
+"""The commands whose gates every plan of a command meets."""
+
+MAY_MAKE: Final = {
+    "apply": (*_CHANGES_PODS, "scale", "autoscale", "config set", "expand", "job run"),
+    "check fix": ("resources", "scale", "rollout restart"),
+    "config copy": _CONFIGURES,
+    "config edit": _CONFIGURES,
+    "config set": _CONFIGURES,
+    "config undo": _CONFIGURES,
+    "config unset": _CONFIGURES,
+    "delete": ("scale", "autoscale", "config set", *_CONFIGURES),
+    "drain": ("cordon", "delete", "rollout restart"),
+    "rollout undo": _CHANGES_PODS,
+    "secret set": _CONFIGURES,
+    "secret unset": _CONFIGURES,
+    "undo": (*_CHANGES_PODS, "scale", "autoscale", "config set"),
+}
+"""Those that some of its plans meet."""
