@@ -2,6 +2,7 @@
 
 import re
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 from datetime import UTC, datetime
 from typing import Annotated, Final, TypeAlias
@@ -11,6 +12,7 @@ from bot.core.command import Context, list_, query
 from bot.core.errors import NotFound, UsageError
 from bot.core.ledger import Record, Span
 from bot.core.listing import ROWS, counted, listing
+from bot.core.objects.limited_roles import note_limited_clusters
 from bot.core.people import Actor
 from bot.core.plan import Place
 from bot.core.reply import Button, Buttons, Code, Note, Part, Reply
@@ -132,13 +134,14 @@ async def audit(ctx: Context, args: AuditArgs) -> Reply:
     place = str(ctx.place) if args.where else ", ".join(reader.cluster for reader in ctx.everywhere)
     read = await ctx.ledger.records(wanted.span((ctx.place,) if args.where else ()))
     meant = await _find_actions(ctx, wanted, read)
-    seen = _seen(ctx, [record for record in read if record.action in meant or wanted.covers(record)])
+    seen = [record for record in read if record.action in meant or wanted.covers(record)]
     affairs = [(affair, tuple(affair.rows(wanted.person))) for affair in await _affairs(ctx, seen)]
     affairs = [(affair, rows) for affair, rows in affairs if rows]
     more: tuple[Part, ...] = ()
     if len(read) >= _MOST_READ:
         older = _older(ctx, args, wanted, min(record.at for record in read))
         more = (Note(f"Only the newest {_MOST_READ:,} records were read."), Buttons((older,)))
+    limits = note_limited_clusters(ctx, audit) if not args.where else ()
     if not affairs:
         nothing = f"Nothing was changed or refused {when}, as far as you may see."
         week = (Buttons((Button("The last 7 days", " ".join(("audit 7d", *args.words, _at(ctx, args))).strip()),)),)
@@ -150,17 +153,17 @@ async def audit(ctx: Context, args: AuditArgs) -> Reply:
     if args.csv:
         records = [record for affair, _ in affairs for record in affair.records]
         sheet = _sheet(sorted(records, key=lambda record: record.at))
-        return Reply(headline, parts=(Code(sheet, "audit.csv"), *more), place=place)
+        return Reply(headline, parts=(Code(sheet, "audit.csv"), *limits, *more), place=place)
     rows = sorted((row for _, some in reversed(affairs) for row in some), key=lambda row: row[0], reverse=True)
     if len(rows) > ROWS:
         every = Button("All as a file", " ".join(filter(None, ("audit", *args.words, "--csv", _at(ctx, args)))))
-        more = (Buttons((_older(ctx, args, wanted, rows[ROWS - 1][0]), every)),)
+        more = (*more[:1], Buttons((_older(ctx, args, wanted, rows[ROWS - 1][0]), every)))
     table = listing(
         ("When (UTC)", "Who", "What", "Where", "Result"),
         [cells for _, cells in rows],
         f"`{ctx.prefix} audit 7d myapp` asks for one app alone.",
     )
-    return Reply(headline, parts=(*table, *more), place=place)
+    return Reply(headline, parts=(*table, *limits, *more), place=place)
 
 
 async def _find_actions(ctx: Context, wanted: _Wanted, records: Sequence[Record]) -> set[str]:
@@ -173,8 +176,9 @@ async def _find_actions(ctx: Context, wanted: _Wanted, records: Sequence[Record]
         if record.action not in found and record.diff:
             objects = (record.place, _list_objects(record))
             if objects not in names:
-                names[objects] = (await ctx.ledger.action(record.action)).names
-            if wanted.app.name in names[objects]:
+                with suppress(NotFound):  # one that this person denied, at a place that they may not read
+                    names[objects] = (await ctx.ledger.action(record.action)).names
+            if wanted.app.name in names.get(objects, ()):
                 found.add(record.action)
     return found
 
@@ -228,16 +232,6 @@ def _names(app: AppRef, word: str) -> bool:
     """Whether a word of a line names this app; `deploy/web` is named by itself alone, `web` with any kind."""
     kind, _, name = word.rpartition("/")
     return name == app.name and app.kind in (None, KIND_WORDS.get(kind))
-
-
-def _seen(ctx: Context, records: Sequence[Record]) -> list[Record]:
-    """Keep the records of places where this person may run `audit`, and their own records anywhere."""
-    command = ctx.registry.find("audit")
-    places: dict[Place, bool] = {}
-    for record in records:
-        if command is not None and record.place not in places:
-            places[record.place] = ctx.permissions.ruling(command, record.place).allowed
-    return [record for record in records if record.actor.id == ctx.actor.id or places.get(record.place)]
 
 
 async def _affairs(ctx: Context, records: Sequence[Record]) -> list[_Affair]:

@@ -123,7 +123,8 @@ async def _find_workloads(ctx: Context, app: AppRef) -> Sequence[Workload]:
     found = match(app, workloads)
     if not found:
         near = nearest(str(app), map(app_name, workloads))
-        raise NotFound(f"There is no app `{app}` in {ctx.place}.", hint=did_you_mean(near) or "`apps` lists them.")
+        where = f"in {ctx.place}" if ctx.namespace else f"on {ctx.place} that you may see"
+        raise NotFound(f"There is no app `{app}` {where}.", hint=did_you_mean(near) or "`apps` lists them.")
     return found
 
 

@@ -11,6 +11,7 @@ from bot.core.cluster import Reader
 from bot.core.command import Context, query
 from bot.core.errors import Forbidden, NotFound, SteersmanError
 from bot.core.listing import counted, listing
+from bot.core.objects.limited_roles import note_limited_clusters
 from bot.core.plan import Place
 from bot.core.reply import Button, Buttons, Note, Part, Reply, Tone
 from bot.core.rights import FIND, unlisted
@@ -47,6 +48,7 @@ async def versions(ctx: Context, args: VersionsArgs) -> Reply:
     found = {reader.cluster: answer for reader, answer in zip(ctx.everywhere, answers, strict=True)}
     apps = [app for answer in answers for app in answer.apps]
     notes = tuple(Note(answer.missing, Tone.WARN) for answer in answers if answer.missing)
+    notes += note_limited_clusters(ctx, versions)
     place = ", ".join(found)
     if args.name:
         here = _named(args.name, apps)

@@ -187,8 +187,8 @@ class Entry:
 class Span:
     """Which records are asked for: from `since` (included) to `until` (not), the newest `limit` of them.
 
-    `places` keeps those of these clusters and namespaces ("" = all of a cluster), `action` those of one, `actor` those
-    of a person by id or name, `word` those whose line holds it. `whole` adds all other records of their actions.
+    `places` keeps those of these places (with `*` as a wildcard; no namespace = all), `action` those of one, `actor`
+    those of a person by id or name, `word` those whose line holds it. `whole` adds all other records of their actions.
     """
 
     since: datetime | None = None

@@ -38,6 +38,7 @@ from bot.core.requests.last_apps import LastApps
 from bot.core.requests.orders import require_direction, require_order, require_version
 from bot.core.requests.permissions import PolicyPermissions
 from bot.core.requests.scope import RequestScope
+from bot.core.requests.visible_records import restrict_records
 from bot.core.samples import SamplesReader
 from bot.core.schedules.subscriptions import SubscriptionsReader
 from bot.core.text.suggest import did_you_mean
@@ -254,7 +255,7 @@ class RequestInterpreter:
         grounds = RequestScope(self._policy(), self._clusters, self._directory, actor, parsed.command, channel, thread)
         async with asyncio.timeout(self._within.total_seconds()):
             target = await self._target(parsed, grounds)
-        return Context(
+        context = Context(
             actor=actor,
             identity=await self._directory.identity(actor, target.place.cluster),
             place=target.place,
@@ -278,6 +279,7 @@ class RequestInterpreter:
             incident=target.incident,
             production=grounds.production(target.place.cluster),
         )
+        return restrict_records(context, grounds.policy, parsed.command)
 
     async def _target(self, parsed: Parsed, grounds: RequestScope) -> Target:
         """The place and the app, permitted by the policy; for a command that takes no place, where the channel is."""
