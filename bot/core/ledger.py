@@ -308,10 +308,7 @@ class Ledger(LedgerReader, Protocol):
         ...
 
     async def confirm_lease(self, action: ActionRecord) -> None:
-        """Make sure, just before a write, that the action is still this process's, and keep its content (`sent`).
-
-        Raises Superseded.
-        """
+        """Just before a write, keep the action's content (`sent`). Raises Superseded if another process holds it."""
         ...
 
     async def renew(self, actions: Collection[str]) -> None:
