@@ -1,7 +1,8 @@
 """`steersman doctor`: run all startup checks without serving, and print each result with its fix."""
 
 import asyncio
-from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
+import shlex
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Sequence
 from dataclasses import dataclass
 from datetime import timedelta
 from enum import StrEnum
@@ -12,21 +13,25 @@ from prometheus_client import CollectorRegistry
 
 import commands
 from bot.app import log_to_stderr, open_clusters, read_policy
+from bot.cli.rbac import granted
 from bot.cli.start_checks import Keys, find_clusters, find_missing, read_keys
 from bot.core.clock import Clock
-from bot.core.cluster import Reach
+from bot.core.cluster import Reach, Right
 from bot.core.command import Registry
-from bot.core.errors import SteersmanError, TooManyRequests, UsageError
+from bot.core.errors import Forbidden, NotFound, SteersmanError, TooManyRequests, UsageError
 from bot.core.listing import counted
 from bot.core.people import KubeconfigUser
 from bot.core.policy.directory import PolicyDirectory
 from bot.core.policy.engine import Policy
+from bot.core.policy.rules import THE_OBSERVER
 from bot.core.rights import named_needs
 from bot.core.text.suggest import listed
 from bot.kube.clusters import KubeClusters
 from bot.policyfile.problem import BadPolicy
 from bot.probes import Readiness, answers, probes
-from bot.rbac.gaps import Gap, find_gaps
+from bot.rbac.gaps import Gap, find_gaps, is_constrained
+from bot.rbac.leftovers import Leftovers, find_leftovers, write_removals
+from bot.rbac.manifests import Account, manifests
 from bot.rbac.selfaudit import named_namespaces, self_audit, too_much
 from bot.settings import Settings, SlackMode, read_settings
 from bot.signing import signer
@@ -64,7 +69,7 @@ class Finding:
 
 
 def run_doctor(policy_file: Path, clock: Clock, say: Callable[[str], object]) -> int:
-    """Say each finding. Returns 0 if a start would succeed and all people in the policy could work, else 2."""
+    """Say each finding. Returns 0 if a start would succeed and each role has exactly its rights, else 2."""
     return asyncio.run(_run(policy_file, clock, say))
 
 
@@ -190,26 +195,77 @@ async def _check_clusters(settings: Settings, policy_file: Path, policy: Policy)
 async def _check_cluster(
     clusters: KubeClusters, name: str, settings: Settings, policy_file: Path, policy: Policy
 ) -> AsyncIterator[Finding]:
+    bot = clusters.reader(name, KubeconfigUser(), Reach(("*",)))
     try:
-        excess = await self_audit(clusters.reader(name, KubeconfigUser(), Reach(("*",))), named_namespaces(policy))
-        gaps = await find_gaps(clusters, name, policy, Registry.of(commands))
+        excess = await self_audit(bot, named_namespaces(policy))
+        account, constrained = await _find_account(clusters, name), await is_constrained(bot)
+        printed = manifests(policy, Registry.of(commands), name, account, constrained=constrained)
+        gaps = await find_gaps(clusters, name, printed)
     except SteersmanError as error:
         yield _wrong("cluster", error)
         return
     if excess:
         state = State.NOTE if settings.allow_overprivileged else State.WRONG
         yield Finding(state, "cluster", _sentence(too_much(name, excess)))
-    cure = f"`steersman rbac --policy {policy_file} --cluster {name} | kubectl --context {name} apply -f -`"
+    apply = _write_apply(policy_file, name, account, constrained=constrained)
     for gap in gaps:
-        yield Finding(State.WRONG, "rights", f"{_lacking(name, gap)} Apply the policy's rights: {cure}")
+        yield Finding(State.WRONG, "rights", f"{_lacking(name, gap)} Apply the policy's rights: `{apply}`")
     if not excess and not gaps:
         yield Finding(State.OK, "cluster", f"{name} answers, and gives each role what its commands need.")
+    try:  # the bot's own login may read nothing, but the observer lists roles and bindings for the checks
+        existing = await granted(clusters.reader(name, THE_OBSERVER, Reach(("*",))))
+    except SteersmanError as error:
+        yield Finding(State.NOTE, "rights", f"{name} was not checked for rights that are left over: {error.message}")
+        return
+    for finding in _describe_leftovers(find_leftovers(existing, printed, account), name, apply):
+        yield finding
+
+
+async def _find_account(clusters: KubeClusters, cluster: str) -> Account:
+    """Return the ServiceAccount that the bot logs in as; the default one if the cluster names none."""
+    try:
+        user = await clusters.reader(cluster, KubeconfigUser(), Reach(("*",))).fetch_user()
+    except (NotFound, Forbidden):
+        return Account()
+    match user.split(":"):
+        case ["system", "serviceaccount", namespace, name]:
+            return Account(namespace, name)
+        case _:
+            return Account()
+
+
+def _write_apply(policy_file: Path, cluster: str, account: Account, *, constrained: bool) -> str:
+    """Return the command that applies the policy's rights to this login, in the form that it has them now."""
+    words = ["steersman", "rbac", "--policy", str(policy_file), "--cluster", cluster]
+    words += ["--account", str(account)] if account != Account() else []
+    words += ["--constrained"] if constrained else []
+    return f"{shlex.join(words)} | kubectl --context {shlex.quote(cluster)} apply -f -"
+
+
+def _describe_leftovers(leftovers: Leftovers, cluster: str, apply: str) -> Iterator[Finding]:
+    for role, rights in leftovers.too_wide:
+        told = f"{role} on {cluster} allows more than the policy needs: {_name_rights(rights)}."
+        yield Finding(State.WRONG, "rights", f"{told} Apply the policy's rights: `{apply}`")
+    if names := [*leftovers.unneeded, *(binding for binding, _ in leftovers.joined)]:
+        # Apply first: until then, the people of a narrowed role have only the binding that is removed.
+        cure = " && ".join([apply, *write_removals(leftovers, cluster)])
+        told = f"{cluster} has rights that the policy no longer needs: {_first([str(name) for name in names])}."
+        yield Finding(State.WRONG, "rights", f"{told} Remove them: `{cure}`")
+    for binding in leftovers.foreign:
+        told = f"{binding} on {cluster} gives a role of the policy more rights than `steersman rbac` prints."
+        yield Finding(State.NOTE, "rights", f"{told} It was made by hand, or another installation uses it.")
+    if not names and not leftovers.too_wide:
+        yield Finding(State.OK, "rights", f"{cluster} has no rights left over from an earlier policy.")
+
+
+def _name_rights(rights: Sequence[tuple[Right, str]]) -> str:
+    return _first([f"{right} {name}".strip() for right, name in rights])
 
 
 def _lacking(cluster: str, gap: Gap) -> str:
     where = f"in {gap.namespace} on {cluster}" if gap.namespace else f"on {cluster}"
     who = f"The role {gap.role}" if gap.role else "The bot"
-    told = f"{who} lacks rights {where}: {_first([f'{right} {only}'.strip() for right, only in gap.rights])}."
+    told = f"{who} lacks rights {where}: {_name_rights(gap.rights)}."
     lacking = {right for right, _ in gap.rights}
     refused = [command.name for command in Registry.of(commands) if lacking.intersection(named_needs(command))]
     return f"{told} The cluster refuses {_first(refused)}." if refused and gap.role else told

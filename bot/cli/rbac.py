@@ -125,6 +125,7 @@ def rights(path: Path, cluster: str | None, mode: str | None, account: str, *, c
     name = cluster or names[0]
     made = manifests(policy, Registry.of(commands), name, login(account), constrained=constrained)
     title = (
-        f"Rights on {name} for {policy.name}: as each {policy.mode.value}. Made by `steersman rbac`; edit the policy."
+        f"Rights on {name} for {policy.name}: as each {policy.mode.value}. Made by `steersman rbac`; edit the policy. "
+        "Applying deletes nothing: `steersman doctor` reports what an earlier policy left."
     )
     return text(made, title)

@@ -18,6 +18,25 @@ class _Review(msgspec.Struct, gc=False):
     status: _Status = msgspec.field(default_factory=_Status)
 
 
+class _User(msgspec.Struct, gc=False):
+    username: str = ""
+
+
+class _Login(msgspec.Struct, rename="camel", gc=False):
+    user_info: _User = msgspec.field(default_factory=_User)
+
+
+class _SelfReview(msgspec.Struct, gc=False):
+    status: _Login = msgspec.field(default_factory=_Login)
+
+
+async def fetch_user(caller: ReadClient) -> str:
+    """Return the caller's user name, by a SelfSubjectReview. Raises NotFound before Kubernetes 1.28."""
+    body = msgspec.json.encode({"apiVersion": "authentication.k8s.io/v1", "kind": "SelfSubjectReview"})
+    asked = Address("authentication.k8s.io/v1", "selfsubjectreviews").request("create", body=body)
+    return (await caller.read(asked, _SelfReview)).status.user_info.username
+
+
 async def review(caller: ReadClient, right: Right, namespace: str, name: str) -> Access:
     """A SelfSubjectAccessReview; `namespace` "" asks for the whole cluster.
 

@@ -3,7 +3,7 @@
 from dataclasses import dataclass
 
 from bot.core.cluster import Access, Right
-from bot.kube.access import review
+from bot.kube.access import fetch_user, review
 from bot.kube.discovery import Discovery
 from bot.kube.events import ClusterEvents
 from bot.kube.metrics import ClusterMetrics
@@ -32,6 +32,9 @@ class ClusterReader:
 
     async def can(self, right: Right, namespace: str, name: str = "") -> Access:
         return await review(self._caller, right, namespace, name)
+
+    async def fetch_user(self) -> str:
+        return await fetch_user(self._caller)
 
 
 def reader(caller: ReadClient, discovery: Discovery, pace: Pace) -> ClusterReader:

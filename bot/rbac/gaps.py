@@ -1,17 +1,16 @@
 """Which of a policy's rights a cluster does not give, asked of the cluster itself as each role."""
 
 import asyncio
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
+from itertools import product
 from typing import Final
 
 from bot.core.cluster import Clusters, Reach, Reader, Right
-from bot.core.command import Registry
 from bot.core.json_values import Json, items, text, words
 from bot.core.people import Impersonated, KubeconfigUser
-from bot.core.policy.engine import Policy
 from bot.core.policy.rules import GROUP_PREFIX, THE_OBSERVER
-from bot.rbac.manifests import IMPERSONATOR, manifests
+from bot.rbac.manifests import IMPERSONATOR, Manifest
 
 _AT_ONCE: Final = 8
 _CONSTRAINED: Final = Right("impersonate:user-info", "authentication.k8s.io", "users")
@@ -29,14 +28,17 @@ class Gap:
     rights: tuple[tuple[Right, str], ...]
 
 
-async def find_gaps(clusters: Clusters, cluster: str, policy: Policy, registry: Registry) -> tuple[Gap, ...]:
+async def is_constrained(bot: Reader) -> bool:
+    """Tell whether the bot's login has the rights of `steersman rbac --constrained`."""
+    return (await bot.can(_CONSTRAINED, "", THE_OBSERVER.user)).allowed
+
+
+async def find_gaps(clusters: Clusters, cluster: str, made: Sequence[Manifest]) -> tuple[Gap, ...]:
     """Compare what `steersman rbac` prints with what the cluster allows. The reader's errors propagate.
 
     Without the right to act as others nothing more can be asked, so that gap is returned alone.
     """
     bot = clusters.reader(cluster, KubeconfigUser(), Reach(("*",)))
-    constrained = (await bot.can(_CONSTRAINED, "", THE_OBSERVER.user)).allowed
-    made = manifests(policy, registry, cluster, constrained=constrained)
     roles = [one.body for one in made if "rules" in one.body]
     own = [body for body in roles if text(body, "metadata.name") == IMPERSONATOR]
     gaps = await asyncio.gather(*(_gap(bot, body) for body in own))
@@ -60,7 +62,7 @@ async def _gap(reader: Reader, body: Json) -> Gap:
         async with gate:
             return not (await reader.can(right, namespace, only)).allowed
 
-    asked = list(_rights(body))
+    asked = list(list_rights(body))
     lacking = await asyncio.gather(*(lacks(*one) for one in asked))
     missing = tuple(one for one, missed in zip(asked, lacking, strict=True) if missed)
     return Gap(_group(body).removeprefix(GROUP_PREFIX).removeprefix(IMPERSONATOR), namespace, missing)
@@ -71,10 +73,11 @@ def _group(body: Json) -> str:
     return text(body, "metadata.name").removesuffix(":cluster")
 
 
-def _rights(body: Json) -> Iterator[tuple[Right, str]]:
-    for rule in items(body, "rules"):
-        for resource in words(rule, "resources"):
-            name, _, subresource = resource.partition("/")
-            for verb in words(rule, "verbs"):
-                for only in words(rule, "resourceNames") or ("",):
-                    yield Right(verb, words(rule, "apiGroups")[0], name, subresource), only
+def list_rights(role: Json) -> Iterator[tuple[Right, str]]:
+    """Yield each right of a role, with the name that it is limited to, or ""."""
+    for rule in items(role, "rules"):
+        names = words(rule, "resourceNames") or ("",)
+        for group, resource in product(words(rule, "apiGroups"), words(rule, "resources")):
+            kind, _, subresource = resource.partition("/")
+            for verb, name in product(words(rule, "verbs"), names):
+                yield Right(verb, group, kind, subresource), name

@@ -5,26 +5,28 @@ impersonate, each user and group by its exact name.
 """
 
 from collections.abc import Collection, Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Final
 
 from bot.core.cluster import Right
 from bot.core.command import Registry
 from bot.core.errors import NotFound
-from bot.core.json_values import Json
+from bot.core.json_values import Json, mapping
 from bot.core.plan import Place
 from bot.core.policy.engine import Policy
 from bot.core.policy.rules import GROUP_PREFIX, OBSERVER, PERSON_KEY, Grant, Mode, Role
 from bot.core.policy.user_groups import widest
 from bot.core.rights import of_no_namespace
 from bot.core.text.suggest import did_you_mean, nearest
-from bot.rbac.rules import observers, rights_of, rule, rules
+from bot.rbac.rules import OBSERVED, rights_of, rule, rules
 
 _API: Final = "rbac.authorization.k8s.io"
 _AUTHENTICATION: Final = "authentication.k8s.io"
 IMPERSONATOR: Final = "steersman-impersonator"
 """The bot's own ClusterRole. Those of the policy's roles have a colon in their names, so none of them can be this."""
 MANAGED: Final = {"app.kubernetes.io/managed-by": "steersman"}
+PRINTED_FOR: Final = "steersman.dev/account"
+"""The annotation that tells the objects of two installations on one cluster apart."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -42,6 +44,9 @@ class Account:
     namespace: str = "steersman"
     name: str = "steersman"
 
+    def __str__(self) -> str:
+        return f"{self.namespace}/{self.name}"
+
 
 def manifests(
     policy: Policy, registry: Registry, cluster: str, account: Account = Account(), *, constrained: bool = False
@@ -57,18 +62,23 @@ def manifests(
     policy = widest(policy)
     held = {role: grants for role in policy.roles if (grants := _grants(policy, role, cluster))}
     made = [manifest for role, grants in held.items() for manifest in _role(policy, registry, cluster, role, grants)]
-    watched = observers(registry)
-    made += [_cluster_role(_group(OBSERVER), rules(watched)), _bound(_group(OBSERVER), [_to_group(OBSERVER)])]
+    made += [_cluster_role(_group(OBSERVER), rules(OBSERVED)), _bound(_group(OBSERVER), [_to_group(OBSERVER)])]
     groups = sorted(_group(name) for name in (*(role.name for role in held), OBSERVER))
     users = _users(policy, cluster, [role.name for role in held])
     if constrained:
-        used = watched.union(*(rights_of(role, policy, registry, "*") for role in held))
+        used = OBSERVED.union(*(rights_of(role, policy, registry, "*") for role in held))
         may = [*_speaking(policy.mode, users, groups, constrained=True), *_acting(used)]
         note = "Not beside an unconstrained `impersonate`: the API server would fall back to that."
     else:
         may, note = _speaking(policy.mode, users, groups, constrained=False), ""
     bot = {"kind": "ServiceAccount", "name": account.name, "namespace": account.namespace}
-    return (*made, _cluster_role(IMPERSONATOR, may, note), _bound(IMPERSONATOR, [bot]))
+    made += [_cluster_role(IMPERSONATOR, may, note), _bound(IMPERSONATOR, [bot])]
+    return tuple(_add_account(manifest, account) for manifest in made)
+
+
+def _add_account(manifest: Manifest, account: Account) -> Manifest:
+    metadata: Json = {**mapping(manifest.body, "metadata"), "annotations": {PRINTED_FOR: str(account)}}
+    return replace(manifest, body={**manifest.body, "metadata": metadata})
 
 
 def _role(policy: Policy, registry: Registry, cluster: str, role: Role, grants: Sequence[Grant]) -> Iterator[Manifest]:

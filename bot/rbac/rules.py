@@ -1,14 +1,24 @@
 """Merge rights into as few RBAC rules as possible, in a stable order."""
 
 from collections.abc import Collection, Iterable, Mapping, Sequence
+from typing import Final
 
 from bot.core.cluster import Right
-from bot.core.command import Query, Registry, get, list_, watch
+from bot.core.command import Registry, get, list_, watch
+from bot.core.health.checks.reading import READ
+from bot.core.health.reading import SEEN
 from bot.core.json_values import Json
 from bot.core.policy.engine import Policy
 from bot.core.policy.rules import Role
-from bot.core.rights import ANY_KIND, READING, is_secret_command, named_needs, of_no_namespace
+from bot.core.rights import ANY_KIND, PODS, READING, REVISIONS, of_no_namespace
+from bot.core.workload import Kind
 from bot.rbac.kinds import IN_NAMESPACES, OF_CLUSTERS
+
+_ALERT_DETAILS: Final = (*(get(f"{kind.resource}.apps") for kind in Kind), *REVISIONS, *PODS)
+"""To add the cause and the last log lines to an alert. They are read as the person who typed `alerts here`."""
+
+OBSERVED: Final = frozenset((*SEEN, *READ, *_ALERT_DETAILS, watch("pods")))
+"""The observer's rights: for digests, samples, the daily checks and alerts. `doctor` lists roles and bindings too."""
 
 
 def rights_of(role: Role, policy: Policy, registry: Registry, namespaces: Collection[str]) -> frozenset[Right]:
@@ -23,15 +33,10 @@ def rights_of(role: Role, policy: Policy, registry: Registry, namespaces: Collec
     if any(right in ANY_KIND for command in covered for right in command.needs):
         rights |= set(_shown(IN_NAMESPACES)) | {verb(kind) for kind in policy.kinds for verb in (get, list_)}
         rights |= set(_shown(OF_CLUSTERS)) if patterns else set()
+    if any(command.name == "alerts here" for command in covered):
+        rights |= set(_ALERT_DETAILS)
     changes = "*" in namespaces
     return frozenset(right for right in rights if changes or right.verb in READING or not of_no_namespace(right))
-
-
-def observers(registry: Registry) -> frozenset[Right]:
-    """Return the observer's rights: everything that queries read, plus watching pods, and no Secrets."""
-    queries = (command for command in registry if isinstance(command, Query) and not is_secret_command(command))
-    named = (right for command in queries for right in named_needs(command))
-    return frozenset((*named, watch("pods")))
 
 
 def rules(rights: Iterable[Right], verb: str = "{}") -> list[Json]:

@@ -9,10 +9,12 @@ from pathlib import Path
 import pytest
 from rigs.assessed_health import condition, stamp
 from rigs.controlplane.api import Json
+from rigs.demo_rights import demo_rights
 from rigs.real import DEV, LONE, Real, eventually
-from rigs.watched_clusters import Watched, watching
+from rigs.watched_clusters import ALICE, Watched, watching
 from rigs.whole_bot import deployment
 
+from bot.core.alerts.settings import Route, put
 from bot.core.plan import Place
 from bot.core.policy.rules import Grant
 from bot.demo.seed_people import BOT
@@ -67,6 +69,20 @@ async def test_crashing_pods_are_one_message_until_they_are_repaired(dev: Real, 
     await seen.look(11 * MINUTE)
     (text,) = seen.texts()
     assert "deploy/web: resolved after" in text
+
+
+async def test_a_crash_alert_of_the_observer_has_its_cause_and_logs(dev: Real, space: str, tmp_path: Path) -> None:
+    await dev.kubectl().run("apply -f -", text=demo_rights(DEV))
+    async with watching(dev.kubeconfig(BOT), DEV, tmp_path) as seen:
+        route = Route("declared", Place(DEV, space), ALICE, seen.clock.now(), "ops", declared=True)
+        await seen.store.alerts.apply(put(route), "declare")
+        await seen.look()
+
+        await deploy(dev, space, "web:v-crash")
+        await seen.look(3 * MINUTE)
+
+        assert "its last exit code is 1." in seen.thread("details")
+        assert "Connection refused" in seen.thread("details")
 
 
 async def test_a_healthy_rollout_and_a_scaling_are_no_alert(dev: Real, space: str, seen: Watched) -> None:

@@ -4,6 +4,7 @@ kind: ClusterRole
 metadata:
   name: steersman:viewer
   labels: {app.kubernetes.io/managed-by: steersman}
+  annotations: {steersman.dev/account: steersman/steersman}
 rules:
 - apiGroups: ['']
   resources: [pods/log]
@@ -63,6 +64,7 @@ kind: ClusterRoleBinding
 metadata:
   name: steersman:viewer
   labels: {app.kubernetes.io/managed-by: steersman}
+  annotations: {steersman.dev/account: steersman/steersman}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: 'steersman:viewer'}
 subjects:
 - {apiGroup: rbac.authorization.k8s.io, kind: Group, name: 'steersman:viewer'}
@@ -72,6 +74,7 @@ kind: ClusterRole
 metadata:
   name: steersman:deployer
   labels: {app.kubernetes.io/managed-by: steersman}
+  annotations: {steersman.dev/account: steersman/steersman}
 rules:
 - apiGroups: ['']
   resources: [pods/eviction]
@@ -151,6 +154,7 @@ kind: ClusterRoleBinding
 metadata:
   name: steersman:deployer
   labels: {app.kubernetes.io/managed-by: steersman}
+  annotations: {steersman.dev/account: steersman/steersman}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: 'steersman:deployer'}
 subjects:
 - {apiGroup: rbac.authorization.k8s.io, kind: Group, name: 'steersman:deployer'}
@@ -160,6 +164,7 @@ kind: ClusterRole
 metadata:
   name: steersman:sre
   labels: {app.kubernetes.io/managed-by: steersman}
+  annotations: {steersman.dev/account: steersman/steersman}
 rules:
 - apiGroups: ['']
   resources: [pods/eviction]
@@ -242,6 +247,7 @@ kind: ClusterRoleBinding
 metadata:
   name: steersman:sre
   labels: {app.kubernetes.io/managed-by: steersman}
+  annotations: {steersman.dev/account: steersman/steersman}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: 'steersman:sre'}
 subjects:
 - {apiGroup: rbac.authorization.k8s.io, kind: Group, name: 'steersman:sre'}
@@ -251,25 +257,26 @@ kind: ClusterRole
 metadata:
   name: steersman:observer
   labels: {app.kubernetes.io/managed-by: steersman}
+  annotations: {steersman.dev/account: steersman/steersman}
 rules:
 - apiGroups: ['']
   resources: [pods/log]
   verbs: [get]
 - apiGroups: ['']
-  resources: [configmaps]
-  verbs: [get, list]
+  resources: [configmaps, events, namespaces, nodes, persistentvolumeclaims, resourcequotas, serviceaccounts, services]
+  verbs: [list]
 - apiGroups: ['']
   resources: [pods]
-  verbs: [get, list, watch]
-- apiGroups: ['']
-  resources: [events, namespaces, nodes, persistentvolumeclaims, resourcequotas, serviceaccounts, services]
-  verbs: [list]
+  verbs: [list, watch]
 - apiGroups: [apps]
-  resources: [controllerrevisions, daemonsets, deployments, replicasets, statefulsets]
+  resources: [daemonsets, deployments, statefulsets]
+  verbs: [get, list]
+- apiGroups: [apps]
+  resources: [controllerrevisions, replicasets]
   verbs: [list]
 - apiGroups: [autoscaling]
   resources: [horizontalpodautoscalers]
-  verbs: [get, list]
+  verbs: [list]
 - apiGroups: [autoscaling.k8s.io]
   resources: [verticalpodautoscalers]
   verbs: [list]
@@ -281,9 +288,6 @@ rules:
   verbs: [list]
 - apiGroups: [discovery.k8s.io]
   resources: [endpointslices]
-  verbs: [get, list]
-- apiGroups: [metrics.k8s.io]
-  resources: [nodes, pods]
   verbs: [list]
 - apiGroups: [monitoring.coreos.com]
   resources: [podmonitors, servicemonitors]
@@ -306,6 +310,7 @@ kind: ClusterRoleBinding
 metadata:
   name: steersman:observer
   labels: {app.kubernetes.io/managed-by: steersman}
+  annotations: {steersman.dev/account: steersman/steersman}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: 'steersman:observer'}
 subjects:
 - {apiGroup: rbac.authorization.k8s.io, kind: Group, name: 'steersman:observer'}
@@ -315,6 +320,7 @@ kind: ClusterRole
 metadata:
   name: steersman-impersonator
   labels: {app.kubernetes.io/managed-by: steersman}
+  annotations: {steersman.dev/account: steersman/steersman}
 rules:
 - apiGroups: ['']
   resources: [users]
@@ -330,6 +336,7 @@ kind: ClusterRoleBinding
 metadata:
   name: steersman-impersonator
   labels: {app.kubernetes.io/managed-by: steersman}
+  annotations: {steersman.dev/account: steersman/steersman}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: steersman-impersonator}
 subjects:
 - {kind: ServiceAccount, name: steersman, namespace: steersman}
