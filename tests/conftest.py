@@ -22,6 +22,7 @@ from bot.settings import Settings
 SOAK = bool(os.environ.get("STEERSMAN_SOAK"))
 pytest_plugins = [
     "rigs.controlplane.around_pytest",
+    "rigs.forbidden_requests",
     "rigs.postgres_around_pytest",
     "rigs.slack.around_pytest",
     "rigs.xdist_groups",

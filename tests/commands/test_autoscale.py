@@ -122,6 +122,7 @@ async def test_what_works_against_it_is_named(demo) -> None:
     assert "The vertical autoscaler `mailer-vpa` changes the cpu requests of deploy/mailer" in shown
 
 
+@pytest.mark.forbidden("* horizontalpodautoscalers")
 async def test_who_lacks_the_right_is_told_which_and_may_still_scale(demo) -> None:
     bot, world = demo
     store = world.clusters["dev"].store

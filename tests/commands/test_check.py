@@ -14,6 +14,7 @@ async def test_a_cure_names_the_workload_that_it_is_for(bot) -> None:
     assert cures["owner", "deploy/mailer"] == "`check fix deploy/mailer owner` adds the label `team`."
 
 
+@pytest.mark.forbidden("list poddisruptionbudgets")
 async def test_what_may_not_be_read_is_not_assessed(bot, world) -> None:
     store, roles = world.clusters["dev"].store, "clusterroles.rbac.authorization.k8s.io"
     viewer = store.get(roles, "", "steersman:viewer")

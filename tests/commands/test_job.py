@@ -52,6 +52,7 @@ async def test_a_run_that_fails_says_how_it_ended(demo, report) -> None:
 
 
 @pytest.mark.parametrize(("image", "says"), [("report:v1", " completed"), ("report:crash", " failed: ")])
+@pytest.mark.forbidden("watch *")
 async def test_without_the_right_to_watch_the_events_tell_how_a_deleted_run_ended(demo, report, image, says) -> None:
     bot, world = demo
     store, roles = world.clusters["dev"].store, "clusterroles.rbac.authorization.k8s.io"

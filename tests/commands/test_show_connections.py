@@ -1,5 +1,7 @@
 """`show` says what is broken between objects, and why."""
 
+import pytest
+
 
 def changed(world, resource: str, name: str, **spec) -> None:
     store = world.clusters["dev"].store
@@ -34,6 +36,7 @@ async def test_a_claim_tells_who_uses_it(bot) -> None:
     assert "Used by: myapp-" in (await bot.says("show pvc/myapp-data")).text
 
 
+@pytest.mark.forbidden("get endpointslices")
 async def test_endpoints_that_may_be_listed_and_not_read_are_not_said_to_be_missing(demo) -> None:
     bot, world = demo
     roles, store = "clusterroles.rbac.authorization.k8s.io", world.clusters["dev"].store

@@ -29,6 +29,7 @@ async def kinds(whole: Whole) -> list[str]:
     return [record.kind for record in await whole.ledger.records()]
 
 
+@pytest.mark.forbidden
 async def test_what_the_policy_grants_and_the_cluster_does_not_is_refused_by_the_cluster(small: DemoClusters) -> None:
     unbind(small, DEPLOYER)
     async with whole_bot(small, policy=granted(Grant(("carol",), "deployer", ("dev",)))) as whole:
@@ -41,6 +42,7 @@ async def test_what_the_policy_grants_and_the_cluster_does_not_is_refused_by_the
         assert whole.ledger.actions == ()
 
 
+@pytest.mark.forbidden("patch deployments/scale")
 async def test_a_right_that_is_taken_away_between_preview_and_write_is_told_too(small: DemoClusters) -> None:
     async with whole_bot(small) as whole:
         await whole.bot.says("scale myapp 0")
@@ -55,6 +57,7 @@ async def test_a_right_that_is_taken_away_between_preview_and_write_is_told_too(
         assert writes(whole) == 0
 
 
+@pytest.mark.forbidden("impersonate users")
 async def test_whom_the_bot_may_not_speak_for_is_told_whose_role_lacks_it(small: DemoClusters) -> None:
     async with whole_bot(small, policy=granted(Grant(("eve",), "viewer"))) as whole:
         answer = await whole.bot.says("pods", by="eve")

@@ -111,6 +111,7 @@ async def test_people_act_through_the_bot_in_both_modes_and_the_audit_names_them
             assert "steersman:sre" in patched.impersonated_groups
 
 
+@pytest.mark.forbidden("patch deployments")
 async def test_what_the_policy_grants_and_the_cluster_does_not_is_refused_in_these_words() -> None:
     async with chat(Mode.PERSON) as (bot, world, policy):
         narrower = replace(policy, roles=(*policy.roles[:2], Role("shipper", ("scale",)), *policy.roles[3:]))

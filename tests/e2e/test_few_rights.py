@@ -41,6 +41,7 @@ RIGHTS = (
 
 
 @pytest.mark.parametrize("missing", RIGHTS, ids=str)
+@pytest.mark.forbidden
 async def test_every_reply_names_the_right_that_it_lacked(missing: Right, demo: tuple[Bot, DemoClusters]) -> None:
     bot, world = demo
     dev = world.clusters["dev"]
@@ -59,6 +60,7 @@ async def test_every_reply_names_the_right_that_it_lacked(missing: Right, demo: 
     assert silent == []
 
 
+@pytest.mark.forbidden("list deployments")
 async def test_an_app_that_cannot_be_seen_is_not_said_to_be_missing(demo: tuple[Bot, DemoClusters]) -> None:
     bot, world = demo
     take_from_viewers(world.clusters["dev"].store, list_("deployments.apps"))
@@ -79,6 +81,7 @@ async def test_an_app_that_cannot_be_seen_is_not_said_to_be_missing(demo: tuple[
     assert "shop/myapp  ?  v1" in versions.text
 
 
+@pytest.mark.forbidden("list pods")
 async def test_a_place_is_not_called_fine_by_a_person_who_sees_no_pods(demo: tuple[Bot, DemoClusters]) -> None:
     bot, world = demo
     await bot.says("deploy myapp v-crash", by="bob")
@@ -90,6 +93,7 @@ async def test_a_place_is_not_called_fine_by_a_person_who_sees_no_pods(demo: tup
     assert "carol may not list pods in dev/shop." in answer.text
 
 
+@pytest.mark.forbidden("list pods")
 async def test_nothing_is_suggested_that_would_be_refused(demo: tuple[Bot, DemoClusters]) -> None:
     bot, world = demo
     take_from_viewers(world.clusters["dev"].store, list_("pods"))

@@ -127,6 +127,7 @@ async def test_an_app_deleted_while_the_watch_was_away_is_gone(whole: Whole) -> 
     assert whole.ledger.last.state.final
 
 
+@pytest.mark.forbidden
 async def test_a_right_that_is_lost_during_a_follow_ends_it_as_unknown() -> None:
     lasting = replace(UNHURRIED, slow=60.0)  # the rollout does not end before the right is lost
     async with small_world("myapp", tempo=lasting) as world, whole_bot(world, deadline=1.0) as whole:

@@ -93,6 +93,7 @@ async def test_release_is_left_out_where_no_tool_applies_server_side(whole, stor
     assert "f:spec" in list_managers(store, name="plain")["steersman", ""]
 
 
+@pytest.mark.forbidden("patch deployments")
 async def test_release_that_the_role_may_not_make_leaves_the_change_and_names_the_cure(whole, store) -> None:
     roles = "clusterroles.rbac.authorization.k8s.io"
     role = copy.deepcopy(store.get(roles, "", "steersman:deployer"))

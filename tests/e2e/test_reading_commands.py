@@ -137,6 +137,7 @@ async def test_every_button_that_is_shown_can_be_pressed(bot: Bot, line: str) ->
             assert (await bot.says(button.line)).reply.tone is not Tone.BAD, button.line
 
 
+@pytest.mark.forbidden("get secrets")
 async def test_secrets_stay_with_those_who_may_read_them(bot: Bot) -> None:
     answer = await bot.says("show secret/myapp-secrets")
 

@@ -63,6 +63,7 @@ async def test_an_app_has_only_its_own_events_whichever_answer_comes_first(first
     assert "other" not in answer.text
 
 
+@pytest.mark.forbidden("list *")
 async def test_a_second_list_of_apps_shows_what_changed_and_needs_its_own_rights() -> None:
     async with small_world("web") as world, whole_bot(world) as whole:
         first = await whole.bot.says("apps")

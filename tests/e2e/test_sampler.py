@@ -75,6 +75,7 @@ async def test_every_cluster_is_sampled_and_a_revision_that_ran_well_is_remember
     assert (fate.revision, fate.fate.good) == (revision, True)
 
 
+@pytest.mark.forbidden("list *")
 async def test_a_cluster_that_gives_the_observer_no_rights_has_a_gap_and_is_logged_once(sampling: Sampling) -> None:
     unbind(sampling.world, "steersman:observer")
 

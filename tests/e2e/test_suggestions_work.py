@@ -35,6 +35,7 @@ def suggested(bot: Bot, answer: Answer) -> Iterator[tuple[str, str]]:
         yield from ((line, "") for line in LINE.findall(as_text(reply)) if grammar.find(tokens(line))[0])
 
 
+@pytest.mark.forbidden("get secrets")
 async def test_whatever_is_suggested_can_be_done(bot: Bot) -> None:
     registry = bot.pipeline._registry
     examples = [line for command in registry if isinstance(command, Query) for line in command.examples]

@@ -68,6 +68,7 @@ async def test_eve_is_refused_with_the_reason_and_who_could_and_alice_may_in_dev
     assert "v2 rolled out" in done.reply.headline
 
 
+@pytest.mark.forbidden("patch deployments")
 async def test_what_the_policy_allows_and_the_cluster_forbids_is_the_clusters_refusal(chat: Chat) -> None:
     async with chat(commands_of("viewer", "*")) as bot:
         asked = await bot.says("can deploy", by="carol")

@@ -107,6 +107,7 @@ async def test_a_place_or_an_app_that_is_not_there_is_named(whole: Whole, line: 
     assert answer in (await whole.bot.says(line)).text
 
 
+@pytest.mark.forbidden("impersonate users")
 async def test_a_further_place_needs_the_same_right(whole: Whole) -> None:
     told = await whole.bot.says("digest in data and shop", by="eve")
 

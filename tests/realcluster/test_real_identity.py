@@ -73,6 +73,7 @@ async def written(ledger: OpenLedger) -> set[str]:
     return {audit for record in await ledger.records() for audit in record.audit_ids}
 
 
+@pytest.mark.forbidden("patch deployments")
 async def test_whom_the_cluster_forbids_hears_which_right_is_missing(dev: Real, space: str, tmp_path: Path) -> None:
     rules = granted(Grant(("carol",), "viewer"))
     rules = replace(rules, roles=tuple(replace(r, commands=("*",)) if r.name == "viewer" else r for r in rules.roles))
@@ -125,6 +126,7 @@ async def courier(dev: Real, space: str) -> tuple[Kubectl, Path]:
     return Kubectl(path, dev.folder), path
 
 
+@pytest.mark.forbidden("impersonate*")
 async def test_constrained_impersonation_lets_through_what_was_named_and_no_more(
     dev: Real, space: str, tmp_path: Path, courier: tuple[Kubectl, Path]
 ) -> None:

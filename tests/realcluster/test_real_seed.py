@@ -56,6 +56,7 @@ async def test_a_log_crosses_the_way_over_the_kubelet(bot: Bot) -> None:
     assert "Starting myapp v1" in said.text
 
 
+@pytest.mark.forbidden("get secrets")
 async def test_the_secret_shows_its_keys_to_nobody_who_may_not_see_them(bot: Bot) -> None:
     said = await bot.says("show secret/myapp-secrets")
 

@@ -1,0 +1,105 @@
+"""The rights that `steersman rbac` prints suffice for alerts and checks, and `doctor` misses none of them."""
+
+from dataclasses import replace
+from datetime import timedelta
+from pathlib import Path
+
+import pytest
+from rigs.apiserver import eventually
+from rigs.forbidden_requests import find_unexpected
+from rigs.watched_clusters import ALICE, Watched, watched
+from rigs.whole_bot import deployment, small_world, whole_bot
+
+import commands
+from bot.cli.demo_policy import give
+from bot.core.alerts.settings import Route, put
+from bot.core.cluster import Right
+from bot.core.command import Registry
+from bot.core.plan import Place
+from bot.core.policy.rules import Grant, Role
+from bot.demo import admission
+from bot.demo.clusters import DemoClusters
+from bot.demo.policy import demo_policy
+from bot.rbac.gaps import Gap, find_gaps
+from bot.rbac.manifests import manifests
+
+REGISTRY = Registry.of(commands)
+ROLES = "clusterroles.rbac.authorization.k8s.io"
+
+
+def take_get_of_workloads(world: DemoClusters) -> None:
+    """Leave the observer as an earlier version printed it."""
+    store = world.clusters["dev"].store
+    role = store.get(ROLES, "", "steersman:observer")
+    rules = [{**rule, "verbs": ["list"]} if rule["apiGroups"] == ["apps"] else rule for rule in role["rules"]]
+    store.update(ROLES, {**role, "rules": rules})
+
+
+async def alert_on_crash(world: DemoClusters, seen: Watched, *, declared: bool) -> None:
+    route = Route("r1", Place("dev", "shop"), ALICE, seen.clock.now(), "ops", declared=declared)
+    await seen.store.alerts.apply(put(route), "subscribe")
+    await seen.look()
+    store, app = world.clusters["dev"].store, deployment("web", 1)
+    app["spec"]["template"]["spec"]["containers"][0]["image"] = "web:v-crash"
+    admission.create(store, "deployments.apps", app)
+
+    def has_crashed() -> bool:
+        states = [state for pod in store.list("pods", "shop") for state in pod["status"].get("containerStatuses", ())]
+        return any(state["restartCount"] >= 3 and "waiting" in state["state"] for state in states)
+
+    await eventually(has_crashed)
+    await seen.look(timedelta(minutes=3))
+
+
+@pytest.mark.parametrize("declared", [True, False], ids=["observer", "person"])
+async def test_a_crash_alert_has_its_cause_and_logs(tmp_path: Path, declared: bool) -> None:
+    async with small_world() as world, watched(world, tmp_path) as seen:
+        role = Role("oncall", ("digest", "alerts here"), reads=False)
+        grant = Grant(("alice",), "oncall", namespaces=("shop",))
+        seen.people.adopt(replace(seen.people.policy, roles=(role,), grants=(grant,)))
+        give(world, seen.people.policy, REGISTRY)
+
+        await alert_on_crash(world, seen, declared=declared)
+
+        assert "its last exit code is 1." in seen.thread("details")
+        assert "Connection refused" in seen.thread("details")
+
+
+@pytest.mark.forbidden("get deployments")
+async def test_a_crash_alert_still_comes_with_the_earlier_rights(tmp_path: Path) -> None:
+    async with small_world() as world, watched(world, tmp_path) as seen:
+        take_get_of_workloads(world)
+
+        await alert_on_crash(world, seen, declared=True)
+
+        assert "deploy/web: container crashes." in seen.texts()[0]
+        assert "Events" in seen.thread("details")
+
+
+async def test_the_doctor_misses_what_the_observer_needs_for_a_cause(tmp_path: Path) -> None:
+    async with small_world() as world, watched(world, tmp_path) as seen:
+        take_get_of_workloads(world)
+
+        gaps = await find_gaps(seen.observer.clusters, "dev", manifests(demo_policy(), REGISTRY, "dev"))
+
+    rights = tuple((Right("get", "apps", kind), "") for kind in ("daemonsets", "deployments", "statefulsets"))
+    assert gaps == (Gap("observer", "", rights),)
+
+
+@pytest.mark.forbidden("list clusterroles", "list clusterrolebindings")
+async def test_a_role_of_one_namespace_reads_all_but_the_clusters_own_roles() -> None:
+    policy = replace(demo_policy(), grants=(Grant(("alice",), "viewer", namespaces=("shop",)),))
+    async with small_world("web") as world, whole_bot(world, policy=policy) as whole:
+        give(world, policy, REGISTRY)
+
+        for line in ("digest", "app web", "show web", "changes", "pods", "events", "top", "versions", "check"):
+            assert "refused" not in (await whole.bot.says(line)).text, line
+
+
+def test_a_403_is_unexpected_unless_the_test_names_its_right() -> None:
+    logs = 'User "a" cannot get resource "pods/log" in API group "" in the namespace "shop"'
+    refusals = [f'pods "web" is forbidden: {logs}', 'pods "web" is forbidden: exceeded quota: small']
+
+    assert find_unexpected(refusals, []) == [logs]
+    assert find_unexpected(refusals, ["get pods", "list *"]) == [logs]
+    assert find_unexpected(refusals, ["get pods/log"]) == []
