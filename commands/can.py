@@ -10,7 +10,7 @@ from bot.core.errors import NotFound
 from bot.core.locks import HoldKind
 from bot.core.plan import Place
 from bot.core.reply import Note, Part, Reply, Table, Tone
-from bot.core.rights import changes_cluster, for_whom, named_needs, refused, writes_to_cluster
+from bot.core.rights import for_whom, list_guard_reads, named_needs, refused, writes_to_cluster
 from bot.core.rollouts.lock_notes import describe_locks, list_active_locks
 from bot.core.text.suggest import did_you_mean, nearest
 
@@ -48,7 +48,7 @@ async def can(ctx: Context, args: CanArgs) -> Reply:
 
 async def _add_locks(ctx: Context, reply: Reply, command: Command, word: str) -> Reply:
     """Name what stops a permitted change now. `word` follows the command in the question, and may be an app."""
-    place = Place(ctx.place.cluster, "") if changes_cluster(command) else ctx.place
+    place = ctx.place if list_guard_reads(command) else Place(ctx.place.cluster, "")  # a cordon concerns no app
     holds = await list_active_locks(ctx, place)
     holds = [hold for hold in holds if hold.kind is HoldKind.FREEZE or hold.owner.id != ctx.actor.id]
     notes = describe_locks(ctx, holds)

@@ -2,6 +2,7 @@
 
 from dataclasses import replace
 
+from rigs.asked_rights import right_of
 from rigs.whole_bot import budget, config_map, deployment, small_world, whole_bot
 
 import commands
@@ -129,6 +130,32 @@ async def test_a_run_of_an_apps_cron_job_and_what_it_reads_meet_the_apps_gate():
         await whole.bot.applies(config_map("report", a="1"))
 
     assert whole.ledger.states == [State.PENDING] * 3
+
+
+async def test_finding_the_effects_of_a_deploy_asks_the_cluster_nothing():
+    async with small_world("myapp", replicas=1) as world, whole_bot(world, policy=guard(MYAPP)) as whole:
+        audit = world.clusters["dev"].audit
+        audit.clear()
+
+        await whole.bot.says("deploy myapp v2")
+
+        asked = [str(right_of(entry)) for entry in audit]
+    assert whole.ledger.states == [State.PENDING]
+    assert (asked.count("list deployments.apps"), asked.count("list cronjobs.batch")) == (1, 0)
+
+
+async def test_a_drain_meets_the_freeze_of_a_namespace_whose_pods_it_would_evict():
+    async with small_world("myapp", replicas=1) as world, whole_bot(world, policy=guard()) as whole:
+        [pod] = world.clusters["dev"].store.list("pods", "shop")
+        line = f"drain {pod['spec']['nodeName']} --dry-run"
+
+        await whole.bot.says("freeze in data --for 1h --reason backup", by="bob")
+        free = await whole.bot.says(line)
+        await whole.bot.says("freeze in shop --for 1h --reason sale", by="bob")
+        stopped = await whole.bot.says(line)
+
+    assert "[Run it]" in free.text
+    assert "dev/shop is frozen by @bob" in stopped.text
 
 
 async def test_a_claim_of_a_stateful_set_and_its_pods_meet_its_lock(world):
@@ -260,9 +287,9 @@ async def test_can_who_can_and_the_card_of_an_app_name_what_stops_a_change():
 
         for line in ("can deploy to prod", "can in prod", "who-can deploy to prod", "myapp in prod"):
             assert "prod is frozen by @bob" in (await bot.says(line)).text, line
-        for line in ("can deploy", "can deploy myapp", "who-can scale myapp", "myapp"):
+        for line in ("can deploy", "can deploy myapp", "can drain", "who-can scale myapp", "myapp"):
             assert "myapp in dev/shop is locked by @bob" in (await bot.says(line)).text, line
-        for line in ("can logs in prod", "can unfreeze in prod", "who-can scale mailer in dev", "mailer"):
+        for line in ("can logs in prod", "can cordon", "can unfreeze in prod", "who-can scale mailer in dev", "mailer"):
             assert "by @bob" not in (await bot.says(line)).text, line
         headlines = [(await bot.says(f"can deploy {words}")).reply.headline for words in ("to prod", "myapp", "mailer")]
 

@@ -143,8 +143,9 @@ def _merge_effects(effects: Iterable[Effect]) -> tuple[Effect, ...]:
 
 
 def _name_others(plan: Plan, concerned: Mapping[str, Sequence[Json]]) -> tuple[Note, ...]:
-    """Name the workloads that a plan concerns, unless it writes to them or one of its notes names them."""
-    written = {(step.target.namespace, step.target.kind, step.target.name) for step in plan.steps}
+    """Name the workloads that a plan concerns, unless it is about them or one of its notes names them."""
+    targets = (*(step.target for step in plan.steps), *plan.concerns)
+    written = {(ref.namespace, ref.kind, ref.name) for ref in targets}
     said = {word.strip(".,:;`") for note in plan.notes for word in note.text.split()}
     others = {
         f"{label} in {namespace}" if len(concerned) > 1 else label

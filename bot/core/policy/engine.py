@@ -317,7 +317,8 @@ class Policy:
         reason = f"You may not {f'`{command.name}`' if may_see else 'see anything'} in {place}."
         if place.namespace == "*" and self.grants_of(actor.id, Place(place.cluster, ""), command):
             reason = f"You may not `{command.name}` all of {place.cluster}, but only where your role is."
-            return Deny(reason, "Name a namespace: `in shop`.")
+            others = f" For all of it, ask {some(holders)}." if holders else ""
+            return Deny(reason, f"Name a namespace: `in shop`.{others}")
         if not holders:
             return Deny(reason, "Nobody in the policy may; its owner can change that.")
         return Deny(reason, f"The role {_or(helpful)} may: ask {some(holders)}.")
