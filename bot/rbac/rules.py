@@ -10,7 +10,7 @@ from bot.core.health.reading import SEEN
 from bot.core.json_values import Json
 from bot.core.policy.engine import Policy
 from bot.core.policy.rules import Role
-from bot.core.rights import ANY_KIND, PODS, READING, REVISIONS, of_no_namespace
+from bot.core.rights import ANY_KIND, PODS, READING, REVISIONS, list_guard_reads, of_no_namespace
 from bot.core.workload import Kind
 from bot.rbac.kinds import IN_NAMESPACES, OF_CLUSTERS
 
@@ -30,6 +30,7 @@ def rights_of(role: Role, policy: Policy, registry: Registry, namespaces: Collec
     patterns = any("*" in pattern for pattern in namespaces)  # RBAC has no patterns, so the role is cluster-wide
     covered = [command for command in registry if role.covers(command)]
     rights = {right for command in covered for right in command.needs if right not in ANY_KIND}
+    rights |= {right for command in covered for right in list_guard_reads(command)}
     if any(right in ANY_KIND for command in covered for right in command.needs):
         rights |= set(_shown(IN_NAMESPACES)) | {verb(kind) for kind in policy.kinds for verb in (get, list_)}
         rights |= set(_shown(OF_CLUSTERS)) if patterns else set()

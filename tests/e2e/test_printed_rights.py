@@ -96,6 +96,15 @@ async def test_a_role_of_one_namespace_reads_all_but_the_clusters_own_roles() ->
             assert "refused" not in (await whole.bot.says(line)).text, line
 
 
+async def test_a_role_of_one_change_may_read_what_its_gates_and_locks_need() -> None:
+    grant = Grant(("alice",), "scaler", namespaces=("shop",))
+    policy = replace(demo_policy(), roles=(Role("scaler", ("scale",), reads=False),), grants=(grant,), gates=())
+    async with small_world("web") as world, whole_bot(world, policy=policy) as whole:
+        give(world, policy, REGISTRY)
+
+        assert "web has 2 replicas" in (await whole.bot.says("scale web 2")).text
+
+
 def test_a_403_is_unexpected_unless_the_test_names_its_right() -> None:
     logs = 'User "a" cannot get resource "pods/log" in API group "" in the namespace "shop"'
     refusals = [f'pods "web" is forbidden: {logs}', 'pods "web" is forbidden: exceeded quota: small']

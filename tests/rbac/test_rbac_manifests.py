@@ -57,10 +57,11 @@ def test_a_role_of_one_namespace_is_a_role_there_and_what_stands_nowhere_is_only
     assert ("ClusterRole", "", "steersman:shipper") not in objects
     assert rules(objects, "Role", "shop", "steersman:shipper") == [
         {"apiGroups": [""], "resources": ["pods/log"], "verbs": ["get"]},
-        {"apiGroups": [""], "resources": ["events", "pods"], "verbs": ["list"]},
+        {"apiGroups": [""], "resources": ["events", "pods", "services"], "verbs": ["list"]},
         {"apiGroups": ["apps"], "resources": ["daemonsets", "deployments", "statefulsets"]}
         | {"verbs": ["get", "list", "patch", "watch"]},
         {"apiGroups": ["apps"], "resources": ["controllerrevisions", "replicasets"], "verbs": ["list"]},
+        {"apiGroups": ["batch"], "resources": ["cronjobs"], "verbs": ["list"]},
     ]
     assert rules(objects, "ClusterRole", "", "steersman:shipper:cluster") == [
         {"apiGroups": [""], "resources": ["namespaces"], "verbs": ["list"]}
