@@ -1,0 +1,61 @@
+"""What another tool changed. managedFields name all that a tool manages; only the revisions tell what it changed."""
+
+from collections.abc import Sequence
+from datetime import timedelta
+from typing import Final
+
+from bot.core.cluster import Reader
+from bot.core.json_values import split_path
+from bot.core.objects.diff import changes
+from bot.core.objects.lookup import PermittedReads
+from bot.core.objects.managed_fields import FieldsEdit, describe_fields
+from bot.core.objects.revisions import template
+from bot.core.workload import Kind, Revision
+
+_CONTROLLER_DELAY: Final = timedelta(seconds=10)
+_REUSED: Final = "deployment.kubernetes.io/revision-history"
+
+
+def describe_edit(edit: FieldsEdit, kind: Kind = Kind.DEPLOYMENT, revisions: Sequence[Revision] = ()) -> str:
+    """Name the fields that a write changed; where that is not known, say that these are the fields its tool manages."""
+    if _has_one_field(edit):
+        return describe_fields(edit.fields)
+    made = [(revision, paths) for revision in revisions if (paths := _list_changed(edit, kind, revision, revisions))]
+    if len(made) == 1:
+        [(revision, paths)] = made
+        return f"changed {describe_fields(paths)} (revision {revision.number})"
+    return f"not known what changed; it manages {describe_fields(edit.fields)}"
+
+
+async def explain_edit(reader: Reader, namespace: str, what: str, edit: FieldsEdit) -> str:
+    """Describe a write to `what` (`deployment/web`), by the revisions if it has any and they may be read."""
+    word, _, name = what.partition("/")
+    kind = next((kind for kind in Kind if kind.kind.lower() == word), None)
+    if kind is None or _has_one_field(edit):
+        return describe_edit(edit)
+    reads = PermittedReads()
+    workloads = await reads.get(reader.workloads.named(kind, namespace, name), ())
+    revisions = await reads.get(reader.workloads.revisions(workloads[0]), ()) if workloads else ()
+    return describe_edit(edit, kind, revisions)
+
+
+def _has_one_field(edit: FieldsEdit) -> bool:
+    return len({describe_fields([path]) for path in edit.fields}) <= 1
+
+
+def _list_changed(edit: FieldsEdit, kind: Kind, revision: Revision, revisions: Sequence[Revision]) -> list[str]:
+    """Return the paths in which a revision differs from the one before, if this write made it; else none."""
+    if edit.at is None or not edit.at <= revision.created <= edit.at + _CONTROLLER_DELAY:
+        return []
+    before = next((other for other in revisions if other.number == revision.number - 1), None)
+    # A rollback gives an old revision a new number: then its neighbour is not the one that it replaced at first.
+    if before is None or before.created > revision.created or _REUSED in revision.annotations:
+        return []
+    old, new = ({"spec": {"template": template(kind, side)}} for side in (before, revision))
+    paths = [change.path for change in changes(old, new)]
+    return paths if any(_share_branch(path, field) for path in paths for field in edit.fields) else []
+
+
+def _share_branch(first: str, second: str) -> bool:
+    """Tell whether two paths are the same, or one lies inside the other."""
+    return all(left == right for left, right in zip(split_path(first), split_path(second), strict=False))
