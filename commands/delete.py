@@ -7,12 +7,11 @@ from typing import Final
 
 from bot.core.args import AppRef, ChangeArgs
 from bot.core.command import Context, action, delete_, get, list_
-from bot.core.config_maps.uses import config_maps_of
 from bot.core.errors import Ambiguous, Choice, NotFound, Refused
 from bot.core.json_values import Json, items, number, pick, text
 from bot.core.listing import counted, spoken
 from bot.core.objects.claims import CLAIMS, pods_holding
-from bot.core.objects.dependents import Neighbour, describe_data, find_dependents, list_neighbours
+from bot.core.objects.dependents import Neighbour, describe_data, find_dependents, find_users, list_neighbours
 from bot.core.objects.jobs import JOBS
 from bot.core.objects.lookup import PermittedReads, not_found
 from bot.core.parsing.object_args import ObjectArgs
@@ -67,6 +66,7 @@ async def delete(ctx: Context, args: DeleteArgs) -> Plan | Reply:
     claims = [dependent for dependent in dependents if dependent.ref.kind == CLAIMS.kind]
     takes_claims = text(manifest, _RETENTION) == "Delete"
     notes = [*await _describe_effects(ctx, ref, manifest, reads), *_describe_dependents(ref, dependents)]
+    notes += _describe_users(ref, [user for user in find_users(ref, manifest, neighbours) if user not in dependents])
     if claims:
         data = await describe_data(ctx.reader, [claim.volume for claim in claims])
         notes.append(Note(f"Its volume claims are deleted with it: {_join_names(claims)}. {data}", Tone.WARN))
@@ -126,8 +126,6 @@ async def _describe_effects(ctx: Context, ref: ObjectRef, manifest: Json, reads:
             scratch = any("emptyDir" in volume for volume in items(manifest, "spec.volumes"))
             lost = (Note("Data in its emptyDir volumes is deleted."),) if scratch else ()
             return await _describe_replacement(ctx, manifest, reads), *lost
-        case "ConfigMap":
-            return await _config_map(ctx, ref)
         case "PersistentVolumeClaim":
             users = await reads.get(pods_holding(ctx.reader, ref.namespace, ref.name), {})
             used = (
@@ -173,6 +171,26 @@ def _describe_dependents(ref: ObjectRef, dependents: Sequence[Neighbour]) -> tup
     return (Note(f"Deleted with it: {_join_names(others)}.", Tone.WARN),) if others else ()
 
 
+def _describe_users(ref: ObjectRef, users: Sequence[Neighbour]) -> tuple[Note, ...]:
+    """Name the objects that stay and need the deleted one."""
+    if not users:
+        return ()
+    names, ending = (
+        listed(shortened([change_warnings.label_object(user.ref) for user in users])),
+        "s" * (len(users) == 1),
+    )
+    match ref.kind:
+        case "ConfigMap":
+            warning = f"{names} read{ending} it: new pods may not start."
+        case "PersistentVolumeClaim":
+            warning = f"{names} mount{ending} it: new pods cannot start without it."
+        case "Service":
+            warning = f"{names} send{ending} requests to it: they will fail."
+        case _:
+            warning = f"{names} stay{ending}, and still point{ending} to it or its pods."
+    return (Note(warning, Tone.WARN),)
+
+
 def _find_template_claims(manifest: Json, neighbours: Sequence[Neighbour]) -> list[Neighbour]:
     """Return the claims that a StatefulSet made from its templates: they are named `template-set-ordinal`."""
     templates = items(manifest, "spec.volumeClaimTemplates")
@@ -189,13 +207,3 @@ def _join_names(objects: Sequence[Neighbour]) -> str:
 def _find_controller(manifest: Json) -> Json:
     """Return the reference to the controller that made an object; empty for none."""
     return next((owner for owner in items(manifest, "metadata.ownerReferences") if owner.get("controller") is True), {})
-
-
-async def _config_map(ctx: Context, ref: ObjectRef) -> tuple[Note, ...]:
-    workloads = await ctx.reader.workloads.list(ref.namespace)
-    readers = [workload.label for workload in workloads if ref.name in config_maps_of(workload)]
-    if not readers:
-        return ()
-    return (
-        Note(f"{listed(readers)} {'reads' if len(readers) == 1 else 'read'} it: new pods may not start.", Tone.WARN),
-    )

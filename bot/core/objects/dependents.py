@@ -6,19 +6,25 @@ from dataclasses import dataclass
 from functools import partial
 
 from bot.core.cluster import Reader, ServedKind
-from bot.core.json_values import Json, items, text
+from bot.core.json_values import Json, items, mapping, text
 from bot.core.objects.lookup import PermittedReads
+from bot.core.objects.references import list_references
 from bot.core.plan import ObjectRef
 
 
 @dataclass(frozen=True, slots=True)
 class Neighbour:
-    """An object in the namespace of one that is deleted. `owners` are uids; `volume` is that of a bound claim."""
+    """An object in the namespace of one that is deleted. `owners` are uids; `volume` is that of a bound claim.
+
+    `needs` are the kinds and names of the objects that it refers to; `selector` is that of a Service.
+    """
 
     ref: ObjectRef
     uid: str
     owners: frozenset[str]
     volume: str
+    needs: frozenset[tuple[str, str]]
+    selector: Json
 
 
 async def list_neighbours(
@@ -29,7 +35,9 @@ async def list_neighbours(
     def read_neighbour(kind: ServedKind, manifest: Json) -> Neighbour:
         ref = kind.ref(reader.cluster, namespace, text(manifest, "metadata.name"))
         owners = frozenset(text(owner, "uid") for owner in items(manifest, "metadata.ownerReferences"))
-        return Neighbour(ref, text(manifest, "metadata.uid"), owners, text(manifest, "spec.volumeName"))
+        uid, volume = text(manifest, "metadata.uid"), text(manifest, "spec.volumeName")
+        selector = mapping(manifest, "spec.selector") if kind.kind == "Service" else {}
+        return Neighbour(ref, uid, owners, volume, list_references(kind.kind, manifest), selector)
 
     lists = await asyncio.gather(
         *(reads.get(reader.objects.each(kind, namespace, partial(read_neighbour, kind)), ()) for kind in kinds)
@@ -43,6 +51,17 @@ def find_dependents(uid: str, neighbours: Sequence[Neighbour]) -> tuple[Neighbou
     while orphans := {item.uid for item in neighbours if item.owners and item.owners <= deleted} - deleted:
         deleted |= orphans
     return tuple(neighbour for neighbour in neighbours if neighbour.uid in deleted - {uid})
+
+
+def find_users(ref: ObjectRef, manifest: Json, neighbours: Sequence[Neighbour]) -> tuple[Neighbour, ...]:
+    """Return the objects that refer to this one, and the Services that select the pods of a workload."""
+    labels = mapping(manifest, "spec.template.metadata.labels")
+    return tuple(
+        neighbour
+        for neighbour in neighbours
+        if (ref.kind, ref.name) in neighbour.needs
+        or (neighbour.selector and neighbour.selector.items() <= labels.items())
+    )
 
 
 async def describe_data(reader: Reader, volumes: Sequence[str]) -> str:
