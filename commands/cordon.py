@@ -16,6 +16,7 @@ from bot.core.plan import ClusterWrite, Drain, Followed, ObjectRef, PatchType, P
 from bot.core.reply import Bullets, Button, Buttons, Note, Reply, Style, Tone
 from bot.core.rights import refused
 from bot.core.rollouts.drain_messages import shortened
+from bot.core.rollouts.drain_preview import preview_evictions
 
 _PATH = "spec.unschedulable"
 _EVICT = create("pods/eviction")
@@ -81,6 +82,7 @@ async def uncordon(ctx: Context, args: UncordonArgs) -> Plan:
     "drain",
     risk=Risk.DANGER,
     needs=(*_NEEDS, _EVICT, get("poddisruptionbudgets.policy")),
+    optional=(list_("poddisruptionbudgets.policy"), get("persistentvolumeclaims"), get("persistentvolumes")),
     examples=("drain worker-1", "drain worker-1 --delete-emptydir-data on prod"),
 )
 async def drain(ctx: Context, args: DrainArgs) -> Plan | Reply:
@@ -110,6 +112,7 @@ async def drain(ctx: Context, args: DrainArgs) -> Plan | Reply:
         notes.append(Note("Pods without a controller are evicted too, and do not start again.", Tone.WARN))
     if args.delete_emptydir_data:
         notes.append(Note("Data in emptyDir volumes is deleted.", Tone.WARN))
+    notes += await preview_evictions(ctx.reader, args.node, leaving)
     write = _patch(ref, same(text(node, "metadata.uid"), node), cordoned=True)
     return Plan(f"Drain {args.node}", (write,), Risk.DANGER, (Followed(ref),), (*notes, *alone), drain=wanted)
 
