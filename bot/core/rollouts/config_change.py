@@ -30,7 +30,16 @@ from bot.core.reply import Note, Tone
 from bot.core.rollouts import change_warnings
 from bot.core.rollouts.config_lookup import read_config_maps
 from bot.core.rollouts.config_reach import describe_misses, explain_reaches, read_known_keys
-from bot.core.rollouts.config_readers import in_words, list_readers, missed_keys, restart_write, to_restart, used_by
+from bot.core.rollouts.config_readers import (
+    in_words,
+    list_readers,
+    missed_keys,
+    restart_write,
+    restarts_now,
+    to_restart,
+    used_by,
+    warn_of_deletion,
+)
 from bot.core.workload import Workload
 
 NO_UNDO: Final = Note("There will be no undo: what is replaced looks like a secret and is not stored.", Tone.WARN)
@@ -64,22 +73,28 @@ async def change_config(ctx: Context, texts: Sequence[NewText], summary: str, ef
     reaches = await trace_texts(ctx, workloads, texts)
     readers = list_readers(reaches)
     restarted = to_restart(readers) if restart else []
+    rolling = list(filter(restarts_now, restarted))
     changed = in_words(list(config_maps))
+    doomed = {
+        name: notes for name, found in config_maps.items() if (notes := warn_of_deletion(found.ref, found.manifest))
+    }
+    ending = _describe_ending(ctx, reaches, rolling, changed, effect)
     secret = await asyncio.to_thread(_any_secret, texts)
     missed = missed_keys(list_readers(reaches, declared=True), [text.key for text in texts if text.text is None])
     return Plan(
         summary=summary,
         steps=(*(_write(one, texts) for one in config_maps.values()), *(restart_write(ctx, one) for one in restarted)),
         risk=Risk.DANGER if missed else Risk.CHANGE,
-        follow=tuple(Followed(one.ref) for one in restarted),
+        follow=tuple(Followed(one.ref) for one in rolling),
         notes=(
+            *(note for notes in doomed.values() for note in notes),
             *missed,
             *explain_reaches(ctx, reaches),
             *(used_by(ctx, readers, restarted, list(config_maps)) if readers or not reaches else ()),
-            *(note for one in restarted for note in change_warnings.held(one, ctx.prefix)),
+            *(note for one in rolling for note in change_warnings.held(one, ctx.prefix)),
             *((NO_UNDO,) if secret else ()),
         ),
-        done=_describe_ending(ctx, reaches, restarted, changed, effect),
+        done="; ".join([ending, *(f"{name} is being deleted" for name in doomed)]),
         undo="" if secret else THIS_ACTION,
         former=() if secret else await asyncio.to_thread(_former, texts),
     )

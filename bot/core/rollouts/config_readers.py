@@ -7,7 +7,7 @@ from typing import Final, TypeAlias
 from bot.core.command import Context
 from bot.core.config_maps.reach import Reach
 from bot.core.config_maps.uses import ConfigUse
-from bot.core.json_values import Json, time
+from bot.core.json_values import Json, pick, time, words
 from bot.core.objects.revisions import RESTARTED_AT
 from bot.core.plan import ClusterWrite, ObjectRef, PatchType, Verb, same
 from bot.core.reply import Note, Tone
@@ -29,8 +29,16 @@ def list_readers(reaches: Sequence[Reach], *, declared: bool = False) -> Readers
 
 
 def to_restart(readers: Readers) -> list[Workload]:
-    """Return the workloads that see the change only in new pods, and are not paused."""
-    return [one for one, uses in readers if not one.paused and not all(use.follows for use in uses)]
+    """Return the workloads that see the change only in new pods. A paused one needs the restart too.
+
+    Its resume starts no pod unless the pod template has changed.
+    """
+    return [workload for workload, uses in readers if not all(use.follows for use in uses)]
+
+
+def restarts_now(workload: Workload) -> bool:
+    """Tell whether a restart starts new pods at once, so that there is a rollout to follow."""
+    return not workload.paused and workload.replicas > 0
 
 
 def restart_write(ctx: Context, workload: Workload) -> ClusterWrite:
@@ -53,18 +61,32 @@ def used_by(
 ) -> tuple[Note, ...]:
     """Say for each workload that reads the change when it takes effect there."""
     if not readers:
-        return (Note(f"No Deployment, StatefulSet or DaemonSet reads {in_words(names)}."),)
+        return (
+            Note(
+                f"No Deployment, StatefulSet or DaemonSet reads {in_words(names)}. I did not check Jobs or other pods."
+            ),
+        )
     notes = []
     for workload, uses in readers:
         how = in_words(list(dict.fromkeys(use.how for use in uses)))
         reads = f"{workload.label} reads it as {how}"
-        if workload in restarted:
+        resume = f"`{ctx.prefix} rollout resume {workload.label}`"
+        if not workload.replicas:
+            notes.append(Note(f"{reads}. It runs no pods now; new ones get the change."))
+        elif workload in restarted and workload.paused:
+            notes.append(
+                Note(f"{reads}. It is paused, so it keeps the old values until {resume} restarts it.", Tone.WARN)
+            )
+        elif workload in restarted:
             notes.append(Note(f"{reads} and is restarted."))
         elif all(use.follows for use in uses):
             again = f"If it reads them only when it starts: `{ctx.prefix} restart {workload.label}`."
             notes.append(Note(f"{reads}, which change within about a minute. {again}"))
         elif workload.paused:
-            notes.append(Note(f"{reads}. It is paused, so it keeps the old values until it is resumed.", Tone.WARN))
+            cure = f"{resume}, then `{ctx.prefix} restart {workload.label}`"
+            notes.append(
+                Note(f"{reads}. It is paused, and its running pods keep the old values until {cure}.", Tone.WARN)
+            )
         else:
             later = f"`{ctx.prefix} restart {workload.label}`"
             notes.append(Note(f"{reads}. Its running pods keep the values that they have until {later}.", Tone.WARN))
@@ -81,6 +103,14 @@ def missed_keys(readers: Readers, removed: Sequence[str]) -> tuple[Note, ...]:
             elif any(key in (use.mounted or ()) for use in uses):
                 notes.append(f"{workload.label} mounts `{key}` by subPath: its new pods may not start without it.")
     return tuple(Note(note, Tone.WARN) for note in notes)
+
+
+def warn_of_deletion(ref: ObjectRef, manifest: Json) -> tuple[Note, ...]:
+    """Warn that an object is being deleted: a finalizer keeps it, and the API server still accepts changes."""
+    if not pick(manifest, "metadata.deletionTimestamp"):
+        return ()
+    waits = ", ".join(words(manifest, "metadata.finalizers")) or "its finalizers"
+    return (Note(f"{ref} is being deleted and only waits for {waits}. This change is lost with it.", Tone.WARN),)
 
 
 def in_words(names: Sequence[str]) -> str:
