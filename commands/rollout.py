@@ -15,8 +15,10 @@ from bot.core.reply import Note, Tone
 from bot.core.rights import FIND, FOLLOW
 from bot.core.rollouts import change_warnings
 from bot.core.rollouts.deploy_targets import only
+from bot.core.rollouts.exact_undo import check_unchanged
 from bot.core.rollouts.rollback import no_history, not_paused, restore, wait_until_observed
 from bot.core.rollouts.status import status
+from bot.core.rollouts.undo_args import ExactUndos
 from bot.core.rollouts.undo_target import previous
 from bot.core.rollouts.undo_workloads import current_outcomes, workload_history
 from bot.core.rollouts.version_undo import WayBack, taken_back, version_title
@@ -32,6 +34,7 @@ class RolloutUndoArgs(ChangeArgs, AppArgs):
     to_revision: Annotated[
         int, Opt("--to", help="which revision (`rollout history` lists them); 0 is the one before", metavar="n", ge=0)
     ] = 0
+    exactly: Annotated[ExactUndos, Opt(help="the pod template to leave; Undo sets it", metavar="id")] = ()
 
 
 class RestartArgs(ChangeArgs, AppArgs):
@@ -60,6 +63,7 @@ async def rollout_undo(ctx: Context, args: RolloutUndoArgs) -> Plan:
         return f"rollout undo {app}{wanted} {ctx.at()}"
 
     workload = await wait_until_observed(ctx.reader, only(ctx.app, ctx.app.workloads, line), line(str(args.app)))
+    check_unchanged(str(args.app), args.exactly, [workload], ctx.at())
     history = await workload_history(ctx, workload)
     target = _target(workload, history.revisions, args.to_revision)
     not_paused(workload, f"rollout resume {workload.label} {ctx.at()}")

@@ -14,7 +14,7 @@ from bot.core.plan import Plan, Risk, TakenBack
 from bot.core.reply import Button, Buttons, Reply, Style, Text, Tone
 from bot.core.rights import CHANGE_PODS
 from bot.core.rollouts.app_state import main_container
-from bot.core.rollouts.exact_undo import ExactUndo
+from bot.core.rollouts.exact_undo import ExactUndo, check_unchanged, guard_line, refuse_button
 from bot.core.rollouts.own_change import find_own_change, offer_own_change
 from bot.core.rollouts.recent_changes import WorkloadHistory, is_undo, newest_values
 from bot.core.rollouts.rollback import wait_until_observed
@@ -28,13 +28,13 @@ from bot.core.rollouts.serving import (
     read_serving,
 )
 from bot.core.rollouts.undo_args import UndoArgs
+from bot.core.rollouts.undo_questions import ask_unless_deploy, plan_or_ask
 from bot.core.rollouts.undo_target import UndoTarget
 from bot.core.rollouts.undo_workloads import choose_target, last_moved, workload_history
 from bot.core.rollouts.version_undo import (
     WayBack,
     line_from,
     line_to,
-    plan_way_back,
     to_version,
     undone_already,
     version_title,
@@ -54,13 +54,23 @@ from bot.core.workload import Workload
 async def undo(ctx: Context, args: UndoArgs) -> Plan | Reply:
     """Find out what is to be taken back; the question where that is not clear has a button for each answer."""
     if args.app is None:
-        return await offer_own_change(ctx, here=bool(args.where))
-    again = f"undo {args.app}{' --mine' if args.mine else ''} {ctx.at()}"
+        return await offer_own_change(ctx, here=bool(args.where), deploy=args.deploy)
+    line = f"undo {args.app}{' --mine' if args.mine else ''} {ctx.at()}"
+    again = f"{line} --deploy" if args.deploy else line
     histories = await asyncio.gather(*(_history(ctx, workload, again) for workload in ctx.app.workloads))
     found = await asyncio.gather(*(read_serving(ctx, history) for history in histories))
     serving = {history.workload.uid: pods for history, pods in zip(histories, found, strict=True)}
+    answer = await _choose_undo(ctx, args, histories, serving)
+    check_unchanged(str(args.app), args.exactly, [history.workload for history in histories], ctx.at())
+    return ask_unless_deploy(ctx, answer, line, histories) if args.deploy and isinstance(answer, Plan) else answer
+
+
+async def _choose_undo(
+    ctx: Context, args: UndoArgs, histories: Sequence[WorkloadHistory], serving: ServingByUid
+) -> Plan | Reply:
     app, versions = str(args.app), ignore_restarts(histories, serving)
-    if args.exactly and (exact := _plan_exact(ctx, args, histories, serving)):
+    named = args.to or args.from_version or args.change
+    if args.exactly and not named and (exact := _plan_exact(ctx, args, histories, serving)):
         return exact
     if args.mine and not (own := find_own_change(ctx, app, histories)).takes_back:
         return await _take_back(ctx, args, own, histories, versions)
@@ -74,7 +84,7 @@ async def undo(ctx: Context, args: UndoArgs) -> Plan | Reply:
         moved = _moved(ctx, histories)
         for history in moved:
             _still_runs(ctx, args, [history.workload])
-        return plan_way_back(ctx, app, moved, versions)
+        return plan_or_ask(ctx, app, moved, versions)
     return await _undo_newest(ctx, args, histories, serving)
 
 
@@ -90,7 +100,7 @@ async def _undo_newest(
             restart = Button("Undo only the restart", write_exact_line(ctx, app, moved, serving))
             return await _values(ctx, args, newest, histories, restart, "only the restart")
         check_newest(ctx, moved, histories)
-        return plan_way_back(ctx, app, moved, serving)
+        return plan_or_ask(ctx, app, moved, serving)
     serving = ignore_restarts(histories, serving)
     match newest:
         case ActionRecord() as change:
@@ -100,8 +110,8 @@ async def _undo_newest(
         case None:
             last = _moved(ctx, histories)
             if all(history.rolled_back_by for history in last):
-                return undone_already(ctx, app, last, ago(last[0].since, ctx.now))
-            return plan_way_back(ctx, app, last, serving)
+                return undone_already(ctx, app, last, histories, serving)
+            return plan_or_ask(ctx, app, last, serving)
 
 
 def _restarts_for(change: ActionRecord, unfinished: Sequence[WorkloadHistory], serving: ServingByUid) -> bool:
@@ -116,39 +126,30 @@ def _plan_exact(
     """Plan what a button stored; None if it stored no revision to return to. Raises Refused if it is out of date."""
     app, chosen, narrowed = str(args.app), [], dict(serving)
     undos = [ExactUndo.parse(text) for text in args.exactly]
-    newest = Choice("Undo the newest change", f"undo {app} {ctx.at()}")
+    check_unchanged(app, args.exactly, [history.workload for history in histories], ctx.at())
     for exact in undos:
-        history = next((history for history in histories if history.workload.label == exact.label), None)
-        if history is None:
-            raise _refuse_button(f"{exact.label} is no longer a part of {app}", newest)
+        history = next(history for history in histories if history.workload.label == exact.label)
         workload = history.workload
-        if ExactUndo.of(workload).leaves != exact.leaves:
-            version = version_of(main_container(workload, ctx.app.name).image)
-            raise _refuse_button(f"{exact.label} was changed since, and is set to {version} now", newest)
         chosen.append(history)
         if not exact.to:
             continue
         target = next((revision for revision in history.revisions if revision.name == exact.to), None)
         if target is None or matches(workload, target):
             why = "is back on its revision already" if target else "no longer has the revision to return to"
-            raise _refuse_button(f"{exact.label} {why}", newest)
+            raise refuse_button(f"{exact.label} {why}", app, ctx.at())
         # The button holds only while a typed `undo` could choose the same version.
         good = choose_target(history)
         candidates = serving[workload.uid].revisions or ((good.to,) if isinstance(good, UndoTarget) else ())
         if not any(same_version(workload, target, candidate) for candidate in candidates):
             way = WayBack(history, target)
             anyway = Choice(f"Go back to {version_title(way)}", line_to(ctx, app, [way]))
-            raise _refuse_button(f"{version_title(way)} no longer serves", newest, anyway)
+            raise refuse_button(f"{version_title(way)} no longer serves", app, ctx.at(), anyway)
         if serving[workload.uid].revisions:
             narrowed[workload.uid] = replace(serving[workload.uid], revisions=(target,))
     if not any(exact.to for exact in undos):
         return None
     others = [history for history in histories if history not in chosen]
-    return plan_way_back(ctx, app, add_companions(chosen, histories, narrowed), ignore_restarts(others, narrowed))
-
-
-def _refuse_button(why: str, *choices: Choice) -> Refused:
-    return Refused(f"This button is out of date: {why}.", hint="Nothing was changed.", choices=choices)
+    return plan_or_ask(ctx, app, add_companions(chosen, histories, narrowed), ignore_restarts(others, narrowed))
 
 
 async def _history(ctx: Context, workload: Workload, again: str) -> WorkloadHistory:
@@ -172,7 +173,7 @@ async def _take_back(
             hint="Nothing was changed.",
             choices=[Choice("Undo the newest change", f"undo {args.app} {ctx.at()}")],
         )
-    return plan_way_back(ctx, str(args.app), moved, serving)
+    return plan_or_ask(ctx, str(args.app), moved, serving)
 
 
 async def _from_values(ctx: Context, change: ActionRecord) -> Plan:
@@ -227,10 +228,12 @@ def _to_version(
     """The button for the version, where it can go back."""
     try:
         moved = _moved(ctx, histories)
-        found = plan_way_back(ctx, str(args.app), moved, serving)
+        found = plan_or_ask(ctx, str(args.app), moved, serving)
     except SteersmanError:
         return None
-    line = write_exact_line(ctx, str(args.app), moved, serving) or line_from(ctx, str(args.app), moved)
+    line = write_exact_line(ctx, str(args.app), moved, serving) or guard_line(
+        line_from(ctx, str(args.app), moved), [history.workload for history in moved]
+    )
     return Button(found.summary if isinstance(found, Plan) else "Undo the version", line) if line else None
 
 

@@ -44,6 +44,11 @@ def template(kind: Kind, revision: Revision) -> Json:
     return kept
 
 
+def keeps_history(workload: Workload) -> bool:
+    """Return whether the cluster keeps a revision whose pods are gone."""
+    return pick(workload.manifest, "spec.revisionHistoryLimit") != 0
+
+
 def distinct(workload: Workload, revisions: Sequence[Revision]) -> tuple[tuple[Revision, ...], ...]:
     """Return the revisions by their number, the newest last; those that differ only by a restart are one group."""
     groups: dict[str, list[Revision]] = {}

@@ -210,7 +210,12 @@ class CommandParser:
             return None
         try:
             return self._parsed(command, (*words[:at], Token("--to"), *words[at + 1 :]))
-        except (UsageError, HelpWanted):
+        except UsageError as error:
+            options = self._syntax[command.name].spellings.values()
+            if any(option.field == error.field and "to" in option.excludes for option in options):
+                raise
+            return None
+        except HelpWanted:
             return None
 
     def _guess(self, words: tuple[Token, ...]) -> Parsed:

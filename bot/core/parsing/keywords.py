@@ -19,6 +19,7 @@ from bot.core.parsing.sentence import Sentence, read_sentence
 from bot.core.parsing.vocabulary import (
     ASIDE,
     ASKING,
+    DEPLOYS,
     NEGATIONS,
     NOISE,
     OWN,
@@ -204,6 +205,7 @@ def _filled(
         f"--{name}" for name in _SWITCHES if _stem(name) in map(_stem, said) and name in command.args.model_fields
     ]
     parts += ["--mine"] if "mine" in command.args.model_fields and OWN.intersection(said) else []
+    parts += ["--deploy"] if command.name == "undo" and DEPLOYS.intersection(said) and "version" not in facts else []
     try:
         filled = [Token(part.removesuffix("?").format_map(facts)) for part in dict.fromkeys(parts)]
         parsed = grammar.parse_as(command, [*filled, *options])

@@ -59,6 +59,9 @@ WISHING: Final = _phrases("want, need, make, do, get, all, one, as, over, onto, 
 OWN: Final = _phrases("my, mine")
 """Words that limit an undo to the requester's own change."""
 
+DEPLOYS: Final = _phrases("deploy, deployment, release, upgrade")
+"""Words that limit an undo to a new image."""
+
 ASKING: Final = _phrases("can, could, would, will, should, shall, may, how")
 """A sentence that begins with one of these words asks about a change."""
 

@@ -7,6 +7,7 @@ from functools import cached_property
 from itertools import islice, product
 from typing import Final, TypeAlias
 
+from bot.core.args import KIND_WORDS
 from bot.core.command import Action, Command, Query
 from bot.core.errors import HelpWanted, UsageError
 from bot.core.parsing.cleaning import END, cleaned
@@ -17,7 +18,7 @@ from bot.core.parsing.kubectl_options import with_our_options
 from bot.core.parsing.kubectl_words import translated
 from bot.core.parsing.object_args import ObjectArgs
 from bot.core.parsing.place_words import PREPOSITIONS
-from bot.core.parsing.vocabulary import ASIDE, EARLIER, NOISE, OWN, SYNONYMS, WEAK
+from bot.core.parsing.vocabulary import ASIDE, DEPLOYS, EARLIER, NOISE, OWN, SYNONYMS, WEAK
 from bot.core.parsing.word_meanings import (
     VALUE,
     KnownNames,
@@ -192,6 +193,8 @@ class WordReader:
             loose = tuple(word for word in loose if word.text.lower() not in OWN)
             if not any(VALUE.fullmatch(word.text) for word in (*loose, *options)):  # a version says more than `my`
                 options.append(Token("--mine"))
+        if command.name == "undo" and _names_deploy((*loose, *options), names):
+            options.append(Token("--deploy"))
         emergency = any(word.text.startswith("--break-glass") for word in options)  # never about an app that is assumed
         topic = (names.topic, *names.topic_at) if names.topic and has_app_slot(command) and not emergency else ()
         for chosen in islice(product(*self._meanings(command, loose, names, lenient=lenient)), _MOST_READINGS):
@@ -302,3 +305,14 @@ def _names_only_place(words: Sequence[Token], names: KnownNames) -> bool:
 
 def tokens(line: str) -> tuple[Token, ...]:
     return tuple(map(Token, line.split()))
+
+
+def _names_deploy(words: Sequence[Token], names: KnownNames) -> bool:
+    """Return whether an undo is about a deploy. `deployment web` names an object, and a version says more."""
+    following = (*words[1:], Token(""))
+    return not any(VALUE.fullmatch(word.text) for word in words) and any(
+        word.text.lower() in DEPLOYS
+        and not is_name(word, names)
+        and not (word.text.lower() in KIND_WORDS and is_name(after, names))
+        for word, after in zip(words, following, strict=False)
+    )

@@ -10,7 +10,7 @@ from typing import assert_never
 from bot.core.image import Image, older
 from bot.core.json_values import JsonValue, pick
 from bot.core.objects.diff import changes
-from bot.core.objects.revisions import template
+from bot.core.objects.revisions import keeps_history, template
 from bot.core.plan import FieldChange, ObjectRef
 from bot.core.reply import Note, Tone
 from bot.core.rollouts.tracked_write import is_restart
@@ -67,6 +67,12 @@ def held(workload: Workload, prefix: str) -> tuple[Note, ...]:
     if workload.replicas == 0 and workload.kind is not Kind.DAEMON_SET:
         notes.append(f"{label} is scaled to 0: no pod will start.")
     return tuple(Note(text, Tone.WARN) for text in notes)
+
+
+def warn_of_no_history(workload: Workload) -> tuple[Note, ...]:
+    """Warn before a new version that the cluster will drop the present one."""
+    text = f"{workload.label} has `revisionHistoryLimit: 0`: once this has rolled out, there is no undo."
+    return () if keeps_history(workload) else (Note(text, Tone.WARN),)
 
 
 def deployed(running: str, image: Image) -> tuple[Note, ...]:

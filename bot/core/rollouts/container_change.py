@@ -49,7 +49,7 @@ def change_container(
         steps=(ClusterWrite(workload.ref, Verb.PATCH, body, PatchType.STRATEGIC, expects),),
         risk=Risk.CHANGE,
         follow=(Followed(workload.ref),),
-        notes=(*notes, *change_warnings.held(workload, ctx.prefix)),
+        notes=(*notes, *change_warnings.held(workload, ctx.prefix), *change_warnings.warn_of_no_history(workload)),
         done=done,
         undo=THIS_ACTION,
     )

@@ -104,6 +104,7 @@ def find_blocking_pod(
 
 _CONTAINERS: Final = ("containers", "initContainers")
 _MOST: Final = 3
+_PLURALS: Final = ("args", "resources")
 _NOUNS: Final = {
     "image": "the image",
     "command": "the command",
@@ -156,21 +157,20 @@ def _words(field: str, change: FieldChange) -> str:
     steps = split_path(change.path)
     if field == "env":
         name = next((step[1] for step in steps[steps.index("env") :] if isinstance(step, tuple)), "")
-        noun = f"the variable `{name}`" if name else "the variables"
-        return f"{noun} {_verb(change)}"
+        return f"the variable `{name}` {_verb(change)}" if name else f"the variables {_verb(change, 'were')}"
     below = [step if isinstance(step, str) else step[1] for step in steps[steps.index(field) + 1 :]]
     noun = _NOUNS.get(field, f"`{field}`")
     if below:
         noun = f"{noun} (`{'.'.join(below)}`)"
     if _scalar(change.before) and _scalar(change.after):
         return f"{noun} changed from {_value(change.before)} to {_value(change.after)}"
-    return f"{noun} {_verb(change)}"
+    return f"{noun} {_verb(change, 'were' if field in _PLURALS else 'was')}"
 
 
-def _verb(change: FieldChange) -> str:
+def _verb(change: FieldChange, be: str = "was") -> str:
     if change.before is None:
-        return "was added"
-    return "was removed" if change.after is None else "changed"
+        return f"{be} added"
+    return f"{be} removed" if change.after is None else "changed"
 
 
 def _scalar(value: JsonValue) -> bool:

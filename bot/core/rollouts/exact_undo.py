@@ -4,7 +4,10 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Final, Self
 
+from bot.core.errors import Choice, Refused
+from bot.core.image import version_of
 from bot.core.objects.revisions import runs, version_digest
+from bot.core.rollouts.app_state import main_container
 from bot.core.rollouts.snapshot import RolloutSnapshot
 from bot.core.workload import Revision, Workload
 
@@ -54,3 +57,27 @@ def write_serving_line(app: str, snapshots: Sequence[RolloutSnapshot], at: str) 
     """Return the line of the Undo button under a message that shows these rollouts."""
     undos = [ExactUndo.of(snapshot.workload, find_named_revision(snapshot)) for snapshot in snapshots]
     return write_undo_line(app, undos, at)
+
+
+def guard_line(line: str, workloads: Sequence[Workload]) -> str:
+    """Return an undo line that holds only while these workloads keep their pod templates, restarts aside."""
+    if not line.startswith(("undo ", "rollout undo ")):
+        return line  # `apply --undo` and `config undo` compare the fields themselves
+    return " ".join((line, *(f"--exactly {ExactUndo.of(workload)}" for workload in workloads)))
+
+
+def check_unchanged(app: str, exactly: Sequence[str], workloads: Sequence[Workload], at: str) -> None:
+    """Raise Refused unless each workload still has the pod template that a button has stored."""
+    for exact in map(ExactUndo.parse, exactly):
+        workload = next((workload for workload in workloads if workload.label == exact.label), None)
+        if workload is None:
+            raise refuse_button(f"{exact.label} is no longer a part of {app}", app, at)
+        if ExactUndo.of(workload).leaves != exact.leaves:
+            version = version_of(main_container(workload, app).image)
+            raise refuse_button(f"{exact.label} was changed since, and is set to {version} now", app, at)
+
+
+def refuse_button(why: str, app: str, at: str, *choices: Choice) -> Refused:
+    """Return the answer to a button whose message is out of date."""
+    newest = Choice("Undo the newest change", f"undo {app} {at}")
+    return Refused(f"This button is out of date: {why}.", hint="Nothing was changed.", choices=(newest, *choices))

@@ -9,9 +9,10 @@ from datetime import datetime, timedelta
 from typing import Final
 
 from bot.core.json_values import pick
+from bot.core.objects.revisions import keeps_history
 from bot.core.reply import Button, Buttons, Code, Fields, Note, Part, Progress, Style, Text, Tone
 from bot.core.rollouts.diagnosis import Cause
-from bot.core.rollouts.exact_undo import find_named_revision, write_serving_line
+from bot.core.rollouts.exact_undo import find_named_revision, guard_line, write_serving_line
 from bot.core.rollouts.faults import CLOCK_SKEW
 from bot.core.rollouts.progress import Phase, RolloutProgress, Update
 from bot.core.rollouts.snapshot import RolloutSnapshot
@@ -238,7 +239,7 @@ def _buttons(standings: Sequence[RolloutProgress], phase: Phase) -> tuple[Part, 
         style = Style.PRIMARY if troubled else Style.PLAIN
         own = [standing for standing in standings if _may_undo(standing)]
         serving = _offer_serving(own, at) if troubled else ()
-        found += serving or [Button("Undo", standing.pin.undo, style) for standing in own]
+        found += serving or [Button("Undo", _guard_undo(standing.pin.undo, own), style) for standing in own]
     if phase is not Phase.MOVING and verdicts <= {Verdict.ROLLED_OUT, Verdict.FAILED}:
         found.append(_telling(first, at))
     found += [
@@ -271,7 +272,7 @@ def _offer_serving(standings: Sequence[RolloutProgress], at: str) -> tuple[Butto
         return ()
     write, snapshots = named[0][0], [snapshot for _, snapshot in named]
     command, app, *_ = write.undo.split()
-    made_version = not (write.scales_only or is_restart(write.changes))
+    made_version = _makes_version(write)
     direct = all(find_named_revision(snapshot) == previous(snapshot.revisions) for snapshot in snapshots)
     if command == "apply" and made_version and direct:
         return ()  # it returns to these revisions too, and takes the other objects along
@@ -281,9 +282,31 @@ def _offer_serving(standings: Sequence[RolloutProgress], at: str) -> tuple[Butto
     return (undo,) if made_version and command != "apply" else (undo, Button("Undo only this change", write.undo))
 
 
+def _guard_undo(line: str, standings: Sequence[RolloutProgress]) -> str:
+    """Tie an undo line to the pod templates that its action wrote, so that it takes back no later change."""
+    written = [
+        standing.sight.workload
+        for standing in standings
+        if standing.sight and _makes_version(standing.pin)
+        if standing.sight.workload.generation >= standing.pin.generation
+    ]
+    return guard_line(line, written)
+
+
+def _makes_version(write: TrackedWrite) -> bool:
+    return not (write.scales_only or is_restart(write.changes))
+
+
 def _may_undo(standing: RolloutProgress) -> bool:
-    """A paused Deployment cannot be rolled back before it is resumed (kubectl's rule); its scale can."""
-    return bool(standing.pin.undo) and (standing.pin.scales_only or not _paused(standing))
+    """A paused Deployment cannot be rolled back before it is resumed (kubectl's rule); its scale can.
+
+    Without a history, the revision before is gone once the rollout is complete.
+    """
+    write, snapshot = standing.pin, standing.sight
+    complete = standing.ending is not None and standing.ending.verdict is Verdict.ROLLED_OUT
+    if complete and snapshot and not keeps_history(snapshot.workload) and _makes_version(write):
+        return write.undo.startswith("apply ")  # it stores the former values itself
+    return bool(write.undo) and (write.scales_only or not _paused(standing))
 
 
 def _paused(standing: RolloutProgress) -> bool:

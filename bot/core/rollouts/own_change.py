@@ -18,10 +18,11 @@ _OWN_UNDO: Final = frozenset({"apply", "delete", "secret set", "secret unset"}) 
 _WORKLOAD_KINDS: Final = frozenset(kind.kind for kind in Kind)
 
 
-async def offer_own_change(ctx: Context, *, here: bool) -> Reply:
+async def offer_own_change(ctx: Context, *, here: bool, deploy: bool = False) -> Reply:
     """Name the requester's newest change of any app, with a button that takes it back.
 
-    With `here`, only changes at the place of the request count. Raises Refused if there is none.
+    With `here`, only changes at the place of the request count. `deploy` is passed on to the button.
+    Raises Refused if there is none.
     """
     span = Span(actor=ctx.actor.id, places=(ctx.place,) if here else (), limit=_MOST_RECORDS)
     started = [record.action for record in reversed(await ctx.ledger.records(span)) if record.kind == "STARTED"]
@@ -34,6 +35,7 @@ async def offer_own_change(ctx: Context, *, here: bool) -> Reply:
         if not of_app or change.command in _OWN_UNDO:
             return Reply(headline, Tone.WAIT, (Note("If it can be taken back, its message has an Undo button."),))
         line = f"undo {change.names[0]} --mine --cluster {change.place.cluster} -n {change.place.namespace}"
+        line += " --deploy" if deploy else ""
         return Reply(headline, Tone.WAIT, (Buttons((Button("Undo", line, Style.PRIMARY),)),))
     raise Refused(f"I know of no change of yours{f' in {ctx.place}' if here else ''}.", hint="Nothing was changed.")
 

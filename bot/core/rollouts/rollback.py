@@ -9,7 +9,7 @@ from bot.core.errors import Choice, Refused
 from bot.core.json_values import Json, JsonValue
 from bot.core.objects.revisions import template
 from bot.core.plan import ClusterWrite, PatchType, Verb, same
-from bot.core.rollouts.status import observed
+from bot.core.rollouts.status import observed, status
 from bot.core.workload import Kind, Revision, Workload
 
 _OBSERVED_WITHIN: Final = 5.0
@@ -69,6 +69,7 @@ def not_paused(workload: Workload, resume: str) -> None:
         raise Refused(
             f"{workload.label}: you cannot rollback a paused deployment; resume it first with `rollout resume` "
             "and try again.",
+            hint="" if status(workload).rolled_out else "Resume goes on with the unfinished rollout until you undo it.",
             choices=[Choice("Resume", resume)],
         )
 

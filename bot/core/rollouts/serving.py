@@ -8,6 +8,8 @@ from bot.core.command import Context
 from bot.core.errors import Ambiguous, Choice, Forbidden
 from bot.core.objects.revisions import distinct, matches, runs
 from bot.core.rollouts.app_state import Health, health
+from bot.core.rollouts.diagnosis import find_blocking_pod
+from bot.core.rollouts.faults import Fault
 from bot.core.rollouts.recent_changes import WorkloadHistory
 from bot.core.rollouts.snapshot import examine, pick_serving
 from bot.core.rollouts.status import status
@@ -17,10 +19,15 @@ from bot.core.workload import Revision
 
 @dataclass(frozen=True, slots=True)
 class Serving:
-    """The earlier revisions of a workload that have ready pods, newest first, and whether its rollout is stuck."""
+    """The earlier revisions of a workload that have ready pods, newest first, and whether its rollout is stuck.
+
+    `broken` are the earlier revisions with a broken pod. `blocker` is such a pod that a StatefulSet waits for.
+    """
 
     revisions: tuple[Revision, ...] = ()
     stuck: bool = False
+    broken: tuple[Revision, ...] = ()
+    blocker: Fault | None = None
 
 
 ServingByUid: TypeAlias = Mapping[str, Serving]
@@ -37,7 +44,10 @@ async def read_serving(ctx: Context, history: WorkloadHistory) -> Serving:
     except Forbidden:  # a ReplicaSet counts its ready pods; for the other kinds only the ledger is left
         ready = [revision for revision in history.revisions if revision.ready and not matches(workload, revision)]
         return Serving(pick_serving(workload, ready), failed)
-    return Serving(snapshot.serving_revisions, failed or (snapshot.cause is not None and snapshot.cause.certain))
+    stuck = failed or (snapshot.cause is not None and snapshot.cause.certain)
+    blocking = find_blocking_pod(workload, snapshot.old, (), now=ctx.now)
+    broken = snapshot.find_broken_revisions(ctx.now)
+    return Serving(snapshot.serving_revisions, stuck, broken, blocking.fault if blocking else None)
 
 
 def is_only_restarting(history: WorkloadHistory, serving: ServingByUid) -> bool:

@@ -11,6 +11,7 @@ from typing import Final
 from bot.core.cluster import Reader
 from bot.core.errors import SteersmanError
 from bot.core.fan_out import both
+from bot.core.json_values import pick
 from bot.core.masking import hidden, secrets_in, without
 from bot.core.objects.diff import changes
 from bot.core.objects.log_lines import newest_lines
@@ -18,6 +19,7 @@ from bot.core.objects.lookup import PermittedReads
 from bot.core.objects.revisions import current, distinct, runs, template
 from bot.core.plan import FieldChange
 from bot.core.pod import Event, LogRequest, Pod
+from bot.core.rollouts.container_faults import container_faults
 from bot.core.rollouts.diagnosis import Cause, diagnose, find_blocking_pod
 from bot.core.rollouts.undo_target import title
 from bot.core.workload import Kind, Revision, Workload
@@ -71,6 +73,23 @@ class RolloutSnapshot:
             ready = [pod for pod in ready if not any(_is_of(self.workload, revision, pod) for revision in present)]
         who = name if name and not name.startswith("revision ") else "the previous revision"
         return f"{who} still serves {len(ready)}/{self.workload.replicas}"
+
+    @property
+    def outruns_partition(self) -> bool:
+        """Whether a StatefulSet's partition holds no old pod back, as after an undo: its counters then mislead."""
+        if self.workload.strategy.partition == 0 or not self.new:
+            return False
+        start = pick(self.workload.manifest, "spec.ordinals.start")
+        first = self.workload.strategy.partition + (start if isinstance(start, int) else 0)
+        ordinals = (pod.name.rpartition("-")[2] for pod in self.old)
+        return all(ordinal.isdecimal() and int(ordinal) >= first for ordinal in ordinals)
+
+    def find_broken_revisions(self, now: datetime) -> tuple[Revision, ...]:
+        """Return the earlier revisions that have a pod with a fault."""
+        broken = [pod for pod in self.old if not pod.ready and any(container_faults(self.workload, pod, (), now))]
+        return tuple(
+            revision for revision in self.revisions if any(_is_of(self.workload, revision, pod) for pod in broken)
+        )
 
 
 def pick_serving(workload: Workload, revisions: Sequence[Revision]) -> tuple[Revision, ...]:

@@ -1,6 +1,6 @@
 """The arguments of `undo`."""
 
-from typing import Annotated, Self
+from typing import Annotated, Self, TypeAlias
 
 from pydantic import AfterValidator, model_validator
 
@@ -11,6 +11,9 @@ from bot.core.rollouts.exact_undo import ExactUndo
 
 def _check_exact_undo(text: str) -> str:
     return str(ExactUndo.parse(text))
+
+
+ExactUndos: TypeAlias = tuple[Annotated[str, AfterValidator(_check_exact_undo)], ...]
 
 
 class UndoArgs(ChangeArgs, PlaceArgs):
@@ -25,13 +28,11 @@ class UndoArgs(ChangeArgs, PlaceArgs):
     mine: Annotated[
         bool, Opt(help="only your own newest change; needs no app", excludes=("to", "from_version", "change"))
     ] = False
+    deploy: Annotated[
+        bool, Opt(help="ask first if the change is no deploy", excludes=("to", "from_version", "change"))
+    ] = False
     exactly: Annotated[
-        tuple[Annotated[str, AfterValidator(_check_exact_undo)], ...],
-        Opt(
-            help="the revisions to leave and to return to; Undo sets it",
-            metavar="id",
-            excludes=("to", "from_version", "change", "mine"),
-        ),
+        ExactUndos, Opt(help="the revisions to leave and to return to; Undo sets it", metavar="id", excludes=("mine",))
     ] = ()
 
     @model_validator(mode="after")
@@ -39,4 +40,6 @@ class UndoArgs(ChangeArgs, PlaceArgs):
         # Reported like any missing argument, so that the thread's app or the last one can be filled in.
         if self.app is None and not self.mine:
             raise UsageError("`undo` needs <app>.", field="app")
+        if (self.to or self.from_version or self.change) and any(ExactUndo.parse(text).to for text in self.exactly):
+            raise UsageError("`--exactly` with a revision cannot be combined with `--to`, `--from` or `--change`.")
         return self

@@ -8,7 +8,7 @@ from bot.core.command import Context
 from bot.core.errors import Choice, NotFound, Refused
 from bot.core.image import version_of
 from bot.core.ledger import last_fate
-from bot.core.objects.revisions import distinct, runs
+from bot.core.objects.revisions import distinct, keeps_history, runs
 from bot.core.plan import Followed, Plan, Risk, TakenBack
 from bot.core.reply import Button, Buttons, Note, Reply, Tone
 from bot.core.rollouts import change_warnings
@@ -21,6 +21,7 @@ from bot.core.rollouts.serving import Serving, ServingByUid
 from bot.core.rollouts.status import status
 from bot.core.rollouts.undo_target import NoUndoTarget, UndoTarget, skipped_words, title, words
 from bot.core.rollouts.undo_workloads import choose_target, current_outcomes
+from bot.core.text.durations import ago
 from bot.core.text.suggest import listed
 from bot.core.text.tokenizer import quote
 from bot.core.workload import Container, Revision, Workload
@@ -90,12 +91,18 @@ def to_version(
     ways = [way for way in found if not runs(way.workload, way.to)]
     if not ways:
         return Plan(f"{app} already runs {wanted}", (), Risk.CHANGE)
-    bad = any(way.to not in serving[way.workload.uid].revisions and not _worked(way.history, way.to) for way in ways)
+    bad = any(way.to not in serving[way.workload.uid].revisions and not worked(way.history, way.to) for way in ways)
     notes = (Note(f"{wanted} did not work when it ran last.", Tone.WARN),) if bad else ()
     return _plan(ctx, app, ways, notes, restores=all(_is_last_good(way) for way in ways))
 
 
-def undone_already(ctx: Context, app: str, moved: Sequence[WorkloadHistory], when: str) -> Reply:
+def undone_already(
+    ctx: Context,
+    app: str,
+    moved: Sequence[WorkloadHistory],
+    histories: Sequence[WorkloadHistory],
+    serving: ServingByUid,
+) -> Reply:
     """Ask what is meant where the newest change was an undo: to go further back, or to bring the change back."""
     left = [
         WayBack(history, version[-1])
@@ -110,15 +117,27 @@ def undone_already(ctx: Context, app: str, moved: Sequence[WorkloadHistory], whe
     further = [
         WayBack(history, choice.to) for history in moved if isinstance(choice := choose_target(history), UndoTarget)
     ]
+    further = [way for way in further if way not in left]
+    makers = {maker.takes_back.action for history in moved if (maker := history.maker) and maker.takes_back}
+    rest = [history.workload for history in histories if (maker := history.maker) and maker.id in makers]
+    blockers = [note for history in moved for note in describe_blocker(serving[history.workload.uid])]
+    notes = (*blockers, *(Note(f"{workload.label} still has that change.", Tone.WARN) for workload in rest))
     buttons = (
+        *(Button(f"Undo {workload.label}", f"undo {workload.label} {ctx.at()}") for workload in rest),
         *((Button(f"Go back to {_versions(further)}", line_to(ctx, app, further)),) if further else ()),
         *((Button(f"Bring back {_versions(left)}", line_to(ctx, app, left)),) if left else ()),
     )
     return Reply(
-        f"Already undone by {moved[0].rolled_back_by} {when}: {name} runs {now}.",
+        f"Already undone by {moved[0].rolled_back_by} {ago(moved[0].since, ctx.now)}: "
+        f"{name} {'is set to' if blockers else 'runs'} {now}.",
         Tone.WAIT,
-        (Buttons(tuple(button for button in buttons if button.line)),),
+        (*notes, Buttons(tuple(button for button in buttons if button.line))),
     )
+
+
+def describe_blocker(pods: Serving) -> tuple[Note, ...]:
+    """Name the broken pod that a StatefulSet waits for, and say what to do about it."""
+    return (Note(f"{pods.blocker.sentence} {pods.blocker.hint}", Tone.WARN),) if pods.blocker else ()
 
 
 def taken_back(ways: Sequence[WayBack], *, restores: bool) -> TakenBack:
@@ -235,11 +254,12 @@ def _of_version(history: WorkloadHistory, wanted: str, serving: Sequence[Revisio
         if wanted in (version_of(container.image), container.image)
         and (not only_usual or (usual is not None and container.name == usual.name))
     ]
-    found = numbered or [one for one in named if one in serving or _worked(history, one)] or named
+    found = numbered or [one for one in named if one in serving or worked(history, one)] or named
     return found[0] if found else None
 
 
-def _worked(history: WorkloadHistory, revision: Revision) -> bool:
+def worked(history: WorkloadHistory, revision: Revision) -> bool:
+    """Return whether a revision is not recorded as failed or stuck."""
     fate = last_fate(current_outcomes(history), revision.name)
     return fate is None or fate.fate.good
 
@@ -249,7 +269,7 @@ def _unknown(ctx: Context, app: str, histories: Sequence[WorkloadHistory], wante
         WayBack(history, version[-1])
         for history in histories
         for version in reversed(distinct(history.workload, history.revisions))
-        if not runs(history.workload, version[-1]) and _worked(history, version[-1])
+        if not runs(history.workload, version[-1]) and worked(history, version[-1])
     ]
     choices = {version_title(way): line_to(ctx, app, [way]) for way in ways}
     return NotFound(
@@ -275,6 +295,12 @@ def _why_stay(history: WorkloadHistory, choice: NoUndoTarget) -> str:
 
 def _no_return(ctx: Context, history: WorkloadHistory, choice: NoUndoTarget) -> Refused:
     label = history.workload.label
+    if not choice.bad and not keeps_history(history.workload):
+        return Refused(
+            f"{label} cannot go back: with `revisionHistoryLimit: 0` the cluster keeps no earlier version.",
+            hint=f"Nothing was changed. `deploy {label} <version>` brings one back.",
+            choices=[Choice("Choose a version", f"deploy {label} {ctx.at()}")],
+        )
     return Refused(
         f"{label} cannot go back: {_why_stay(history, choice)}.",
         hint="You can still choose one of them." if choice.bad else "Nothing was changed.",
@@ -293,7 +319,7 @@ def _bring_back(ctx: Context, app: str, ways: Sequence[WayBack]) -> str:
     left = [
         WayBack(way.history, way.history.now[-1]) for way in ways if way.history.now and not runs(way.workload, way.to)
     ]
-    well = all(_worked(way.history, way.to) for way in left)
+    well = all(worked(way.history, way.to) for way in left)
     if len(ways) > 1:
         well = well and all(way.workload.replicas and status(way.workload).rolled_out for way in ways)
     return line_to(ctx, app, left) if left and well else ""

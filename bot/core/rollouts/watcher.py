@@ -140,7 +140,10 @@ class RolloutWatcher:
             uid=pin.uid,
             generation=pin.generation,
             template=pin.template,
-        ) or self._stalled(workload, sight, now)
+        )
+        if ruling is not None and ruling.verdict is Verdict.HELD and sight.outruns_partition:
+            ruling = None
+        ruling = ruling or self._stalled(workload, sight, now)
         if ruling is not None and ruling.verdict is Verdict.SUPERSEDED:
             stuck = self.standing.phase is Phase.STUCK
             verdict = Verdict.REPLACED if stuck else Verdict.SUPERSEDED
