@@ -33,7 +33,15 @@ from bot.core.plan import (
 from bot.core.reply import Note, Reply, Tone
 from bot.core.rights import CHANGE_PODS, FIND
 from bot.core.rollouts.config_reach import explain_reaches
-from bot.core.rollouts.config_readers import list_readers, missed_keys, restart_write, to_restart, used_by
+from bot.core.rollouts.config_readers import (
+    list_readers,
+    missed_keys,
+    restart_write,
+    restarts_now,
+    to_restart,
+    used_by,
+    warn_of_deletion,
+)
 from bot.core.text.suggest import did_you_mean, nearest
 
 _PLACEHOLDER: Final = "e30="
@@ -87,6 +95,7 @@ async def secret_set(ctx: Context, args: SecretSetArgs) -> Plan:
         notes = [Note(f"{ref} is new in {ctx.place}.", Tone.WARN)]
     else:
         write, notes = _patch(ref, secret, args.key, _PLACEHOLDER), _other_writers(secret)
+        notes += warn_of_deletion(ref, secret.manifest)
         if secret.may_have(args.key):
             notes.append(Note(f"This overwrites `{args.key}`. The old value is not kept: Undo asks for it.", Tone.WARN))
             undo = _line(ctx, "set", args)
@@ -135,7 +144,7 @@ async def _with_readers(ctx: Context, args: SecretSetArgs, plan: Plan) -> Plan:
         plan,
         steps=(*plan.steps, *(restart_write(ctx, one) for one in restarted)),
         risk=risk,
-        follow=tuple(Followed(one.ref) for one in restarted),
+        follow=tuple(Followed(one.ref) for one in restarted if restarts_now(one)),
         notes=(*plan.notes, *missed, *explain_reaches(ctx, reaches), *used),
     )
 
