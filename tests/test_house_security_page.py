@@ -27,7 +27,7 @@ def test_every_invariant_of_the_architecture_names_a_test_that_exists() -> None:
     invariants = [line for line in ARCHITECTURE.splitlines() if re.match(r"\| \d+ \| .*`test_", line)]
     named = set(re.findall(r"`(test_\w+)`", ARCHITECTURE))
 
-    assert len(invariants) == 8
+    assert len(invariants) == 12
     assert named - known_tests() == set()
 
 

@@ -237,6 +237,8 @@ class Written:
 
     manifest: Json
     warnings: tuple[str, ...] = ()
+    before: Json | None = None
+    """The object that the write was sent for, where the executor knows it."""
 
 
 class Writer(Protocol):

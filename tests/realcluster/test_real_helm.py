@@ -112,5 +112,45 @@ async def test_kubectl_applies_after_every_kind_of_change(dev, bot, options) -> 
 
     replies = await change_between_runs(dev, bot, space, apply)
 
-    assert not any("owns" in reply for reply in replies)
+    assert "was made by `kubectl apply`: the next apply may revert this" in replies[0]
+    await dev.api.clear(space)
+
+
+async def test_helm_removes_and_replaces_fields_that_the_bot_has_changed(dev, bot, tmp_path) -> None:
+    space = await dev.namespace()
+    release = await find_helm(4, dev.kubeconfig("admin", space), tmp_path)
+    await release.upgrade(make_objects())
+    await read_values(dev, space)
+    for line in ("env set web COLOR=blue", "Undo", "config set web LEVEL=debug"):
+        await change(bot, space, line)
+    config_map, web, *rest = make_objects()
+    source = {"name": "COLOR", "valueFrom": {"configMapKeyRef": {"name": "web", "key": "COLOR"}}}
+    web["spec"]["template"]["spec"]["containers"][0]["env"] = [source]
+
+    await release.upgrade([{**config_map, "data": {"COLOR": "red"}}, web, *rest])
+
+    [container] = (await dev.api.get("deployments.apps", space, "web"))["spec"]["template"]["spec"]["containers"]
+    assert container["env"] == [source]
+    assert (await dev.api.get("configmaps", space, "web"))["data"] == {"COLOR": "red"}
+    await dev.api.clear(space)
+
+
+@pytest.mark.parametrize("major", [4, 3])
+async def test_helm_is_said_to_fail_after_an_undo_brings_back_another_probe(dev, bot, tmp_path, major) -> None:
+    space = await dev.namespace()
+    release = await find_helm(major, dev.kubeconfig("admin", space), tmp_path)
+    for tag, handler in (("v1", "tcpSocket"), ("v2", "httpGet")):
+        objects = make_objects(tag=tag)
+        objects[1]["spec"]["template"]["spec"]["containers"][0]["readinessProbe"] = {handler: {"port": 80}}
+        await release.upgrade(objects)
+        await read_values(dev, space)
+
+    undone = await change(bot, space, "rollout undo web")
+    with pytest.raises(AssertionError, match="more than 1 handler"):
+        await release.upgrade(objects)
+    cured = await change(bot, space, "rollout undo web")
+    await release.upgrade(objects)
+
+    assert "The next run of Helm fails unless its source has `tcpSocket` too, in place of `httpGet`" in undone.text
+    assert "fails" not in cured.text
     await dev.api.clear(space)

@@ -5,7 +5,7 @@ plan was decided from, and sent with the resourceVersion just read.
 """
 
 from collections.abc import Awaitable, Callable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import partial
 from typing import Final, TypeAlias, assert_never
 
@@ -144,12 +144,12 @@ class Executor:
         done: list[Step] = []
         for number, (write, stamp) in enumerate(zip(plan.steps, stamps, strict=True)):
             try:
-                manifest = await self._done(write, identity, stamp, partial(hold, number))
+                written = await self._done(write, identity, stamp, partial(hold, number))
             except (StoreUnavailable, Superseded):
                 raise
             except SteersmanError as error:
                 raise Interrupted(error, tuple(done), unsure=isinstance(error, TimedOut)) from error
-            done.append(await self._release(write, manifest, identity, stamp))
+            done.append(await self._release(write, written, identity, stamp))
         return tuple(done)
 
     async def resume(
@@ -169,24 +169,24 @@ class Executor:
             except SteersmanError as error:
                 unsure = isinstance(error, Unavailable | Overtaken)
                 raise Interrupted(error, tuple(done), unsure=unsure) from error
-            done.append(await self._release(write, manifest or {}, identity, stamp))
+            done.append(await self._release(write, Written(manifest or {}), identity, stamp))
         return tuple(done)
 
-    async def _release(self, write: Change, manifest: Json, identity: Identity, stamp: Stamp) -> Step:
+    async def _release(self, write: Change, written: Written, identity: Identity, stamp: Stamp) -> Step:
         if isinstance(write, StateWrite):
-            return Step(write, manifest)
+            return Step(write, written.manifest)
         writer = RedactingWriter(self._clusters.writer(write.target.cluster, identity))
-        return Step(write, manifest, await release_fields(writer, write, manifest, stamp, self._clock))
+        return Step(write, written.manifest, await release_fields(writer, write, written, stamp, self._clock))
 
     async def _done(
         self, write: Change, identity: Identity, stamp: Stamp, hold: Callable[[str], Awaitable[None]]
-    ) -> Json:
+    ) -> Written:
         match write:
             case ClusterWrite():
-                return (await self._write(write, identity, stamp, hold)).manifest
+                return await self._write(write, identity, stamp, hold)
             case StateWrite():
                 await self._state.write(write, stamp, hold)
-                return {}
+                return Written({})
             case _:
                 assert_never(write)
 
@@ -276,7 +276,8 @@ class Executor:
             before = await read_expected(writer, write)
             await hold(last_action_id(before))
             try:
-                return await writer.send(write, resource_version=resource_version(before), stamp=stamp, dry_run=False)
+                sent = await writer.send(write, resource_version=resource_version(before), stamp=stamp, dry_run=False)
+                return replace(sent, before=before)
             except Stale:
                 # Another write came in between, perhaps only a status: read again, and refuse if our fields changed.
                 conflicts += 1

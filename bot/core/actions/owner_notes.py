@@ -5,16 +5,26 @@ from collections.abc import Iterator, Sequence
 from typing import Final
 
 from bot.core.json_values import Json, items, mapping, pick
-from bot.core.objects.managed_fields import list_appliers
+from bot.core.manifests.guest import KUBECTL_RECORD, read_record
+from bot.core.objects.managed_fields import FORCING, describe_fields, edits, list_appliers
 from bot.core.objects.owners import find_owner
 from bot.core.plan import ClusterWrite, FieldChange, Verb
 from bot.core.reply import Note, Tone
-from bot.core.rollouts.change_warnings import LAST_APPLIED, advise_on_conflict, label_object, warn_of_owner
+from bot.core.rollouts.change_warnings import (
+    advise_on_conflict,
+    label_object,
+    warn_of_owner,
+)
 from bot.core.rollouts.tracked_write import is_restart
+from bot.core.workload import Reverts
 
 # Their owners replace them, and do not restore their fields.
 _DISPOSABLE: Final = frozenset({"Pod", "Node"})
-_SOURCE: Final = re.compile(r"\.env\[name=([^]]+)\]\.(value|valueFrom)$")
+# A field of which its parent may have only one: the source of a variable or volume, the handler of a probe or hook.
+_ALTERNATIVE: Final = re.compile(
+    r"(?P<parent>.*\.(env\[[^]]+\](\.valueFrom)?|volumes\[[^]]+\]))\.\w+"
+    r"|(?P<action>.*\.(\w+Probe|postStart|preStop))\.(exec|httpGet|tcpSocket|grpc|sleep)"
+)
 
 
 def warn_of_next_run(write: ClusterWrite, before: Json, changes: Sequence[FieldChange], manager: str) -> Iterator[Note]:
@@ -24,19 +34,32 @@ def warn_of_next_run(write: ClusterWrite, before: Json, changes: Sequence[FieldC
         return
     label, appliers = label_object(target), list_appliers(before, manager)
     owner = find_owner(target.api_version, target.kind, mapping(before, "metadata"))
+    tool = owner.tool if owner else next(iter(appliers), "kubectl apply" if pick(before, KUBECTL_RECORD) else "")
     if is_restart(changes):
         if owner:
             yield Note(f"{owner.tool} (`{owner.name}`) owns {label}. It does not revert a restart.")
         return
-    tool = owner.tool if owner else "kubectl apply" if pick(before, LAST_APPLIED) else next(iter(appliers), "")
-    if tool and (cure := _find_obstacle(write, changes)):
-        who = f"{owner.tool} (`{owner.name}`) owns {label}" if owner else f"{label} is managed with {tool}"
-        yield Note(f"{who}: its next run fails unless {cure}.", Tone.WARN)
-    elif owner:
+    if owner:
         yield warn_of_owner(owner, label)
-    if appliers and (write.verb is Verb.APPLY or _contests_secret(write, before)):
-        advice = advise_on_conflict(appliers[0], manager)
-        yield Note(f"I keep the ownership of what I set in {label}. {advice}", Tone.WARN)
+    elif appliers or _departs_from_kubectl(before, changes):
+        yield Note(f"{label} was made by `{tool}`: the next apply may revert this.", Tone.WARN)
+    if tool and write.verb is Verb.PATCH:
+        if obstacle := _find_obstacle(write, before, changes, manager):
+            yield Note(f"The next run of {tool} fails unless {obstacle}.", Tone.WARN)
+        added = [change.path for change in changes if change.before is None and not is_restart([change])]
+        if added and owner and owner.reverts is Reverts.UPGRADE and not obstacle:
+            yield Note(f"An upgrade does not remove what this adds: {describe_fields(added)}.", Tone.WARN)
+    strict = [applier for applier in appliers if applier not in FORCING]
+    if strict and (write.verb is Verb.APPLY or _contests_secret(write, before)):
+        yield Note(
+            f"I keep the ownership of what I set in {label}. {advise_on_conflict(strict[0], manager)}", Tone.WARN
+        )
+
+
+def _departs_from_kubectl(before: Json, changes: Sequence[FieldChange]) -> bool:
+    """Tell whether the manifest of the last client-side `kubectl apply` has another value for a changed field."""
+    applied = read_record(before, KUBECTL_RECORD)
+    return any(pick(applied, change.path) not in (None, change.after) for change in changes)
 
 
 def _contests_secret(write: ClusterWrite, before: Json) -> bool:
@@ -46,15 +69,29 @@ def _contests_secret(write: ClusterWrite, before: Json) -> bool:
     return write.target.kind == "Secret" and any(keys & set(mapping(entry, "fieldsV1.f:data")) for entry in applied)
 
 
-def _find_obstacle(write: ClusterWrite, changes: Sequence[FieldChange]) -> str:
+def _find_obstacle(write: ClusterWrite, before: Json, changes: Sequence[FieldChange], manager: str) -> str:
     """Return what the owner's source needs first, if the API server will refuse its old values after this write."""
-    if write.verb is not Verb.PATCH:
-        return ""
     for change in changes:
         if write.target.kind == "PersistentVolumeClaim" and change.path == "spec.resources.requests.storage":
             return f"its source has the size {change.after} too, because a volume cannot shrink"
-    # A merge adds the owner's `valueFrom` to our `value`, and a variable may have only one of them.
-    sources = [found[1] for change in changes if (found := _SOURCE.search(change.path))]
-    if swapped := next((name for name in sources if sources.count(name) > 1), ""):
-        return f"its source sets {swapped} in the same way, because a variable cannot have both `value` and `valueFrom`"
+    # The owner's next run merges its alternative into ours, and the API server refuses to have both.
+    theirs = [path for edit in edits(before) if edit.manager != manager and edit.wanted for path in edit.fields]
+    for added in _list_added_paths(changes):
+        if not (found := _ALTERNATIVE.fullmatch(added)):
+            continue
+        parent, ours = found["parent"] or found["action"], added.rpartition(".")[2]
+        siblings = {
+            path.removeprefix(f"{parent}.").partition(".")[0] for path in theirs if path.startswith(f"{parent}.")
+        }
+        rivals = [name for name in sorted(siblings - {"name"}) if _ALTERNATIVE.fullmatch(f"{parent}.{name}")]
+        if rivals and ours not in (*rivals, "name"):
+            return f"its source has `{ours}` too, in place of `{rivals[0]}`, for {describe_fields([parent])}"
     return ""
+
+
+def _list_added_paths(changes: Sequence[FieldChange]) -> Iterator[str]:
+    """Yield the new fields, and for a new list item its fields."""
+    for change in changes:
+        if change.before is None:
+            yield change.path
+            yield from (f"{change.path}.{key}" for key in mapping(change.after))

@@ -1,20 +1,21 @@
 """Give up the ownership of fields after a write, so that the next server-side apply of another tool has no conflict.
 
 The API server makes the writer of a field its owner (KEP-555). Helm 4 and `kubectl apply --server-side` stop at a field
-that another manager owns with another value. A field without an owner is overwritten, as with a client-side apply.
+that another manager owns with another value, and remove only fields that they own. So they get back what they had.
 """
 
+from collections.abc import Sequence
 from dataclasses import replace
 from typing import Final
 
 from bot.core.actions.preconditions import CONFLICT_PAUSE, CONFLICT_TRIES, resource_version
 from bot.core.clock import Clock
-from bot.core.cluster import Stamp, Writer
+from bot.core.cluster import Stamp, Writer, Written
 from bot.core.errors import Forbidden, NotFound, Stale, SteersmanError
 from bot.core.json_values import Json, items, mapping, text
 from bot.core.manifests.guest import return_record
 from bot.core.objects.diff import ACTION_ANNOTATION
-from bot.core.objects.managed_fields import list_appliers
+from bot.core.objects.managed_fields import FORCING, list_appliers
 from bot.core.plan import ClusterWrite, ObjectRef, PatchType, Verb, same
 from bot.core.reply import Note, Tone
 from bot.core.rollouts.change_warnings import advise_on_conflict, label_object
@@ -24,16 +25,21 @@ _KEPT: Final = frozenset({"Secret", "Node"})
 _MARK: Final = f"f:{ACTION_ANNOTATION}"
 
 
-async def release_fields(writer: Writer, write: ClusterWrite, written: Json, stamp: Stamp, clock: Clock) -> Note | None:
-    """Release what a patch has made ours; `written` is its answer. If that fails, return a warning."""
+async def release_fields(
+    writer: Writer, write: ClusterWrite, written: Written, stamp: Stamp, clock: Clock
+) -> Note | None:
+    """Release what a patch has made ours; `written` is its answer. If that fails, return a warning.
+
+    Without the object before the patch, as after a crash, the released fields have no owner until the next apply.
+    """
     if write.verb is not Verb.PATCH or write.target.kind in _KEPT:
         return None
-    target, manifest = replace(write.target, subresource=""), written
+    target, manifest = replace(write.target, subresource=""), written.manifest
     try:
         for attempt in range(CONFLICT_TRIES):
             if attempt or write.target.subresource:  # a Scale has no managedFields
                 manifest = await writer.read(target)
-            if await _try_release(writer, target, manifest, stamp):
+            if await _try_release(writer, target, written.before, manifest, stamp):
                 return None
             await clock.sleep(CONFLICT_PAUSE * attempt / CONFLICT_TRIES)
     except NotFound:
@@ -45,10 +51,11 @@ async def release_fields(writer: Writer, write: ClusterWrite, written: Json, sta
     return _warn(target, manifest, writer.manager, "it kept changing")
 
 
-async def _try_release(writer: Writer, target: ObjectRef, manifest: Json, stamp: Stamp) -> bool:
+async def _try_release(writer: Writer, target: ObjectRef, before: Json | None, manifest: Json, stamp: Stamp) -> bool:
     """Return False if the object has changed since it was read, as it does whenever a controller reports its status."""
     entries = items(manifest, "metadata.managedFields")
-    released = return_record(_strip_entries(manifest, writer.manager), manifest)
+    stripped = _strip_entries(manifest, writer.manager)
+    released = return_record(_restore_appliers(stripped, before, writer.manager), manifest)
     if released == entries or not released:  # without any entry, the server invents a manager that owns everything
         return True
     body: Json = {"metadata": {"managedFields": released}}
@@ -77,8 +84,25 @@ def _strip_entries(manifest: Json, manager: str) -> tuple[Json, ...]:
     )
 
 
+def _restore_appliers(entries: Sequence[Json], before: Json | None, manager: str) -> tuple[Json, ...]:
+    """Return the entries with those of other appliers as they were before our patch, unless one has run since."""
+    restored = list(entries)
+    for former in filter(_is_apply, items(before, "metadata.managedFields")):
+        name = text(former, "manager")
+        now = next((entry for entry in restored if _is_apply(entry) and entry.get("manager") == name), None)
+        if now is None and name != manager:
+            restored.append(former)
+        elif now is not None and name != manager and now.get("time") == former.get("time"):
+            restored[restored.index(now)] = former
+    return tuple(restored)
+
+
+def _is_apply(entry: Json) -> bool:
+    return entry.get("operation") == "Apply" and not entry.get("subresource")
+
+
 def _warn(target: ObjectRef, manifest: Json, manager: str, reason: str) -> Note | None:
-    appliers = list_appliers(manifest, manager)
+    appliers = [applier for applier in list_appliers(manifest, manager) if applier not in FORCING]
     if not appliers:
         return None
     kept = f"The change stands, but I could not hand the changed fields of {label_object(target)} back: {reason}."

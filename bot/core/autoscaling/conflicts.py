@@ -6,7 +6,7 @@ from typing import Final
 
 from bot.core.autoscaling.vertical import VerticalAutoscaler
 from bot.core.json_values import Json, items, mapping, number, pick, text
-from bot.core.objects.managed_fields import edits
+from bot.core.objects.managed_fields import FORCING, edits
 from bot.core.reply import Note, Tone
 from bot.core.text.suggest import listed
 from bot.core.workload import Workload
@@ -50,10 +50,14 @@ def fixed_replicas(workload: Workload) -> Iterator[str]:
     if client_side is None and not server_side:
         return
     who = server_side[0].who if server_side else "kubectl apply"
-    yield (
-        f"The manifest of {workload.label} sets a fixed number of replicas, and {who} sets it again each time. "
-        "Remove `replicas` from the manifest."
-    )
+    fixed = f"The manifest of {workload.label} sets a fixed number of replicas"
+    if server_side and who not in FORCING:
+        yield (
+            f"{fixed}. Once the autoscaler has changed it, the next run of {who} stops with a conflict. "
+            "Remove `replicas` from the manifest, or run it with `--force-conflicts`."
+        )
+    else:
+        yield f"{fixed}, and {who} sets it again each time. Remove `replicas` from the manifest."
 
 
 def unmeasurable(workload: Workload, spec: Json) -> Iterator[str]:

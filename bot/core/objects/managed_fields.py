@@ -28,6 +28,8 @@ _TOOLS: Final = (
 )
 CONTROLLERS: Final = frozenset({"kube-controller-manager", "kube-scheduler", "kubelet"})
 """These write status, replicas and bookkeeping: no change that a person made."""
+FORCING: Final = frozenset({"Argo CD", "Flux", "Flux (Helm)"})
+"""These overwrite a field that another manager owns; other appliers stop at it."""
 OURSELVES: Final = "steersman"
 """The field manager of our own writes."""
 _OUR_MARK: Final = f'metadata.annotations."{ACTION_ANNOTATION}"'
