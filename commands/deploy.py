@@ -24,6 +24,7 @@ from bot.core.rollouts.deploy_targets import (
     obvious,
     repository_of,
 )
+from bot.core.rollouts.idle_workloads import describe_success
 from bot.core.rollouts.known_images import find_images_elsewhere
 from bot.core.rollouts.status import status
 from bot.core.rollouts.undo_target import fate_words
@@ -78,7 +79,9 @@ async def deploy(ctx: Context, args: DeployArgs) -> Plan | Reply:
             *dict.fromkeys(note for aim, image in moving for note in _notes(ctx, aim, image)),
             *_left(aims, args),
         ),
-        done=f"{args.app} {version} rolled out",
+        done=describe_success(
+            f"{args.app} {version} rolled out", f"{args.app} is set to {version}", (aim.workload for aim, _ in moving)
+        ),
         undo=f"undo {args.app} --from {quote(_spoken(wanted[0][1], wanted[0][0]))} {ctx.at()}",
     )
 

@@ -16,6 +16,7 @@ from bot.core.rights import FIND, FOLLOW
 from bot.core.rollouts import change_warnings
 from bot.core.rollouts.deploy_targets import only
 from bot.core.rollouts.exact_undo import check_unchanged
+from bot.core.rollouts.idle_workloads import describe_success
 from bot.core.rollouts.rollback import no_history, not_paused, restore, wait_until_observed
 from bot.core.rollouts.status import status
 from bot.core.rollouts.undo_args import ExactUndos
@@ -86,7 +87,7 @@ async def rollout_undo(ctx: Context, args: RolloutUndoArgs) -> Plan:
             *((Note(f"Revision {target.number} did not work when it ran last.", Tone.WARN),) if bad else ()),
             *change_warnings.undone(workload, target, ctx.prefix),
         ),
-        done=f"{args.app} runs {version} again",
+        done=describe_success(f"{args.app} runs {version} again", f"{args.app} is set back to {version}", [workload]),
         undo=f"rollout undo {workload.label} --to {stands.number} {ctx.at()}" if stands else "",
         takes_back=taken_back([way], restores=False),
     )
@@ -121,7 +122,7 @@ async def restart(ctx: Context, args: RestartArgs) -> Plan:
         risk=Risk.CHANGE,
         follow=tuple(Followed(workload.ref) for workload in accepted),
         notes=(*notes, *(note for workload in accepted for note in change_warnings.held(workload, ctx.prefix))),
-        done=f"{args.app} restarted",
+        done=describe_success(f"{args.app} restarted", f"The restart of {args.app} is saved", accepted),
     )
 
 
@@ -168,7 +169,7 @@ async def resume(ctx: Context, args: ResumeArgs) -> Plan:
         risk=Risk.CHANGE,
         follow=tuple(Followed(workload.ref) for workload in accepted),
         notes=(*notes, *(note for workload in accepted for note in change_warnings.owned(workload))),
-        done=f"{args.app} is resumed and rolled out",
+        done=describe_success(f"{args.app} is resumed and rolled out", f"{args.app} is resumed", accepted),
         undo=_unresume(ctx, args, accepted),
     )
 

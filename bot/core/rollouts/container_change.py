@@ -9,6 +9,7 @@ from bot.core.plan import THIS_ACTION, ClusterWrite, Followed, PatchType, Plan, 
 from bot.core.reply import Note
 from bot.core.rollouts import change_warnings
 from bot.core.rollouts.deploy_targets import DeployTarget, obvious, only
+from bot.core.rollouts.idle_workloads import describe_success
 from bot.core.text.suggest import did_you_mean, listed, nearest
 
 
@@ -50,6 +51,6 @@ def change_container(
         risk=Risk.CHANGE,
         follow=(Followed(workload.ref),),
         notes=(*notes, *change_warnings.held(workload, ctx.prefix), *change_warnings.warn_of_no_history(workload)),
-        done=done,
+        done=describe_success(done, f"{workload.name} is changed", [workload]),
         undo=THIS_ACTION,
     )

@@ -15,6 +15,7 @@ from bot.core.rollouts import change_warnings
 from bot.core.rollouts.app_state import main_container
 from bot.core.rollouts.deploy_targets import obvious
 from bot.core.rollouts.exact_undo import ExactUndo, write_undo_line
+from bot.core.rollouts.idle_workloads import describe_success
 from bot.core.rollouts.recent_changes import WorkloadHistory
 from bot.core.rollouts.rollback import no_history, not_paused, restore
 from bot.core.rollouts.serving import Serving, ServingByUid
@@ -180,7 +181,7 @@ def _plan(ctx: Context, app: str, ways: Sequence[WayBack], notes: tuple[Note, ..
         risk=Risk.CHANGE,
         follow=tuple(Followed(way.workload.ref, version_title(way)) for way in ways),
         notes=(*notes, *(note for way in ways for note in change_warnings.undone(way.workload, way.to, ctx.prefix))),
-        done=f"{name} runs {to} again",
+        done=describe_success(f"{name} runs {to} again", f"{name} is set back to {to}", (way.workload for way in ways)),
         undo=_bring_back(ctx, app, ways),
         restores=restores,
         takes_back=taken_back(ways, restores=restores),
