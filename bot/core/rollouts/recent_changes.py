@@ -51,7 +51,7 @@ class WorkloadHistory:
         """Our action that brought the present version; None where another tool did.
 
         An action without a recorded revision outcome counts too: nothing is observed while a workload has no replicas,
-        is paused, or can no longer be followed.
+        is paused, or can no longer be followed. It counts until another tool changes the pod template.
         """
         names = {revision.name for revision in self.now}
         seen = [fate for fate in self.fates if fate.fate is not Fate.HEALTHY_BEFORE]
@@ -59,7 +59,9 @@ class WorkloadHistory:
         # An outcome with a lower number is of an earlier run: another version came in between.
         saw = {fate.action for fate in seen if fate.revision in names and (not fate.number or fate.number > before)}
         ours = [action for action in self.actions if _changes_version(action, self.workload)]
-        silent = {action.id for action in ours} - {fate.action for fate in seen}
+        edited = [edit.at for edit in self._others_versions if edit.at]
+        latest = {action.id for action in ours if all(at <= action.ran for at in edited)}
+        silent = latest - {fate.action for fate in seen}
         brought = [action for action in ours if names and action.id in saw | silent]
         return max(brought, key=lambda action: action.ran, default=None)
 

@@ -1,0 +1,21 @@
+"""A change whose rollout was never observed stops being the newest one when another tool changes the pods."""
+
+from pathlib import Path
+
+from rigs.oracle_kubectl import needs_kubectl
+from rigs.undo_model import Version, set_stage
+
+
+@needs_kubectl
+async def test_undo_of_an_unobserved_change_leaves_a_later_one_of_kubectl_alone(tmp_path: Path) -> None:
+    async with set_stage("deploy", tmp_path) as stage:
+        await stage.whole.bot.says("rollout pause web")
+        await stage.whole.bot.says("deploy web v2")
+        change = stage.whole.ledger.last.id
+        await stage.run_kubectl("rollout resume deploy/web")
+        await stage.run_kubectl("set env deploy/web MODE=hot")
+
+        refused = await stage.say(f"undo web --change {change}")
+
+        assert refused.reply.headline.endswith("web was changed again since.")
+        assert stage.version == Version("v2", "hot")
