@@ -5,11 +5,11 @@ from collections.abc import Iterator, Sequence
 from typing import Final
 
 from bot.core.cluster import Reader, ServedKind
-from bot.core.health.snapshots.namespaces import budget_snapshot
-from bot.core.json_values import Json, items, mapping, pick, text
-from bot.core.listing import PODS, counted
+from bot.core.json_values import Json, items, mapping, number, pick, text
+from bot.core.listing import PODS
 from bot.core.objects.claims import CLAIMS
 from bot.core.objects.dependents import describe_data
+from bot.core.objects.label_selectors import requirements
 from bot.core.objects.lookup import PermittedReads
 from bot.core.objects.node_pods import NodePod
 from bot.core.reply import Note, Tone
@@ -45,24 +45,30 @@ def _describe_blocks(pods: Sequence[Json], budgets: Sequence[Json]) -> Iterator[
         if len(covering) > 1:
             yield f"{name} cannot be evicted: it has several disruption budgets ({names}), and Kubernetes allows one."
         elif covering and _refuses(covering[0], pod):
-            state = budget_snapshot(covering[0])
-            has = f"it needs {counted(state.wanted, 'healthy pod')} and has {state.healthy}"
-            yield f"When requested, the disruption budget {names} blocked {name}: {has}. The drain waits for it."
+            healthy, wanted = _count_healthy(covering[0])
+            counts = f"{healthy} healthy, minimum {wanted}"
+            yield f"When requested, the disruption budget {names} blocked {name} ({counts}). The drain waits for it."
 
 
 def _covers(budget: Json, pod: Json) -> bool:
     if text(budget, "metadata.namespace") != text(pod, "metadata.namespace") or pick(budget, "spec.selector") is None:
         return False
-    return budget_snapshot(budget).selects({key: text(value) for key, value in mapping(pod, "metadata.labels").items()})
+    labels = {key: text(value) for key, value in mapping(pod, "metadata.labels").items()}
+    return all(term.holds(labels) for term in requirements(mapping(budget, "spec.selector")))
+
+
+def _count_healthy(budget: Json) -> tuple[int, int]:
+    """Return how many pods of a budget are healthy, and how many have to be."""
+    return number(budget, "status.currentHealthy"), number(budget, "status.desiredHealthy")
 
 
 def _refuses(budget: Json, pod: Json) -> bool:
-    state = budget_snapshot(budget)
+    healthy, wanted = _count_healthy(budget)
     conditions = {text(condition, "type"): text(condition, "status") for condition in items(pod, "status.conditions")}
     always = text(budget, "spec.unhealthyPodEvictionPolicy") == "AlwaysAllow"
-    if conditions.get("Ready") != "True" and (always or state.healthy >= state.wanted > 0):
+    if conditions.get("Ready") != "True" and (always or healthy >= wanted > 0):
         return False
-    return state.allowed <= 0
+    return number(budget, "status.disruptionsAllowed") <= 0
 
 
 async def _describe_claims(reader: Reader, pods: Sequence[Json]) -> tuple[Note, ...]:

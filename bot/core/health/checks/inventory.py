@@ -6,8 +6,8 @@ from dataclasses import dataclass
 from datetime import datetime
 
 from bot.core.autoscaling.vertical import VerticalAutoscaler, vertical_autoscaler
-from bot.core.health.snapshots.namespaces import Requirement, requirements
 from bot.core.json_values import Json, JsonValue, items, mapping, number, pick, text
+from bot.core.objects.label_selectors import Requirement, requirements
 from bot.core.workload import Workload
 
 

@@ -6,7 +6,8 @@ from fractions import Fraction
 from typing import ClassVar
 
 from bot.core.health.snapshots.objects import ObjectSnapshot, conditions, identity, old_api
-from bot.core.json_values import Json, items, mapping, number, text, words
+from bot.core.json_values import Json, mapping, number, text
+from bot.core.objects.label_selectors import Requirement, requirements
 from bot.core.objects.quantity import quantity
 from bot.core.workload import Condition
 
@@ -35,40 +36,6 @@ class QuotaSnapshot(ObjectSnapshot):
     kind: ClassVar[str] = "ResourceQuota"
 
     allowances: tuple[Allowance, ...]
-
-
-@dataclass(frozen=True, slots=True)
-class Requirement:
-    """A term of a label selector."""
-
-    key: str
-    operator: str
-    values: frozenset[str]
-
-    def holds(self, labels: Mapping[str, str]) -> bool:
-        """Tell whether labels meet it (metav1.LabelSelectorRequirement). An operator that is not known matches none."""
-        match self.operator:
-            case "In":
-                return labels.get(self.key) in self.values
-            case "NotIn":
-                return labels.get(self.key) not in self.values
-            case "Exists":
-                return self.key in labels
-            case "DoesNotExist":
-                return self.key not in labels
-            case _:
-                return False
-
-
-def requirements(selector: Json) -> tuple[Requirement, ...]:
-    """Return the terms of a label selector (metav1.LabelSelector). An empty one has none, and so selects all."""
-    return (
-        *(Requirement(key, "In", frozenset({text(value)})) for key, value in mapping(selector, "matchLabels").items()),
-        *(
-            Requirement(text(item, "key"), text(item, "operator"), frozenset(words(item, "values")))
-            for item in items(selector, "matchExpressions")
-        ),
-    )
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
