@@ -15,11 +15,12 @@ from bot.core.errors import NotFound, UsageError
 from bot.core.json_values import Json, pick, text
 from bot.core.ledger import Record, Span, State
 from bot.core.listing import counted, listing
+from bot.core.objects.edit_summary import describe_edit, explain_edit
 from bot.core.objects.lookup import NOT_EVERYTHING, PermittedReads
-from bot.core.objects.managed_fields import OURSELVES, describe_fields, edits
+from bot.core.objects.managed_fields import OURSELVES, FieldsEdit, edits
 from bot.core.objects.past_deletions import Deletion
 from bot.core.reply import Button, Buttons, Note, Reply, Tone
-from bot.core.rights import FIND
+from bot.core.rights import FIND, REVISIONS
 from bot.core.text.durations import age
 from bot.core.text.suggest import did_you_mean, nearest
 from bot.core.text.time_range import HOW, TimeRange, period
@@ -35,6 +36,7 @@ _KINDS: Final = (
 _OF_CHANNELS: Final = ("alert/", "subscription/")  # these change what is posted, not what runs
 _ENDINGS: Final = frozenset(state.value.upper() for state in State if state.final)
 _DELETE: Final = "delete "
+_MOST_EXPLAINED: Final = 20  # each costs two reads
 _MOST_READ: Final = 10_000
 _CUT: Final = Note(
     f"{NOT_EVERYTHING} Only the newest {_MOST_READ:,} records were read: name a shorter time.", Tone.WARN
@@ -58,11 +60,12 @@ class _Change:
     who: str
     how: str
     namespace: str = ""
+    edit: FieldsEdit | None = None
 
 
 @query(
     "changes",
-    needs=(*FIND, *(list_(kind) for kind in _KINDS if not kind.endswith(".apps")), list_("nodes")),
+    needs=(*FIND, *REVISIONS, *(list_(kind) for kind in _KINDS if not kind.endswith(".apps")), list_("nodes")),
     examples=("changes", "changes 1h", "changes myapp 7d", "changes yesterday on prod -A"),
 )
 async def changes(ctx: Context, args: ChangesArgs) -> Reply:
@@ -86,6 +89,7 @@ async def changes(ctx: Context, args: ChangesArgs) -> Reply:
     told = [*ours, *theirs]
     notes = (*reads.notes, *((_CUT,) if cut else ()))
     told.sort(key=lambda one: one.at, reverse=True)
+    told[:_MOST_EXPLAINED] = await asyncio.gather(*(_explain_change(ctx, change) for change in told[:_MOST_EXPLAINED]))
     about = f" of {app}" if app else ""
     if not told:
         return Reply(
@@ -102,6 +106,13 @@ async def changes(ctx: Context, args: ChangesArgs) -> Reply:
         parts=(*parts, *notes, *why),
         place=str(ctx.place),
     )
+
+
+async def _explain_change(ctx: Context, change: _Change) -> _Change:
+    """Name what another tool changed, where the revisions tell it."""
+    if change.edit is None:
+        return change
+    return replace(change, how=await explain_edit(ctx.reader, change.namespace, change.what, change.edit))
 
 
 def _wanted(words: Sequence[str], now: datetime) -> tuple[TimeRange, AppRef | None]:
@@ -207,7 +218,7 @@ async def _theirs(ctx: Context, word: str, span: TimeRange, reads: PermittedRead
     def read(manifest: Json) -> tuple[_Change, ...]:
         name = f"{kind.kind.lower()}/{pick(manifest, 'metadata.name')}"
         return tuple(
-            _Change(edit.at, name, edit.who, describe_fields(edit.fields), text(manifest, "metadata.namespace"))
+            _Change(edit.at, name, edit.who, describe_edit(edit), text(manifest, "metadata.namespace"), edit)
             for edit in edits(manifest)
             if edit.at and edit.wanted and edit.manager != OURSELVES and _is_within(edit.at, span)
         )

@@ -3,6 +3,7 @@
 import asyncio
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
+from functools import partial
 from typing import Annotated, ClassVar, Final
 
 from bot.core.args import AppArgs, AppRef, Arg
@@ -15,8 +16,9 @@ from bot.core.json_values import text
 from bot.core.ledger import ActionRecord, Span
 from bot.core.listing import counted
 from bot.core.masking import hidden, redact_line
+from bot.core.objects.edit_summary import explain_edit
 from bot.core.objects.lookup import PermittedReads
-from bot.core.objects.managed_fields import CONTROLLERS, OURSELVES, FieldsEdit, describe_fields, edits
+from bot.core.objects.managed_fields import CONTROLLERS, OURSELVES, FieldsEdit, edits
 from bot.core.objects.past_deletions import Deletion, list_deletions
 from bot.core.reply import Button, Buttons, Diff, Note, Part, Reply, Sign, Style, Table, Tone
 from bot.core.rights import FIND, PODS, REVISIONS
@@ -65,6 +67,7 @@ class _Theirs:
 
     workload: Workload
     edit: FieldsEdit
+    what: str
 
     @property
     def labels(self) -> str:
@@ -118,7 +121,9 @@ async def _story(ctx: Context, workload: Workload, deletions: Sequence[Deletion]
     for name in config_maps_of(workload):
         nearby += await ctx.ledger.changes(config_map_ref(ctx.place, name), _MOST_TOLD)
     ours = {action.id: action for action in (*actions, *nearby)}.values()
-    return (*(_Ours((workload,), action) for action in ours), *(_Theirs(workload, edit) for edit in others))
+    explain = partial(explain_edit, ctx.reader, workload.ref.namespace, str(workload.ref))
+    theirs = [_Theirs(workload, edit, await explain(edit)) for edit in others]
+    return (*(_Ours((workload,), action) for action in ours), *theirs)
 
 
 def _merged(told_of: Sequence[_Ours | _Theirs]) -> Sequence[_Ours | _Theirs]:
@@ -226,9 +231,9 @@ def _row(ctx: Context, one: _Ours | _Theirs) -> tuple[str, ...]:
             who = ", ".join(filter(None, (f"@{action.actor.name}", action.approved_by)))
             glass = f"break-glass ({action.break_glass}): " if action.break_glass else ""
             return (age(action.ran, ctx.now), who, f"{ctx.prefix} {said}", hidden(f"{glass}{result}"))
-        case _Theirs(_, edit):
+        case _Theirs(_, edit, what):
             when = age(edit.at, ctx.now) if edit.at else ""
-            return (when, edit.who, edit.how, describe_fields(edit.fields))
+            return (when, edit.who, edit.how, what)
 
 
 def _changed_workload(change: _Ours) -> bool:

@@ -1,0 +1,29 @@
+"""`why` and `changes` name the fields that another tool changed, not all that it manages."""
+
+import pytest
+from rigs.apiserver import eventually
+from rigs.controlplane.api import login
+from rigs.whole_bot import deployment, small_world, whole_bot
+
+from bot.demo.access import MASTERS
+from bot.demo.clusters import ADMIN
+
+
+@pytest.mark.parametrize("line", ["why web", "changes web"])
+async def test_an_upgrade_is_told_by_what_it_changed(line):
+    async with small_world() as world, whole_bot(world) as whole:
+        dev, web = world.clusters["dev"], deployment("web", 1)
+        containers = web["spec"]["template"]["spec"]["containers"]
+        containers.append({"name": "proxy", "image": "proxy:v1"})
+        path = "/apis/apps/v1/namespaces/shop/deployments"
+        async with login(dev.url, dev.ca_pem, dev.token(ADMIN, (MASTERS,))) as api:
+            await api.ask("POST", f"{path}?fieldManager=helm", web)
+            await eventually(lambda: len(dev.store.list("replicasets.apps")) == 1)
+            containers[0]["image"] = "web:v2"
+            await api.ask("PUT", f"{path}/web?fieldManager=helm", web)
+            await eventually(lambda: len(dev.store.list("replicasets.apps")) == 2)
+
+        answer = await whole.bot.says(line)
+
+    assert "changed image of web (revision 2)" in answer.text
+    assert "image of proxy" not in answer.text
