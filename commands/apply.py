@@ -31,7 +31,7 @@ class ApplyArgs(ChangeArgs, PlaceArgs):
             excludes=("draft", "filename", "force_conflicts", "skip_unsupported"),
         ),
     ] = ""
-    only: Annotated[str, Opt(help="with --undo: only this object", metavar="kind/name")] = ""
+    only: Annotated[str, Opt(help="with --undo: only this object", metavar="what")] = ""
     delete: Annotated[bool, Opt(help="with --undo: agree to delete the objects that it created")] = False
 
 

@@ -8,6 +8,7 @@ from bot.core.errors import UsageError
 from bot.core.parsing.command_parser import CommandParser
 from bot.core.parsing.conditions import find_condition, takes_time
 from bot.core.parsing.place_words import PREPOSITIONS
+from bot.core.parsing.usage import parameters
 from bot.core.parsing.word_meanings import KnownNames, has_app_slot, unknown_words
 from bot.core.parsing.word_reader import NamedChange
 from bot.core.text.suggest import listed
@@ -37,6 +38,8 @@ def explain_words(
     app = next((word for word in change.words if word.text.lower().rpartition("/")[2] in names.apps), None)
     if app is None or not has_app_slot(change.command):
         return None
+    if grammar.find(words)[0] is change.command and _lacks_option(change.command, words):
+        return None  # the command's own error names it
     others = [word for word in change.words if word != app]
     unknown = unknown_words(others, names)
     if len(unknown) <= 1 and grammar.find(words)[1] == (app, *others, *change.options):
@@ -49,6 +52,12 @@ def explain_words(
     except UsageError as error:
         return error
     return None
+
+
+def _lacks_option(command: Command, words: Sequence[Token]) -> bool:
+    typed = {word.text.partition("=")[0] for word in words}
+    options = (parameter for parameter in parameters(command.args) if parameter.required and parameter.spellings)
+    return any(typed.isdisjoint(option.spellings) for option in options)
 
 
 def _refuse_words(command: Command, texts: Sequence[str]) -> UsageError:
