@@ -3,6 +3,7 @@
 import asyncio
 from pathlib import Path
 
+import pytest
 from rigs.app_with_secrets import DEEDS, FLOCK, LOOKS, change_password, settle_in
 from rigs.replica_records import Books, books
 from rigs.slack.rig import SlackRig
@@ -12,6 +13,7 @@ from rigs.slack_rates import unhurried
 from rigs.whole_bot import small_world
 
 
+@pytest.mark.forbidden("get secrets", "list secrets")
 async def test_of_all_that_slack_receives_nothing_is_a_secret(slack: SlackRig, tmp_path: Path) -> None:
     with unhurried():
         sent = await all_that_was_sent(slack, tmp_path)
