@@ -109,7 +109,7 @@ async def test_a_deployment_gets_the_old_template_and_annotations_as_kubectl_wri
             same(myapp.uid, myapp.manifest, "spec.template", "spec.paused", "metadata.annotations"),
         ),
     )
-    assert "the next apply may bring back what is undone" in notes(plan)
+    assert "the next apply may revert this" in notes(plan)
 
 
 @pytest.mark.parametrize("kind", [Kind.STATEFUL_SET, Kind.DAEMON_SET])

@@ -143,7 +143,7 @@ async def test_owner_of_a_grown_volume_needs_the_new_size(whole, store) -> None:
     await eventually(is_bound)
     answer = await whole.bot.says("expand data 2Gi --dry-run")
 
-    assert "its next run fails unless its source has the size 2Gi too" in answer.text
+    assert "The next run of Helm fails unless its source has the size 2Gi too" in answer.text
 
 
 async def test_owner_of_a_variable_from_a_source_cannot_merge_a_literal_one(whole, store) -> None:
@@ -154,4 +154,4 @@ async def test_owner_of_a_variable_from_a_source_cannot_merge_a_literal_one(whol
 
     answer = await whole.bot.says("env set web POD=first --dry-run")
 
-    assert "its next run fails unless its source sets POD in the same way" in answer.text
+    assert "fails unless its source has `value` too, in place of `valueFrom`, for env POD" in answer.text

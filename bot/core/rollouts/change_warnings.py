@@ -129,7 +129,7 @@ def undone(workload: Workload, to: Revision, prefix: str) -> tuple[Note, ...]:
         notes.append(f"Only the restart of {workload.label} is taken back, the version stays: {history}.")
     applied = pick(workload.manifest, LAST_APPLIED)
     if isinstance(applied, str) and not _agrees(applied, taken_back):
-        notes.append(f"{workload.label} was made by `kubectl apply`: the next apply may bring back what is undone.")
+        notes.append(f"{workload.label} was made by `kubectl apply`: the next apply may revert this.")
     if (
         workload.kind is Kind.STATEFUL_SET
         and workload.status.ready < workload.replicas
