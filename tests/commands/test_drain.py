@@ -34,7 +34,7 @@ def on_node(whole):
 async def blocked(whole):
     admission.create(store(whole), "poddisruptionbudgets.policy", budget("web", 4))
     answer = await whole.bot.says(f"drain {NODE}", settle=False)
-    await eventually(lambda: "needs 4 healthy pods" in answer.text)
+    await eventually(lambda: "[Stop]" in answer.text and "needs 4 healthy pods" in answer.text)
     return answer
 
 

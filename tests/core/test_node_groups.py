@@ -87,7 +87,7 @@ async def test_why_names_the_groups_where_a_pod_waits_for_a_node(demo, monkeypat
     bot, world = demo
     manifest = {"metadata": {"name": "cluster-autoscaler-status", "namespace": "kube-system"}, "data": {"status": YAML}}
     world.clusters["dev"].store.create("configmaps", manifest)
-    await bot.says("resources mailer cpu=900", settle=False)  # the follow gives a node a minute to appear
+    await bot.says("resources mailer cpu=900000m", settle=False)  # the follow gives a node a minute to appear
     await eventually(lambda: "Unschedulable" in str(world.clusters["dev"].store.list("pods")))
     later = SystemClock().now() + timedelta(minutes=2)
     monkeypatch.setattr(SystemClock, "now", lambda _: later)

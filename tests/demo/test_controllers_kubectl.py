@@ -121,7 +121,7 @@ async def test_a_version_that_cannot_be_pulled_misses_its_deadline_and_is_descri
     said = await kubectl("rollout status deployment/myapp --timeout=20s", code=1)
     assert "exceeded its progress deadline" in said.err
     await until(kubectl, "get pods -l app=myapp", "ImagePullBackOff")
-    described = (await kubectl("describe pods -l app=myapp")).out
+    described = (await kubectl("describe pods -l app=myapp --show-events=true")).out
     assert 'Failed to pull image "myapp:v-bad"' in described
     assert 'Back-off pulling image "myapp:v-bad"' in described
     assert "3 updated | 4 total" not in (await kubectl("describe deployment/myapp")).out

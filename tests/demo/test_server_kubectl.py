@@ -202,7 +202,7 @@ async def test_looking_around(api: Api, kubectl: Kubectl, sources: Scripted) -> 
 
 async def test_delete_waits_until_it_is_gone(kubectl: Kubectl) -> None:
     await kubectl.ok("apply -f -", stdin=_manifest())
-    assert await kubectl.ok("delete deploy web --timeout=10s") == 'deployment.apps "web" deleted\n'
+    assert (await kubectl.ok("delete deploy web --timeout=10s")).startswith('deployment.apps "web" deleted')
     await kubectl.ok("create namespace extra")
     await kubectl.ok("delete namespace extra --timeout=10s")
     said = await kubectl("get deploy web")

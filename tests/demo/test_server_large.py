@@ -36,4 +36,4 @@ async def test_thousands_of_variables_are_patched_applied_and_taken_away(api: Ap
     assert made.code == 201
     assert _env(image.body) == _variables("one")
     assert [variable["name"] for variable in _env(turned.body)] == [variable["name"] for variable in order]
-    assert _env(fewer.body) == [*reversed(_variables("one", 3))]
+    assert _env(fewer.body) == _variables("one", 3), "an apply puts its items in its own order"

@@ -155,3 +155,26 @@ async def test_owner_of_a_variable_from_a_source_cannot_merge_a_literal_one(whol
     answer = await whole.bot.says("env set web POD=first --dry-run")
 
     assert "fails unless its source has `value` too, in place of `valueFrom`, for env POD" in answer.text
+
+
+async def test_owner_is_said_to_fail_after_an_undo_brings_back_the_number_of_a_port(whole, store) -> None:
+    for tag, port in (("v2", 80), ("v3-bad", 8080)):
+        objects = make_objects(tag=tag)
+        objects[1]["spec"]["template"]["spec"]["containers"][0]["ports"] = [{"name": "http", "containerPort": port}]
+        apply(store, *objects)
+
+        async def is_seen() -> bool:
+            web = store.get(DEPLOYMENTS, "shop", "web")
+            return web["status"]["observedGeneration"] == web["metadata"]["generation"]
+
+        await eventually(is_seen)
+
+    answer = await whole.bot.says("rollout undo web --dry-run")
+
+    assert "The next run of Helm fails unless its source has the number 80 for the port `http` too." in answer.text
+
+
+async def test_owner_keeps_what_a_change_adds_and_the_reply_names_it(whole) -> None:
+    answer = await whole.bot.says("config set web NEW=1 --dry-run")
+
+    assert "An upgrade does not remove what this adds: key NEW." in answer.text

@@ -12,7 +12,7 @@ from bot.core.policy.rules import Consent, Gate
 from bot.core.reply import Table
 from bot.demo.policy import demo_policy
 
-GATE = Gate(commands=("deploy",), from_risk=Risk.CHANGE, consent=Consent(("alice", "bob")))
+GATE = Gate(commands=("deploy",), from_risk=Risk.CHANGE, consent=Consent(("alice", "bob"), undo_alone=("bob",)))
 
 
 @pytest.fixture

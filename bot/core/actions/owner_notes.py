@@ -25,6 +25,7 @@ _ALTERNATIVE: Final = re.compile(
     r"(?P<parent>.*\.(env\[[^]]+\](\.valueFrom)?|volumes\[[^]]+\]))\.\w+"
     r"|(?P<action>.*\.(\w+Probe|postStart|preStop))\.(exec|httpGet|tcpSocket|grpc|sleep)"
 )
+_PORT: Final = re.compile(r"(?P<ports>.*\.ports)\[name=(?P<name>[^]]+)\]\.(?P<key>containerPort|port)")
 
 
 def warn_of_next_run(write: ClusterWrite, before: Json, changes: Sequence[FieldChange], manager: str) -> Iterator[Note]:
@@ -76,6 +77,10 @@ def _find_obstacle(write: ClusterWrite, before: Json, changes: Sequence[FieldCha
             return f"its source has the size {change.after} too, because a volume cannot shrink"
     # The owner's next run merges its alternative into ours, and the API server refuses to have both.
     theirs = [path for edit in edits(before) if edit.manager != manager and edit.wanted for path in edit.fields]
+    for change in changes:  # ports are merged by number, and two of them may not have the same name
+        port = _PORT.fullmatch(change.path)
+        if port and any(path.startswith(f"{port['ports']}[{port['key']}={change.before}]") for path in theirs):
+            return f"its source has the number {change.after} for the port `{port['name']}` too"
     for added in _list_added_paths(changes):
         if not (found := _ALTERNATIVE.fullmatch(added)):
             continue

@@ -81,7 +81,10 @@ def select_conflicts(conflicts: Sequence[tuple[str, str]], live: Json, after: Js
         stem = re.split(r"\[(?!name=)", path)[0]  # the server tells ports and mounts apart by other keys than we do
         near = [change for change in changes if _overlap(stem, change.path.replace('"', ""))]
         respelled = not near and ".resources." in path  # the server compares `0.5` with `500m` as texts
-        recorded = manager in recorders and all(_is_recorded(change, previous) for change in near)
+        # An applier gets its fields back after our write, so it also holds what our last apply has set.
+        recorded = (manager in recorders or (record == OUR_RECORD and bool(previous and near))) and all(
+            _is_recorded(change, previous) for change in near
+        )
         if not (respelled or recorded or (manager in recorders and manager == _CLIENT_SIDE)):
             selected.append((path, manager))
     return tuple(selected)

@@ -159,9 +159,13 @@ def _name(path: str) -> str:
         return " ".join((rest[0].rstrip("s"), *rest[1:])) if len(rest) == 2 else " ".join(rest or names)
     if names[:1] == ["status"]:
         return "status"
-    if names[:1] not in (["containers"], ["initContainers"]) or len(names) < 2:
+    if names[:1] == ["data"] and len(names) > 1:
+        return f"key {names[1]}"
+    if names[:1] not in (["containers"], ["initContainers"]):
         return names[0] if names else path
     chosen = [step[1] for step in steps if isinstance(step, tuple)]
+    if len(names) < 2:
+        return f"container {chosen[0]}" if chosen else names[0]
     key = _PLAIN.get(names[1], names[1])
     inner = f" {chosen[1]}" if len(chosen) > 1 else ""
     return f"{key}{inner} of {chosen[0]}" if chosen else key
