@@ -31,6 +31,7 @@ from bot.core.requests.inbox_worker import InboxWorker
 from bot.core.requests.outbox_worker import OutboxWorker, Poster
 from bot.core.requests.pipeline import Pipeline
 from bot.core.requests.rate_limit import RateLimit
+from bot.core.requests.typed_secrets import cut_unjudged
 from bot.digests import ChannelCheck, Digests, no_objection
 from bot.kube.credentials import Source
 from bot.monitor import Monitor
@@ -91,7 +92,7 @@ class Service:
                 return True  # the answer to an unknown form may be one
             if button.form == SECRET_FORM or button.draft is not None:  # a draft is checked while its form is open
                 return button.form == SECRET_FORM
-        return redact_line(request.text) != request.text
+        return cut_unjudged(redact_line(request.text)) != request.text
 
     async def button(self, button_id: str) -> Button:
         """Return the button stored under an id. Raises NotFound, StoreUnavailable."""

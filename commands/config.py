@@ -6,6 +6,7 @@ from typing import Annotated, Final
 from bot.core.args import Arg
 from bot.core.command import Context, get, list_, query
 from bot.core.config_maps.config_map import ConfigMap, Setting, settings
+from bot.core.config_maps.secret_properties import redact_setting
 from bot.core.config_maps.uses import config_uses
 from bot.core.masking import hidden_value
 from bot.core.objects.describe.config import contents
@@ -43,19 +44,22 @@ async def config_get(ctx: Context, args: ConfigGetArgs) -> Reply:
     [(first, value), *more] = values
     notes = await explain_settings(ctx, [setting for setting, _ in values])
     if more:
-        rows = tuple((setting.where, hidden_value(setting.key, value)) for setting, value in values)
+        rows = tuple((setting.where, value) for setting, value in values)
         return Reply(f"`{args.name}` is set in {len(rows)} places.", parts=(Table(("Where", "Value"), rows), *notes))
     if "\n" in value:
-        shown = hidden_value(first.key, value)
-        cut = f"The first {_LONGEST:,} of {len(shown):,} characters." if len(shown) > _LONGEST else ""
-        return Reply(f"{first.key} of {first.config_map.name}:", parts=(Code(shown[:_LONGEST], cut=cut), *notes))
-    shown = f"`{hidden_value(first.key, value)}`" if value else "empty"
+        cut = f"The first {_LONGEST:,} of {len(value):,} characters." if len(value) > _LONGEST else ""
+        return Reply(f"{first.key} of {first.config_map.name}:", parts=(Code(value[:_LONGEST], cut=cut), *notes))
+    shown = f"`{value}`" if value else "empty"
     return Reply(f"`{first.key}` is {shown} in {first.where}.", parts=notes)
 
 
 def _values(found: tuple[ConfigMap, ...], name: str) -> list[tuple[Setting, str]]:
-    """Return the settings that a name means, with their values; those that are not there are left out."""
-    return [(setting, value) for setting in settings(found, name) if (value := setting.value) is not None]
+    """Return the settings that a name means, with their redacted values; those that are not there are left out."""
+    return [
+        (setting, redact_setting(setting, value))
+        for setting in settings(found, name)
+        if (value := setting.value) is not None
+    ]
 
 
 def _all(ctx: Context, args: ConfigGetArgs, found: tuple[ConfigMap, ...]) -> Reply:

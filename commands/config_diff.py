@@ -8,11 +8,12 @@ from typing import Annotated, Final
 from bot.core.args import Opt
 from bot.core.command import Context, get, list_, query
 from bot.core.config_maps.config_map import ConfigMap
+from bot.core.config_maps.secret_properties import redact_values
 from bot.core.errors import NotFound
-from bot.core.json_values import Json, JsonValue, split_path
+from bot.core.json_values import JsonValue, split_path
 from bot.core.ledger import ActionRecord
 from bot.core.listing import ROWS
-from bot.core.masking import hidden, hidden_value
+from bot.core.masking import hidden, hidden_value, secrets_in, without
 from bot.core.parsing.other_place import other_place
 from bot.core.reply import Diff, Note, Part, Reply, Sign, Table, Tone
 from bot.core.rights import FIND
@@ -48,17 +49,19 @@ async def config_diff(ctx: Context, args: ConfigDiffArgs) -> Reply:
         return Reply(
             f"I have not changed {names}.", parts=(Note(f"`{ctx.prefix} changes` lists what other tools changed."),)
         )
-    parts = [part for action in newest[:_MOST] for part in _told(ctx, action)]
+    # A stored line lacks its file, which may be all that says that it holds a secret.
+    secrets = await asyncio.to_thread(secrets_in, *(config_map.data for config_map in found))
+    parts = [part for action in newest[:_MOST] for part in _told(ctx, action, secrets)]
     return Reply(f"The last changes of {names}, newest first:", parts=tuple(parts))
 
 
-def _told(ctx: Context, action: ActionRecord) -> Iterator[Part]:
-    yield Note(f"@{action.actor.name} {ago(action.ran, ctx.now)}: {action.summary}")
+def _told(ctx: Context, action: ActionRecord, secrets: frozenset[str]) -> Iterator[Part]:
+    yield Note(f"@{action.actor.name} {ago(action.ran, ctx.now)}: {without(action.summary, secrets)}")
     for change in action.former:
         fields = [field for field in change.fields if field.path.startswith("data.")]
         lines = [line for field in fields for line in _lines(field.path, field.before, field.after)]
         if lines:
-            yield Diff(str(change.ref), tuple(lines))
+            yield Diff(str(change.ref), tuple((sign, without(line, secrets)) for sign, line in lines))
 
 
 def _lines(path: str, before: JsonValue, after: JsonValue) -> Iterator[tuple[Sign, str]]:
@@ -66,7 +69,7 @@ def _lines(path: str, before: JsonValue, after: JsonValue) -> Iterator[tuple[Sig
     key = str(split_path(path)[-1])
     for sign, side in ((Sign.GONE, before), (Sign.NEW, after)):
         if isinstance(side, Mapping):
-            yield from ((sign, hidden(line)) for line in str(side.get("text") or "").splitlines() if line)
+            yield from ((sign, line) for line in hidden(str(side.get("text") or "")).splitlines() if line)
         elif side is not None:
             yield sign, f"{key}: {hidden_value(key, str(side))}"
 
@@ -79,9 +82,9 @@ async def _compared(ctx: Context, args: ConfigDiffArgs, here: Sequence[ConfigMap
         raise NotFound(f"There is no {listed([one.name for one in here])} in {other}.")
     left, right = await asyncio.gather(asyncio.to_thread(_values, here), asyncio.to_thread(_values, there))
     rows = [
-        (name, _side(name, left.get(name), right.get(name)), _side(name, right.get(name), left.get(name)))
+        (name, *_describe_sides(left.get(name), right.get(name)))
         for name in dict.fromkeys([*left, *right])
-        if left.get(name) != right.get(name)
+        if left.get(name, (None,))[0] != right.get(name, (None,))[0]
     ]
     places = f"{ctx.place} and {other}"
     if not rows:
@@ -90,16 +93,16 @@ async def _compared(ctx: Context, args: ConfigDiffArgs, here: Sequence[ConfigMap
     return Reply(f"{listed([one.name for one in here])} differs between {places}:", parts=(table,))
 
 
-def _values(found: Sequence[ConfigMap]) -> Json:
-    """Return all settings by name; files that have no properties count as one."""
-    return {name: value for one in found for name, value in one.values()}
+def _values(found: Sequence[ConfigMap]) -> dict[str, tuple[str, str]]:
+    """Return all settings by name, as they are and as they are shown; files that have no properties count as one."""
+    shown = dict(pair for config_map in found for pair in redact_values(config_map))
+    return {name: (value, shown[name]) for config_map in found for name, value in config_map.values()}
 
 
-def _side(name: str, value: JsonValue, other: JsonValue) -> str:
-    if value is None:
-        return _ABSENT
-    text = str(value)
-    if "\n" in text:
-        return f"{len(text.splitlines())} lines"
-    shown = hidden_value(name, text)
-    return f"{shown} (differs)" if other is not None and shown == hidden_value(name, str(other)) else shown
+def _describe_sides(*sides: tuple[str, str] | None) -> list[str]:
+    cells = [
+        _ABSENT if side is None else f"{len(side[0].splitlines())} lines" if "\n" in side[0] else side[1]
+        for side in sides
+    ]
+    alike = cells[0] == cells[1] and all(side and "\n" not in side[0] for side in sides)
+    return [f"{cell} (differs)" if alike else cell for cell in cells]

@@ -9,6 +9,7 @@ from typing import Any, Final
 from sqlalchemy import ColumnElement, Integer, Row, and_, bindparam, exists, insert, or_, select, update
 from sqlalchemy.ext.asyncio import AsyncConnection
 
+from bot.core.actions.redacted_action import redact_action
 from bot.core.audit.redaction import redact_record
 from bot.core.codec import dumps
 from bot.core.errors import Late, NotFound, Stale, SteersmanError, Superseded
@@ -124,7 +125,7 @@ class SqlLedger:
             newer = {"epoch": actions.c.epoch + 1}
             rows = await database.take(transaction, actions, free, actions.c.seq, limit, newer)
         rows.sort(key=lambda row: int(row.seq))
-        return tuple(replace(action, epoch=row.epoch) for row, action in database.readable(ActionRecord, rows))
+        return tuple(_restore_action(action, row.epoch) for row, action in database.readable(ActionRecord, rows))
 
     async def release(self, action: ActionRecord) -> bool:
         mine = (_HELD_ROWS, self._mine, actions.c.id == action.id, actions.c.epoch == action.epoch)
@@ -168,7 +169,7 @@ class SqlLedger:
     ) -> tuple[ActionRecord, ...]:
         async with self._database.read() as connection:
             rows = (await connection.execute(select(actions).where(which).order_by(first).limit(limit))).all()
-        return tuple(replace(action, epoch=row.epoch) for row, action in self._database.readable(ActionRecord, rows))
+        return tuple(_restore_action(action, row.epoch) for row, action in self._database.readable(ActionRecord, rows))
 
     async def note(self, record: Record, request: str = "", messages: Sequence[Message] = ()) -> None:
         async with self._database.write() as transaction:
@@ -276,7 +277,12 @@ class SqlLedger:
         return actions.c.owner == self._database.owner
 
     def _read(self, row: Row[Any]) -> ActionRecord:
-        return replace(self._database.value(ActionRecord, row.content), epoch=row.epoch)
+        return _restore_action(self._database.value(ActionRecord, row.content), row.epoch)
+
+
+def _restore_action(action: ActionRecord, epoch: int) -> ActionRecord:
+    """Return a stored action with its summary and result redacted. Its line stays, because it is planned again."""
+    return replace(redact_action(action), line=action.line, epoch=epoch)
 
 
 def _key(target: ObjectRef) -> str:

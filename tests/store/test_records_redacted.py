@@ -4,10 +4,14 @@ import asyncio
 from dataclasses import replace
 from datetime import timedelta
 
-from rigs.store_values import record
+from rigs.store_values import ALICE, action, record
 
+import commands
 from bot.app import SystemClock
 from bot.cli.audit import run_export
+from bot.core.command import Registry
+from bot.core.policy.engine import Policy
+from bot.core.requests.visible_ledger import restrict_ledger
 from bot.store.engine import open_store
 
 
@@ -21,3 +25,16 @@ async def test_an_old_record_is_read_without_its_secret_and_exported_as_it_was_h
 
     assert shown.line == "env set myapp PGPASSWORD=*** in prod"
     assert "PGPASSWORD=sunshine" in "".join(exported)
+
+
+async def test_an_old_action_is_shown_without_its_secret_and_keeps_its_line_for_planning(tmp_path):
+    url = f"sqlite:///{tmp_path / 'steersman.db'}"
+    old = replace(action(), line="env set myapp PGPASSWORD=sunshine", summary="Set PGPASSWORD=sunshine in myapp")
+    async with open_store(url, owner="me", lease=timedelta(seconds=30), outbox=True, clock=SystemClock()) as store:
+        await store.ledger.begin(old)
+        visible = restrict_ledger(store.ledger, Policy("test", (), (), (), ()), ALICE, Registry.of(commands))
+
+        shown, stored = await visible.action(old.id), await store.ledger.action(old.id)
+
+    assert (shown.line, shown.summary) == ("env set myapp PGPASSWORD=***", "Set PGPASSWORD=*** in myapp")
+    assert (stored.line, stored.summary) == (old.line, shown.summary)

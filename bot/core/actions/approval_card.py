@@ -5,10 +5,11 @@ from dataclasses import replace
 from bot.core.actions.full_change import offer_full_change
 from bot.core.actions.work import Work
 from bot.core.ledger import ActionRecord, State
+from bot.core.masking import hidden
 from bot.core.message import Message
 from bot.core.people import Actor
 from bot.core.policy.engine import Ask
-from bot.core.reply import Button, Buttons, Mention, Note, Part, Reply, Style, Text, Tone, fields
+from bot.core.reply import Button, Buttons, Diff, Mention, Note, Part, Reply, Style, Text, Tone, fields
 from bot.core.text.calendar import format_time, zone_named
 from bot.core.text.tokenizer import quote
 
@@ -111,6 +112,12 @@ def _facts(record: ActionRecord, *, open_still: bool) -> Part:
 def _change(record: ActionRecord) -> tuple[Part, ...]:
     """Return the change and its notes without the preface; nothing if the stored data cannot be read."""
     try:
-        return replace(Work.read(record.work).offer, preface=()).parts
+        parts = replace(Work.read(record.work).offer, preface=()).parts
     except ValueError:
         return ()
+    return tuple(_redact_diff(part) if isinstance(part, Diff) else part for part in parts)
+
+
+def _redact_diff(diff: Diff) -> Diff:
+    """Hide what the version that stored a change did not know to be a secret."""
+    return replace(diff, lines=tuple((sign, hidden(line)) for sign, line in diff.lines))

@@ -5,6 +5,7 @@ from typing import Final
 
 from bot.core.config_files import editor
 from bot.core.config_maps.config_map import ConfigMap, Setting
+from bot.core.config_maps.secret_properties import redact_setting
 from bot.core.errors import NotFound, Refused
 
 _MOST_PROBLEMS: Final = 3
@@ -39,6 +40,10 @@ class TextEdits:
             raise NotFound(f"{setting.config_map.name} has no key `{setting.key}`.")
         text = editor.unset_property(setting.file, now, setting.key, setting.document).text if setting.file else None
         self._put(setting, text)
+
+    def hides(self, setting: Setting, value: str) -> bool:
+        """Return whether a value that was written is a secret where it stands now."""
+        return redact_setting(setting, value, self._now(setting)) != value
 
     def changed(self) -> Iterator[tuple[ConfigMap, str, str | None]]:
         """Yield the ConfigMap, the key and the new text (None: removed) of all that is not as it was."""

@@ -32,9 +32,19 @@ _LONG_WORD: Final = re.compile(r"[\w./$=,+-]{16}", re.ASCII)
 
 _WORD: Final = r"""["']?(?P<value>(?<=")[^"\n]{1,200}|(?<=')[^'\n]{1,200}|[^\s"';]{1,500})"""
 _OPTIONS: Final = r"\b[^\n|;&]{0,200}?\s"
+_PORT: Final = r"""(?:\d{1,5}|(?i:port)|%[ds])[/?#,;"']"""
+# Any character of a password that is not escaped, up to the next address, the query or the end of a quoted text.
+_UNESCAPED: Final = r"""(?:(?!://|\?\w{1,40}=[^=@]|["'][,:;>)\]}])\S)"""
 # A text is searched for a pattern only if its lower-case form has the mark. Most are never compiled.
 _PLACES: Final = (
-    ("://", r"""://[^/\s:@"']{0,200}:(?!\d{1,5}[?#,"'])(?P<value>(?:\{\{[^{}]{1,99}\}\}|[^/\s"]){1,500})@"""),
+    (
+        "://",
+        r"""://[^/\s:"'\[]{0,200}:(?!\d{1,5}(?:[?#,"']|;\w{1,40}=))"""
+        r"""(?P<value>(?:\{\{[^{}]{1,99}\}\}|[^/\s"]){1,500})@(?!sha256:)""",
+    ),
+    ("://", rf"""://[^/\s:@"'\[]{{0,200}}:(?!{_PORT})(?P<value>{_UNESCAPED}{{1,500}})@(?!sha256:)"""),
+    # Base64 that begins like a port and a path.
+    ("://", r"(?<!http)(?<!https)://[\w-]{0,200}:(?P<value>\d{1,5}/(?=[a-z\d+/]{0,99}[A-Z])[A-Za-z\d+/=]{6,200})@\w"),
     ("://", r"://(?P<value>[A-Za-z0-9]{32,200})@"),
     ("@tcp(", r"(?<=\w):(?P<value>[^\s:]{1,200})@tcp\("),
     ("@unix(", r"(?<=\w):(?P<value>[^\s:]{1,200})@unix\("),
@@ -45,17 +55,28 @@ _PLACES: Final = (
     (":aa", r"(?<=\d{8}):(?P<value>AA[\w-]{33})"),  # Telegram
     ("bearer", r"(?i:\bbearer) {1,9}(?P<value>[\w.~+/=-]{16,})"),
     ("authorization", r"""(?i:authorization["':= ]{1,9}(?:basic|token|apikey)) (?P<value>[\w.~+/=-]{8,})"""),
+    ("bearer", r"""(?i:authorization[\\"':=, ]{1,9}bearer) (?=[a-z]{0,15}[A-Z\d])(?P<value>[\w.~+/=-]{6,})"""),
     ("identified ", rf"(?i:identified (?:with \w{{1,40}} )?by) (?=[\"']){_WORD}"),
     ("mysql", rf"\bmysql(?:dump|admin)?{_OPTIONS}-p{_WORD}"),
     ("mariadb", rf"\bmariadb{_OPTIONS}-p{_WORD}"),
     ("redis-cli", rf"\bredis-cli{_OPTIONS}-a {_WORD}"),
     (" -p ", rf"\b(?:sshpass|(?:docker|podman|registry) login|mongo(?:sh|dump|restore)? -){_OPTIONS}-p {_WORD}"),
+    (" -p", rf"\b(?:sqlcmd|bcp|osql|mosquitto_[ps]ub){_OPTIONS}-P ?(?!-){_WORD}"),
+    (" -w ", rf"\bldap(?:search|add|modify|delete|passwd|whoami){_OPTIONS}-w {_WORD}"),
+    ("rabbitmqctl", rf"\brabbitmqctl{_OPTIONS}(?:add_user|change_password|authenticate_user) \S{{1,99}} {_WORD}"),
+    ("mc ", rf"\bmc{_OPTIONS}(?:alias set|host add) (?:--\S{{1,40}} ){{0,3}}(?:\S{{1,200}} ){{3}}(?!-){_WORD}"),
+    ("mc admin", rf"\bmc admin user add (?:\S{{1,200}} ){{2}}{_WORD}"),
+    (
+        "htpasswd -",
+        rf"\bhtpasswd -(?=\w{{0,5}}b)(?:\w{{0,5}}n\w{{0,5}}|[^\Wn]{{1,6}} [^\s-]\S{{0,200}}) \w{{1,99}} {_WORD}",
+    ),
     ("curl", rf"""\bcurl{_OPTIONS}(?:-u|--user)[ =]?["']?[^\s:]{{1,99}}:{_WORD}"""),
     (" pass:", rf"-pass(?:in|out|word)? pass:{_WORD}"),
     ("stats auth", rf"\bstats auth [^\s:]{{1,99}}:{_WORD}"),
     ("auth-pass", rf"\bsentinel auth-pass \S{{1,99}} {_WORD}"),
     (" >", rf"^[ \t]{{0,40}}user \S{{1,99}} (?:on|off) [^\n>]{{0,200}}>{_WORD}"),  # Redis
     ('"md5', r'"(?P<value>md5[0-9a-f]{32})"'),  # PgBouncer
+    ('" "', r'^[ \t]{0,40}"[\w.@-]{1,63}" "(?=[^"\s]{0,200}\d)(?=[^"\s]{0,200}[A-Za-z])(?P<value>[^"\s]{6,300})"\r?$'),
     (
         ":",
         r"^[A-Za-z*][\w.*-]{0,99}:(?:[56]\d{3}|\*):[\w*-]{1,63}:[A-Za-z*][\w*-]{0,62}:(?P<value>\S{1,200})$",

@@ -41,6 +41,11 @@ _SWITCHES: Final = _read_words("no skip ask use enable disable allow has show hi
 _PUBLIC: Final = _read_words("public pub publishable site cache idempotency partition gpg host checksum")
 _OBJECTS: Final = _read_words("existing tls ssl cert certs certificate ca pull credentials creds password config k")
 _PROXIES: Final = _read_words("proxy_pass fastcgi_pass uwsgi_pass scgi_pass grpc_pass memcached_pass")
+# Beside these, "pass" is a round or a verb.
+_BEFORE_ROUND: Final = _read_words(
+    "first second third last final single multi one two forward backward render compiler high low band by must"
+)
+_AFTER_VERB: Final = _read_words("through thru rate ratio fail threshold mark score grade percent percentage headers")
 # After the secret word, these say which secret it is or how it is written.
 _WHICH: Final = _read_words(
     "value data string base b hex hash plain old new current previous primary secondary default prod production "
@@ -80,7 +85,9 @@ def _judge_words(name: str) -> Promise:
     words = [word.lower() for word in _WORDS.findall(own)]
     if not words or words[0] in _SWITCHES or own in _PROXIES or "checksum" in name.lower():
         return Promise.NOTHING
-    promises = [_judge_word(before, word) for before, word in zip(["", *words], words, strict=False)]
+    if "".join(words).endswith("basicauthuserinfo"):  # Kafka's `user:password`
+        return Promise.PASSWORD
+    promises = list(map(_judge_word, ["", *words], words, [*words[1:], ""]))
     sure = [at for at, promise in enumerate(promises) if promise in (Promise.TOKEN, Promise.PASSWORD)]
     if not sure:
         last = next((at for at in reversed(range(len(words))) if words[at] not in _WHICH), 0)
@@ -94,7 +101,9 @@ def _judge_words(name: str) -> Promise:
     return Promise.OBJECT if words[at] == "secret" and names_object else promises[at]
 
 
-def _judge_word(before: str, word: str) -> Promise:
+def _judge_word(before: str, word: str, after: str) -> Promise:
+    if word == "pass" and (before in _BEFORE_ROUND or after in _AFTER_VERB):
+        return Promise.MAYBE
     if _PASSWORD.fullmatch(word):
         return Promise.PASSWORD
     if _TOKEN.fullmatch(word) or _KEY.fullmatch(word) or _KEY.fullmatch(before + word):

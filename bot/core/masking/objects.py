@@ -10,6 +10,7 @@ from typing import Final
 
 from bot.core.json_values import Json, JsonValue
 from bot.core.masking.forms import find_forms
+from bot.core.masking.names import Promise, judge_name
 from bot.core.masking.text import MASK, lower_ascii, redact_text
 from bot.core.masking.values import is_secret
 
@@ -83,6 +84,10 @@ def _masked_item(key: str, item: JsonValue, found: set[str], *, of_secret: bool)
         return _hide(item, found)
     if (key == "stringData" or (of_secret and key == "data")) and isinstance(item, Mapping):
         return {name: _hide(_decoded(each) if key == "data" else each, found) for name, each in item.items()}
+    if isinstance(item, Mapping) and isinstance(inner := item.get("value"), str) and is_secret(key, inner):
+        return _masked({**item, "value": _hide(inner, found)}, found)
+    if isinstance(item, list | tuple) and judge_name(key) is not Promise.NOTHING:
+        item = [_hide(entry, found) if isinstance(entry, str) and is_secret(key, entry) else entry for entry in item]
     return _masked(item, found)
 
 

@@ -9,7 +9,7 @@ from typing import Final
 
 from bot.core.masking.forms import Span
 from bot.core.masking.names import STEM, Promise, judge_name, secretive
-from bot.core.masking.values import is_secret, looks_generated
+from bot.core.masking.values import is_secret, is_stand_in, looks_generated
 
 _BEFORE: Final = 120  # characters that are read before a name
 _AFTER: Final = 600
@@ -25,6 +25,27 @@ _NEXT_ARGUMENT: Final = re.compile(rf"{_QUOTE},\s*(?={_QUOTE})")
 _NAME_FIELD: Final = re.compile(rf"(?:name|key)(?:{_QUOTE})?\s?[:=>]\s?(?:{_QUOTE})?\Z", re.IGNORECASE)
 _VALUE_FIELD: Final = re.compile(
     rf"(?:{_QUOTE})?,?\s*(?:[-+] +)?(?:{_QUOTE})?value(?:{_QUOTE})?\s?[:=] ?", re.IGNORECASE
+)
+_VALUE_BEFORE: Final = re.compile(
+    rf"""\bvalue(?:{_QUOTE})?\s?[:=] ?(?P<value>{_QUOTE}[^"'\n]*["']|[^\s,{{}}"']+)(?:,\s*| +)(?:{_QUOTE})?"""
+    rf"(?:name|key)(?:{_QUOTE})?\s?[:=] ?(?:{_QUOTE})?\Z",
+    re.IGNORECASE,
+)
+_VALUE_INSIDE: Final = re.compile(rf"\{{(?!\{{)[^{{}}]{{0,200}}?(?<![\w.-])(?:value|default)(?:{_QUOTE})?\s?[:=] ?")
+_NAME_ROW: Final = re.compile(r"""(?P<indent>[ -]*)(?:name|key): ["']?""")
+_FIELD_ROW: Final = re.compile(r"^(?P<indent> *+(?:- +)*+)(?=\S)(?P<value>value: *)?", re.MULTILINE)
+_ITEM_START: Final = re.compile(r"""[ \t]*- +["']?""")
+_NEXT_ITEM: Final = re.compile(r"""["']?[ \t]*(?: #[^\n]*)?\r?\n[ \t]*- +(?!["']?-)""")
+_NEXT_IN_LIST: Final = re.compile(r""",\s*+(?!["']?-)""")
+_IN_LIST: Final = re.compile(r"[^\s,\[\]]+")
+_LIST: Final = re.compile(r"""\[[^\[\]{}]*+\](?![^\s,;}"'])""")
+_LIST_ITEM: Final = re.compile(r""""[^"\n]*"|'[^'\n]*'|[^\s,\[\]][^\r\n,\[\]]*""")
+_LONG_STRING: Final = re.compile(r"""(?P<quote>"{3}|'{3})(?P<text>.*?)(?:(?P=quote)|\Z)""", re.DOTALL)
+_CONTINUED: Final = re.compile(r"(?:[^\s\\]{0,600}+\\\r?\n[ \t]*+(?![A-Z_]{1,99}=[^=\s])){1,50}[^\r\n]*")
+_PIECE: Final = re.compile(r"[^\s\\](?:[^\r\n]*[^\s\\])?")
+_SETTER: Final = re.compile(
+    r"(?:^|[{;])\s*(?:set +\$|"
+    r"(?:\w+_header|\w+cgi_param|uwsgi_param|(?i:setenv)|\w*Header set|\S+ (?:set|add)-header) +)\Z"
 )
 _ELEMENT: Final = re.compile(
     r"""(?:["']?(?: [^<>]*)?|</name>\s*<value)>\s*+(?:<!\[CDATA\[(?P<data>.*?)\]\]>|(?P<text>[^<]*[^<\s])\s*+)</"""
@@ -67,7 +88,10 @@ def find_settings(text: str, lowered: str) -> Iterator[Span]:
         name = text[start:at]
         if judge_name(name) is not Promise.NOTHING:
             yield from _read_children(text, name, at)
-            for span in _find_values(text, lead[: len(lead) - length], name, at):
+            lead = lead[: len(lead) - length]
+            if _NAME_FIELD.search(lead):
+                yield from _read_siblings(text, lead, name, start)
+            for span in _find_values(text, lead, name, at):
                 yield span
                 at = span[1]
 
@@ -80,14 +104,68 @@ def _find_values(text: str, lead: str, name: str, at: int) -> Iterator[Span]:
         if is_secret(name, element[group]):
             yield element.span(group)
     elif _NAME_FIELD.search(lead) and (field := _VALUE_FIELD.match(text, at, limit)):
-        yield from _read_value(text, name, field.end(), _REST if "\n" in field[0] else _BARE)
+        if not _starts_next_item(lead, field[0]):
+            yield from _read_value(text, name, field.end(), _REST if "\n" in field[0] else _BARE)
+    elif name.startswith("-") and _ITEM_START.fullmatch(lead) and (item := _NEXT_ITEM.match(text, at, limit)):
+        yield from _read_value(text, name, item.end(), _REST)
+    elif name.startswith("-") and "[" in lead and (item := _NEXT_IN_LIST.match(text, at, limit)):
+        yield from _read_value(text, name, item.end(), _IN_LIST)
     elif (name.startswith("-") or _CALL.search(lead)) and (comma := _NEXT_ARGUMENT.match(text, at, limit)):
         if not text.startswith("-", comma.end() + 1):
             yield from _read_value(text, name, comma.end(), _BARE)
     elif sign := _SIGN.match(text, at, limit):
-        yield from _read_assigned(text, lead, name, sign)
+        parts = _read_parts(text, lead, name, sign.end())
+        spans = list(_read_assigned(text, lead, name, sign)) if parts is None else parts
+        yield from spans
+        if not spans and (inside := _VALUE_INSIDE.match(text, sign.end(), limit)):
+            yield from _read_value(text, name, inside.end(), _IN_BRACES)
     elif (space := _SPACE.match(text, at, limit)) and _is_directive(text, lead, name, space.end()):
         yield from _read_value(text, name, space.end(), _BARE)
+
+
+def _starts_next_item(lead: str, field: str) -> bool:
+    """Return whether a `- value:` begins the next item of a YAML list, and is no removed line of a diff."""
+    row, start = _NAME_ROW.fullmatch(lead), field.rpartition("\n")[2]
+    return row is not None and not row["indent"].strip() and start.startswith(f"{row['indent'][2:]}- value")
+
+
+def _read_siblings(text: str, lead: str, name: str, start: int) -> Iterator[Span]:
+    """Yield the secret `value` of the mapping whose `name` begins here, in whatever order its fields are."""
+    first = max(0, start - _AFTER)
+    if before := _VALUE_BEFORE.search(text, first, start):
+        yield from _read_value(text, name, before.start("value"), _IN_LIST)
+    if not (own := _NAME_ROW.fullmatch(lead)):
+        return
+    column, line = len(own["indent"]), start - len(lead)
+    above = [] if "-" in own["indent"] else list(_FIELD_ROW.finditer(text, first, line))
+    below = _FIELD_ROW.finditer(text, start, start + _AFTER)
+    for rows, upwards in ((reversed(above), True), (below, False)):
+        for row in rows:
+            depth, begins = len(row["indent"]), "-" in row["indent"][:column]
+            if depth < column or (begins and not upwards):
+                break
+            if depth == column and row["value"]:
+                block = _BLOCK.match(text, row.end(), row.end() + _AFTER)
+                yield from (
+                    _read_block(text, name, block, column) if block else _read_value(text, name, row.end(), _REST)
+                )
+            if begins:
+                break
+
+
+def _read_parts(text: str, lead: str, name: str, at: int) -> list[Span] | None:
+    """Return the secrets of a value that has parts: a list, or several lines. None for any other."""
+    if (items := _LIST.match(text, at)) and not is_stand_in(items[0][:_AFTER]):
+        parts = _LIST_ITEM.finditer(text, *items.span())
+        return [part.span() for part in parts if is_secret(name, part[0].strip("\"'\\ "))]
+    if (string := _LONG_STRING.match(text, at)) and "\n" in string["text"]:
+        return [part.span() for part in _PIECE.finditer(text, *string.span("text")) if is_secret(name, part[0])]
+    if not lead.strip() and (lines := _CONTINUED.match(text, at)):
+        pieces = list(_PIECE.finditer(text, *lines.span()))
+        if is_secret(name, "".join(piece[0] for piece in pieces)):
+            return [piece.span() for piece in pieces]
+        return [] if text.startswith("\\", at) else None
+    return None
 
 
 def _read_assigned(text: str, lead: str, name: str, sign: re.Match[str]) -> Iterator[Span]:
@@ -160,7 +238,7 @@ def _read_children(text: str, name: str, at: int) -> Iterator[Span]:
 def _is_directive(text: str, lead: str, name: str, at: int) -> bool:
     """Return whether the word after a name and a space is its value, as in `requirepass x`, rather than prose."""
     word = text[at : _match_end(_BARE, text, at, _AFTER)]
-    if name.startswith("-") or name in _DIRECTIVES:
+    if name.startswith("-") or name in _DIRECTIVES or _SETTER.search(lead):
         return not word.startswith("-")
     if "/" in name or not word:
         return False

@@ -14,7 +14,7 @@ _CHANGES: Final = 3  # between letters and digits, in a generated value
 _DEFAULT: Final = re.compile(r"\$\{[A-Za-z_][\w.-]*:[-=]?(?P<default>[^?${}][^{}]*)\}")
 _REFERENCE: Final = re.compile(
     r"\$\((?:[\w.-]+|[a-z<][\w-]* [^()]*)(?:\)|$)|\$\{[\w.-]+(?:[:#][^{}]*)?\}|\$?\{\{[^{}]*\}\}|^\{\{ .*"
-    r"|[#%]\{[\w.'\"\[\]]+\}|%\(\w+\)s|<%[= ].*|\$__\w+\{[^{}]*\}"
+    r"|[#%]\{[\w.'\"\[\]]+\}|%\(\w+\)s|%env\([\w:.-]+\)%|%[a-z_]+(?:\.[a-z_]+)+%|<%[= ].*|\$__\w+\{[^{}]*\}"
     r"|(?<![\w$])\${1,2}(?:[A-Z_][A-Z0-9_]*|[a-z_][a-z_.-]*|\d|[a-z]+[-_.:][\w.:-]+)(?![\w!#%*])"
     r"|^(?:%\w+%|@[\w.]+@|__\w+__|\{[A-Za-z_.]*\}|`[a-z]+ [^`]*`|\$[A-Za-z]+)$"
 )
@@ -70,7 +70,7 @@ def is_secret(name: str, value: str) -> bool:
             return not _OBJECT_NAME.fullmatch(value) or looks_generated(value, shortest=16)
         case _:
             login = name.lower().endswith("auth") and _LOGIN.fullmatch(value) is not None
-            return login or (" " not in value and looks_generated(value))
+            return login or (" " not in value.replace(", ", ",") and looks_generated(value))
 
 
 def is_stand_in(value: str) -> bool:

@@ -50,7 +50,7 @@ from bot.core.request import Conversation, Request
 from bot.core.requests.interpreter import RequestInterpreter
 from bot.core.requests.partial_answers import mark_partial
 from bot.core.requests.suggestions import SuggestionCheck, keep_dry_run
-from bot.core.requests.typed_secrets import refuse_redacted, refuse_secret, refuse_typed_secret
+from bot.core.requests.typed_secrets import cut_unjudged, refuse_redacted, refuse_secret, refuse_typed_secret
 from bot.core.requests.visible_ledger import restrict_ledger
 from bot.core.responder import Responder
 from bot.core.rollouts.watcher import Limits as FollowLimits
@@ -246,7 +246,7 @@ class Pipeline:
             where = Place(*error.at) if any(error.at) else place
             now, policy = self._clock.now(), self._policy().version
             reply = error_reply(error)
-            denied = Record(now, "DENIED", "", actor, "", line, where, reply.headline, policy=policy)
+            denied = Record(now, "DENIED", "", actor, "", cut_unjudged(line), where, reply.headline, policy=policy)
             message = await voice.message(reply, private=True)
             await self._ledger.note(denied, request.id, (message,))
             await voice.deliver(message)

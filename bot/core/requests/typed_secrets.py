@@ -17,6 +17,14 @@ _ADVICE: Final = f"Keep it in a Secret. {_ROTATE}"
 _SETTING: Final = re.compile(rf"(?<!\S)(\w[\w./:-]*)={re.escape(MASK)}")
 _PLACE: Final = re.compile(r"\s(?:in|on|-n|--cluster)\s+[-a-z0-9/]+(?!\S)")
 _SETS: Final = re.compile(r"\b(?:secrets?\s+(?:set|unset|add|create|put)|(?:set|add|create|patch)\s+secrets?)\b", re.I)
+_CONFIG: Final = re.compile(r"\bconfig\b", re.IGNORECASE)
+_NAMELESS: Final = re.compile(r"(?:\]|\.value)=", re.IGNORECASE)
+
+
+def cut_unjudged(line: str) -> str:
+    """Return a line up to a value that only its file can judge, such as that of `env[0].value` or `args[1]`."""
+    found = _CONFIG.search(line) and _NAMELESS.search(line)
+    return f"{line[: found.end()]}{MASK}" if found else line
 
 
 def without_value(line: str) -> str:

@@ -4,6 +4,7 @@ from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass, replace
 from typing import Final
 
+from bot.core.actions.redacted_action import redact_action
 from bot.core.command import Permissions, Registry
 from bot.core.errors import NotFound
 from bot.core.ledger import NEWEST, ActionRecord, LedgerReader, Record, RevisionFate, Span
@@ -115,6 +116,7 @@ class VisibleLedger:
 
     def _trim(self, action: ActionRecord) -> ActionRecord:
         """Leave out the words of an action that is only partly visible. Undo still knows that it happened."""
+        action = redact_action(action)  # an earlier version may have let a secret in
         if self._may_see_all(action):
             return action
         return replace(action, summary=f"{action.command} ({_WITHHELD})", result="", reason="")

@@ -1,16 +1,18 @@
 """Settings as people type them in a command line, written into the texts of ConfigMaps."""
 
 import re
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from typing import Final
 
+from bot.core.config_files.editor import find
 from bot.core.config_files.lines import BREAK
 from bot.core.config_files.opened import WhichDocument
 from bot.core.config_maps.config_map import ConfigMap, Setting, settings
 from bot.core.config_maps.edits import TextEdits
 from bot.core.config_maps.uses import config_uses
-from bot.core.errors import Ambiguous, Choice, NotFound, Refused, UsageError
+from bot.core.errors import Ambiguous, Choice, NotFound, Refused, SteersmanError, UsageError
 from bot.core.masking import holds_secret
 from bot.core.rollouts.config_change import NewText
 from bot.core.text.suggest import did_you_mean, listed, nearest
@@ -27,11 +29,52 @@ def read_pair(word: str) -> tuple[str, str]:
     if not equals or not name:
         raise UsageError(f"`{short(word)}` sets nothing.", hint="Write it as `LOG_LEVEL=debug`.", field="values")
     if holds_secret(name, value):
-        raise Refused(
-            f"{name} looks like a secret, and neither a command line nor a ConfigMap is a place for one.",
-            hint="Keep it in a Secret. If you have typed a real one here, replace it: others may have read it.",
-        )
+        raise _report_secret(name)
     return name, value
+
+
+def _report_secret(name: str) -> Refused:
+    return Refused(
+        f"{name} looks like a secret, and neither a command line nor a ConfigMap is a place for one.",
+        hint="Keep it in a Secret. If you have typed a real one here, replace it: others may have read it.",
+    )
+
+
+def _refuse_secrets(found: Sequence[ConfigMap], words: Sequence[str]) -> None:
+    """Raise Refused if a value would be a secret in any file that it may be meant for.
+
+    This comes before all questions, because their buttons repeat the line.
+    """
+    edits = TextEdits()
+    written: list[tuple[Setting, str]] = []
+    for name, value in map(read_pair, words):
+        for setting in _list_candidates(found, name):
+            with suppress(SteersmanError):  # reported when the value is really written
+                written.append((setting, edits.set(setting, value)))
+    for setting, value in written:
+        with suppress(WhichDocument):
+            if edits.hides(setting, value):
+                raise _report_secret(setting.key)
+
+
+def _list_candidates(found: Sequence[ConfigMap], name: str) -> Iterator[Setting]:
+    """Yield the properties that a name means, or that a question about it would offer."""
+    meant: list[Setting] = []
+    with suppress(Refused):
+        meant += settings(found, name)
+        if not meant:
+            meant += (Setting(config_map, name, file) for config_map in found for file in config_map.files)
+            for near in nearest(name, [known for config_map in found for known in config_map.setting_names()]):
+                meant += settings(found, near)
+    for setting in meant:
+        try:
+            if setting.file:
+                find(setting.file, setting.config_map.data[setting.file], setting.key, setting.document)
+                yield setting
+        except WhichDocument as several:
+            yield from (replace(setting, document=str(document.number)) for document in several.documents)
+        except SteersmanError:
+            continue
 
 
 def described(words: Sequence[str]) -> str:
@@ -52,6 +95,7 @@ def assigned(
     `line` is the same command with other words: where it is not clear what is meant, Ambiguous has one for each answer.
     `workloads` are those of the app that is named, and `place` are the options that say where it is.
     """
+    _refuse_secrets(found, words)
     edits = TextEdits()
     written: dict[str, str] = {}
     for word in words:

@@ -1,0 +1,15 @@
+"""Actions as they are shown, also where an earlier version let a secret in."""
+
+from dataclasses import replace
+
+from bot.core.ledger import ActionRecord
+from bot.core.masking import hidden, redact_line, secrets_in, without
+
+
+def redact_action(action: ActionRecord) -> ActionRecord:
+    """Return an action without the secrets in its words. It is for showing: its line can no longer be planned."""
+    line, summary, result = action.line, action.summary, action.result
+    if hidden(line) != line and (shown := redact_line(line)) != line:
+        secrets = secrets_in(line)  # a summary cuts long values, which can take away what gives them away
+        line, summary, result = hidden(shown), without(summary, secrets), without(result, secrets)
+    return replace(action, line=line, summary=hidden(summary), result=hidden(result))
