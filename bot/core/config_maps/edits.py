@@ -7,6 +7,7 @@ from bot.core.config_files import editor
 from bot.core.config_maps.config_map import ConfigMap, Setting
 from bot.core.config_maps.secret_properties import redact_setting
 from bot.core.errors import NotFound, Refused
+from bot.core.masking import MASK
 
 _MOST_PROBLEMS: Final = 3
 
@@ -43,7 +44,8 @@ class TextEdits:
 
     def hides(self, setting: Setting, value: str) -> bool:
         """Return whether a value that was written is a secret where it stands now."""
-        return redact_setting(setting, value, self._now(setting)) != value
+        shown = redact_setting(setting, value, self._now(setting))
+        return shown != value and MASK in shown  # it also differs if a later edit replaced it
 
     def changed(self) -> Iterator[tuple[ConfigMap, str, str | None]]:
         """Yield the ConfigMap, the key and the new text (None: removed) of all that is not as it was."""
