@@ -3,14 +3,14 @@
 from collections.abc import Collection, Sequence
 from typing import Annotated
 
-from bot.core.args import Arg, PlaceArgs
+from bot.core.args import Arg, WidePlaceArgs
 from bot.core.cluster import Right
-from bot.core.command import Action, Command, Context, Decision, Ruling, list_, query
+from bot.core.command import Command, Context, Decision, Ruling, list_, query
 from bot.core.errors import NotFound
 from bot.core.locks import HoldKind
 from bot.core.plan import Place
 from bot.core.reply import Note, Part, Reply, Table, Tone
-from bot.core.rights import for_whom, list_guard_reads, named_needs, refused, writes_to_cluster
+from bot.core.rights import find_granted_place, for_whom, list_guard_reads, named_needs, refused, writes_to_cluster
 from bot.core.rollouts.lock_notes import describe_locks, list_active_locks
 from bot.core.text.suggest import did_you_mean, nearest
 
@@ -18,32 +18,37 @@ _MOST_RIGHTS = 3
 _LOOKING = frozenset({"get", "list", "watch"})
 
 
-class CanArgs(PlaceArgs):
+class CanArgs(WidePlaceArgs):
     """Show what you may do at a place, or whether you may run one command there."""
 
     command: Annotated[tuple[str, ...], Arg(help="a command, such as deploy or rollout undo", metavar="command")] = ()
+
+    def list_asked_words(self) -> tuple[str, ...]:
+        return self.command
 
 
 @query("can", needs=(list_("namespaces"),), examples=("can", "can deploy to prod", "can rollout undo in shop"))
 async def can(ctx: Context, args: CanArgs) -> Reply:
     if args.command:
         command, rest = _find_command(ctx, args.command)
-        reply = _one(ctx, command, await refused(ctx.reader, named_needs(command), ctx.place.namespace))
+        ruling = _find_ruling(ctx, command, rest[0].rpartition("/")[2] if rest else "")
+        reply = _one(ctx, command, ruling, await refused(ctx.reader, named_needs(command), ctx.place.namespace))
         if reply.tone is Tone.GOOD and writes_to_cluster(command):
             reply = await _add_locks(ctx, reply, command, rest[0] if rest else "")
-        # `can scale myapp 0`: a permission is for a place, not for one app or one value.
-        if len(rest) > 1 and isinstance(command, Action) and reply.tone is Tone.GOOD:
-            return reply.plus(Note("A risky change can need more. Add `--dry-run` to your line to see what it needs."))
-        return reply
+        return reply.plus(Note(ruling.caveat)) if ruling.caveat and reply.tone is not Tone.BAD else reply
     asked = [command for command in ctx.registry if named_needs(command)]
     closed = await refused(ctx.reader, (right for each in asked for right in named_needs(each)), ctx.place.namespace)
-    rulings = [(command, ctx.permissions.ruling(command, ctx.place)) for command in asked]
+    rulings = [(command, _find_ruling(ctx, command)) for command in asked]
     rows = [(command.name, *_words(ruling, _missing(command, closed))) for command, ruling in rulings]
     free = sum(ruling.allowed and not _missing(command, closed) for command, ruling in rulings)
     note = Note("Both must allow a command. `can deploy` says more, `who-can deploy` who else may.")
     locks = describe_locks(ctx, await list_active_locks(ctx, ctx.place))
     parts: tuple[Part, ...] = (Table(("Command", "Policy", "Cluster"), tuple(rows)), *locks, note)
     return Reply(f"You may run {free} of {len(asked)} commands in {ctx.place}.", parts=parts)
+
+
+def _find_ruling(ctx: Context, command: Command, app: str = "") -> Ruling:
+    return ctx.permissions.ruling(command, find_granted_place(command, ctx.place), app)
 
 
 async def _add_locks(ctx: Context, reply: Reply, command: Command, word: str) -> Reply:
@@ -55,7 +60,8 @@ async def _add_locks(ctx: Context, reply: Reply, command: Command, word: str) ->
     if any(not hold.name or word.rpartition("/")[2] in (hold.name, *hold.workloads) for hold in holds):
         headline = f"Not now: you may `{command.name}` in {ctx.place}, but a lock or freeze stops it."
         return Reply(headline, Tone.WARN, (*notes, *reply.parts))
-    return reply.plus(*notes)
+    shared = Note("An app's lock also stops changes of what that app uses: `--dry-run` tells.")
+    return reply.plus(*notes, shared) if holds else reply
 
 
 def _find_command(ctx: Context, words: Sequence[str]) -> tuple[Command, Sequence[str]]:
@@ -70,11 +76,11 @@ def _find_command(ctx: Context, words: Sequence[str]) -> tuple[Command, Sequence
     raise NotFound(f"There is no command `{name}`.", hint=did_you_mean(near) or "`help` lists them.")
 
 
-def _one(ctx: Context, command: Command, closed: Collection[Right]) -> Reply:
+def _one(ctx: Context, command: Command, ruling: Ruling, closed: Collection[Right]) -> Reply:
     what = f"`{command.name}` in {ctx.place}"
     if isinstance(command, Decision):
         return Reply(for_whom(command))
-    ruling, missing = ctx.permissions.ruling(command, ctx.place), _missing(command, closed)
+    missing = _missing(command, closed)
     needs = f"It refuses {_rights(missing)}."
     if ruling.allowed and not missing:
         parts: tuple[Part, ...] = (Note(f"It runs {ruling.words}."),) if ruling.words else ()
@@ -85,7 +91,9 @@ def _one(ctx: Context, command: Command, closed: Collection[Right]) -> Reply:
         )
         return Reply(f"No: the policy lets you {what}, the cluster does not.", Tone.BAD, (Note(needs), hint))
     cluster = f"The cluster would refuse as well. {needs}" if missing else "The cluster itself would let you."
-    return Reply(f"No: the policy does not let you {what}.", Tone.BAD, (Note(ruling.way_out), Note(cluster)))
+    plain = ruling.words.startswith((f"You may not `{command.name}` ", "You may not see "))
+    why = ruling.way_out if plain else f"{ruling.words} {ruling.way_out}"
+    return Reply(f"No: the policy does not let you {what}.", Tone.BAD, (Note(why), Note(cluster)))
 
 
 def _words(ruling: Ruling, missing: Collection[Right]) -> tuple[str, str]:

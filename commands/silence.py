@@ -11,7 +11,7 @@ from bot.core.command import Context, action
 from bot.core.errors import Choice, NotFound, UsageError
 from bot.core.health.alerting.arguments import SilenceArgs
 from bot.core.lock_messages import at
-from bot.core.plan import Plan, Risk
+from bot.core.plan import EVERY_APP, Effect, Plan, Risk
 from bot.core.reply import Note
 from bot.core.rights import FIND
 from bot.core.text.calendar import format_time, lasting, zone_named
@@ -48,10 +48,12 @@ async def silence(ctx: Context, args: SilenceArgs) -> Plan:
     ]
     what = _words(ctx, new)
     others = sorted({f"@{known[one.id].owner.name}" for one in new if one.id in known} - {f"@{ctx.actor.name}"})
+    risk = Risk.LOW if all(one.label for one in new) else Risk.CHANGE
     return Plan(
         summary=f"Post no new alerts of {what} for {lasting(length)}",
         steps=tuple(put(one, known.get(one.id)) for one in new),
-        risk=Risk.LOW if all(one.label for one in new) else Risk.CHANGE,
+        risk=risk,
+        effects=_list_effects(new, risk),
         notes=(Note(f"This replaces the silence of {' and '.join(others)}."),) if others else (),
         done=f"No new alerts of {what} until {format_time(until, zone_named(ctx.zone or 'UTC'), ctx.now)}",
         undo=f"unsilence{f' {args.app}' if args.app else ''}{at(ctx.place)}",
@@ -73,6 +75,7 @@ async def unsilence(ctx: Context, args: UnsilenceArgs) -> Plan:
         summary=f"Post alerts of {_words(ctx, ended)} again",
         steps=tuple(map(drop, ended)),
         risk=Risk.LOW,
+        effects=_list_effects(ended, Risk.LOW),
         notes=tuple(
             Note(f"@{one.owner.name} silenced it{f': {one.reason}' if one.reason else '.'}")
             for one in ended
@@ -94,6 +97,11 @@ def _meant(ctx: Context) -> tuple[About, ...]:
     if ctx.target is not None:
         return tuple(About(ctx.place, workload.label) for workload in ctx.target.workloads)
     return (About(ctx.place, ""),)
+
+
+def _list_effects(silences: Iterable[Silence], risk: Risk) -> tuple[Effect, ...]:
+    """Return whose alerts the silences are about: those of a whole place are every app's."""
+    return tuple(Effect(found.place, (found.label.rpartition("/")[2] or EVERY_APP,), risk) for found in silences)
 
 
 def _name(about: About) -> str:

@@ -5,13 +5,13 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from bot.core.command import Action, Context, action
-from bot.core.errors import Choice, Refused, SteersmanError
+from bot.core.errors import Choice, Forbidden, Judge, Refused, SteersmanError
 from bot.core.image import version_of
 from bot.core.ledger import ActionRecord
 from bot.core.objects.managed_fields import FieldsEdit, describe_fields
 from bot.core.objects.revisions import matches, same_version
 from bot.core.plan import Plan, Risk, TakenBack
-from bot.core.reply import Button, Buttons, Reply, Style, Text, Tone
+from bot.core.reply import Button, Buttons, Note, Reply, Style, Text, Tone
 from bot.core.rights import CHANGE_PODS
 from bot.core.rollouts.app_state import main_container
 from bot.core.rollouts.exact_undo import ExactUndo, check_unchanged, guard_line, refuse_button
@@ -182,6 +182,9 @@ async def _from_values(ctx: Context, change: ActionRecord) -> Plan:
     command = ctx.registry.find(made)
     if not isinstance(command, Action) or command.take_back is None:
         raise Refused(f"{change.summary}: this cannot be taken back.", hint="Nothing was changed.")
+    if not (ruling := ctx.permissions.ruling(command, ctx.place)).allowed:
+        hint = f"To take a change back, one needs the right to make it. {ruling.way_out}"
+        raise Forbidden(ruling.words, judge=Judge.POLICY, hint=hint, at=(ctx.place.cluster, ctx.place.namespace))
     return replace(await command.take_back(ctx, change), takes_back=TakenBack(change.id, made))
 
 
@@ -200,6 +203,11 @@ async def _values(
         if version is None:
             raise
         return Reply(f"{refused.message} Undo {other} instead?", Tone.WAIT, (Buttons((version,)),))
+    except Forbidden as denied:
+        if version is None or denied.judge is not Judge.POLICY:
+            raise
+        question = f"The newest change: {change.summary}. {denied.message} Undo {other} instead?"
+        return Reply(question, Tone.WAIT, (Note(denied.hint), Buttons((version,))))
     actions = {action.id: action for history in histories for action in history.actions}
     if is_undo(change, tuple(actions.values())):
         back = Button("Bring it back", f"undo {args.app} --change {change.id} {ctx.at()}")

@@ -5,24 +5,27 @@ from collections.abc import Sequence
 from typing import Annotated
 
 from bot.core.apps import app_name, match
-from bot.core.args import AppRef, Arg, PlaceArgs
+from bot.core.args import AppRef, Arg, WidePlaceArgs
 from bot.core.cluster import Reader
 from bot.core.command import Command, Context, Decision, query
 from bot.core.errors import NotFound, SteersmanError, UsageError
 from bot.core.listing import listing
 from bot.core.plan import Place
 from bot.core.reply import Note, Reply, Tone
-from bot.core.rights import FIND, for_whom, writes_to_cluster
+from bot.core.rights import FIND, find_granted_place, for_whom, writes_to_cluster
 from bot.core.rollouts.lock_notes import describe_locks, list_active_locks
 from bot.core.text.suggest import did_you_mean, nearest
 from bot.core.text.tokenizer import short
 from bot.core.workload import Workload
 
 
-class WhoCanArgs(PlaceArgs):
+class WhoCanArgs(WidePlaceArgs):
     """Show who may run a command, at a place or wherever an app is."""
 
     words: Annotated[tuple[str, ...], Arg(help="a command, and an app if you like", metavar="command [app]")]
+
+    def list_asked_words(self) -> tuple[str, ...]:
+        return self.words
 
 
 @query(
@@ -37,11 +40,12 @@ async def who_can(ctx: Context, args: WhoCanArgs) -> Reply:
     if app is not None and not args.where:
         places, silent = await _homes(ctx, app)
     spoken_of = ", ".join(map(str, places))
-    rows = [
-        (str(place), f"@{holder.name}", holder.role, holder.condition or "at once")
+    holders = [
+        (place, holder)
         for place in places
-        for holder in ctx.permissions.holders(command, place)
+        for holder in ctx.permissions.holders(command, find_granted_place(command, place), app.name if app else "")
     ]
+    rows = [(str(place), f"@{holder.name}", holder.role, holder.condition or "at once") for place, holder in holders]
     where = str(places[0]) if len(places) == 1 else f"the {len(places)} places of {app}"
     notes = tuple(Note(f"Not checked: {error.message}", Tone.WARN) for error in silent)
     if not rows:
@@ -51,6 +55,8 @@ async def who_can(ctx: Context, args: WhoCanArgs) -> Reply:
     told = ", ".join(names) if len(names) < 4 else f"{len(names)} people"
     parts = listing(("Place", "Who", "As", "How"), rows, "Name a place: `in shop`.")
     note = Note("This is what the policy allows; the cluster's RBAC must allow it too.")
+    if caveat := max((holder.caveat for _, holder in holders), key=len):
+        notes = (Note(caveat), *notes)
     for place in places if writes_to_cluster(command) else ():
         holds = await list_active_locks(ctx, place, [app.name] if app else None)
         notes = (*describe_locks(ctx, holds), *notes)

@@ -232,6 +232,10 @@ class Args(BaseModel):
     takes_schedule: ClassVar[bool] = False
     """Whether `on monday at 9:00` among the words is a time, and no place."""
 
+    def list_asked_words(self) -> tuple[str, ...]:
+        """Return the words of the command that a question is about. The place is read as that command reads it."""
+        return ()
+
     @field_validator("*", mode="before")
     @classmethod
     def _can_be_seen(cls, value: object, info: ValidationInfo) -> object:

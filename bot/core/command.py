@@ -39,6 +39,8 @@ class Ruling:
     allowed: bool
     words: str = ""
     way_out: str = ""
+    caveat: str = ""
+    """What an allowed command may still meet, depending on its plan."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -49,6 +51,7 @@ class Holder:
     role: str
     condition: str = ""
     id: str = ""
+    caveat: str = ""
 
 
 class Permissions(Protocol):
@@ -66,11 +69,11 @@ class Permissions(Protocol):
         """(role, where it holds) pairs."""
         ...
 
-    def ruling(self, command: "Command", place: Place) -> Ruling:
+    def ruling(self, command: "Command", place: Place, app: str = "") -> Ruling:
         """Return the ruling for the command's default risk. A riskier plan may face a stricter condition."""
         ...
 
-    def holders(self, command: "Command", place: Place) -> tuple[Holder, ...]:
+    def holders(self, command: "Command", place: Place, app: str = "") -> tuple[Holder, ...]:
         """Return all people who may, including the caller."""
         ...
 

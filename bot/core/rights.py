@@ -42,6 +42,9 @@ ANY_KIND: Final[tuple[Right, ...]] = (get("*"), list_("*"))
 WRITE_STORAGE_CLASSES: Final = tuple(verb("storageclasses.storage.k8s.io") for verb in (create, patch, delete_))
 """Only roles for the whole cluster get these. For other roles, a command that names them does the rest of its work."""
 
+USED_BY_PODS: Final = frozenset({"", "policy", "networking.k8s.io"})
+"""The API groups of the objects that pods read or mount, or that select pods."""
+
 _CLUSTER_WIDE: Final = frozenset(
     {
         ("", "namespaces"),
@@ -65,6 +68,11 @@ def changes_cluster(command: Command) -> bool:
     return any(of_no_namespace(right) and right not in WRITE_STORAGE_CLASSES for right in writes)
 
 
+def find_granted_place(command: Command, place: Place) -> Place:
+    """Return the place that a grant must cover: a change without a namespace takes all of them, a read any."""
+    return Place(place.cluster, place.namespace or "*") if isinstance(command, Action) else place
+
+
 def is_secret_command(command: Command) -> bool:
     """Tell whether this is one of the `secret` commands. A role has it only by name, not by `*` or `reads`."""
     return command.name.startswith("secret ")
@@ -79,7 +87,10 @@ def list_guard_reads(command: Command) -> tuple[Right, ...]:
     """Return the rights with which the pipeline finds the apps that a command's change concerns."""
     if all(right.verb in READING or of_no_namespace(right) for right in command.needs):
         return ()
-    return (*map(list_, _KINDS), list_("cronjobs.batch"), list_("services"))
+    written = (right for right in command.needs if right.verb not in READING and right.resource != "pods")
+    used = any(right.group in USED_BY_PODS and not of_no_namespace(right) for right in written)
+    running = (list_("pods"), list_("jobs.batch")) if used else ()
+    return (*map(list_, _KINDS), list_("cronjobs.batch"), list_("services"), *running)
 
 
 def named_needs(command: Command) -> tuple[Right, ...]:

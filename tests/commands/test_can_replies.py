@@ -21,7 +21,8 @@ async def test_can_lists_every_command_that_asks_a_cluster_with_both_words() -> 
 async def test_can_answers_for_one_command_by_any_of_its_names() -> None:
     answer = await reading_bot(Shelf()).says("can rollback in data")
 
-    assert answer.text == "[good] dev/data Yes, you may `undo` in dev/data."
+    assert answer.text.startswith("[good] dev/data Yes, you may `undo` in dev/data.")
+    assert "it also takes the role for the change that it makes" in answer.text
 
 
 async def test_can_of_an_unknown_command_offers_the_nearest() -> None:

@@ -7,6 +7,9 @@ from dataclasses import replace
 from rigs.chat import Bot
 from rigs.whole_bot import small_world, whole_bot
 
+import commands
+from bot.cli.demo_policy import give
+from bot.core.command import Registry
 from bot.core.policy.rules import Consent, Gate, Role
 from bot.demo.policy import demo_policy
 
@@ -67,3 +70,23 @@ async def test_without_the_right_to_scale_no_scaling_is_undone() -> None:
         refused = await bot.says("undo myapp", by="bob")
 
     assert refused.reply.headline == "You may not `scale` in dev/shop."
+
+
+async def test_the_policy_refuses_an_undo_of_values_before_the_printed_rights_do() -> None:
+    roles = (Role("viewer"), Role("deployer", ("*",)), Role("sre", ("undo",), reads=False))
+    policy = replace(demo_policy(), gates=(), roles=roles)
+    async with small_world("myapp") as world, whole_bot(world, policy=policy) as whole:
+        give(world, policy, Registry.of(commands))
+        await whole.bot.says("scale myapp 4")
+        refused = await whole.bot.says("undo myapp", by="bob")
+        for line in ("deploy myapp v2", "scale myapp 5"):
+            await whole.bot.says(line)
+
+        asked = await whole.bot.says("undo myapp", by="bob")
+        version = await whole.bot.says("undo myapp to v1", by="bob")
+
+        assert world.clusters["dev"].store.get("deployments.apps", "shop", "myapp")["spec"]["replicas"] == 5
+    assert refused.reply.headline == "You may not `scale` in dev/shop."
+    assert "ask @alice" in refused.text
+    assert asked.reply.headline.endswith("You may not `scale` in dev/shop. Undo the version instead?")
+    assert "myapp runs v1 again" in version.reply.headline

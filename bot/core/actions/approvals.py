@@ -15,6 +15,7 @@ from bot.core.people import Actor
 from bot.core.plan import Place
 from bot.core.policy.engine import Ask, Policy, PolicyDecision
 from bot.core.policy.rules import Consent, widen_place
+from bot.core.policy.usual_effects import find_needed
 from bot.core.reply import Mention
 from bot.core.text.suggest import listed
 
@@ -33,10 +34,13 @@ def judged(record: ActionRecord, command: Action, policy: Policy) -> PolicyDecis
     )
 
 
-def check_scope(call: ActionRequest, policy: Policy) -> None:
-    """Raise Forbidden, before anything is planned, unless the requester has a grant for all of the place."""
+def check_scope(call: ActionRequest, policy: Policy, makes: str = "") -> None:
+    """Raise Forbidden, before the cluster is asked, unless the requester has a grant for all of the place.
+
+    With `makes`, the grant is that of the command whose change the plan makes.
+    """
     place = call.context.place
-    if denial := policy.check_grant(call.context.actor, call.action, widen_place(place)):
+    if denial := policy.check_grant(call.context.actor, find_needed(call.action, makes), widen_place(place)):
         raise Forbidden(denial.reason, judge=Judge.POLICY, hint=denial.way_out, at=(place.cluster, place.namespace))
 
 

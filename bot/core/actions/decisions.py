@@ -26,6 +26,7 @@ from bot.core.actions.approvals import (
 )
 from bot.core.actions.duplicates import made_since
 from bot.core.actions.later_decisions import LaterDecisions
+from bot.core.actions.new_record import concerns_more
 from bot.core.actions.replan import Closed, Ready, no_longer_allowed, refused_confirmation
 from bot.core.actions.secret_value import awaits_value
 from bot.core.actions.submit import ActionSubmitter
@@ -223,6 +224,8 @@ class Decisions:
             return Closed(State.STALE, "the change is no longer the one that was shown", now)
         if self._actions.judge(call, offer) != self._ruling(record):
             return Closed(State.STALE, "the approval rules have changed since it was requested", offer.parts)
+        if concerns_more(record, offer.plan):
+            return Closed(State.STALE, "it now concerns more than was shown", offer.parts)
         return Ready(call, offer)
 
     async def _not_now(self, record: ActionRecord, actor: Actor, why: str, voice: Responder) -> Refused:

@@ -9,7 +9,7 @@ from dataclasses import replace
 
 from bot.core.actions.effect_gates import list_gates, stops_workload
 from bot.core.actions.previewer import Transition
-from bot.core.actions.surroundings import Surroundings, complete_manifest, read_surroundings
+from bot.core.actions.surroundings import Surroundings, add_running, complete_manifest, read_surroundings
 from bot.core.apps import app_names
 from bot.core.command import Action, Context
 from bot.core.json_values import Json, mapping, pick, text
@@ -22,6 +22,7 @@ from bot.core.objects.node_pods import read_node_pod
 from bot.core.objects.revisions import current, template
 from bot.core.plan import EVERY_APP, Effect, ObjectChange, ObjectRef, Plan, Risk, StateWrite
 from bot.core.reply import Note, Sign, Tone
+from bot.core.rights import USED_BY_PODS
 from bot.core.text.suggest import listed
 from bot.core.workload import Kind
 
@@ -61,7 +62,11 @@ async def add_effects(ctx: Context, action: Action, plan: Plan, transitions: Seq
         )
         concerned.setdefault(step.ref.namespace, []).extend(users)
         unlisted.update(dict.fromkeys(unknown))
-    notes = (*_describe_releases(releases), *_name_others(plan, concerned), *_explain_unlisted(list(unlisted)))
+    notes = (
+        *_describe_releases(releases),
+        *_name_others(plan, concerned),
+        *(_explain_unlisted(list(unlisted)) or _explain_unchecked(around.values())),
+    )
     merged = _merge_effects((*effects, *plan.effects))
     return replace(plan, effects=merged, risk=max(effect.risk for effect in merged), notes=(*plan.notes, *notes))
 
@@ -120,7 +125,14 @@ async def _read_around(
     groups = [{namespace} for namespace in sorted({step.ref.namespace for step in steps})]
     groups += [{eviction.ref.namespace for eviction in evictions}] if evictions else []
     found = await asyncio.gather(*(read_surroundings(ctx.reader, group, services=services) for group in groups))
-    return {namespace: around for group, around in zip(groups, found, strict=True) for namespace in group}
+    by_namespace = {namespace: around for group, around in zip(groups, found, strict=True) for namespace in group}
+    for namespace in sorted({step.ref.namespace for step in steps if _may_be_used(step.ref)}):
+        by_namespace[namespace] = await add_running(ctx.reader, namespace, by_namespace[namespace])
+    return by_namespace
+
+
+def _may_be_used(ref: ObjectRef) -> bool:
+    return ref.kind != PODS.kind and ref.api_version.rpartition("/")[0] in USED_BY_PODS
 
 
 def _list_states(step: Transition, known: Mapping[ObjectRef, Json], around: Surroundings) -> list[Json]:
@@ -163,10 +175,17 @@ def _explain_unlisted(kinds: Sequence[str]) -> tuple[Note, ...]:
     return (Note(f"{why}: the gates and locks of every app apply.", Tone.WARN),)
 
 
+def _explain_unchecked(around: Iterable[Surroundings]) -> tuple[Note, ...]:
+    kinds = sorted({kind for surroundings in around for kind in surroundings.unchecked})
+    if not kinds:
+        return ()
+    return (Note(f"You may not list {listed(kinds, 'or')} there, so I did not check whether any of them use this."),)
+
+
 def _identify(manifest: Json) -> tuple[str, str]:
     return text(manifest, "kind"), text(manifest, "metadata.name")
 
 
 def _label_workload(workload: Json) -> str:
     kind, name = _identify(workload)
-    return f"{'cronjob' if kind == 'CronJob' else Kind.of(kind).short}/{name}"
+    return f"{kind.lower() if kind in ('CronJob', 'Job', 'Pod') else Kind.of(kind).short}/{name}"

@@ -4,7 +4,7 @@ from bot.core.actions.action_request import ActionRequest
 from bot.core.actions.proposal import Proposal
 from bot.core.apps import app_names
 from bot.core.ledger import ActionRecord, State
-from bot.core.plan import EVERY_APP
+from bot.core.plan import EVERY_APP, Plan
 
 
 def new_record(action_id: str, call: ActionRequest, offer: Proposal) -> ActionRecord:
@@ -33,6 +33,13 @@ def new_record(action_id: str, call: ActionRequest, offer: Proposal) -> ActionRe
         gates_of=plan.gates_of,
         effects=plan.effects,
     )
+
+
+def concerns_more(record: ActionRecord, plan: Plan) -> bool:
+    """Tell whether a new plan of an action reaches apps that the recorded one did not. A drain takes what it finds."""
+    shown = {name for effect in record.effects for name in effect.names}
+    reached = {name for effect in plan.effects for name in effect.names}
+    return bool(shown) and plan.drain is None and not reached <= {*shown, EVERY_APP}
 
 
 def _names(call: ActionRequest, offer: Proposal) -> tuple[str, ...]:

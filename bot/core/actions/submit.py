@@ -171,6 +171,7 @@ class ActionSubmitter:
                 return asked.with_buttons(lambda button: replace(button, line=call.wished(button.line)))
             if not plan.steps:
                 return nothing_to_do(plan, context.place)
+            check_scope(call, self._policy(), plan.makes)
             preview, transitions = await self._executor.try_plan(plan, context.identity)
             return Proposal(await add_effects(context, call.action, storable(plan), transitions), preview)
 

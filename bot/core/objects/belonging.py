@@ -72,6 +72,17 @@ def is_owned_by(manifest: Json, workload: Json) -> bool:
     return (kind, name) in owners or (kind == "CronJob" and any(job.startswith(f"{name}-") for job in jobs))
 
 
+def attribute_pods(running: Json, makers: Sequence[Json]) -> Json:
+    """Return the maker of a pod or Job, with what runs in place of its template; without a maker, the pod or Job."""
+    owners = items(running, "metadata.ownerReferences")
+    replica_sets = (text(owner, "name") for owner in owners if text(owner, "kind") == "ReplicaSet")
+    deployments = {("Deployment", name.rpartition("-")[0]) for name in replica_sets}
+    for maker in makers:
+        if (text(maker, "kind"), text(maker, "metadata.name")) in deployments or is_owned_by(running, maker):
+            return {**maker, "spec": {**mapping(maker, "spec"), "template": find_template(running)}}
+    return running
+
+
 def list_references(value: JsonValue) -> Iterator[tuple[str, str]]:
     """Yield the kind and name of each object that a pod's spec, or a part of it, names."""
     for item in items(value):

@@ -38,12 +38,11 @@ from bot.core.policy.rules import (
     matches,
     widen_place,
 )
-from bot.core.policy.usual_effects import ALWAYS_MAKES
+from bot.core.policy.usual_effects import ALWAYS_MAKES, ALWAYS_NEEDS, find_needed
 from bot.core.reply import Mention
 from bot.core.rights import changes_cluster
 
 _MOST_NAMED: Final = 6
-_DEPLOY: Final = "deploy"
 
 
 @dataclass(frozen=True, slots=True)
@@ -158,7 +157,7 @@ class Policy:
             return self._denial(actor, command, place)
         if not isinstance(command, Action):
             return Allow(granted[0])
-        needed = replace(command, name=makes) if makes not in ("", _DEPLOY) else command
+        needed = find_needed(command, makes or ALWAYS_NEEDS.get(command.name, ""))
         for there in (place, *(widen_place(effect.place) for effect in effects)):
             if denial := self.check_grant(actor, needed, there):
                 return denial
@@ -206,7 +205,9 @@ class Policy:
         """Return all people who may run a command at a place, each with the first grant that says so."""
         giving = [grant for grant in self.grants if self._gives(grant, place, command)]
         first = {one: grant for grant in reversed(giving) for one in grant.people}
-        return tuple((person, first[person.id]) for person in self.people if person.id in first)
+        also = replace(command, name=ALWAYS_NEEDS[command.name]) if command.name in ALWAYS_NEEDS else None
+        people = (person for person in self.people if person.id in first)
+        return tuple((one, first[one.id]) for one in people if also is None or self.grants_of(one.id, place, also))
 
     def production(self, cluster: str) -> bool:
         """Unknown clusters count as production."""
@@ -315,10 +316,15 @@ class Policy:
         holders = [f"@{person.name}" for person, _ in self.holders(command, place) if person.id != actor.id]
         may_see = isinstance(command, Action) or self.grants_of(actor.id, place)
         reason = f"You may not {f'`{command.name}`' if may_see else 'see anything'} in {place}."
-        if place.namespace == "*" and self.grants_of(actor.id, Place(place.cluster, ""), command):
+        anywhere = Place(place.cluster, "")
+        if place.namespace == "*" and self.grants_of(actor.id, anywhere, command):
             reason = f"You may not `{command.name}` all of {place.cluster}, but only where your role is."
             others = f" For all of it, ask {some(holders)}." if holders else ""
             return Deny(reason, f"Name a namespace: `in shop`.{others}")
+        held = self.grants_of(actor.id, anywhere)
+        if changes_cluster(command) and any(self._role(grant).covers(command) for grant in held):
+            ask = f"Ask {some(holders)}." if holders else "The owner of the policy can give one."
+            return Deny(reason, f"It changes the whole cluster, so it takes a grant for all namespaces. {ask}")
         if not holders:
             return Deny(reason, "Nobody in the policy may; its owner can change that.")
         return Deny(reason, f"The role {_or(helpful)} may: ask {some(holders)}.")

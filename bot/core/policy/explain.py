@@ -18,6 +18,7 @@ from bot.core.policy.rules import Gate, Grant, Person, least_risk, widen_place
 from bot.core.policy.wording import (
     bypass_options,
     describe_stricter_changes,
+    describe_unknown,
     gate_reach,
     gate_words,
     glass_words,
@@ -177,10 +178,13 @@ def _more(asked_of: _Case, decision: PolicyDecision, *, granted: bool) -> tuple[
     usual = asked_of.standing()
     stricter = describe_stricter_changes(policy, actor, command, place, asked_of.names)
     worse = [_gate(gate, policy) for gate in asked_of.standing(Risk.DANGER) if gate not in usual]
+    there = Place(place.cluster, "") if place.namespace == "*" else place
+    caveat = describe_unknown(policy, actor, command, there, asked_of.names)
     return (
         *(Note(f"At once {way}.") for way in ways),
         *(Note(f"{words[0].upper()}{words[1:]}.") for words in stricter),
         *(Note(f"If the change is dangerous: {words}") for words in worse),
+        *((Note(caveat),) if caveat else ()),
         Note("The cluster's own rights count as well: `can` asks it."),
     )
 

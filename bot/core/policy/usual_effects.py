@@ -1,9 +1,12 @@
 """What commands usually do besides what they are called, for questions that come before a plan: `can`, `explain`.
 
-Nothing is enforced by these tables. A plan is judged by its own effects (`actions/effects.py`).
+Only `ALWAYS_NEEDS` is enforced. A plan is judged by its own effects (`actions/effects.py`).
 """
 
+from dataclasses import replace
 from typing import Final
+
+from bot.core.command import Action
 
 _CONFIGURES: Final = ("rollout restart", "env set")
 _CHANGES_PODS: Final = ("deploy", "env set", "resources", "rollout restart")
@@ -38,3 +41,14 @@ MAY_MAKE: Final = {
     "undo": (*_CHANGES_PODS, "scale", "autoscale", "config set"),
 }
 """Those that some of its plans meet."""
+
+ALWAYS_NEEDS: Final = {"autoscale": "scale"}
+"""The command that a role must cover too, for every plan of a command."""
+
+MAY_NEED_OTHERS: Final = frozenset({"check fix", "config undo", "undo"})
+"""Those that need the role for the change that they make, whichever that is."""
+
+
+def find_needed(action: Action, makes: str) -> Action:
+    """Return the command that a role must cover for a plan that makes another's change. A version needs no other."""
+    return replace(action, name=makes) if makes not in ("", "deploy") else action

@@ -5,12 +5,13 @@ from dataclasses import replace
 from datetime import timedelta
 from typing import Final, assert_never
 
-from bot.core.command import Command
+from bot.core.command import Action, Command
 from bot.core.people import Actor
-from bot.core.plan import Effect, Place, Risk
+from bot.core.plan import EVERY_APP, Effect, Place, Risk
 from bot.core.policy.engine import Ask, Confirm, Deny, Policy, PolicyDecision, some
 from bot.core.policy.rules import Consent, Environment, Gate, Glass, least_risk
-from bot.core.policy.usual_effects import ALWAYS_MAKES, MAY_MAKE
+from bot.core.policy.usual_effects import ALWAYS_MAKES, MAY_MAKE, MAY_NEED_OTHERS
+from bot.core.rights import writes_to_cluster
 from bot.core.text.suggest import listed
 
 _UNITS: Final = ((86400, "d"), (3600, "h"), (60, "min"), (1, "s"))
@@ -54,6 +55,22 @@ def describe_stricter_changes(
             words = terms(decision) if isinstance(decision, Confirm | Ask) else "nobody could approve it"
             stricter.setdefault(words, []).append(other)
     return tuple(f"where it does what {listed(others, 'or')} does: {words}" for words, others in stricter.items())
+
+
+def describe_unknown(policy: Policy, actor: Actor, command: Command, place: Place, names: Sequence[str] = ()) -> str:
+    """Say what only a plan can tell; "" if no plan of the command is judged more strictly than the usual one."""
+    if not isinstance(command, Action):
+        return ""
+    made = tuple(name for gate in policy.gates for name in gate.commands) if writes_to_cluster(command) else ()
+    worst = Effect(place, (EVERY_APP,), Risk.DANGER, made)
+    usual = policy.decide(actor, command, place, command.risk, names=names)
+    strictest = policy.decide(actor, command, place, worst.risk, effects=(worst,))
+    # Without a namespace, a refusal may be about the grant for all of them, which is a question of its own.
+    gated = strictest != usual and (not isinstance(strictest, Deny) or strictest.unmet)
+    caveats = ["Further gates may apply, by what is changed, the apps that use it and the risk."] if gated else []
+    if command.name in MAY_NEED_OTHERS:
+        caveats.append("Except for a version, it also takes the role for the change that it makes.")
+    return " ".join((*caveats, "Add `--dry-run` to the line to see what it needs.")) if caveats else ""
 
 
 def _needs_others(decision: PolicyDecision) -> bool:

@@ -297,7 +297,7 @@ class RequestInterpreter:
             writes=isinstance(parsed.command, Action),
             namespaced=isinstance(args, PlaceArgs),
             line_at=parsed.line_at,
-            cluster_is_whole=args.cluster_is_whole,
+            cluster_is_whole=args.cluster_is_whole or self._asks_about_cluster(args.list_asked_words()),
             names_config_map=args.names_config_map,
         )
         try:
@@ -314,6 +314,11 @@ class RequestInterpreter:
             target = await resolve(replace(wish, app=None), grounds)  # a ConfigMap that no workload reads
         grounds.permit(target.place)
         return target
+
+    def _asks_about_cluster(self, words: tuple[str, ...]) -> bool:
+        """Tell whether words begin with a change for which `on prod` means the whole cluster."""
+        asked = self._registry.find(" ".join(words[:2]).lower()) or self._registry.find(" ".join(words[:1]).lower())
+        return isinstance(asked, Action) and (asked.args.cluster_is_whole or not asked.args.takes_namespace)
 
     async def _incident(self, incident_id: str, grounds: RequestScope) -> Incident | None:
         states = await asyncio.gather(*(self._alerts.state(cluster) for cluster in grounds.clusters))

@@ -7,6 +7,7 @@ from typing import assert_never
 from bot.core.actions.approval_card import asking
 from bot.core.actions.approvals import add_vote, judged, may_review
 from bot.core.actions.full_change import list_full_diffs
+from bot.core.args import AppArgs
 from bot.core.command import Action, Command, Holder, Registry, Ruling
 from bot.core.errors import SteersmanError
 from bot.core.ledger import ActionRecord, Record
@@ -14,7 +15,8 @@ from bot.core.people import Actor
 from bot.core.plan import Place
 from bot.core.policy.engine import Allow, Ask, Confirm, Deny, Policy, PolicyDecision
 from bot.core.policy.rules import least_risk
-from bot.core.policy.wording import bypass_options, describe_stricter_changes, terms
+from bot.core.policy.usual_effects import MAY_MAKE
+from bot.core.policy.wording import bypass_options, describe_stricter_changes, describe_unknown, terms
 from bot.core.reply import Diff, Reply
 
 
@@ -37,45 +39,55 @@ class PolicyPermissions:
     def roles(self) -> tuple[tuple[str, str], ...]:
         return self.policy.roles_of(self.actor)
 
-    def ruling(self, command: Command, place: Place) -> Ruling:
-        match self._decision(command, place):
+    def ruling(self, command: Command, place: Place, app: str = "") -> Ruling:
+        if place.namespace == "*":  # it takes a grant for all namespaces, and meets the gates of each
+            if denial := self.policy.check_grant(self.actor, command, place):
+                return Ruling(allowed=False, words=denial.reason, way_out=denial.way_out)
+            place = Place(place.cluster, "")
+        names = (app,) if app else ()
+        match self._decision(command, place, names):
             case Deny(reason, way_out, unmet):
-                ways = bypass_options(self.policy, self.actor, command, place, least_risk(command)) if unmet else ()
+                risk = least_risk(command)
+                ways = bypass_options(self.policy, self.actor, command, place, risk, names) if unmet else ()
                 words = "; ".join(f"at once {way}" for way in ways)
                 return Ruling(allowed=bool(ways), words=words or reason, way_out="" if ways else way_out)
             case Allow() | Confirm() | Ask() as decision:
-                return Ruling(allowed=True, words="; ".join(self._terms(decision, command, place)))
+                words = "; ".join(self._terms(decision, command, place, names))
+                caveat = describe_unknown(self.policy, self.actor, command, place, names)
+                return Ruling(allowed=True, words=words, caveat=caveat)
             case other:
                 assert_never(other)
 
-    def holders(self, command: Command, place: Place) -> tuple[Holder, ...]:
+    def holders(self, command: Command, place: Place, app: str = "") -> tuple[Holder, ...]:
         theirs = (
-            (person, grant, replace(self, actor=Actor(person.id, person.name)))
+            (person, grant, replace(self, actor=Actor(person.id, person.name)).ruling(command, place, app))
             for person, grant in self.policy.holders(command, place)
         )
         return tuple(
-            Holder(person.name, grant.role, each.ruling(command, place).words, person.id)
-            for person, grant, each in theirs
+            Holder(person.name, grant.role, ruling.words, person.id, ruling.caveat) for person, grant, ruling in theirs
         )
 
     def _decision(self, command: Command, place: Place, names: tuple[str, ...] = ()) -> PolicyDecision:
         return self.policy.decide(self.actor, command, place, least_risk(command), names=names)
 
-    def _terms(self, decision: Allow | Confirm | Ask, command: Command, place: Place) -> Iterator[str]:
-        """Describe the condition, the ways to bypass it, and stricter conditions for single apps."""
+    def _terms(
+        self, decision: Allow | Confirm | Ask, command: Command, place: Place, names: tuple[str, ...]
+    ) -> Iterator[str]:
+        """Describe the condition, the ways to bypass it, and stricter conditions for other apps that it may concern."""
+        one_app = bool(names) and issubclass(command.args, AppArgs) and command.name not in MAY_MAKE
         stricter = {
             pattern: differs
-            for gate in self.policy.gates
+            for gate in (() if one_app else self.policy.gates)
             for pattern in gate.apps
-            if (differs := self._decision(command, place, (pattern,))) != decision
+            if pattern != "*" and (differs := self._decision(command, place, (*names, pattern))) != decision
         }
-        by_effect = describe_stricter_changes(self.policy, self.actor, command, place)
+        by_effect = describe_stricter_changes(self.policy, self.actor, command, place, names)
         if not isinstance(decision, Allow):
             yield f"{terms(decision)} ({decision.reason.rstrip('.')})" if decision.reason else terms(decision)
         elif stricter or by_effect:
             yield "at once"
         if isinstance(decision, Ask):
-            for way in bypass_options(self.policy, self.actor, command, place, least_risk(command)):
+            for way in bypass_options(self.policy, self.actor, command, place, least_risk(command), names):
                 yield f"at once {way}"
         for app, differs in stricter.items():
             yield f"{app}: {terms(differs) if isinstance(differs, Confirm | Ask) else 'nobody could approve it'}"

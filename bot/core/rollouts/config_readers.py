@@ -61,11 +61,7 @@ def used_by(
 ) -> tuple[Note, ...]:
     """Say for each workload that reads the change when it takes effect there."""
     if not readers:
-        return (
-            Note(
-                f"No Deployment, StatefulSet or DaemonSet reads {in_words(names)}. I did not check Jobs or other pods."
-            ),
-        )
+        return (Note(f"No present pod template of a Deployment, StatefulSet or DaemonSet reads {in_words(names)}."),)
     notes = []
     for workload, uses in readers:
         how = in_words(list(dict.fromkeys(use.how for use in uses)))

@@ -1,0 +1,93 @@
+"""An object belongs to the apps whose pods or Jobs still use it, and a wide silence to every app in its place."""
+
+from dataclasses import replace
+
+import pytest
+from rigs.apiserver import eventually
+from rigs.whole_bot import config_map, deployment, small_world, whole_bot
+
+import commands
+from bot.cli.demo_policy import give
+from bot.core.command import Registry
+from bot.core.ledger import State
+from bot.core.policy.rules import Consent, Gate, Role
+from bot.demo import admission
+from bot.demo.policy import demo_policy
+
+GATED = replace(demo_policy(), gates=(Gate(apps=("myapp",), consent=Consent(("bob",))),))
+
+
+def mount(pod, name):
+    return {**pod, "volumes": [{"name": "settings", "configMap": {"name": name}}]}
+
+
+def make_runner(kind, name):
+    restarts = "Always" if kind == "Pod" else "Never"
+    pod = mount({"restartPolicy": restarts, "containers": [{"name": "run", "image": "run:v1"}]}, name)
+    metadata = {"name": name, "namespace": "shop", "labels": {"app": "myapp"}}
+    if kind == "Pod":
+        return {"apiVersion": "v1", "kind": kind, "metadata": metadata, "spec": pod}
+    spec = {"suspend": True, "template": {"spec": pod}}
+    return {"apiVersion": "batch/v1", "kind": kind, "metadata": metadata, "spec": spec}
+
+
+async def test_what_running_pods_mount_meets_their_apps_gate_after_the_template_has_changed():
+    app = deployment("myapp", 1)
+    app["spec"]["template"]["spec"] = mount(app["spec"]["template"]["spec"], "old")
+    async with small_world() as world, whole_bot(world, policy=GATED) as whole:
+        store = world.clusters["dev"].store
+        for name in ("old", "new", "unused"):
+            admission.create(store, "configmaps", config_map(name, A="1"))
+        admission.create(store, "deployments.apps", app)
+        await eventually(lambda: store.list("pods", "shop"))
+        stored = store.get("deployments.apps", "shop", "myapp")
+        template = {**stored["spec"]["template"], "spec": mount(stored["spec"]["template"]["spec"], "new")}
+        store.update("deployments.apps", {**stored, "spec": {**stored["spec"], "paused": True, "template": template}})
+
+        gated = await whole.bot.says("config set old A=2")
+        await whole.bot.says("config set unused A=2")
+        assert store.get("configmaps", "shop", "unused")["data"] == {"A": "2"}
+    assert "needs approval" in gated.reply.headline
+    assert "This also concerns deploy/myapp." in gated.text
+    assert "No Deployment" not in gated.text
+
+
+@pytest.mark.parametrize(("kind", "resource"), [("Pod", "pods"), ("Job", "jobs.batch")])
+async def test_what_a_bare_pod_or_a_waiting_job_uses_meets_the_gate_with_the_printed_rights(kind, resource):
+    roles = (Role("viewer", reads=False), Role("deployer", ("config set",), reads=False), Role("sre", ("*",)))
+    policy = replace(GATED, roles=roles)
+    async with small_world() as world, whole_bot(world, policy=policy) as whole:
+        give(world, policy, Registry.of(commands))
+        store = world.clusters["dev"].store
+        admission.create(store, "configmaps", config_map("once", A="1"))
+        admission.create(store, resource, make_runner(kind, "once"))
+
+        card = await whole.bot.says("config set once A=2")
+
+    assert whole.ledger.states == [State.PENDING]
+    assert f"This also concerns {kind.lower()}/once." in card.text
+
+
+async def test_an_approval_is_stale_once_another_app_uses_the_object():
+    policy = replace(GATED, gates=(Gate(consent=Consent(("bob",))),))
+    late = deployment("late", 1)
+    late["spec"]["template"]["spec"] = mount(late["spec"]["template"]["spec"], "shared")
+    async with small_world() as world, whole_bot(world, policy=policy) as whole:
+        store = world.clusters["dev"].store
+        admission.create(store, "configmaps", config_map("shared", A="1"))
+        await whole.bot.says("config set shared A=2")
+        admission.create(store, "deployments.apps", late)
+
+        await whole.bot.clicks("Approve", by="bob")
+
+        assert store.get("configmaps", "shop", "shared")["data"] == {"A": "1"}
+    assert whole.ledger.states == [State.STALE]
+
+
+async def test_a_silence_of_a_whole_place_meets_the_gate_of_an_app_in_it():
+    async with small_world("myapp", "mailer", replicas=1) as world, whole_bot(world, policy=GATED) as whole:
+        wide = [await whole.bot.says(line) for line in ("silence 1h in dev/shop", "silence 1h -A on dev")]
+        other = await whole.bot.says("silence 1h for mailer")
+
+    assert all("needs approval" in answer.reply.headline for answer in wide)
+    assert other.reply.headline.startswith("No new alerts of deploy/mailer")
