@@ -59,6 +59,8 @@ def random_policy(chance: Random, mark: str, cluster: str, registry: Registry, m
 
 
 def granted(policy: Policy, person: str, command: Command, place: Place) -> bool:
+    if command.name == "autoscale" and not granted(policy, person, replace(command, name="scale"), place):
+        return False
     for grant in policy.grants:
         role = next(role for role in policy.roles if role.name == grant.role)
         listed = any(_like(command.name, pattern) for pattern in role.commands)
