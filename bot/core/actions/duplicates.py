@@ -5,20 +5,29 @@ from typing import Final
 from bot.core.ledger import ActionRecord, Ledger
 
 _MOST: Final = 1_000
+_OVERRIDES: Final = frozenset({"--force", "--delete-emptydir-data", "--force-conflicts"})
+"""The options that let a plan do more, and that its fingerprint does not cover."""
 
 
 async def waiting_already(ledger: Ledger, record: ActionRecord) -> ActionRecord | None:
     """Return the action with the same change that waits for approval; None where there is none."""
     for other in await ledger.pending(_MOST):
-        if _alike(other, record) and (other.fingerprint == record.fingerprint or other.line == record.line):
+        same_plan = other.fingerprint == record.fingerprint and _list_overrides(other) == _list_overrides(record)
+        if _alike(other, record) and (same_plan or other.line == record.line):
             return other
     return None
 
 
 async def made_since(ledger: Ledger, record: ActionRecord) -> ActionRecord | None:
     """Return the action that made the same change after this one was requested, whatever became of it since."""
-    others = await ledger.changes(record.targets[0])
+    changes = await ledger.changes(record.targets[0])
+    others = (change for change in changes if _list_overrides(change) >= _list_overrides(record))
     return next((one for one in others if _alike(one, record) and one.wrote and one.ran > record.created), None)
+
+
+def _list_overrides(action: ActionRecord) -> frozenset[str]:
+    """The stored line has each option in its one full spelling, however it was typed."""
+    return _OVERRIDES.intersection(action.line.split())
 
 
 def _alike(one: ActionRecord, other: ActionRecord) -> bool:
