@@ -102,7 +102,7 @@ async def drain(ctx: Context, args: DrainArgs) -> Plan | Reply:
         return Plan(f"{args.node} is drained already", (), Risk.DANGER)
     owners = shortened(sorted({f"{pod.workload or pod.ref} in {pod.ref.namespace}" for pod in leaving}))
     notes = (
-        [Note(f"When requested it had {counted(len(leaving), 'pod')} to evict: {', '.join(owners)}.")] if owners else []
+        [Note(f"When checked, it had {counted(len(leaving), 'pod')} to evict: {', '.join(owners)}.")] if owners else []
     )
     if staying := len(pods) - len(leaving):
         notes.append(Note(f"DaemonSet and static pods stay: {staying}."))

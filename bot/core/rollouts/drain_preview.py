@@ -47,7 +47,7 @@ def _describe_blocks(pods: Sequence[Json], budgets: Sequence[Json]) -> Iterator[
         elif covering and _refuses(covering[0], pod):
             healthy, wanted = _count_healthy(covering[0])
             counts = f"{healthy} healthy, minimum {wanted}"
-            yield f"When requested, the disruption budget {names} blocked {name} ({counts}). The drain waits for it."
+            yield f"When checked, the disruption budget {names} blocked {name} ({counts}). The drain waits for it."
 
 
 def _covers(budget: Json, pod: Json) -> bool:
