@@ -9,12 +9,14 @@ from bot.core.errors import Choice, Forbidden, Judge, Refused, SteersmanError
 from bot.core.image import version_of
 from bot.core.ledger import ActionRecord
 from bot.core.objects.managed_fields import FieldsEdit, describe_fields
+from bot.core.objects.related_changes import list_related_changes
 from bot.core.objects.revisions import matches, same_version
 from bot.core.plan import Plan, Risk, TakenBack
 from bot.core.reply import Button, Buttons, Note, Reply, Style, Text, Tone
 from bot.core.rights import CHANGE_PODS
 from bot.core.rollouts.app_state import main_container
 from bot.core.rollouts.exact_undo import ExactUndo, check_unchanged, guard_line, refuse_button
+from bot.core.rollouts.other_change import ask_about_change, find_other_change
 from bot.core.rollouts.own_change import find_own_change, offer_own_change
 from bot.core.rollouts.recent_changes import WorkloadHistory, is_undo, newest_values
 from bot.core.rollouts.rollback import wait_until_observed
@@ -72,7 +74,11 @@ async def _choose_undo(
     named = args.to or args.from_version or args.change
     if args.exactly and not named and (exact := _plan_exact(ctx, args, histories, serving)):
         return exact
-    if args.mine and not (own := find_own_change(ctx, app, histories)).takes_back:
+    names = {ctx.app.name, *(history.workload.name for history in histories)}
+    related = () if named else await list_related_changes(ctx.ledger, ctx.place, names, ctx.now)
+    if not named and (other := find_other_change(histories, related, serving, ctx.actor.id if args.mine else "")):
+        return ask_about_change(ctx, app, other, _to_version(ctx, args, histories, versions))
+    if args.mine and not (own := find_own_change(ctx, app, histories, related)).takes_back:
         return await _take_back(ctx, args, own, histories, versions)
     if args.change:
         return await _take_back(ctx, args, await ctx.ledger.action(args.change), histories, versions)

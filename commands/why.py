@@ -20,6 +20,7 @@ from bot.core.objects.edit_summary import explain_edit
 from bot.core.objects.lookup import PermittedReads
 from bot.core.objects.managed_fields import CONTROLLERS, OURSELVES, FieldsEdit, edits
 from bot.core.objects.past_deletions import Deletion, list_deletions
+from bot.core.objects.related_changes import list_related_changes
 from bot.core.reply import Button, Buttons, Diff, Note, Part, Reply, Sign, Style, Table, Tone
 from bot.core.rights import FIND, PODS, REVISIONS
 from bot.core.rollouts import change_warnings
@@ -118,6 +119,7 @@ async def _story(ctx: Context, workload: Workload, deletions: Sequence[Deletion]
     actions = await ctx.ledger.changes(workload.ref, _MOST_TOLD + 1)
     others = [one for one in edits(workload.manifest) if one.wanted and not (actions and one.manager == OURSELVES)]
     nearby = [deletion.action for deletion in deletions if deletion.concerns(workload)]
+    nearby += await list_related_changes(ctx.ledger, workload.place, {workload.name}, ctx.now)
     for name in config_maps_of(workload):
         nearby += await ctx.ledger.changes(config_map_ref(ctx.place, name), _MOST_TOLD)
     ours = {action.id: action for action in (*actions, *nearby)}.values()

@@ -8,12 +8,11 @@ from bot.core.errors import Choice, Refused
 from bot.core.ledger import ActionRecord, Span
 from bot.core.objects.managed_fields import FieldsEdit, describe_fields
 from bot.core.reply import Button, Buttons, Note, Reply, Style, Tone
-from bot.core.rollouts.recent_changes import WorkloadHistory, newest_values
+from bot.core.rollouts.recent_changes import SKIPPED, WorkloadHistory, newest_values
 from bot.core.text.durations import ago
 from bot.core.workload import Kind
 
 _MOST_RECORDS: Final = 200
-_SKIPPED: Final = frozenset({"rollout restart", "rollout pause", "rollout resume"})
 _OWN_UNDO: Final = frozenset({"apply", "delete", "secret set", "secret unset"})  # `undo` cannot take these back
 _WORKLOAD_KINDS: Final = frozenset(kind.kind for kind in Kind)
 
@@ -40,9 +39,13 @@ async def offer_own_change(ctx: Context, *, here: bool, deploy: bool = False) ->
     raise Refused(f"I know of no change of yours{f' in {ctx.place}' if here else ''}.", hint="Nothing was changed.")
 
 
-def find_own_change(ctx: Context, app: str, histories: Sequence[WorkloadHistory]) -> ActionRecord:
+def find_own_change(
+    ctx: Context, app: str, histories: Sequence[WorkloadHistory], related: Sequence[ActionRecord] = ()
+) -> ActionRecord:
     """Return the requester's newest change of an app. Raises Refused if there is none, or if another came after it."""
     own = [action for history in histories for action in history.actions if _is_own_change(ctx, action)]
+    # A change of another object matters here only to say what came after it.
+    own += [action for action in related if _is_own_change(ctx, action) and _describe_later_change(action, histories)]
     newest = (Choice("Undo the newest change", f"undo {app} {ctx.at()}"),)
     if not own:
         raise Refused(f"I know of no change of yours to {app}.", hint="Nothing was changed.", choices=newest)
@@ -57,15 +60,13 @@ def find_own_change(ctx: Context, app: str, histories: Sequence[WorkloadHistory]
 
 
 def _is_own_change(ctx: Context, action: ActionRecord) -> bool:
-    return action.actor.id == ctx.actor.id and action.wrote and action.command not in _SKIPPED
+    return action.actor.id == ctx.actor.id and action.wrote and action.command not in SKIPPED
 
 
 def _describe_later_change(change: ActionRecord, histories: Sequence[WorkloadHistory]) -> str:
     """Say who changed the app after this change, and how; "" if it is the newest."""
     actions = [action for history in histories for action in history.actions]
-    later = [
-        action for action in actions if action.wrote and action.command not in _SKIPPED and action.ran > change.ran
-    ]
+    later = [action for action in actions if action.wrote and action.command not in SKIPPED and action.ran > change.ran]
     if last := max(later, key=lambda action: action.ran, default=None):
         return f"{last.summary}, by @{last.actor.name}"
     newest = newest_values(histories)

@@ -14,11 +14,10 @@ from bot.core.objects.managed_fields import CONTROLLERS, OURSELVES, FieldsEdit, 
 from bot.core.objects.revisions import RESTARTED_AT, distinct, runs
 from bot.core.workload import Revision, Workload
 
+SKIPPED: Final = frozenset({"rollout restart", "rollout pause", "rollout resume"})
 _NO_WAY_BACK: Final = frozenset(
     {
-        "rollout restart",
-        "rollout pause",
-        "rollout resume",
+        *SKIPPED,
         "config set",
         "config unset",
         "config edit",
@@ -158,6 +157,13 @@ def undo_line(app: str, change: ActionRecord | None, at: str) -> str:
     if change is None or change.takes_back or (not change.former and change.command in _NO_WAY_BACK | _UNDOES):
         return f"undo {app} {at}"
     return f"undo {app} --change {change.id} {at}"
+
+
+def is_in_reach(action: ActionRecord, history: WorkloadHistory) -> bool:
+    """Tell whether `undo` itself deals with an action: a version, a change with stored former values, or an undo."""
+    known = any(action.id == other.id for other in history.actions)
+    stored = action.former or action.takes_back or action.command == "scale"  # old scalings have no former values
+    return known and bool(stored or _changes_version(action, history.workload))
 
 
 def _changes_values(action: ActionRecord) -> bool:
