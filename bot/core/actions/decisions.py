@@ -45,6 +45,7 @@ from bot.core.errors import (
     UsageError,
 )
 from bot.core.ledger import ActionRecord, Ledger, Record, State
+from bot.core.masking.lines import redact_line
 from bot.core.message import Message
 from bot.core.people import Actor
 from bot.core.policy.engine import Ask, Deny, Policy, PolicyDecision
@@ -118,7 +119,7 @@ class Decisions:
         """End an action that waited too long for its decision. Another decision may have come first."""
         missed = "no value was entered in time" if awaits_value(record) else "not confirmed in time"
         what = missed if record.state is State.WAITING else "nobody decided in time"
-        parts: list[Part] = [Text(f"Run it again when you want it: {record.line}")]
+        parts: list[Part] = [Text(f"Run it again when you want it: {redact_line(record.line)}")]
         if record.state is State.PENDING:
             parts.append(Mention((record.actor,), (), f"asked for it; it waited for {record.approvers}."))
         reply = Reply(f"{record.summary}: {what}, so nothing was changed.", Tone.PLAIN, tuple(parts), str(record.place))
@@ -304,7 +305,7 @@ class Decisions:
         """If the action has expired by the database's clock, end it and raise Late."""
         if record.expires is not None and await self._ledger.now() >= record.expires:
             await self.expire(record, voice.under(record.card, record.channel, record.actor.id))
-            raise Late(f"{record.summary}: this request has expired.", hint=f"Run it again: {record.line}")
+            raise Late(f"{record.summary}: this request has expired.", hint=f"Run it again: {redact_line(record.line)}")
 
     async def _carded(self, record: ActionRecord, reply: Reply, voice: Responder) -> Message:
         return await voice.under(record.card, record.channel, record.actor.id).message(reply)
