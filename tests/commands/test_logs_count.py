@@ -17,7 +17,7 @@ LINES = {
     "Japanese": "注文を受け付けました" * 8,
     "emoji": "🙂" * 900,
     "very long": "x" * 11_000,
-    "secret": "password=hunter2",
+    "secret": "password=hunter2",  # pragma: allowlist secret
 }
 
 

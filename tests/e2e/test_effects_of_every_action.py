@@ -28,7 +28,7 @@ USED = {
     "ingresses.networking.k8s.io": "myapp",
     "horizontalpodautoscalers.autoscaling": "myapp",
     "configmaps": "myapp-config",
-    "secrets": "myapp-secrets",
+    "secrets": "myapp-secrets",  # pragma: allowlist secret
     "persistentvolumeclaims": "myapp-data",
 }
 # Their examples are about other things than myapp, or find nothing to change in it.

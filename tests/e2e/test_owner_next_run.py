@@ -13,7 +13,7 @@ from bot.demo.status import Conflict
 
 DEPLOYMENTS = "deployments.apps"
 RESOURCES = {"Deployment": DEPLOYMENTS, "ConfigMap": "configmaps", "CronJob": "cronjobs.batch", "Service": "services"}
-RESOURCES |= {"Secret": "secrets", "PersistentVolumeClaim": "persistentvolumeclaims"}
+RESOURCES |= {"Secret": "secrets", "PersistentVolumeClaim": "persistentvolumeclaims"}  # pragma: allowlist secret
 BY_HELM = {"labels": {"app.kubernetes.io/managed-by": "Helm"}, "annotations": {"meta.helm.sh/release-name": "web"}}
 
 

@@ -12,7 +12,7 @@ SEED = Path(__file__).parents[1].joinpath("rigs/seed_application.yaml").read_tex
 WITHOUT_SECRET = "\n---\n".join(part for part in SEED.split("\n---\n") if "kind: Secret" not in part)
 CONFIG = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: settings}\n"
 ROLE = "apiVersion: rbac.authorization.k8s.io/v1\nkind: Role\nmetadata: {name: reader}\n"
-SECRET = "apiVersion: v1\nkind: Secret\nmetadata: {name: keys}\n"
+SECRET = "apiVersion: v1\nkind: Secret\nmetadata: {name: keys}\n"  # pragma: allowlist secret
 JOB = "apiVersion: batch/v1\nkind: Job\nmetadata: {name: once}\nspec:\n"
 
 

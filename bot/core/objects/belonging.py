@@ -12,11 +12,11 @@ _REFERENCES: Final = {
     "configMap": "ConfigMap",
     "configMapRef": "ConfigMap",
     "configMapKeyRef": "ConfigMap",
-    "secret": "Secret",
-    "secretRef": "Secret",
-    "secretKeyRef": "Secret",
-    "nodePublishSecretRef": "Secret",
-    "imagePullSecrets": "Secret",
+    "secret": "Secret",  # pragma: allowlist secret
+    "secretRef": "Secret",  # pragma: allowlist secret
+    "secretKeyRef": "Secret",  # pragma: allowlist secret
+    "nodePublishSecretRef": "Secret",  # pragma: allowlist secret
+    "imagePullSecrets": "Secret",  # pragma: allowlist secret
     "persistentVolumeClaim": "PersistentVolumeClaim",
 }
 _POD_SELECTORS: Final = {"PodDisruptionBudget": "spec.selector", "NetworkPolicy": "spec.podSelector"}
