@@ -131,3 +131,33 @@ def test_ten_times_the_file_takes_about_ten_times_as_long(piece):
         return time.process_time() - started
 
     assert measure(20_000) < 30 * measure(2_000) + 0.1
+
+
+@pytest.mark.parametrize(
+    "form",
+    [
+        'PASSWORD = os.getenv("DB_PASSWORD", "§")',
+        'PASSWORD = os.environ.get("DB", "§")',
+        'connect(os.getenv("DB_PASSWORD", "§"))',
+        'SECRET_KEY = env("SECRET_KEY", default="§")',
+        "password: process.env.DB_PASSWORD || '§'",
+        'password: <%= ENV.fetch("DB_PASSWORD") { "§" } %>',
+        "'password' => env('DB_PASSWORD', '§'),",
+        'password: {{ .Values.pw | default "§" }}',
+    ],
+)
+def test_default_of_a_lookup_is_hidden(form: str) -> None:
+    assert hidden(form.replace("§", MADE_UP)) == form.replace("§", "***")
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        'PASSWORD = os.getenv("DB_PASSWORD", "")',
+        'PASSWORD_FILE = os.getenv("PASSWORD_FILE", "/run/db")',
+        'connect(password, os.getenv("DB_HOST", "localhost"))',
+        "password = ${?DB_PW}",
+    ],
+)
+def test_default_of_a_lookup_that_is_no_secret_is_shown(text: str) -> None:
+    assert hidden(text) == text

@@ -75,6 +75,13 @@ _PLAIN_WORDS: Final = frozenset(
     {"password", "passwords", "passphrase", "pass", "pin", "secret", "token", "credential", "credentials", "jwt"}
 )
 _DIRECTIVES: Final = frozenset({"requirepass", "masterauth", "insecure-password"})
+_LOOKUP: Final = re.compile(r"(?:env|environ\.get|fetch|getProperty)\(|process\.env\b|ENV\[|\.Values\.", re.IGNORECASE)
+# `getenv("NAME", "x")`, `env.NAME || "x"`, `ENV.fetch("NAME") { "x" }`, `.Values.name | default "x"`
+_FALLBACK: Final = re.compile(
+    rf"""(?:{_QUOTE})?[\w.-]{{1,100}}(?:{_QUOTE}, ?(?:default ?= ?)?"""
+    rf"""|(?:{_QUOTE}[\])])? ?(?:\|\||\?[?:]|or|\| ?default|\{{) ?)"""
+    rf"""{_QUOTE}(?P<value>[^"'\\\n]{{1,200}})"""
+)
 _NSSWITCH: Final = re.compile(r"(?:files|compat|sss)\b")
 
 
@@ -89,6 +96,7 @@ def find_settings(text: str, lowered: str) -> Iterator[Span]:
         if judge_name(name) is not Promise.NOTHING:
             yield from _read_children(text, name, at)
             lead = lead[: len(lead) - length]
+            yield from _read_fallback(text, name, start - len(lead), at)
             if _NAME_FIELD.search(lead):
                 yield from _read_siblings(text, lead, name, start)
             for span in _find_values(text, lead, name, at):
@@ -121,6 +129,17 @@ def _find_values(text: str, lead: str, name: str, at: int) -> Iterator[Span]:
             yield from _read_value(text, name, inside.end(), _IN_BRACES)
     elif (space := _SPACE.match(text, at, limit)) and _is_directive(text, lead, name, space.end()):
         yield from _read_value(text, name, space.end(), _BARE)
+
+
+def _read_fallback(text: str, name: str, line: int, at: int) -> Iterator[Span]:
+    """Yield the secret default of a lookup that has this name, or that is assigned to it. The name ends `at`."""
+    for lookup in _LOOKUP.finditer(text, line, _match_end(_REST, text, at, _GUESSED)):
+        fallback = _FALLBACK.match(text, lookup.end())
+        if not fallback or fallback.start("value") < at:
+            continue
+        assigned = _SIGN.match(text, at, lookup.start()) and "," not in text[at : lookup.start()]
+        if (lookup.start() < at or assigned) and is_secret(name, fallback["value"]):
+            yield fallback.span("value")
 
 
 def _starts_next_item(lead: str, field: str) -> bool:
