@@ -304,3 +304,13 @@ async def test_can_names_the_gates_that_a_command_meets_by_its_effect():
     assert "It runs once another person approves" in promote.text
     assert "where it does what `deploy` does: once another person approves" in undo.text
     assert "approves" not in scale.text
+
+
+async def test_can_names_no_gate_of_an_app_for_a_freeze_which_meets_none():
+    async with small_world("myapp", replicas=1) as world, whole_bot(world, policy=guard(MYAPP)) as whole:
+        for line in ("can freeze in shop", "can freeze myapp", "can unfreeze", "who-can freeze on dev"):
+            text = (await whole.bot.says(line)).text
+            assert "approves" not in text, line
+            assert "Further gates" not in text, line
+        assert "myapp: once another person approves" in (await whole.bot.says("can lock in shop")).text
+        assert "is frozen" in (await whole.bot.says("freeze in shop --for 2h --reason sale")).text

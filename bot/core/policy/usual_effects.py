@@ -48,6 +48,9 @@ ALWAYS_NEEDS: Final = {"autoscale": "scale"}
 MAY_NEED_OTHERS: Final = frozenset({"check fix", "config undo", "undo"})
 """Those that need the role for the change that they make, whichever that is."""
 
+CONCERNS_NO_APP: Final = frozenset({"freeze", "unfreeze"})
+"""Those whose plans never meet the gate of an app."""
+
 
 def find_needed(action: Action, makes: str) -> Action:
     """Return the command that a role must cover for a plan that makes another's change. A version needs no other."""

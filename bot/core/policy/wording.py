@@ -10,7 +10,7 @@ from bot.core.people import Actor
 from bot.core.plan import EVERY_APP, Effect, Place, Risk
 from bot.core.policy.engine import Ask, Confirm, Deny, Policy, PolicyDecision, some
 from bot.core.policy.rules import Consent, Environment, Gate, Glass, least_risk
-from bot.core.policy.usual_effects import ALWAYS_MAKES, MAY_MAKE, MAY_NEED_OTHERS
+from bot.core.policy.usual_effects import ALWAYS_MAKES, CONCERNS_NO_APP, MAY_MAKE, MAY_NEED_OTHERS
 from bot.core.rights import writes_to_cluster
 from bot.core.text.suggest import listed
 
@@ -62,7 +62,7 @@ def describe_unknown(policy: Policy, actor: Actor, command: Command, place: Plac
     if not isinstance(command, Action):
         return ""
     made = tuple(name for gate in policy.gates for name in gate.commands) if writes_to_cluster(command) else ()
-    worst = Effect(place, (EVERY_APP,), Risk.DANGER, made)
+    worst = Effect(place, () if command.name in CONCERNS_NO_APP else (EVERY_APP,), Risk.DANGER, made)
     usual = policy.decide(actor, command, place, command.risk, names=names)
     strictest = policy.decide(actor, command, place, worst.risk, effects=(worst,))
     # Without a namespace, a refusal may be about the grant for all of them, which is a question of its own.

@@ -15,7 +15,7 @@ from bot.core.people import Actor
 from bot.core.plan import Place
 from bot.core.policy.engine import Allow, Ask, Confirm, Deny, Policy, PolicyDecision
 from bot.core.policy.rules import least_risk
-from bot.core.policy.usual_effects import MAY_MAKE
+from bot.core.policy.usual_effects import CONCERNS_NO_APP, MAY_MAKE
 from bot.core.policy.wording import bypass_options, describe_stricter_changes, describe_unknown, terms
 from bot.core.reply import Diff, Reply
 
@@ -44,7 +44,7 @@ class PolicyPermissions:
             if denial := self.policy.check_grant(self.actor, command, place):
                 return Ruling(allowed=False, words=denial.reason, way_out=denial.way_out)
             place = Place(place.cluster, "")
-        names = (app,) if app else ()
+        names = (app,) if app and command.name not in CONCERNS_NO_APP else ()
         match self._decision(command, place, names):
             case Deny(reason, way_out, unmet):
                 risk = least_risk(command)
@@ -77,7 +77,7 @@ class PolicyPermissions:
         one_app = bool(names) and issubclass(command.args, AppArgs) and command.name not in MAY_MAKE
         stricter = {
             pattern: differs
-            for gate in (() if one_app else self.policy.gates)
+            for gate in (() if one_app or command.name in CONCERNS_NO_APP else self.policy.gates)
             for pattern in gate.apps
             if pattern != "*" and (differs := self._decision(command, place, (*names, pattern))) != decision
         }
