@@ -18,7 +18,7 @@ from bot.core.objects.lookup import PermittedReads
 from bot.core.plan import Place
 from bot.core.pod import Event
 from bot.core.reply import Button, Buttons, Note, Part, Reply, Table, Text, Tone, fields
-from bot.core.rights import FIND, PODS, REVISIONS, unlisted
+from bot.core.rights import FIND, PODS, REVISIONS, explain_unlisted
 from bot.core.rollouts.app_state import (
     Health,
     LastChange,
@@ -39,6 +39,7 @@ from bot.core.rollouts.snapshot import RolloutSnapshot, take_snapshot
 from bot.core.rollouts.status import status
 from bot.core.text.durations import age, ago
 from bot.core.text.suggest import listed
+from bot.core.unread import collect_unread
 from bot.core.workload import App, Autoscaler, Kind, Workload
 
 _MOST_BUTTONS: Final = 4
@@ -55,10 +56,11 @@ class AppsArgs(WidePlaceArgs):
 @query("apps", needs=(*FIND, *REVISIONS, *PODS), examples=("apps", "apps in shop", "apps -A"))
 async def apps(ctx: Context, args: AppsArgs) -> Reply:
     kinds: list[Kind] = []
-    workloads = await ctx.reader.workloads.list(ctx.namespace, manifest_if=_unwell, on_listed=kinds.append)
+    with collect_unread() as unread:
+        workloads = await ctx.reader.workloads.list(ctx.namespace, manifest_if=_unwell, on_listed=kinds.append)
     found = _apps(workloads)
     reads = PermittedReads()
-    if refusal := await unlisted(ctx.reader, workloads, ctx.namespace or "", kinds):
+    if refusal := await explain_unlisted(ctx.reader, workloads, ctx.namespace or "", unread, kinds):
         reads.add(refusal)
     if not found:
         return await _none(ctx, reads)

@@ -14,10 +14,11 @@ from bot.core.listing import counted, listing
 from bot.core.objects.limited_roles import note_limited_clusters
 from bot.core.plan import Place
 from bot.core.reply import Button, Buttons, Note, Part, Reply, Tone
-from bot.core.rights import FIND, unlisted
+from bot.core.rights import FIND, explain_unlisted
 from bot.core.rollouts.app_state import Health, app_health, ready, version
 from bot.core.rollouts.app_state import versions as versions_of
 from bot.core.text.suggest import did_you_mean, nearest
+from bot.core.unread import collect_unread
 from bot.core.workload import App, Workload
 
 _PATIENCE_SECONDS = 10
@@ -71,8 +72,9 @@ async def versions(ctx: Context, args: VersionsArgs) -> Reply:
 async def _look(reader: Reader) -> _Seen:
     try:
         async with asyncio.timeout(_PATIENCE_SECONDS):
-            workloads = await reader.workloads.list(None)
-            refusal = await unlisted(reader, workloads, "")
+            with collect_unread() as unread:
+                workloads = await reader.workloads.list(None)
+            refusal = await explain_unlisted(reader, workloads, "", unread)
     except TimeoutError:
         why = f"no answer within {_PATIENCE_SECONDS} s."
         return _Seen(missing=f"{reader.cluster} does not answer: {why}", silent=True)
@@ -82,7 +84,7 @@ async def _look(reader: Reader) -> _Seen:
         return _Seen(missing=f"{reader.cluster} does not answer: {error.message}", silent=True)
     places = sorted({workload.place for workload in workloads})
     apps = tuple(app for place in places for app in apps_of(place, [w for w in workloads if w.place == place]))
-    return _Seen(apps, f"{refusal.message} {refusal.hint}" if refusal else "")
+    return _Seen(apps, f"{refusal.message} {refusal.hint}".strip() if refusal else "")
 
 
 def _named(name: str, apps: Sequence[App]) -> list[App]:

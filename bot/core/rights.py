@@ -11,6 +11,7 @@ from bot.core.cluster import Reader, Right
 from bot.core.command import Action, Command, Decision, Verdict, create, delete_, get, list_, patch, watch
 from bot.core.errors import Forbidden, Judge, Unavailable
 from bot.core.plan import Place
+from bot.core.unread import Unread
 from bot.core.workload import Kind, Workload
 
 READING: Final = frozenset({"get", "list", "watch"})
@@ -130,6 +131,15 @@ async def refused(reader: Reader, rights: Iterable[Right], namespace: str) -> fr
 
     answers = await asyncio.gather(*(ask(right) for right in dict.fromkeys(rights)))
     return frozenset(right for right, allowed in answers if not allowed)
+
+
+async def explain_unlisted(
+    reader: Reader, found: Iterable[Workload], namespace: str, unread: Unread, listed: Iterable[Kind] = ()
+) -> Forbidden | None:
+    """Explain what a list of workloads left out: the namespaces that it reported as `unread`, else whole kinds."""
+    if unread.namespaces - {""} or (reader.cluster, "namespaces") in unread.refused:
+        return Forbidden(unread.describe(), judge=Judge.CLUSTER)
+    return await unlisted(reader, found, namespace, listed)
 
 
 async def unlisted(

@@ -107,7 +107,9 @@ class ClusterEvents:
             return [one for one in made if one]
 
         found = await (
-            inside(namespace) if namespace else everywhere(self._caller, inside, lambda one: one.event.namespace)
+            inside(namespace)
+            if namespace
+            else everywhere(self._caller, "events", inside, lambda one: one.event.namespace)
         )
         return tuple(sorted(_once(found), key=lambda event: event.last))
 

@@ -9,10 +9,10 @@ from bot.core.errors import Forbidden
 T = TypeVar("T")
 Key = TypeVar("Key")
 
-_AT_ONCE: Final = 8
+AT_ONCE: Final = 8
 
 
-async def ask_each(keys: Iterable[Key], ask: Callable[[Key], Awaitable[T]], *, at_once: int = _AT_ONCE) -> list[T]:
+async def ask_each(keys: Iterable[Key], ask: Callable[[Key], Awaitable[T]], *, at_once: int = AT_ONCE) -> list[T]:
     """Run the requests with limited concurrency, and return the results in key order. The first failure aborts."""
     seats = asyncio.Semaphore(at_once)
 
@@ -29,7 +29,7 @@ async def ask_each(keys: Iterable[Key], ask: Callable[[Key], Awaitable[T]], *, a
 
 
 async def ask_permitted(
-    keys: Sequence[Key], ask: Callable[[Key], Awaitable[T]], *, at_once: int = _AT_ONCE
+    keys: Sequence[Key], ask: Callable[[Key], Awaitable[T]], *, at_once: int = AT_ONCE
 ) -> list[tuple[Key, T]]:
     """As `ask_each`, without the keys that are forbidden. Raises Forbidden where all of them are."""
 

@@ -71,7 +71,7 @@ class ClusterMetrics:
         if namespace:
             found = await inside(namespace)
         else:
-            found = await everywhere(self._caller, inside, lambda item: item.metadata.namespace)
+            found = await everywhere(self._caller, f"pods.{_GROUP}", inside, lambda item: item.metadata.namespace)
         return tuple(sorted((self._pod(item) for item in found), key=lambda usage: (usage.namespace, usage.name)))
 
     async def nodes(self) -> tuple[Usage, ...]:

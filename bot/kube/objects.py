@@ -10,8 +10,7 @@ from bot.core.json_values import Json, pick
 from bot.core.plan import ObjectRef
 from bot.kube import tables
 from bot.kube.discovery import Discovery
-from bot.kube.fanout import ask_permitted
-from bot.kube.namespaces import everywhere, namespaces
+from bot.kube.namespaces import ask_namespaces, everywhere, list_namespaces_to_read
 from bot.kube.read_client import ReadClient
 from bot.kube.request import Address
 from bot.kube.secret_metadata import metadata_only, with_keys
@@ -58,7 +57,8 @@ class ClusterObjects:
                 raise
 
         # Rows without objects have no namespace, so one table is requested per namespace.
-        found = await ask_permitted(await namespaces(self._caller), inside, at_once=_TABLES_AT_ONCE)
+        names = await list_namespaces_to_read(self._caller)
+        found = await ask_namespaces(self._caller, kind.resource, names, inside, at_once=_TABLES_AT_ONCE)
         full = [(where, table) for where, table in found if table and table.rows]
         if name and not full:
             raise NotFound(f"There is no {kind.resource}/{name} on {self._caller.cluster}.")
@@ -100,7 +100,7 @@ class ClusterObjects:
         if not kind.namespaced or namespace:
             found = await inside(namespace or "" if kind.namespaced else "")
         else:
-            found = await everywhere(self._caller, inside, lambda pair: pair[0])
+            found = await everywhere(self._caller, kind.resource, inside, lambda pair: pair[0])
         return tuple(made for _, made in found)
 
 

@@ -14,6 +14,7 @@ from bot.core.errors import Unavailable
 from bot.core.json_values import JsonValue
 from bot.core.masking import hidden
 from bot.core.plan import ObjectRef, Place
+from bot.core.unread import report_unread
 from bot.core.workload import Autoscaler, Condition, Edit, Kind, Revision, Status, Strategy, Workload
 from bot.kube import autoscalers, revisions
 from bot.kube.fanout import ask_permitted
@@ -136,10 +137,13 @@ class ClusterWorkloads:
 
             if namespace:
                 return await inside(namespace)
-            return tuple(await everywhere(self._caller, inside, lambda item: item.ref.namespace))
+            return tuple(await everywhere(self._caller, kind.resource, inside, lambda item: item.ref.namespace))
 
         # A role may cover Deployments only: the kinds that a person may not list are not theirs to see.
         kinds = await ask_permitted(tuple(Kind), of_kind)
+        if not namespace:
+            for kind in set(Kind) - {kind for kind, _ in kinds}:
+                report_unread(self._caller.cluster, kind.resource)
         return tuple(sorted((item for _, items in kinds for item in items), key=_by_name))
 
     async def named(self, kind: Kind, namespace: str, name: str) -> tuple[Workload, ...]:

@@ -48,7 +48,7 @@ from bot.core.policy.engine import Policy
 from bot.core.reply import SECRET_FORM, Button, Buttons
 from bot.core.request import Conversation, Request
 from bot.core.requests.interpreter import RequestInterpreter
-from bot.core.requests.partial_answers import mark_partial
+from bot.core.requests.partial_answers import run_query
 from bot.core.requests.suggestions import SuggestionCheck, keep_dry_run
 from bot.core.requests.typed_secrets import cut_unjudged, refuse_redacted, refuse_secret, refuse_typed_secret
 from bot.core.requests.visible_ledger import restrict_ledger
@@ -278,9 +278,8 @@ class Pipeline:
             match command:
                 case Query():
                     async with asyncio.timeout(self._limits.answer.total_seconds()):
-                        reply = await command.run(context, parsed.args)
-                    reach = self._policy().reach(context.actor, context.place.cluster, command)
-                    reply = mark_partial(reply, parsed.args, context.place, reach)
+                        reach = self._policy().reach(context.actor, context.place.cluster, command)
+                        reply = await run_query(command, context, parsed.args, reach)
                     placed = replace(reply, place=reply.place or str(context.place))
                     if openly:
                         await voice(placed)

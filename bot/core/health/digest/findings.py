@@ -20,6 +20,7 @@ from bot.core.health.problem import Problem, Rule, Severity
 from bot.core.listing import counted
 from bot.core.lock_messages import at
 from bot.core.locks import sentence
+from bot.core.objects.lookup import NOT_EVERYTHING
 from bot.core.plan import Place
 from bot.core.reply import Button, Note, Part, Tone
 from bot.core.samples import HOUR, SAMPLED_EVERY, SeenProblem
@@ -286,6 +287,8 @@ def _notes(report: Report, health: Health, cure: str) -> Iterator[Note]:
     missing = dict.fromkeys(name.replace("_", " ") for names in health.assessment.unassessed.values() for name in names)
     if missing:
         yield Note(f"Not checked, for lack of rights: {', '.join(missing)}. {cure}".strip(), Tone.WARN)
+    if report.left_out:
+        yield Note(f"{NOT_EVERYTHING} {report.left_out}", Tone.WARN)
     if report.cut:
         yield Note("Only the newest changes are counted: `audit` has all of them.", Tone.WARN)
     if _blind(report, report.trends):

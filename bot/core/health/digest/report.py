@@ -28,6 +28,7 @@ from bot.core.plan import OURS, Place
 from bot.core.samples import DAY as DAY
 from bot.core.samples import HOUR, SamplesReader, Score
 from bot.core.text.tokenizer import words
+from bot.core.unread import collect_unread
 
 WEEK: Final = timedelta(days=7)
 
@@ -70,7 +71,8 @@ class Health:
 class Report:
     """All that a digest tells of one place, or of an app there, and of the time from `since` to `now`.
 
-    Without `health`, `unread` says why; `denied` tells that rights are missing.
+    Without `health`, `unread` says why; `denied` tells that rights are missing. With it, `left_out` says what
+    the cluster refused to list.
 
     `begun` is when the history begins, None where there is none. `changes` are the newest, oldest first;
     `deploys` are all, by app. `alerts` are the open ones, and `alerted` counts the messages that the channel got.
@@ -84,6 +86,7 @@ class Report:
     app: AppRef | None = None
     unread: str = ""
     denied: bool = False
+    left_out: str = ""
     trends: Trends | None = None
     begun: datetime | None = None
     changes: Sequence[Change] = ()
@@ -120,7 +123,8 @@ async def gather(sources: Sources, place: Place, since: datetime, now: datetime,
         sources.ledger.records(Span(since, places=(place,), limit=_MOST_RECORDS)),
     )
     try:
-        snapshot = await read_snapshot(sources.reader, place.namespace or None)
+        with collect_unread() as left_out:
+            snapshot = await read_snapshot(sources.reader, place.namespace or None)
         visible = {place.namespace} if place.namespace else set(await sources.reader.namespaces())
     except (Unavailable, Forbidden) as error:
         denied = isinstance(error, Forbidden)
@@ -134,6 +138,12 @@ async def gather(sources: Sources, place: Place, since: datetime, now: datetime,
         if objects is not None:
             return (namespace, label) in objects
         return namespace in visible or (not namespace and snapshot.nodes is not None)
+
+    closed = left_out.namespaces - {""}
+
+    def compared(namespace: str, label: str) -> bool:
+        """What could not be read must not seem to have recovered."""
+        return within(namespace, label) and namespace not in closed
 
     def here(other: Place, about: Collection[str]) -> bool:
         inside = other.cluster == place.cluster and (not other.namespace or other.namespace in visible)
@@ -157,7 +167,8 @@ async def gather(sources: Sources, place: Place, since: datetime, now: datetime,
         since=since,
         health=health_of(snapshot, now, visible, subjects),
         app=app,
-        trends=trends(hours, since, now, within),
+        left_out=left_out.describe(),
+        trends=trends(hours, since, now, compared),
         standing=standing(hours, since, now, scored),
         begun=hours[0].hour if hours else None,
         changes=_newest(await _changes(sources.ledger, records, here), _by_other_tools(snapshot, place, since, here)),

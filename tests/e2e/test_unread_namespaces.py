@@ -1,0 +1,117 @@
+"""Where RBAC is narrower than the policy, an answer about a whole cluster names what it left out, and is not green."""
+
+from collections.abc import AsyncIterator
+from dataclasses import replace
+
+import pytest
+from rigs.asked_rights import take_from_viewers
+from rigs.whole_bot import Whole, deployment, granted, small_world, unbind, whole_bot
+
+from bot.core.args import Args
+from bot.core.cluster import Reach
+from bot.core.command import list_
+from bot.core.errors import NotFound
+from bot.core.policy.rules import Grant
+from bot.core.reply import Tone
+from bot.core.requests.partial_answers import run_query
+from bot.core.unread import collect_unread, report_unread
+from bot.demo import admission
+from bot.demo.seed_people import VIEWER
+from commands.pods import pods
+
+pytestmark = pytest.mark.forbidden("list *", "get *")
+
+RBAC = "rbac.authorization.k8s.io"
+LINES = ("digest -A", "check -A on dev", "get deploy -A", "pods -A", "apps -A", "events -A", "top -A", "versions")
+
+
+def bind_viewers(whole: Whole, role: str, namespace: str = "") -> None:
+    kind = "RoleBinding" if namespace else "ClusterRoleBinding"
+    binding = {
+        "apiVersion": f"{RBAC}/v1",
+        "kind": kind,
+        "metadata": {"name": "narrow", **({"namespace": namespace} if namespace else {})},
+        "roleRef": {"apiGroup": RBAC, "kind": "ClusterRole", "name": role},
+        "subjects": [{"apiGroup": RBAC, "kind": "Group", "name": VIEWER}],
+    }
+    admission.create(whole.world.clusters["dev"].store, f"{kind.lower()}s.{RBAC}", binding)
+
+
+@pytest.fixture
+async def narrow() -> AsyncIterator[Whole]:
+    """The policy lets Carol read all of dev; its RBAC only the namespace shop, and the names of the others."""
+    async with small_world("web", replicas=1) as world, whole_bot(world) as whole:
+        store = world.clusters["dev"].store
+        hidden = deployment("grafana", 1)
+        hidden["metadata"]["namespace"] = "ops"
+        admission.create(store, "deployments.apps", hidden)
+        rule = {"apiGroups": [""], "resources": ["namespaces", "nodes"], "verbs": ["get", "list"]}
+        role = {"apiVersion": f"{RBAC}/v1", "kind": "ClusterRole", "metadata": {"name": "names"}, "rules": [rule]}
+        admission.create(store, f"clusterroles.{RBAC}", role)
+        unbind(world, VIEWER)
+        bind_viewers(whole, "names")
+        bind_viewers(whole, VIEWER, "shop")
+        yield whole
+
+
+async def test_unread_namespaces_are_named_in_every_answer_about_a_cluster(narrow: Whole) -> None:
+    for line in (*LINES, "digest -A on prod and dev", "versions grafana"):
+        answer = await narrow.bot.says(line, by="carol")
+
+        assert answer.text.count("dev refuses to list") == 1, line
+        assert "ops" in answer.text.partition("dev refuses to list")[2], line
+        assert answer.reply.tone is not Tone.GOOD, line
+        assert not any(claim in answer.reply.headline for claim in ("All is well", "is fine", "everywhere.")), line
+
+
+async def test_unread_namespaces_do_not_mark_an_answer_about_another(narrow: Whole) -> None:
+    for line in ("digest", "apps", "pods", "get deploy", "status web", "web", "logs web"):
+        assert "refuses to list" not in (await narrow.bot.says(line, by="carol")).text, line
+    assert (await narrow.bot.says("apps", by="carol")).reply.tone is Tone.GOOD
+
+
+async def test_unread_namespaces_whose_names_are_refused_too_are_mentioned() -> None:
+    policy = granted(Grant(("carol",), "viewer", ("dev",), ("shop",)))
+    async with small_world("web", replicas=1) as world, whole_bot(world, policy=policy) as whole:
+        unbind(world, VIEWER)
+        bind_viewers(whole, VIEWER, "shop")
+
+        for line in ("digest -A", "apps -A", "pods -A", "get deploy -A"):
+            answer = await whole.bot.says(line, by="carol")
+            assert "dev refuses to list namespaces." in answer.text, line
+            assert answer.reply.tone is not Tone.GOOD, line
+
+
+async def test_unread_kinds_of_workloads_take_the_green_from_a_digest() -> None:
+    async with small_world("web", replicas=1) as world, whole_bot(world) as whole:
+        for line in LINES:
+            assert "refuses to list" not in (await whole.bot.says(line, by="carol")).text, line
+        take_from_viewers(world.clusters["dev"].store, list_("statefulsets.apps"))
+
+        answer = await whole.bot.says("digest -A", by="carol")
+
+    assert answer.reply.headline.startswith("No problem in what I could check.")
+    assert "dev refuses to list statefulsets." in answer.text
+
+
+def test_unread_namespaces_are_counted_where_they_are_many() -> None:
+    with collect_unread() as unread:
+        report_unread("dev", "pods", tuple("abcdefgh"))
+        report_unread("dev", "jobs", tuple("abcdefgh"))
+        report_unread("dev", "events", ())
+    report_unread("dev", "services", ("late",))
+
+    assert unread.describe() == "dev refuses to list pods and jobs in the namespaces a, b, c, d, e and 3 more."
+
+
+async def test_unread_namespaces_are_named_where_a_query_finds_nothing() -> None:
+    async def search(context, args):
+        report_unread("dev", "pods", ("ops",))
+        raise NotFound("There is no such pod.", hint="`pods` lists them.")
+
+    with pytest.raises(NotFound) as raised:
+        await run_query(replace(pods, run=search), None, Args(), Reach(("*",)))
+
+    assert raised.value.hint == (
+        "Not everything is shown. dev refuses to list pods in the namespace ops. `pods` lists them."
+    )
