@@ -162,8 +162,9 @@ async def test_canaries_of_other_namespaces_appear_in_no_query(team: Team) -> No
 
 async def test_answers_about_a_whole_cluster_name_the_readable_namespaces_and_are_not_green(team: Team) -> None:
     wide = [command for command in REGISTRY if isinstance(command, Query) and issubclass(command.args, WidePlaceArgs)]
+    with_argument = {"get": "get deploy", "who-can": "who-can deploy"}
 
-    for line in ("get deploy -A" if command.name == "get" else f"{command.name} -A" for command in wide):
+    for line in (f"{with_argument.get(command.name, command.name)} -A" for command in wide):
         part, whole = await team.bot.says(line), await team.bot.says(line, by="bob")
 
         assert "Of the namespaces of dev, your roles cover only shop." in part.text, line
