@@ -102,6 +102,11 @@ class ChangeLock:
             return False
         return not self.name or bool({self.name, *self.workloads} & {target.name, *names})
 
+    def overlaps(self, place: Place, names: Collection[str]) -> bool:
+        """Return whether the hold covers any of these apps and workloads; without names, anything in the place."""
+        anything = ObjectRef(place.cluster, "", "", "", place.namespace, _EVERYTHING)
+        return self.covers(anything, names or (self.name,))
+
 
 @dataclass(frozen=True, slots=True)
 class Kept:

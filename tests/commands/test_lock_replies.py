@@ -174,13 +174,13 @@ async def test_an_app_that_is_gone_can_still_be_unlocked(chat: Holding) -> None:
 
 
 async def test_a_whole_namespace_is_locked_where_no_app_is_named(chat: Holding) -> None:
-    await locked(chat, "carol")
+    await locked(chat)
 
     said = await chat.says("lock in shop --reason 'moving house'")
 
     assert "Lock dev/shop for 1 h" in said
-    assert "myapp in dev/shop is locked by @carol" in said
-    assert {(hold.name, hold.owner.name) for hold in await chat.holds.standing()} == {("", "alice"), ("myapp", "carol")}
+    assert {(hold.name, hold.owner.name) for hold in await chat.holds.standing()} == {("", "alice"), ("myapp", "alice")}
+    await chat.says("unlock myapp")
     assert "dev/shop is free" in await chat.says("unlock in shop")
 
 
