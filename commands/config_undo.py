@@ -3,7 +3,7 @@
 import asyncio
 from collections.abc import Sequence
 from dataclasses import replace
-from typing import Annotated
+from typing import Annotated, Final
 
 from bot.core.args import ChangeArgs, Opt
 from bot.core.command import Context, action, get, list_, patch
@@ -11,16 +11,21 @@ from bot.core.config_maps.config_map import ConfigMap
 from bot.core.errors import Choice, Refused
 from bot.core.json_values import time
 from bot.core.ledger import ActionRecord
+from bot.core.lock_messages import at
 from bot.core.manifests.undo import plan_undo
 from bot.core.objects.managed_fields import CONTROLLERS, OURSELVES, FieldsEdit, edits
 from bot.core.plan import Plan, Risk, TakenBack
 from bot.core.reply import Button, Buttons, Reply, Tone
 from bot.core.rights import CHANGE_PODS
+from bot.core.rollouts.change_warnings import label_object
 from bot.core.rollouts.config_change import take_back
 from bot.core.rollouts.config_lookup import ConfigArgs, config_maps_meant
 from bot.core.rollouts.recent_changes import effective, is_undo
 from bot.core.text.durations import ago
 from bot.core.text.suggest import listed
+
+_STORING: Final = frozenset({"apply", "config edit", "config set", "config undo", "config unset"})
+"""The commands that store what a ConfigMap held, unless that looks like a secret."""
 
 
 class ConfigUndoArgs(ChangeArgs, ConfigArgs):
@@ -72,6 +77,10 @@ async def config_undo(ctx: Context, args: ConfigUndoArgs) -> Plan | Reply:
 
 
 async def _back(ctx: Context, change: ActionRecord) -> Plan:
+    if change.command == "config copy":
+        raise _offer_copy_undo(change)
+    if not change.former and not {change.command, change.makes} & _STORING:
+        raise Refused(f"{change.summary}: `config undo` cannot take this back.", hint="Nothing was changed.")
     if not change.former or {one.ref.kind for one in change.former} != {"ConfigMap"}:
         raise Refused(
             f"{change.summary}: what was there before is not stored.", hint="Nothing was changed. It may hold a secret."
@@ -79,6 +88,18 @@ async def _back(ctx: Context, change: ActionRecord) -> Plan:
     if "apply" in (change.command, change.makes):  # it stored more than keys
         return await plan_undo(ctx, change)
     return replace(await take_back(ctx, change), takes_back=TakenBack(change.id, change.makes or change.command))
+
+
+def _offer_copy_undo(change: ActionRecord) -> Refused:
+    """Return the answer for a copy. It changed pod templates, so `undo` takes it back, with its checks and rights."""
+    labels = [label_object(ref) for ref in change.targets if ref.kind != "ConfigMap"]
+    if not labels:
+        return Refused(f"{change.summary}: no workload was changed, so there is nothing to undo.")
+    return Refused(
+        f"{change.summary}: this changed which ConfigMap is read, so `undo` takes it back.",
+        hint=f"Nothing was changed. An undo lets {listed(labels)} read the original again; the copy stays.",
+        choices=[Choice(f"Undo {label}", f"undo {label} --change {change.id}{at(change.place)}") for label in labels],
+    )
 
 
 def _choice(ctx: Context, args: ConfigUndoArgs, change: ActionRecord) -> Choice:

@@ -12,6 +12,7 @@ from typing import Final
 from bot.core.alerts.incident import Incident
 from bot.core.apps import app_name, app_names, match
 from bot.core.args import AppRef, Where
+from bot.core.config_maps.config_map import config_map_ref
 from bot.core.config_maps.uses import config_maps_of
 from bot.core.errors import Ambiguous, Choice, Forbidden, NotFound, SteersmanError, UsageError
 from bot.core.fan_out import ask_all
@@ -199,6 +200,10 @@ async def _find_app(wish: PlaceQuery, ref: AppRef, said: _Said, grounds: Resolve
         workloads = await reader.workloads.list(near.namespace, manifest_if=wish.may_match)
         if found := wish.match(workloads):
             return Target(near, App(ref.name, near, found))
+        if wish.names_config_map and ref.kind is None:
+            with suppress(Forbidden, NotFound):  # a ConfigMap that no workload reads is still the nearest
+                await reader.objects.get(config_map_ref(near, ref.name))
+                return Target(near)
         if said.namespace:
             await _known_namespace(near, grounds)
             raise await _no_app(wish, ref, near, grounds)

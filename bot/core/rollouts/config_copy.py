@@ -1,23 +1,34 @@
 """Copy a ConfigMap under a new name, and point the workloads that read it to the copy."""
 
+import asyncio
 import re
 from collections.abc import Sequence
 from dataclasses import replace
+from functools import partial
 from typing import Final
 
+from bot.core.cluster import ServedKind
 from bot.core.command import Context
 from bot.core.config_maps.config_map import ConfigMap
 from bot.core.config_maps.uses import config_maps_of, pointed_to
-from bot.core.json_values import JsonValue
+from bot.core.json_values import Json, JsonValue, items, pick, text
+from bot.core.listing import PODS
+from bot.core.objects.belonging import attribute_pods
+from bot.core.objects.jobs import CRON_JOBS, JOBS
+from bot.core.objects.lookup import PermittedReads
+from bot.core.objects.references import list_references
 from bot.core.plan import Absent, ClusterWrite, Followed, PatchType, Plan, Risk, Verb, same
-from bot.core.reply import Note
+from bot.core.reply import Note, Tone
 from bot.core.rollouts import change_warnings
 from bot.core.rollouts.config_change import NewText, trace_texts
 from bot.core.rollouts.config_lookup import read_config_maps
 from bot.core.rollouts.config_reach import explain_reaches
+from bot.core.rollouts.config_readers import in_words
+from bot.core.workload import Workload
 
 _NUMBER: Final = re.compile(r"-(\d{1,6})$")
 _TRIED: Final = 20
+_MOST_NAMED: Final = 5
 
 
 async def free_name(ctx: Context, name: str) -> str:
@@ -34,14 +45,19 @@ async def copy_config(ctx: Context, source: ConfigMap, name: str, texts: Sequenc
 
     An undo of the rollout lets them read the original again; the copy stays.
     """
-    data: dict[str, JsonValue] = {**source.data, **{text.key: text.text for text in texts if text.text is not None}}
+    data: dict[str, JsonValue] = {**source.data, **{new.key: new.text for new in texts if new.text is not None}}
     kept = {key: source.manifest[key] for key in ("binaryData", "immutable") if key in source.manifest}
     body = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name}, "data": data, **kept}
-    workloads = [
-        one for one in await ctx.reader.workloads.list(ctx.place.namespace) if source.name in config_maps_of(one)
-    ]
-    labels = " and ".join(one.label for one in workloads)
-    reads = f"{labels} will read {name} instead of {source.name}." if labels else f"Nothing reads {source.name} yet."
+    present = await ctx.reader.workloads.list(ctx.place.namespace)
+    workloads = [one for one in present if source.name in config_maps_of(one)]
+    labels = in_words([one.label for one in workloads]) if workloads else ""
+    permitted = PermittedReads()
+    others = await _list_other_readers(ctx, source.name, present, workloads, permitted)
+    named = [*others[:_MOST_NAMED], f"{len(others) - _MOST_NAMED} more"] if len(others) > _MOST_NAMED else others
+    stay = f"{in_words(named)} still read{'s' * (len(others) == 1)} {source.name}" if others else ""
+    reads = f"{labels} will read {name} instead of {source.name}." if labels else f"No workload is pointed to {name}."
+    done = f"{labels} read{'s' * (len(workloads) == 1)} {name}" if labels else f"{name} was created"
+    only = "only the pod templates of Deployments, StatefulSets and DaemonSets are pointed to a copy"
     return Plan(
         summary=f"Copy {source.name} as {name}{f' with {said}' if said else ''}",
         steps=(
@@ -61,9 +77,38 @@ async def copy_config(ctx: Context, source: ConfigMap, name: str, texts: Sequenc
         follow=tuple(Followed(one.ref) for one in workloads),
         notes=(
             Note(f"{reads} {source.name} stays as it is."),
+            *((Note(f"{stay}: {only}.", Tone.WARN),) if stay else ()),
+            *permitted.notes,
             *explain_reaches(ctx, await trace_texts(ctx, workloads, texts)),
             *(note for one in workloads for note in change_warnings.held(one, ctx.prefix)),
         ),
-        done=f"{labels} reads {name}" if labels else f"{name} was created",
+        done=f"{done}; {stay}" if stay else done,
         undo=f"undo {workloads[0].label} {ctx.at()}" if len(workloads) == 1 else "",
     )
+
+
+async def _list_other_readers(
+    ctx: Context, name: str, present: Sequence[Workload], moved: Sequence[Workload], permitted: PermittedReads
+) -> list[str]:
+    """Return the CronJobs, unfinished Jobs and pods that read a ConfigMap, without the pods of `moved` workloads."""
+    makers: list[Json] = [{"kind": workload.ref.kind, "metadata": {"name": workload.name}} for workload in present]
+    replaced = {(workload.ref.kind, workload.name) for workload in moved}
+
+    def label_reader(kind: ServedKind, manifest: Json) -> str:
+        if ("ConfigMap", name) not in list_references(kind.kind, {**manifest, "metadata": {}}):  # also owned pods
+            return ""
+        if kind is PODS:
+            maker = attribute_pods(manifest, makers)
+            of_job = any(owner.get("kind") == "Job" for owner in items(manifest, "metadata.ownerReferences"))
+            leaves = pick(manifest, "metadata.deletionTimestamp")
+            if of_job or leaves or (text(maker, "kind"), text(maker, "metadata.name")) in replaced:
+                return ""
+        return f"{kind.kind.lower()}/{text(manifest, 'metadata.name')}"
+
+    found = await asyncio.gather(
+        *(
+            permitted.get(ctx.reader.objects.each(kind, ctx.place.namespace, partial(label_reader, kind)), ())
+            for kind in (CRON_JOBS, JOBS, PODS)
+        )
+    )
+    return [label for labels in found for label in labels if label]
