@@ -66,7 +66,7 @@ def of_kind(kind: str) -> list[Case]:
              (*versions(kind, "v2"), image(kind, "web:v-slow", settles=False))),
         Case(f"{kind}: of a restart", web, undo, undo, (restarted(kind),)),
         Case(f"{kind}: with the text of an apply, which stays", (workload(kind, annotations={LAST_APPLIED: "{}"}),),
-             undo, undo, versions(kind, "v2"), bot_says="the next apply may bring back"),
+             undo, undo, versions(kind, "v2"), bot_says="the next apply may revert this"),
         Case(f"{kind}: beside another workload of overlapping labels", (*web, neighbour(kind)), undo, undo,
              (*versions(kind, "v2"), *versions(kind, "v7", "v8", name="neighbour"))),
     ]  # fmt: skip
