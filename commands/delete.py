@@ -78,7 +78,7 @@ async def delete(ctx: Context, args: DeleteArgs) -> Plan | Reply:
     if not routine:
         notes.append(Note("There is no undo.", Tone.WARN))
     # An approval for a StatefulSet that keeps its claims does not hold once it would delete them.
-    expects = same(uid, manifest, *((_RETENTION,) if takes_claims else ()))
+    expects = same(uid, manifest, *_list_content(ref), *((_RETENTION,) if takes_claims else ()))
     return Plan(
         summary=f"Delete {ref}",
         steps=(ClusterWrite(ref, Verb.DELETE, {}, None, expects),),
@@ -207,3 +207,10 @@ def _join_names(objects: Sequence[Neighbour]) -> str:
 def _find_controller(manifest: Json) -> Json:
     """Return the reference to the controller that made an object; empty for none."""
     return next((owner for owner in items(manifest, "metadata.ownerReferences") if owner.get("controller") is True), {})
+
+
+def _list_content(ref: ObjectRef) -> tuple[str, ...]:
+    """Return the fields whose loss a person agrees to. Replicas and a pod's spec change without anyone's edit."""
+    if ref.api_version == "apps/v1":
+        return ("spec.template",)
+    return () if ref.kind == "Pod" else ("data", "binaryData", "spec")

@@ -165,7 +165,10 @@ async def resume(ctx: Context, args: ResumeArgs) -> Plan:
     # kubectl's patch: `paused: false` is the default and is left out, so the two-way diff removes the field.
     return Plan(
         summary=f"Resume {args.app}",
-        steps=tuple(_step(workload, {"spec": {"paused": None}}, "spec.paused") for workload in accepted),
+        # The template is what it rolls out: an approval does not hold for another one.
+        steps=tuple(
+            _step(workload, {"spec": {"paused": None}}, "spec.paused", "spec.template") for workload in accepted
+        ),
         risk=Risk.CHANGE,
         follow=tuple(Followed(workload.ref) for workload in accepted),
         notes=(*notes, *(note for workload in accepted for note in change_warnings.owned(workload))),

@@ -111,7 +111,7 @@ async def admin(request: pytest.FixtureRequest, tmp_path: Path) -> AsyncIterator
             await administrator.remove_rights()
             yield administrator
             await administrator.remove_rights()
-            await administrator.kubectl.run(f"apply -f {seed('dev')}")
+            await administrator.kubectl.run(f"apply -f {shlex.quote(str(seed('dev')))}")
             await administrator.wait_for_access(f"impersonate users/carol --as {BOT}", allowed=True)
         return
     async with small_world() as world:

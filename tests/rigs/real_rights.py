@@ -1,5 +1,6 @@
 """The rights that `steersman rbac` prints, on a real cluster: applied by kubectl, for a login of a test's own."""
 
+import shlex
 from pathlib import Path
 
 from rigs.controlplane.api import Json
@@ -25,7 +26,7 @@ async def logged_in(
     file.write_text(own.replace(IMPERSONATOR, f"{IMPERSONATOR}-{space}-{name}"))
     meta = {"name": name, "namespace": space}
     await cluster.api.create({"apiVersion": "v1", "kind": "ServiceAccount", "metadata": meta})
-    await cluster.kubectl().run(f"apply -f {file}")
+    await cluster.kubectl().run(f"apply -f {shlex.quote(str(file))}")
     return await kubeconfig_of(cluster, space, name)
 
 

@@ -1,0 +1,42 @@
+"""An approval holds for the content that its card showed, also where the write itself does not name that content."""
+
+from dataclasses import replace
+
+import pytest
+from rigs.whole_bot import config_map, small_world, whole_bot
+
+from bot.core.policy.rules import Consent, Gate
+from bot.demo import admission
+from bot.demo.policy import demo_policy
+
+GATE = Gate(commands=("rollout resume", "delete"), consent=Consent(("bob",)))
+
+
+@pytest.fixture
+async def whole():
+    async with small_world("web") as world, whole_bot(world, policy=replace(demo_policy(), gates=(GATE,))) as whole:
+        yield whole
+
+
+async def test_approval_of_a_resume_does_not_roll_out_a_later_template(whole) -> None:
+    for line in ("rollout pause web", "deploy web v2", "rollout resume web"):
+        await whole.bot.says(line)
+    approve = whole.bot.button("Approve")
+    await whole.bot.says("env set web LATER=1")
+
+    answer = await whole.bot.presses(approve.id, by="bob")
+
+    assert not answer.text.startswith("[good]"), answer.text
+    assert whole.world.clusters["dev"].store.get("deployments.apps", "shop", "web")["spec"]["paused"]
+
+
+async def test_approval_of_a_deletion_does_not_destroy_later_content(whole) -> None:
+    store = whole.world.clusters["dev"].store
+    admission.create(store, "configmaps", config_map("texts", A="1"))
+    await whole.bot.says("delete cm/texts")
+    admission.update(store, "configmaps", config_map("texts", A="1", NEW="2"))
+
+    answer = await whole.bot.clicks("Approve", by="bob")
+
+    assert not answer.text.startswith("[good]"), answer.text
+    assert store.get("configmaps", "shop", "texts")["data"] == {"A": "1", "NEW": "2"}
