@@ -27,7 +27,7 @@ FORMS = (
     "SetEnv DB_PASSWORD §",
     "sqlplus -s app/§@db:1521/shop",
     'PlainLoginModule required\n  user_admin="§";',
-    "HEADERS=x-honeycomb-team=§§",
+    "HEADERS=x-honeycomb-team=§",
     "Authorization: Bearer §",
     "sqlcmd -S db -U sa -P § -Q 'SELECT 1'",
     "ldapsearch -x -D cn=admin -w § -b dc=shop",

@@ -51,7 +51,7 @@ _PLACES: Final = (
     ("jdbc:oracle", r"jdbc:oracle:\w{1,9}:\w{1,99}/(?P<value>[^\s@]{1,200})@"),
     ("sqlplus", r"""\bsqlplus (?:-\w{1,9} ){0,4}["']?\w{1,99}/(?P<value>[^\s@]{1,200})"""),
     ("loginmodule", r"""\buser_[\w.-]{1,99}=\\?"(?P<value>[^"\\\n]{1,200})"""),  # Kafka's JAAS
-    ("x-honeycomb-team", r"(?i:x-honeycomb-team)[=:] ?(?P<value>\w{16,200})"),
+    ("x-honeycomb-team", r"(?i:x-honeycomb-team)[=:] ?(?P<value>\w{8,200})"),
     ("hooks.slack", r"hooks\.slack\.com/\w{1,20}/\w{1,20}/\w{1,20}/(?P<value>[\w/]{16,})"),
     ("/webhooks/", r"/api/webhooks/\d{1,30}/(?P<value>[\w-]{30,})"),
     ("incomingwebhook", r"/IncomingWebhook/(?P<value>[\w/-]{30,})"),
