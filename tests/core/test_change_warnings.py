@@ -20,4 +20,4 @@ def test_an_apply_is_warned_of_only_where_it_may_bring_back_what_is_undone(appli
 
     notes = undone(now, revision(now, 1, "myapp:v1"), "/k8s")
 
-    assert any("the next apply may bring back" in note.text for note in notes) is warns
+    assert any("the next apply may revert this" in note.text for note in notes) is warns

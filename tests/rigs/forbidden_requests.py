@@ -61,7 +61,8 @@ def _record_real_refusals(request: pytest.FixtureRequest) -> Generator[None, Non
         return translate(status, asked, identity, *more)
 
     with pytest.MonkeyPatch.context() as patch:
-        if request.node.get_closest_marker("real"):
+        # Tests on `lone` restart its API server, which refuses everything until it has read its roles.
+        if request.node.get_closest_marker("real") and "lone" not in request.fixturenames:
             patch.setattr(errors, "_forbidden", record_refusal)
         yield
 
