@@ -117,7 +117,7 @@ async def test_who_may_not_read_all_of_it_cannot_have_it_posted(room: Room) -> N
     await room.whispers(CAROL.id, "You may not `digest schedule` in dev/shop.")
 
     await room.types("digest daily 09:00 on dev -A", by=CAROL.id)
-    await room.whispers(CAROL.id, "A digest covers all of dev, and the policy lets you read only a part of it.")
+    await room.whispers(CAROL.id, "You may not `digest schedule` all of dev, but only where your role is.")
 
 
 async def test_an_owner_who_may_not_read_it_any_more_gets_no_digest_but_the_reason(
