@@ -51,6 +51,11 @@ class ObjectRef:
     def place(self) -> Place:
         return Place(self.cluster, self.namespace)
 
+    @property
+    def is_internal(self) -> bool:
+        """Whether the bot stores this object itself, as it does a lock. No cluster has it."""
+        return self.api_version == OURS
+
     def __str__(self) -> str:
         return f"{self.kind.lower()}/{self.name}"
 
@@ -120,8 +125,13 @@ class StateWrite:
     body: Json
     expects: Precondition
 
+    @property
+    def patch_type(self) -> None:
+        """None: the body is not a patch."""
+
 
 Change: TypeAlias = ClusterWrite | StateWrite
+"""A step of a plan. Each type has a `StepHandler`, which `Executor` chooses."""
 
 THIS_ACTION: Final = "undo"
 """The `undo` of a plan that is taken back by its action's id, and so exactly it."""
@@ -285,11 +295,10 @@ def _canonical(step: Change) -> object:
     if isinstance(step.expects, Same):
         expects = [step.expects.uid, list(step.expects.fields), step.expects.digest]
     target = step.target
-    patch_type = step.patch_type if isinstance(step, ClusterWrite) else None
     return [
         [target.cluster, target.api_version, target.kind, target.namespace, target.name, target.subresource],
         step.verb.value,
         step.body,
-        patch_type.value if patch_type else None,
+        step.patch_type.value if step.patch_type else None,
         expects,
     ]

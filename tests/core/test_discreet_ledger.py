@@ -8,8 +8,9 @@ from rigs.memory_alerts import MemoryAlerts
 from rigs.memory_holds import MemoryHolds
 from rigs.memory_subscriptions import MemorySubscriptions
 
-from bot.core.actions.executor import Executor, Interrupted, Resumption
+from bot.core.actions.executor import Executor, Interrupted
 from bot.core.actions.proposal import Proposal
+from bot.core.actions.step_handler import Resumption
 from bot.core.actions.work import Work
 from bot.core.cluster import Clusters, Stamp, Writer, Written
 from bot.core.errors import Refused, Stale

@@ -10,7 +10,8 @@ from rigs.memory_alerts import MemoryAlerts
 from rigs.memory_holds import MemoryHolds
 from rigs.memory_subscriptions import MemorySubscriptions
 
-from bot.core.actions.executor import Executor, Interrupted, Resumption, Step
+from bot.core.actions.executor import Executor, Interrupted
+from bot.core.actions.step_handler import Resumption, Step
 from bot.core.cluster import Clusters, Stamp, Writer, Written
 from bot.core.errors import (
     NotFound,

@@ -1,5 +1,6 @@
 """Writes to the bot's own state: previews, preconditions, and completion exactly once after a crash."""
 
+from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 from typing import cast
 
@@ -10,7 +11,8 @@ from rigs.memory_subscriptions import MemorySubscriptions
 
 from bot.core.actions.arrived_writes import Overtaken
 from bot.core.actions.executor import ConfirmLease as HoldOn
-from bot.core.actions.executor import Executor, Interrupted, Resumption
+from bot.core.actions.executor import Executor, Interrupted
+from bot.core.actions.step_handler import Resumption
 from bot.core.cluster import Clusters, Stamp
 from bot.core.errors import Refused, Stale, StoreUnavailable, Superseded
 from bot.core.locks import ChangeLock, HoldKind, drop, lock_id, put
@@ -199,3 +201,13 @@ async def test_a_subscription_is_previewed_and_written_once_also_by_the_heir(hol
     assert FieldChange("schedule", None, "weekdays at 08:30, Europe/Berlin") in change.fields
     [stored] = await subscriptions.standing()
     assert (stored.id, stored.version) == ("s1", 1)
+
+
+async def test_state_write_of_an_unknown_kind_is_not_taken_for_a_lock(holds: MemoryHolds) -> None:
+    write = put(lock(), Absent())
+    unknown = replace(write, target=replace(write.target, kind="Reminder"))
+
+    with pytest.raises(KeyError, match="Reminder"):
+        await executor(holds).run(plan(unknown), WHO, MINE, noted([]))
+
+    assert await holds.standing() == ()

@@ -7,7 +7,7 @@ from bot.core.args import ChangeArgs
 from bot.core.command import Action, Context
 from bot.core.parsing import usage
 from bot.core.parsing.command_parser import Parsed
-from bot.core.plan import ClusterWrite, Plan
+from bot.core.plan import Plan
 from bot.core.text.tokenizer import quote
 
 
@@ -49,7 +49,7 @@ class ActionRequest:
 
     def placed_for(self, plan: Plan) -> Self:
         """Return the request at a place that its plan changes: manifests may name other namespaces than the line."""
-        places = [step.target.place for step in plan.steps if isinstance(step, ClusterWrite) and step.target.namespace]
+        places = [step.target.place for step in plan.steps if step.target.namespace and not step.target.is_internal]
         if not places or self.context.place in places:
             return self
         return replace(self, context=replace(self.context, place=places[0]))

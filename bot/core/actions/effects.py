@@ -8,7 +8,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 
 from bot.core.actions.effect_gates import list_gates, stops_workload
-from bot.core.actions.previewer import Transition
+from bot.core.actions.step_handler import Transition
 from bot.core.actions.surroundings import Surroundings, add_running, complete_manifest, read_surroundings
 from bot.core.apps import app_names
 from bot.core.command import Action, Context
@@ -20,7 +20,7 @@ from bot.core.objects.diff import changes, lines
 from bot.core.objects.lookup import PermittedReads
 from bot.core.objects.node_pods import read_node_pod
 from bot.core.objects.revisions import current, template
-from bot.core.plan import EVERY_APP, Effect, ObjectChange, ObjectRef, Plan, Risk, StateWrite
+from bot.core.plan import EVERY_APP, Effect, ObjectChange, ObjectRef, Plan, Risk
 from bot.core.reply import Note, Sign, Tone
 from bot.core.rights import USED_BY_PODS
 from bot.core.text.suggest import listed
@@ -38,9 +38,7 @@ async def add_effects(ctx: Context, action: Action, plan: Plan, transitions: Seq
     typed = (ctx.target.name, *(name for app in named.values() for name in app_names(app))) if ctx.target else ()
     least = max(action.risk, plan.risk)
     effects = [
-        Effect(step.target.place, (*typed, step.target.name), least)
-        for step in plan.steps
-        if isinstance(step, StateWrite)
+        Effect(step.target.place, (*typed, step.target.name), least) for step in plan.steps if step.target.is_internal
     ]
     concerned: dict[str, list[Json]] = {}
     unlisted: dict[str, None] = {}

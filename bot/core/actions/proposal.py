@@ -5,8 +5,8 @@ from dataclasses import dataclass, replace
 from datetime import datetime
 from typing import Self
 
-from bot.core.actions.executor import Step
 from bot.core.actions.replies import change_parts, notes
+from bot.core.actions.step_handler import Step
 from bot.core.objects.defaults import hide_defaults
 from bot.core.plan import Plan, Preview
 from bot.core.reply import Diff, Note, Part, Sign, Tone

@@ -12,11 +12,12 @@ from functools import partial
 from typing import Final
 
 from bot.core.actions.approval_card import on_card
-from bot.core.actions.executor import Executor, Interrupted, Resumption, Step
+from bot.core.actions.executor import Executor, Interrupted
 from bot.core.actions.follow_tasks import FollowTasks
 from bot.core.actions.full_change import offer_full_change
 from bot.core.actions.replies import bug_reply, error_reply
 from bot.core.actions.secret_value import with_value
+from bot.core.actions.step_handler import Resumption, Step
 from bot.core.actions.work import RunningAction
 from bot.core.clock import Clock
 from bot.core.cluster import Reader

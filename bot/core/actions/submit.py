@@ -35,7 +35,6 @@ from bot.core.lock_messages import lock_refusal
 from bot.core.locks import ChangeLock, HoldsReader, sentence
 from bot.core.message import Message
 from bot.core.people import Identity
-from bot.core.plan import ClusterWrite
 from bot.core.policy.engine import Allow, Ask, Confirm, Deny, Policy, PolicyDecision
 from bot.core.reply import Mention, Note, Reply, Tone
 from bot.core.responder import Responder
@@ -199,7 +198,7 @@ class ActionSubmitter:
         agreed = record.approved_by
         started = self._audit(call, record, "STARTED", " · ".join(filter(None, (plan.summary, agreed))), offer)
         started = replace(started, audit_ids=tuple(stamp.audit for stamp in work.stamps))
-        tried = " · dry run ok" if any(isinstance(step, ClusterWrite) for step in plan.steps) else ""
+        tried = "" if all(step.target.is_internal for step in plan.steps) else " · dry run ok"
         shown = Reply(f"{plan.summary}{tried}", Tone.WAIT, offer.parts, str(context.place))
         message = await voice.message(shown)
         record = await enter(

@@ -1,0 +1,194 @@
+"""Preview and apply the steps that write to a cluster.
+
+Nothing is ever overwritten: each target is read again, compared with what the plan was decided from, and sent with the
+resourceVersion just read.
+"""
+
+from dataclasses import replace
+from typing import Final
+
+from bot.core.actions.arrived_writes import Overtaken, carries_action_id, is_applied, last_action_id
+from bot.core.actions.owner_notes import warn_of_next_run
+from bot.core.actions.preconditions import CONFLICT_PAUSE, CONFLICT_TRIES, read_expected, resource_version
+from bot.core.actions.redacting_writer import RedactingWriter
+from bot.core.actions.release import release_fields
+from bot.core.actions.step_handler import ConfirmStep, Resumption, Step, Transition
+from bot.core.clock import Clock
+from bot.core.cluster import Clusters, Stamp, Writer, Written
+from bot.core.errors import NotFound, Refused, Stale, SteersmanError, TimedOut, TooManyRequests, Unavailable
+from bot.core.json_values import Json
+from bot.core.objects.diff import bare, changes, removed
+from bot.core.people import Identity
+from bot.core.plan import Absent, ClusterWrite, ObjectChange, Preview, Verb
+
+_BUSY_SECONDS: Final = 30.0  # the longest that a person waits for a server that asks for patience (429)
+_READ_BACKS: Final = 3
+_READ_BACK_PAUSE: Final = 1.0
+
+
+class ClusterStepHandler:
+    """The `StepHandler` for a `ClusterWrite`."""
+
+    def __init__(self, clusters: Clusters, clock: Clock) -> None:
+        self._clusters = clusters
+        self._clock = clock
+
+    async def preview(self, write: ClusterWrite, identity: Identity) -> tuple[Preview, Transition]:
+        """Return what the API server's dry run changes, and what other tools will make of it."""
+        before, written = await self.try_write(write, identity)
+        removes = write.verb in (Verb.DELETE, Verb.EVICT)
+        if before is None and (write.verb is Verb.APPLY or write.target.kind == "Secret"):
+            fields = changes(bare(write.target), written.manifest) or changes(None, written.manifest)
+        else:
+            fields = removed(before) if removes else changes(before, written.manifest)
+        manager = self._clusters.writer(write.target.cluster, identity).manager
+        notes = tuple(warn_of_next_run(write, before or {}, fields, manager))
+        transition = Transition(write.target, before or {}, {} if removes else written.manifest)
+        return Preview((ObjectChange(write.target, fields),), written.warnings, notes=notes), transition
+
+    async def apply(self, write: ClusterWrite, identity: Identity, stamp: Stamp, confirm_lease: ConfirmStep) -> Step:
+        """Send the write, then release the fields that it has made ours."""
+        written = await self._write(write, identity, stamp, confirm_lease)
+        return await self._release_fields(write, written, identity, stamp)
+
+    async def resume(
+        self,
+        write: ClusterWrite,
+        identity: Identity,
+        stamp: Stamp,
+        confirm_lease: ConfirmStep,
+        resumption: Resumption,
+        sent: str | None,
+    ) -> Step:
+        """Send the write unless the object shows that it was applied, then release its fields."""
+        manifest = await self._finish(write, identity, stamp, confirm_lease, resumption, sent)
+        return await self._release_fields(write, Written(manifest or {}), identity, stamp)
+
+    async def try_write(self, write: ClusterWrite, identity: Identity) -> tuple[Json | None, Written]:
+        """Return the target now, and the answer to a dry run of the write."""
+        writer = self._open_writer(write, identity)
+        for attempt in range(CONFLICT_TRIES):
+            before = await read_expected(writer, write)
+            try:
+                return before, await writer.send(
+                    write, resource_version=resource_version(before), stamp=None, dry_run=True
+                )
+            except Stale:
+                if attempt + 1 == CONFLICT_TRIES:
+                    raise
+                await self._clock.sleep(CONFLICT_PAUSE)
+        raise AssertionError("the loop returns or raises")
+
+    def _open_writer(self, write: ClusterWrite, identity: Identity) -> Writer:
+        return RedactingWriter(self._clusters.writer(write.target.cluster, identity))
+
+    async def _release_fields(self, write: ClusterWrite, written: Written, identity: Identity, stamp: Stamp) -> Step:
+        warning = await release_fields(self._open_writer(write, identity), write, written, stamp, self._clock)
+        return Step(write, written.manifest, warning)
+
+    async def _finish(
+        self,
+        write: ClusterWrite,
+        identity: Identity,
+        stamp: Stamp,
+        confirm_lease: ConfirmStep,
+        resumption: Resumption,
+        sent: str | None,
+    ) -> Json | None:
+        """Apply the write unless it was applied, and return the target. Raises `Overtaken` if that is unknown."""
+        manifest = await self._seen(write, identity)
+        if sent is not None:
+            if is_applied(write, manifest, stamp):
+                return manifest
+            # Checked before the precondition: a later write may have restored the state that the plan expects.
+            if await self._overtaken(write, manifest, resumption, sent):
+                raise Overtaken(write.target)
+        if resumption.barred:
+            raise resumption.barred
+        if not write.body and write.verb not in (Verb.DELETE, Verb.EVICT):  # see `Work.written`
+            await read_expected(self._clusters.writer(write.target.cluster, identity), write)
+            raise Refused(
+                f"{write.target} was not changed: I was restarted, and changes with secrets are not stored.",
+                hint="Run the command again.",
+            )
+        try:
+            return (await self._write(write, identity, stamp, confirm_lease)).manifest
+        except Stale:
+            if sent is None:
+                raise
+            manifest = await self._seen(write, identity)
+            if is_applied(write, manifest, stamp):
+                return manifest  # the dead process's write has just arrived
+            if not carries_action_id(write) or await self._overtaken(write, manifest, resumption, sent):
+                raise Overtaken(write.target) from None
+            raise
+
+    async def _overtaken(self, write: ClusterWrite, manifest: Json | None, resumption: Resumption, sent: str) -> bool:
+        if not carries_action_id(write):
+            return await resumption.overtaken(write.target)
+        gone = manifest is None and not isinstance(write.expects, Absent)
+        return gone or last_action_id(manifest) != sent
+
+    async def _seen(self, write: ClusterWrite, identity: Identity) -> Json | None:
+        """Read the target; None if it does not exist. Raises Unavailable if the cluster stays unreachable."""
+        writer = self._open_writer(write, identity)
+        waited = 0.0
+        while True:
+            try:
+                return await writer.read(write.target)
+            except NotFound:
+                return None
+            except Unavailable:
+                waited += _READ_BACK_PAUSE
+                if waited > _BUSY_SECONDS:
+                    raise
+                await self._clock.sleep(_READ_BACK_PAUSE)
+
+    async def _write(
+        self, write: ClusterWrite, identity: Identity, stamp: Stamp, confirm_lease: ConfirmStep
+    ) -> Written:
+        writer = self._open_writer(write, identity)
+        conflicts = 0
+        waited = 0.0
+        while True:
+            before = await read_expected(writer, write)
+            await confirm_lease(last_action_id(before))
+            try:
+                sent = await writer.send(write, resource_version=resource_version(before), stamp=stamp, dry_run=False)
+                return replace(sent, before=before)
+            except Stale:
+                # Another write came in between, perhaps only a status: read again, and refuse if our fields changed.
+                conflicts += 1
+                if conflicts >= CONFLICT_TRIES:
+                    raise
+                await self._clock.sleep(CONFLICT_PAUSE)
+            except TooManyRequests as error:
+                pause = max(error.retry_after, CONFLICT_PAUSE)
+                waited += pause
+                if waited > _BUSY_SECONDS:
+                    raise
+                await self._clock.sleep(pause)
+            except TimedOut as error:
+                return await self._read_back(writer, write, stamp, error)
+
+    async def _read_back(self, writer: Writer, write: ClusterWrite, stamp: Stamp, error: TimedOut) -> Written:
+        """After an unanswered write, read the object to see whether it was applied. Raises `TimedOut` if not."""
+        seen = "I could not check the result. "
+        for attempt in range(_READ_BACKS):
+            manifest: Json | None = None
+            try:
+                manifest = await writer.read(write.target)
+            except NotFound:
+                pass
+            except Unavailable:
+                if attempt + 1 < _READ_BACKS:
+                    await self._clock.sleep(_READ_BACK_PAUSE)
+                    continue
+                break
+            except SteersmanError:
+                break
+            if is_applied(write, manifest, stamp):
+                return Written(manifest or {})
+            seen = "When I looked again it had not happened, but it still may. "
+            break
+        raise TimedOut(error.message, hint=f"{seen}Check the current state before you repeat the command.") from error
