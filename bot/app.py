@@ -19,19 +19,15 @@ import structlog
 from structlog.typing import EventDict
 
 import commands
-from bot.core.alerts.store import Alerts
-from bot.core.command import Registry
+from bot.core.command import CommandRegistry
 from bot.core.errors import NotFound, SteersmanError
-from bot.core.ledger import Ledger
-from bot.core.locks import Holds
 from bot.core.masking import hidden
 from bot.core.people import Directory
 from bot.core.plan import Place
 from bot.core.policy.engine import Policy
 from bot.core.requests.pipeline import Limits, Pipeline
 from bot.core.rollouts.watcher import Limits as FollowLimits
-from bot.core.samples import NO_SAMPLES, SamplesReader
-from bot.core.schedules.subscriptions import Subscriptions
+from bot.core.services import WritableServices
 from bot.kube.clusters import KubeClusters, Options, connect
 from bot.kube.credentials import Source
 from bot.kube.kubeconfig import contexts
@@ -56,28 +52,6 @@ class SystemClock:
 
 
 @asynccontextmanager
-async def pipeline_on(
-    settings: Settings,
-    sources: Mapping[str, Source],
-    policy: Callable[[], Policy],
-    directory: Directory,
-    ledger: Ledger,
-    holds: Holds,
-    subscriptions: Subscriptions,
-    alerts: Alerts,
-    *,
-    samples: SamplesReader = NO_SAMPLES,
-    guarded: bool = False,
-) -> AsyncIterator[Pipeline]:
-    """Open these clusters and yield a pipeline on them. Errors of `clusters_on` propagate."""
-    async with (
-        clusters_on(settings, sources, policy() if guarded else None) as clusters,
-        pipeline_with(settings, clusters, policy, directory, ledger, holds, subscriptions, alerts, samples) as pipeline,
-    ):
-        yield pipeline
-
-
-@asynccontextmanager
 async def clusters_on(
     settings: Settings, sources: Mapping[str, Source], guarded: Policy | None, *, at_once: int = AT_ONCE
 ) -> AsyncIterator[KubeClusters]:
@@ -97,26 +71,19 @@ async def clusters_on(
 @asynccontextmanager
 async def pipeline_with(
     settings: Settings,
+    registry: CommandRegistry,
     clusters: KubeClusters,
     policy: Callable[[], Policy],
     directory: Directory,
-    ledger: Ledger,
-    holds: Holds,
-    subscriptions: Subscriptions,
-    alerts: Alerts,
-    samples: SamplesReader,
+    services: WritableServices,
 ) -> AsyncIterator[Pipeline]:
     """Make the pipeline on open clusters."""
     pipeline = Pipeline(
-        registry=Registry.of(commands),
+        registry=registry,
         policy=policy,
         directory=directory,
         clusters=clusters,
-        ledger=ledger,
-        holds=holds,
-        subscriptions=subscriptions,
-        alerts=alerts,
-        samples=samples,
+        services=services,
         clock=SystemClock(),
         new_id=new_id,
         new_audit_id=new_uid,
@@ -198,7 +165,7 @@ def read_policy(path: Path) -> Policy:
         raw = path.read_bytes()
     except OSError as error:
         raise BadPolicy([Problem(0, f"{path} cannot be read: {error.strerror}")]) from error
-    return load(raw, Registry.of(commands))
+    return load(raw, CommandRegistry.of(commands))
 
 
 def new_id() -> str:

@@ -17,7 +17,7 @@ import commands
 from bot.alerts import watch_for_alerts
 from bot.app import SystemClock, beside, clusters_on, new_uid, pipeline_with, report_bug
 from bot.core.audit.checkpoints import Checkpointer
-from bot.core.command import Registry
+from bot.core.command import CommandRegistry
 from bot.core.errors import NotFound, SteersmanError, StoreUnavailable
 from bot.core.ledger import Ledger
 from bot.core.masking import redact_line
@@ -139,7 +139,7 @@ async def serving(
 
         source = await PolicySource.opened(
             policy_file,
-            Registry.of(commands),
+            CommandRegistry.of(commands),
             clock,
             changed=adopt,
             refused=lambda error: log.warning("policy refused, the old one stays in force", problems=error.message),
@@ -154,15 +154,7 @@ async def serving(
         monitor.begin(clusters)
         pipeline = await stack.enter_async_context(
             pipeline_with(
-                settings,
-                clusters,
-                lambda: directory.policy,
-                known,
-                store.ledger,
-                store.holds,
-                store.subscriptions,
-                store.alerts,
-                store.samples,
+                settings, CommandRegistry.of(commands), clusters, lambda: directory.policy, known, store.services
             )
         )
 

@@ -13,6 +13,7 @@ from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING, Final, TextIO
 from urllib.parse import quote
 
+import commands
 from bot.app import (
     SystemClock,
     beside,
@@ -33,6 +34,7 @@ from bot.console.tour import END, TOUR
 from bot.core.alerts.timing import Timing
 from bot.core.args import name_cluster
 from bot.core.cluster import Reach
+from bot.core.command import CommandRegistry
 from bot.core.errors import StoreUnavailable
 from bot.core.health.checks.history import take_scores
 from bot.core.people import Actor, Identity, KubeconfigUser
@@ -120,15 +122,7 @@ async def demo_bot(settings: Settings, tempo: Tempo, directory: PolicyDirectory 
                 local_store(Path(folder) / "demo.db") as store,
                 clusters_on(settings, sources, people.policy, at_once=_DEMO_REQUESTS) as clusters,
                 pipeline_with(
-                    settings,
-                    clusters,
-                    lambda: people.policy,
-                    people,
-                    store.ledger,
-                    store.holds,
-                    store.subscriptions,
-                    store.alerts,
-                    store.samples,
+                    settings, CommandRegistry.of(commands), clusters, lambda: people.policy, people, store.services
                 ) as pipeline,
             ):
                 digests = ChatDigests(store, clusters, people, lambda: people.policy, timing=_HASTY)
@@ -199,15 +193,7 @@ async def _console(
         local_store(state / f"{quote(context, safe='')}.db") as store,
         clusters_on(settings, sources, None) as clusters,
         pipeline_with(
-            settings,
-            clusters,
-            lambda: policy,
-            people,
-            store.ledger,
-            store.holds,
-            store.subscriptions,
-            store.alerts,
-            store.samples,
+            settings, CommandRegistry.of(commands), clusters, lambda: policy, people, store.services
         ) as pipeline,
         keeping(pipeline, session := chat_session(pipeline, Speaking((me,), "console", settings.command), script)),
         ChatDigests(store, clusters, people, lambda: policy, KubeconfigUser()).posted_to(session.board),

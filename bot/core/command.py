@@ -1,16 +1,17 @@
-"""A command as one value: Query, Action or Decision; what a handler is given; and the Registry that collects them.
+"""A command as one value: Query, Action or Decision; what a handler is given; and the registry that collects them.
 
 Every module of `commands/` declares its commands beside their argument models; nothing is registered at import.
 """
 
 import importlib
+import inspect
 import pkgutil
 from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 from enum import StrEnum
-from types import ModuleType
-from typing import Annotated, Any, Protocol, TypeAlias, TypeVar
+from types import ModuleType, SimpleNamespace
+from typing import Annotated, Any, Protocol, TypeAlias, TypeVar, get_type_hints
 
 from bot.core.alerts.incident import Incident
 from bot.core.alerts.store import AlertsReader
@@ -21,8 +22,9 @@ from bot.core.locks import HoldsReader
 from bot.core.people import Actor, Identity
 from bot.core.plan import ClusterWrite, Json, Place, Plan, Risk
 from bot.core.reply import Diff, Reply
-from bot.core.samples import NO_SAMPLES, SamplesReader
+from bot.core.samples import SamplesReader
 from bot.core.schedules.subscriptions import SubscriptionsReader
+from bot.core.services import Services
 from bot.core.workload import App
 
 A = TypeVar("A", bound=Args)
@@ -114,22 +116,43 @@ class Context:
     target: App | None
     reader: Reader
     everywhere: tuple[Reader, ...]
-    ledger: LedgerReader
-    holds: HoldsReader
-    subscriptions: SubscriptionsReader
-    alerts: AlertsReader
+    services: Services
     permissions: Permissions
-    registry: "Registry"
+    registry: "CommandRegistry"
     now: datetime
     prefix: str = "/k8s"
     channel: str = ""
     identities: tuple[tuple[str, Identity], ...] = ()
-    samples: SamplesReader = NO_SAMPLES
     zone: str = ""
     incident: Incident | None = None
     production: bool = False
     dry_run: Callable[[ClusterWrite], Awaitable[Json]] = _no_dry_run
     """Return an object as a write would leave it, for plans that depend on how the API server merges."""
+
+    @property
+    def ledger(self) -> LedgerReader:
+        return self.services.ledger
+
+    @property
+    def locks(self) -> HoldsReader:
+        return self.services.locks
+
+    @property
+    def subscriptions(self) -> SubscriptionsReader:
+        return self.services.subscriptions
+
+    @property
+    def alerts(self) -> AlertsReader:
+        return self.services.alerts
+
+    @property
+    def samples(self) -> SamplesReader:
+        return self.services.samples
+
+    @property
+    def holds(self) -> HoldsReader:
+        """The former name of `locks`."""
+        return self.services.locks
 
     @property
     def app(self) -> App:
@@ -294,12 +317,16 @@ def _right(verb: str, resource: str) -> Right:
 def _model(handler: Callable[..., object]) -> type[Args]:
     annotations = {key: value for key, value in handler.__annotations__.items() if key != "return"}
     model = list(annotations.values())[-1]
+    if isinstance(model, str):
+        # `from __future__ import annotations`. The other annotations may name what only a type checker imports.
+        last_argument = SimpleNamespace(__annotations__={"args": model})
+        model = get_type_hints(last_argument, inspect.unwrap(handler).__globals__)["args"]
     if not (isinstance(model, type) and issubclass(model, Args)):
         raise TypeError(f"{handler.__name__} must take (ctx: Context, args: SomeArgs)")
     return model
 
 
-class Registry:
+class CommandRegistry:
     """All commands by name and alias. A duplicate name is an error at startup."""
 
     def __init__(self, commands: Sequence[Command]) -> None:
@@ -312,7 +339,7 @@ class Registry:
         self._by_name: Mapping[str, Command] = dict(sorted(by_name.items()))
 
     @classmethod
-    def of(cls, package: ModuleType) -> "Registry":
+    def of(cls, package: ModuleType) -> "CommandRegistry":
         """The command values of every module in a package."""
         found: dict[int, Command] = {}
         for info in pkgutil.iter_modules(package.__path__):
@@ -333,3 +360,7 @@ class Registry:
     def names(self) -> tuple[str, ...]:
         """Names and aliases, sorted."""
         return tuple(self._by_name)
+
+
+Registry = CommandRegistry
+"""The former name, which command files may import."""

@@ -21,6 +21,7 @@ from bot.core.request import Inbox
 from bot.core.samples import Samples
 from bot.core.schedules.leases import Leases
 from bot.core.schedules.subscriptions import Subscriptions
+from bot.core.services import WritableServices
 from bot.store import postgres, schema, sqlite, sqlite_copies, tables
 from bot.store.alerts import SqlAlerts
 from bot.store.audit import Audit
@@ -59,6 +60,10 @@ class Store:
     """Make sure that it can be written, and count what waits. Raises StoreUnavailable."""
     prune: Callable[[timedelta], Awaitable[int]]
     """Delete answered requests, posted messages and buttons that are older; returns how many rows."""
+
+    @property
+    def services(self) -> WritableServices:
+        return WritableServices(self.ledger, self.holds, self.subscriptions, self.alerts, self.samples)
 
 
 @asynccontextmanager

@@ -10,8 +10,8 @@ from tempfile import TemporaryDirectory
 from unittest.mock import patch
 
 from rigs.chat import as_text
+from rigs.pipelines import open_pipeline
 
-from bot.app import pipeline_on
 from bot.cli.chat import local_store
 from bot.core.message import Message
 from bot.core.policy.directory import PolicyDirectory
@@ -21,7 +21,6 @@ from bot.core.requests.pipeline import Pipeline
 from bot.demo.policy import CHANNEL, demo_policy
 from bot.kube.credentials import Kubeconfig
 from bot.kube.transport import Transport
-from bot.settings import Settings
 
 
 @dataclass(slots=True)
@@ -72,21 +71,10 @@ async def connected(kubeconfig: Path, *clusters: str) -> AsyncIterator[Typist]:
     """The bot on some contexts of a kubeconfig, which is the bot's own: it speaks for alice."""
     policy = demo_policy()
     sources = {name: Kubeconfig(str(kubeconfig), name) for name in clusters}
-    # Of the settings only defaults: neither the environment's nor a `.env` file's.
-    settings = Settings.model_construct()
     with TemporaryDirectory(prefix="steersman-bench-") as folder:
         async with (
             local_store(Path(folder) / "bench.db") as store,
-            pipeline_on(
-                settings,
-                sources,
-                lambda: policy,
-                PolicyDirectory(policy),
-                store.ledger,
-                store.holds,
-                store.subscriptions,
-                store.alerts,
-            ) as pipeline,
+            open_pipeline(sources, PolicyDirectory(policy), store.services) as pipeline,
         ):
             yield Typist(pipeline)
 

@@ -6,10 +6,8 @@ from datetime import timedelta
 from typing import cast
 
 import pytest
-from rigs.chat import Bot, Recorder, counter
-from rigs.memory_alerts import MemoryAlerts
-from rigs.memory_holds import MemoryHolds
-from rigs.memory_subscriptions import MemorySubscriptions
+from rigs.chat import Bot, Recorder
+from rigs.pipelines import build_pipeline, build_services
 from rigs.planning import Held, workload
 from rigs.process_ledger import MemoryLedger
 from rigs.rollouts import HeldClock
@@ -26,7 +24,7 @@ from bot.core.policy.engine import Policy
 from bot.core.policy.rules import ChannelRule, ClusterRule, Gate, Grant, Person, Role
 from bot.core.reply import Button, Buttons, Reply, Tone
 from bot.core.request import Request
-from bot.core.requests.pipeline import Limits, Pipeline
+from bot.core.requests.pipeline import Limits
 
 POLICY = Policy(
     name="test",
@@ -70,18 +68,12 @@ def talking(
         commands.append(Action("change", OnApp, (), ("change myapp",), (), Risk.LOW, plan))
     ledger = MemoryLedger()
     bugs: list[tuple[str, Exception]] = []
-    pipeline = Pipeline(
+    pipeline = build_pipeline(
+        PolicyDirectory(POLICY),
+        cast(Clusters, OneCluster()),
+        HeldClock(),
+        build_services(ledger),
         registry=Registry(commands),
-        policy=lambda: POLICY,
-        directory=PolicyDirectory(POLICY),
-        clusters=cast(Clusters, OneCluster()),
-        ledger=ledger,
-        holds=MemoryHolds(),
-        subscriptions=MemorySubscriptions(),
-        alerts=MemoryAlerts(),
-        clock=HeldClock(),
-        new_id=counter("a"),
-        new_audit_id=counter("u"),
         report=lambda reference, error: bugs.append((reference, error)),
         limits=Limits(answer=answer),
     )

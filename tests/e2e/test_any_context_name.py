@@ -5,25 +5,20 @@ from pathlib import Path
 
 import pytest
 from rigs.chat import Bot
-from rigs.memory_alerts import MemoryAlerts
-from rigs.memory_holds import MemoryHolds
-from rigs.memory_subscriptions import MemorySubscriptions
-from rigs.process_ledger import MemoryLedger
+from rigs.pipelines import build_services, open_pipeline
 
-from bot.app import pipeline_on
 from bot.cli.chat import OwnDirectory
 from bot.core.policy.engine import Policy
 from bot.core.policy.rules import ClusterRule, Environment, Gate, Grant, Person, Role
 from bot.demo.clusters import ADMIN, DemoClusters
 from bot.kube.credentials import Kubeconfig
-from bot.settings import Settings
 
 DEV = "arn:aws:eks:eu-west-1:123456789012:cluster/shop-dev"
 PROD = "shop/api-corp:6443/admin"
 
 
 @pytest.fixture
-async def chat(world: DemoClusters, settings: Settings, tmp_path: Path) -> AsyncIterator[Bot]:
+async def chat(world: DemoClusters, tmp_path: Path) -> AsyncIterator[Bot]:
     """The demo's clusters under the names of an EKS and an OpenShift context, in a channel without a place."""
     world.write_kubeconfig(tmp_path / "config", ADMIN)
     sources = {DEV: Kubeconfig(f"{tmp_path}/config", "dev"), PROD: Kubeconfig(f"{tmp_path}/config", "prod")}
@@ -35,8 +30,7 @@ async def chat(world: DemoClusters, settings: Settings, tmp_path: Path) -> Async
         grants=(Grant(("alice",), "operator"),),
         gates=(Gate(reason="Look first."),),
     )
-    kept = (MemoryLedger(), MemoryHolds(), MemorySubscriptions(), MemoryAlerts())
-    async with pipeline_on(settings, sources, lambda: policy, OwnDirectory(policy), *kept) as pipeline:
+    async with open_pipeline(sources, OwnDirectory(policy), build_services()) as pipeline:
         yield Bot(pipeline, "nowhere")
 
 

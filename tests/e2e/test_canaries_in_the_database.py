@@ -9,14 +9,14 @@ from pathlib import Path
 
 from rigs.app_with_secrets import DEEDS, FLOCK, LOOKS, change_password, settle_in
 from rigs.chat import Bot
+from rigs.pipelines import open_pipeline
 from rigs.whole_bot import small_world
 
-from bot.app import SystemClock, pipeline_on
+from bot.app import SystemClock
 from bot.cli.audit import run_export
 from bot.core.policy.directory import PolicyDirectory
 from bot.demo.policy import demo_policy
 from bot.kube.credentials import Kubeconfig
-from bot.settings import Settings
 from bot.store.engine import open_store
 
 PAGE = 4096
@@ -58,17 +58,7 @@ async def keeping(folder: Path) -> AsyncIterator[Kept]:
         lease = timedelta(seconds=30)
         async with (
             open_store(f"sqlite:///{file}", owner="me", lease=lease, outbox=True, clock=SystemClock()) as store,
-            pipeline_on(
-                Settings.model_construct(),
-                sources,
-                lambda: policy,
-                PolicyDirectory(policy),
-                store.ledger,
-                store.holds,
-                store.subscriptions,
-                store.alerts,
-                guarded=True,
-            ) as pipeline,
+            open_pipeline(sources, PolicyDirectory(policy), store.services, guarded=True) as pipeline,
         ):
             kept = Kept(Bot(pipeline), file)
             await kept.does("deploy bank v2")

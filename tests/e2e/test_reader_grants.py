@@ -12,10 +12,11 @@ from pathlib import Path
 import pytest
 from rigs.chat import Bot
 from rigs.incidents import incident, seen
+from rigs.pipelines import open_pipeline
 from rigs.whole_bot import config_map, deployment, small_world
 
 import commands
-from bot.app import SystemClock, pipeline_on
+from bot.app import SystemClock
 from bot.core.alerts.incident import About
 from bot.core.args import WidePlaceArgs
 from bot.core.command import Context, Query, Registry, list_, query
@@ -31,7 +32,6 @@ from bot.demo.kubeconfig import Entry, write_kubeconfig
 from bot.demo.policy import demo_policy
 from bot.demo.seed_people import BOT
 from bot.kube.credentials import Kubeconfig
-from bot.settings import Settings
 from bot.store.engine import Store, open_store
 
 CANARY = "canary"
@@ -75,8 +75,7 @@ class Team:
 
 
 @pytest.fixture
-async def team(settings: Settings, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> AsyncIterator[Team]:
-    monkeypatch.setattr(Registry, "of", lambda package: Registry((*REGISTRY, dump)))
+async def team(tmp_path: Path) -> AsyncIterator[Team]:
     async with AsyncExitStack() as stack:
         world = await stack.enter_async_context(small_world("myapp", replicas=1))
         namespace = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": OTHER.namespace}}
@@ -93,10 +92,7 @@ async def team(settings: Settings, tmp_path: Path, monkeypatch: pytest.MonkeyPat
         store = await stack.enter_async_context(
             open_store(address, owner="me", lease=lease, outbox=False, clock=SystemClock())
         )
-        stores = (store.ledger, store.holds, store.subscriptions, store.alerts)
-        pipeline = pipeline_on(
-            settings, sources, lambda: POLICY, PolicyDirectory(POLICY), *stores, samples=store.samples
-        )
+        pipeline = open_pipeline(sources, PolicyDirectory(POLICY), store.services, registry=Registry((*REGISTRY, dump)))
         yield Team(Bot(await stack.enter_async_context(pipeline)), store)
 
 

@@ -12,10 +12,9 @@ from dataclasses import dataclass, field, replace
 from datetime import timedelta
 from typing import Annotated, cast
 
-from rigs.chat import Bot, as_text, counter
-from rigs.memory_alerts import MemoryAlerts
+from rigs.chat import Bot, as_text
 from rigs.memory_holds import MemoryHolds
-from rigs.memory_subscriptions import MemorySubscriptions
+from rigs.pipelines import build_pipeline, build_services
 from rigs.planning import Held, workload
 from rigs.process_ledger import MemoryLedger
 from rigs.rollouts import HeldClock
@@ -45,7 +44,6 @@ from bot.core.policy.rules import (
     Person,
     Role,
 )
-from bot.core.requests.pipeline import Pipeline
 
 PROD = Place("prod", "shop")
 APPROVERS = ("bob", "dave", "erin")
@@ -210,19 +208,14 @@ class ApprovalRig(Bot):
         values = [value for module in (commands.decide, commands.approvals) for value in vars(module).values()]
         said = [value for value in values if isinstance(value, Decision | Query)]
         super().__init__(
-            Pipeline(
+            build_pipeline(
+                self.directory,
+                cast(Clusters, OneThing(thing)),
+                clock,
+                build_services(self.ledger, self.holds),
                 registry=Registry([action or change(thing), *said]),
-                policy=lambda: self.directory.policy,
-                directory=self.directory,
-                clusters=cast(Clusters, OneThing(thing)),
-                ledger=self.ledger,
-                holds=self.holds,
-                subscriptions=MemorySubscriptions(),
-                alerts=MemoryAlerts(),
-                clock=clock,
-                new_id=counter(f"{name}a"),
-                new_audit_id=counter(f"{name}u"),
                 report=lambda reference, error: self.bugs.append(error),
+                id_prefix=name,
             ),
             requests=f"{name}r",
         )

@@ -5,23 +5,20 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 
-from rigs.chat import Answer, Bot, counter
+from rigs.chat import Answer, Bot
 from rigs.memory_alerts import MemoryAlerts
 from rigs.memory_holds import MemoryHolds
-from rigs.memory_subscriptions import MemorySubscriptions
+from rigs.pipelines import build_pipeline, build_services
 from rigs.planning import NOW
 from rigs.process_ledger import MemoryLedger
 from rigs.reading import Shelf, Shelves, app_workload
 
-import commands
-from bot.core.command import Registry
 from bot.core.ledger import Ledger
 from bot.core.locks import ChangeLock, Holds
 from bot.core.plan import Place, Risk
 from bot.core.policy.directory import PolicyDirectory
 from bot.core.policy.engine import Policy
 from bot.core.policy.rules import ChannelRule, ClusterRule, Environment, Gate, Grant, Person, Role
-from bot.core.requests.pipeline import Pipeline
 
 POLICY = Policy(
     "the test's",
@@ -81,20 +78,8 @@ class Holding:
         self.alerts = MemoryAlerts()
         self.dev = Shelf("dev", [app_workload("myapp"), app_workload("cart-web"), app_workload("cart-worker")])
         prod = Shelf("prod", [app_workload("myapp", place=Place("prod", "shop"))])
-        self.pipeline = Pipeline(
-            registry=Registry.of(commands),
-            policy=lambda: people.policy,
-            directory=people,
-            clusters=Shelves({"dev": self.dev, "prod": prod}),
-            ledger=self.ledger,
-            holds=self.holds,
-            subscriptions=MemorySubscriptions(),
-            alerts=self.alerts,
-            clock=self.hour,
-            new_id=counter("a"),
-            new_audit_id=counter("u"),
-            report=_broke,
-        )
+        services = build_services(self.ledger, self.holds, self.alerts)
+        self.pipeline = build_pipeline(people, Shelves({"dev": self.dev, "prod": prod}), self.hour, services)
         self.bot = Bot(self.pipeline)
 
     async def says(self, text: str, by: str = "alice") -> str:
@@ -111,7 +96,3 @@ class Holding:
         """The one hold that stands."""
         [hold] = await self.holds.standing()
         return hold
-
-
-def _broke(reference: str, bug: Exception) -> None:
-    raise AssertionError(f"{reference}: a bug") from bug

@@ -5,9 +5,7 @@ from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime, timedelta
 from typing import cast
 
-from rigs.memory_alerts import MemoryAlerts
-from rigs.memory_holds import MemoryHolds
-from rigs.memory_subscriptions import MemorySubscriptions
+from rigs.pipelines import build_services
 from rigs.process_ledger import MemoryLedger
 
 from bot.core.cluster import Gone, Reader
@@ -252,10 +250,7 @@ class Desk:
             target=App(app, DEV, tuple(self.reader.there)),
             reader=cast(Reader, self.reader),
             everywhere=tuple(cast(Reader, reader) for reader in (self.reader, *self.others)),
-            ledger=self.ledger,
-            holds=MemoryHolds(),
-            subscriptions=MemorySubscriptions(),
-            alerts=MemoryAlerts(),
+            services=build_services(self.ledger),
             permissions=cast(Permissions, None),
             registry=GRAMMAR.registry,
             now=NOW,

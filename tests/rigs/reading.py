@@ -5,16 +5,12 @@ from collections.abc import AsyncIterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta
 
-from rigs.chat import Bot, counter
-from rigs.memory_alerts import MemoryAlerts
-from rigs.memory_holds import MemoryHolds
-from rigs.memory_subscriptions import MemorySubscriptions
+from rigs.chat import Bot
+from rigs.pipelines import build_pipeline, build_services
 from rigs.planning import NOW, workload
 from rigs.process_ledger import MemoryLedger
 
-import commands
 from bot.core.cluster import Access, Gone, Reach, Right, ServedKind, ServerTable, TableColumn, Writer
-from bot.core.command import Registry
 from bot.core.errors import NotFound, SteersmanError
 from bot.core.json_values import Json
 from bot.core.listing import NODES, PODS, SLICES, spoken
@@ -24,7 +20,6 @@ from bot.core.pod import ContainerState, Event, LogRequest, Pod, Terminated, Usa
 from bot.core.policy.directory import PolicyDirectory
 from bot.core.policy.engine import Policy
 from bot.core.policy.rules import ChannelRule, ClusterRule, Grant, Person, Role
-from bot.core.requests.pipeline import Pipeline
 from bot.core.workload import Autoscaler, Kind, Revision, Status, Workload
 
 KINDS = (
@@ -264,25 +259,8 @@ def reading_bot(*shelves: Shelf, ledger: MemoryLedger | None = None) -> Bot:
         grants=(Grant(("alice",), "keeper"),),
         channels=(ChannelRule("shop", Place(names[0], "shop")),),
     )
-
-    def broke(reference: str, bug: Exception) -> None:
-        raise AssertionError(f"{reference}: a bug") from bug
-
-    pipeline = Pipeline(
-        registry=Registry.of(commands),
-        policy=lambda: policy,
-        directory=PolicyDirectory(policy),
-        clusters=Shelves({shelf.name: shelf for shelf in shelves}),
-        ledger=ledger or MemoryLedger(),
-        holds=MemoryHolds(),
-        subscriptions=MemorySubscriptions(),
-        alerts=MemoryAlerts(),
-        clock=StillClock(),
-        new_id=counter("a"),
-        new_audit_id=counter("u"),
-        report=broke,
-    )
-    return Bot(pipeline)
+    clusters = Shelves({shelf.name: shelf for shelf in shelves})
+    return Bot(build_pipeline(PolicyDirectory(policy), clusters, StillClock(), build_services(ledger)))
 
 
 def app_workload(name: str = "myapp", *, status: Status | None = None, **more: object) -> Workload:

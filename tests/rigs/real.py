@@ -22,14 +22,12 @@ from rigs.chat import Bot
 from rigs.controlplane.api import MERGE, Api, Json, Refusal, login, path, path_of
 from rigs.controlplane.credentials import ADMIN
 from rigs.controlplane.location import SOCKET, Location, ask, locate
-from rigs.memory_alerts import MemoryAlerts
-from rigs.memory_holds import MemoryHolds
-from rigs.memory_subscriptions import MemorySubscriptions
 from rigs.oracle_kubectl import Kubectl
+from rigs.pipelines import build_services, open_pipeline
 from rigs.process_ledger import MemoryLedger
 from rigs.tcp_proxy import Line
 
-from bot.app import SystemClock, pipeline_on
+from bot.app import SystemClock
 from bot.core.policy.directory import PolicyDirectory
 from bot.core.policy.engine import Policy
 from bot.core.policy.rules import Gate
@@ -39,7 +37,6 @@ from bot.demo.seed import APPS, KUBECTL
 from bot.demo.seed_people import BOT
 from bot.kube.clusters import KubeClusters, Options, connect
 from bot.kube.credentials import Kubeconfig
-from bot.settings import Settings
 
 DEV: Final = "dev"
 PROD: Final = "prod"
@@ -171,17 +168,7 @@ async def bot_on(
     rules = policy or demo_policy()
     rules = replace(rules, clusters=tuple(rule for rule in rules.clusters if rule.name in names))
     sources = {name: Kubeconfig(str(file), name) for name in names}
-    settings = Settings.model_construct()
-    async with pipeline_on(
-        settings,
-        sources,
-        lambda: rules,
-        PolicyDirectory(rules),
-        ledger or MemoryLedger(),
-        MemoryHolds(),
-        MemorySubscriptions(),
-        MemoryAlerts(),
-    ) as pipeline:
+    async with open_pipeline(sources, PolicyDirectory(rules), build_services(ledger)) as pipeline:
         yield Bot(pipeline)
 
 

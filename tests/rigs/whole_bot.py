@@ -12,14 +12,12 @@ from tempfile import TemporaryDirectory
 
 import aiohttp
 from rigs.apiserver import eventually
-from rigs.chat import Bot, counter
+from rigs.chat import Bot
 from rigs.faulty_proxy import Weather
-from rigs.memory_alerts import MemoryAlerts
 from rigs.memory_holds import MemoryHolds
-from rigs.memory_subscriptions import MemorySubscriptions
+from rigs.pipelines import REGISTRY, build_pipeline, build_services
 from rigs.process_ledger import MemoryLedger
 
-import commands
 from bot.app import new_uid
 from bot.core.command import Registry
 from bot.core.ledger import ActionRecord, State
@@ -113,7 +111,7 @@ async def whole_bot(
     *,
     policy: Policy | None = None,
     directory: PolicyDirectory | None = None,
-    registry: Registry | None = None,
+    registry: Registry = REGISTRY,
     deadline: float = 20.0,
     answer: timedelta = timedelta(seconds=20),
     follow: FollowLimits | None = None,
@@ -135,20 +133,15 @@ async def whole_bot(
         )
         stack.push_async_callback(clusters.close)
         bugs: list[tuple[str, Exception]] = []
-        pipeline = Pipeline(
-            registry=registry or Registry.of(commands),
-            policy=lambda: people.policy,
-            directory=people,
-            clusters=clusters,
-            ledger=ledger,
-            holds=MemoryHolds(clock.now),
-            subscriptions=MemorySubscriptions(),
-            alerts=MemoryAlerts(),
-            clock=clock,
-            new_id=counter("a"),
-            new_audit_id=new_uid,
+        pipeline = build_pipeline(
+            people,
+            clusters,
+            clock,
+            build_services(ledger, MemoryHolds(clock.now)),
+            registry=registry,
             report=lambda reference, error: bugs.append((reference, error)),
             limits=Limits(answer=answer, follow=follow or FollowLimits()),
+            new_audit_id=new_uid,
         )
         stack.push_async_callback(pipeline.close)
         yield Whole(Bot(pipeline), world, pipeline, ledger, clock, weather, people, tokens["dev"], bugs)

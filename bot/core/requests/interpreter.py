@@ -8,16 +8,13 @@ from hashlib import sha256
 from typing import Final
 
 from bot.core.alerts.incident import INCIDENT_ID, Incident
-from bot.core.alerts.store import AlertsReader
 from bot.core.args import KIND_WORDS, AppRef, ClusterArgs, PlaceArgs
 from bot.core.clock import Clock
 from bot.core.cluster import Clusters
 from bot.core.codec import dumps
-from bot.core.command import Action, Context, Decision, DecisionArgs, Registry
+from bot.core.command import Action, CommandRegistry, Context, Decision, DecisionArgs
 from bot.core.errors import NotFound, SteersmanError, UsageError
 from bot.core.health.digest.subscribed import whole
-from bot.core.ledger import Ledger
-from bot.core.locks import HoldsReader
 from bot.core.parsing.command_parser import CommandParser, Parsed
 from bot.core.parsing.corrections import with_corrections
 from bot.core.parsing.free_text import FreeTextReader
@@ -39,8 +36,7 @@ from bot.core.requests.orders import require_direction, require_order, require_v
 from bot.core.requests.permissions import PolicyPermissions
 from bot.core.requests.scope import RequestScope
 from bot.core.requests.visible_records import restrict_records
-from bot.core.samples import SamplesReader
-from bot.core.schedules.subscriptions import SubscriptionsReader
+from bot.core.services import WritableServices
 from bot.core.text.suggest import did_you_mean
 from bot.core.text.tokenizer import quote_answer
 
@@ -62,15 +58,11 @@ class RequestInterpreter:
 
     def __init__(
         self,
-        registry: Registry,
+        registry: CommandRegistry,
         policy: Callable[[], Policy],
         directory: Directory,
         clusters: Clusters,
-        ledger: Ledger,
-        holds: HoldsReader,
-        subscriptions: SubscriptionsReader,
-        alerts: AlertsReader,
-        samples: SamplesReader,
+        services: WritableServices,
         clock: Clock,
         *,
         prefix: str,
@@ -83,11 +75,9 @@ class RequestInterpreter:
         self._policy = policy
         self._directory = directory
         self._clusters = clusters
-        self._ledger = ledger
-        self._holds = holds
-        self._subscriptions = subscriptions
-        self._alerts = alerts
-        self._samples = samples
+        self._services = services
+        self._ledger = services.ledger
+        self._alerts = services.alerts
         self._clock = clock
         self._prefix = prefix
         self._within = within
@@ -262,10 +252,7 @@ class RequestInterpreter:
             target=target.app,
             reader=await grounds.reader(target.place.cluster),
             everywhere=tuple([await grounds.reader(cluster) for cluster in grounds.clusters]),
-            ledger=self._ledger,
-            holds=self._holds,
-            subscriptions=self._subscriptions,
-            alerts=self._alerts,
+            services=self._services,
             permissions=PolicyPermissions(self._policy(), actor, self._registry),
             registry=self._registry,
             now=now,
@@ -274,7 +261,6 @@ class RequestInterpreter:
             identities=tuple(
                 [(cluster, await self._directory.identity(actor, cluster)) for cluster in grounds.clusters]
             ),
-            samples=self._samples,
             zone=await self._directory.zone(actor),
             incident=target.incident,
             production=grounds.production(target.place.cluster),

@@ -17,12 +17,11 @@ from bot.core.actions.executor import Executor
 from bot.core.actions.replies import bug_reply, error_reply
 from bot.core.actions.runner import ActionRunner
 from bot.core.actions.submit import ActionSubmitter, ResumeContext
-from bot.core.alerts.store import Alerts
 from bot.core.apps import app_name
 from bot.core.args import ClusterArgs
 from bot.core.clock import Clock
 from bot.core.cluster import Clusters
-from bot.core.command import Action, Context, Decision, DecisionArgs, Query, Registry
+from bot.core.command import Action, CommandRegistry, Context, Decision, DecisionArgs, Query
 from bot.core.errors import (
     Ambiguous,
     Forbidden,
@@ -35,8 +34,7 @@ from bot.core.errors import (
     TimedOut,
     UsageError,
 )
-from bot.core.ledger import ActionRecord, Ledger, Record, State
-from bot.core.locks import Holds
+from bot.core.ledger import ActionRecord, Record, State
 from bot.core.masking import redact_line
 from bot.core.parsing.command_parser import Parsed
 from bot.core.parsing.corrections import with_hinted
@@ -54,8 +52,7 @@ from bot.core.requests.typed_secrets import cut_unjudged, refuse_redacted, refus
 from bot.core.requests.visible_ledger import restrict_ledger
 from bot.core.responder import Responder
 from bot.core.rollouts.watcher import Limits as FollowLimits
-from bot.core.samples import NO_SAMPLES, SamplesReader
-from bot.core.schedules.subscriptions import Subscriptions
+from bot.core.services import WritableServices
 
 _TAKEN_AT_ONCE: Final = 20
 
@@ -79,35 +76,30 @@ class Pipeline:
     def __init__(
         self,
         *,
-        registry: Registry,
+        registry: CommandRegistry,
         policy: Callable[[], Policy],
         directory: Directory,
         clusters: Clusters,
-        ledger: Ledger,
-        holds: Holds,
-        subscriptions: Subscriptions,
-        alerts: Alerts,
+        services: WritableServices,
         clock: Clock,
         new_id: Callable[[], str],
         new_audit_id: Callable[[], str],
         report: Callable[[str, Exception], None],
         prefix: str = "/k8s",
         limits: Limits = Limits(),
-        samples: SamplesReader = NO_SAMPLES,
     ) -> None:
         self._registry = registry
         self._policy = policy
         self._directory = TimelyDirectory(directory, limits.answer)
         self._clusters = clusters
-        self._ledger = ledger
-        self._holds = holds
+        self._ledger = ledger = services.ledger
         self._clock = clock
         self._new_id = new_id
         self._report = report
         self._prefix = prefix
         self._limits = limits
         self._taking: set[asyncio.Task[None]] = set()
-        executor = Executor(clusters, holds, subscriptions, alerts, clock)
+        executor = Executor(clusters, services.locks, services.subscriptions, services.alerts, clock)
         self._carrier = ActionRunner(
             ledger, executor, clock, limits.follow, report, production=lambda cluster: policy().production(cluster)
         )
@@ -115,7 +107,7 @@ class Pipeline:
             policy,
             ledger,
             executor,
-            holds,
+            services.locks,
             clock,
             new_id,
             new_audit_id,
@@ -123,18 +115,7 @@ class Pipeline:
             plan_within=limits.answer,
         )
         self._understanding = RequestInterpreter(
-            registry,
-            policy,
-            self._directory,
-            clusters,
-            ledger,
-            holds,
-            subscriptions,
-            alerts,
-            samples,
-            clock,
-            prefix=prefix,
-            within=limits.answer,
+            registry, policy, self._directory, clusters, services, clock, prefix=prefix, within=limits.answer
         )
         self._decisions = Decisions(policy, ledger, clock, self._actions, self._recall, self._command_of)
 

@@ -23,14 +23,15 @@ def restrict_records(context: Context, policy: Policy, command: Command) -> Cont
     visibility = find_visibility(policy, context.actor, context.registry, command)
     if visibility.is_unlimited:
         return context
-    return replace(
-        context,
+    services = replace(
+        context.services,
         ledger=VisibleLedger(context.ledger, visibility, context.permissions),
-        holds=_VisibleHolds(context.holds, visibility),
+        locks=_VisibleHolds(context.locks, visibility),
         subscriptions=_VisibleSubscriptions(context.subscriptions, visibility),
         alerts=_VisibleAlerts(context.alerts, visibility),
         samples=_VisibleSamples(context.samples, visibility),
     )
+    return replace(context, services=services)
 
 
 @dataclass(frozen=True, slots=True)

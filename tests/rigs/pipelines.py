@@ -1,0 +1,84 @@
+"""Build a pipeline for a test, with stores in memory unless the test brings its own."""
+
+from collections.abc import AsyncIterator, Callable, Mapping
+from contextlib import asynccontextmanager
+from typing import Final
+
+from rigs.chat import counter
+from rigs.memory_alerts import MemoryAlerts
+from rigs.memory_holds import MemoryHolds
+from rigs.memory_subscriptions import MemorySubscriptions
+from rigs.process_ledger import MemoryLedger
+
+import commands
+from bot.app import clusters_on, pipeline_with
+from bot.core.alerts.store import Alerts
+from bot.core.clock import Clock
+from bot.core.cluster import Clusters
+from bot.core.command import CommandRegistry
+from bot.core.ledger import Ledger
+from bot.core.locks import Holds
+from bot.core.policy.directory import PolicyDirectory
+from bot.core.requests.pipeline import Limits, Pipeline
+from bot.core.services import WritableServices
+from bot.kube.credentials import Source
+from bot.settings import Settings
+
+REGISTRY: Final = CommandRegistry.of(commands)
+
+
+def build_services(
+    ledger: Ledger | None = None, locks: Holds | None = None, alerts: Alerts | None = None
+) -> WritableServices:
+    return WritableServices(
+        ledger or MemoryLedger(), locks or MemoryHolds(), MemorySubscriptions(), alerts or MemoryAlerts()
+    )
+
+
+def _raise_bug(reference: str, bug: Exception) -> None:
+    raise AssertionError(f"{reference}: a bug") from bug
+
+
+def build_pipeline(
+    directory: PolicyDirectory,
+    clusters: Clusters,
+    clock: Clock,
+    services: WritableServices,
+    *,
+    registry: CommandRegistry = REGISTRY,
+    report: Callable[[str, Exception], None] = _raise_bug,
+    limits: Limits | None = None,
+    id_prefix: str = "",
+    new_audit_id: Callable[[], str] | None = None,
+) -> Pipeline:
+    """Return a pipeline under the directory's current policy, whose actions are called a1, a2 and so on."""
+    return Pipeline(
+        registry=registry,
+        policy=lambda: directory.policy,
+        directory=directory,
+        clusters=clusters,
+        services=services,
+        clock=clock,
+        new_id=counter(f"{id_prefix}a"),
+        new_audit_id=new_audit_id or counter(f"{id_prefix}u"),
+        report=report,
+        limits=limits or Limits(),
+    )
+
+
+@asynccontextmanager
+async def open_pipeline(
+    sources: Mapping[str, Source],
+    directory: PolicyDirectory,
+    services: WritableServices,
+    *,
+    registry: CommandRegistry = REGISTRY,
+    guarded: bool = False,
+) -> AsyncIterator[Pipeline]:
+    """Open these clusters and yield a pipeline that is wired as the bot wires it, with the default settings."""
+    settings = Settings.model_construct()
+    async with (
+        clusters_on(settings, sources, directory.policy if guarded else None) as clusters,
+        pipeline_with(settings, registry, clusters, lambda: directory.policy, directory, services) as pipeline,
+    ):
+        yield pipeline
