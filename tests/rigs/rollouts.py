@@ -14,7 +14,8 @@ from bot.core.json_values import Json, JsonValue
 from bot.core.ledger import Fate
 from bot.core.plan import FieldChange, Followed, ObjectRef, Place
 from bot.core.pod import ContainerState, Event, LogRequest, Pod, Terminated, Waiting
-from bot.core.rollouts.follow import follow
+from bot.core.rollouts.follow import RolloutFollower
+from bot.core.rollouts.follower import Follower, run_phases
 from bot.core.rollouts.progress import Ending, Update
 from bot.core.rollouts.status import template_digest
 from bot.core.rollouts.tracked_write import TrackedWrite
@@ -362,8 +363,10 @@ async def played(
     done: str = "",
     changed_by: str = "",
     beside: Mapping[str, Mapping[float, Frame]] | None = None,
+    before: Sequence[Follower] = (),
+    after: Sequence[Follower] = (),
 ) -> Story:
-    """Follow the pins through the frames, to their endings."""
+    """Follow the pins through the frames, to their endings. `before` and `after` are further phases."""
     clock = HeldClock()
     play = Playback(clock, frames, {name: Playback(clock, others) for name, others in (beside or {}).items()})
     updates: list[Update] = []
@@ -380,16 +383,6 @@ async def played(
     async def author(_: Workload) -> str:
         return changed_by
 
-    endings = await clock.run(
-        follow(
-            play.reader,
-            pins,
-            tell=tell,
-            clock=clock,
-            remember=remember,
-            changed_by=author,
-            done=done,
-            limits=limits or Limits(),
-        )
-    )
+    rollout = RolloutFollower(play.reader, clock, limits or Limits(), remember, author, done)
+    endings = await clock.run(run_phases((*before, rollout, *after), pins, tell, remember))
     return Story(updates, times, fates, endings, play)

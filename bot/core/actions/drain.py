@@ -25,9 +25,10 @@ from bot.core.objects.node_pods import NodePod, pods_on
 from bot.core.plan import Drain, Plan, Risk
 from bot.core.reply import Button, Buttons, Part, Progress, Style, Tone
 from bot.core.rollouts.drain_messages import blocked_by, describe_arrivals, pods_left, without_node
-from bot.core.rollouts.follow import Tell
+from bot.core.rollouts.follower import OnEnding, Tell
 from bot.core.rollouts.progress import Ending, ObjectState, Phase, Update
 from bot.core.rollouts.status import Verdict
+from bot.core.rollouts.tracked_write import TrackedWrite
 from bot.core.text.durations import span
 
 EVICTING: Final = "EVICTING"
@@ -42,7 +43,7 @@ _SILENT: Final = timedelta(minutes=10)
 
 @dataclass(slots=True)
 class NodeDrain:
-    """One drain in this process. `_waits` says for each pod, by uid, why its eviction was refused.
+    """The `Follower` for one drain. `_waits` says for each pod, by uid, why its eviction was refused.
 
     `_found` are the pods of its first look, by uid; `_left` those of them that are still there; `_arrived` all others.
     """
@@ -52,27 +53,30 @@ class NodeDrain:
     executor: Executor
     ledger: Ledger
     clock: Clock
+    total: timedelta
     _records: Sequence[Record] = ()
     _found: Mapping[str, NodePod] | None = None
     _arrived: Sequence[NodePod] = ()
     _left: Sequence[NodePod] = ()
     _waits: dict[str, str] = field(default_factory=dict)
 
-    async def run(self, tell: Tell, total: timedelta) -> tuple[Ending, ...]:
+    async def follow(self, writes: tuple[TrackedWrite, ...], tell: Tell, on_ending: OnEnding) -> tuple[Ending, ...]:
         """Evict until the pods are gone, the drain is stopped, or `total` has passed. `tell` gets each new state."""
-        pin, shown = self.running.work.pins[0], None
+        pin, shown = writes[0], None
         moved = self.clock.now()
         while True:
             before = len(self._left)
             state = await self._round()
             now = self.clock.now()
             moved = now if len(self._left) < before else moved
-            if state.verdict is None and now - pin.since >= total:
+            if state.verdict is None and now - pin.since >= self.total:
                 state = self._stopped(f"after {span(now - pin.since)}")
             if state.verdict is not None:
                 tone = Tone.GOOD if state.verdict is Verdict.ROLLED_OUT else Tone.WARN
+                ending = Ending(pin, state.verdict, state.text, None, "")
+                await on_ending(ending)
                 await tell(Update(Phase.ENDED, f"{state.text}.", tone, state.parts))
-                return (Ending(pin, state.verdict, state.text, None, ""),)
+                return (ending,)
             if (update := self._progress(state.text, stuck=now - moved >= _LONG)) != shown:
                 await tell(update)
                 shown = update

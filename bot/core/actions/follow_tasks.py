@@ -22,8 +22,9 @@ from bot.core.plan import Plan, Same, Verb
 from bot.core.reply import Buttons, Mention, Reply, Text, Tone
 from bot.core.responder import Responder
 from bot.core.rollouts.app_state import main_container
-from bot.core.rollouts.follow import follow
-from bot.core.rollouts.object_follow import follow_deletion, follow_object, is_object
+from bot.core.rollouts.follow import RolloutFollower
+from bot.core.rollouts.follower import Follower, run_phases
+from bot.core.rollouts.object_follow import DeletionFollower, ObjectFollower, is_object
 from bot.core.rollouts.progress import Ending, Phase, Update
 from bot.core.rollouts.status import Verdict
 from bot.core.rollouts.tracked_write import TrackedWrite
@@ -130,37 +131,8 @@ class FollowTasks:
                         await deed.voice.deliver(card)
                     await deed.voice.deliver(await self._notice(deed, _STUCK, last))
 
-        async def remember(pin: TrackedWrite, revision: str, fate: Fate, number: int = 0) -> None:
-            now = self._clock.now()
-            await self._ledger.fate(RevisionFate(pin.uid, revision, fate, now, record.actor, record.id, number))
-
-        async def changed_by(workload: Workload) -> str:
-            return await changed_since(self._ledger, workload, record.ran)
-
         try:
-            if plan.drain:
-                drain = NodeDrain(deed, plan.drain, self._executor, self._ledger, self._clock)
-                endings = await drain.run(tell, self._limits.total)
-            elif deleted_uid := _find_deleted_uid(plan):
-                pin = replace(deed.work.pins[0], uid=deleted_uid)  # the answer to a deletion need not have it
-                endings = await follow_deletion(
-                    deed.reader, pin, tell=tell, clock=self._clock, total=self._limits.total
-                )
-            elif is_object(deed.work.pins[0]):
-                endings = await follow_object(
-                    deed.reader, deed.work.pins[0], tell=tell, clock=self._clock, total=self._limits.total
-                )
-            else:
-                endings = await follow(
-                    deed.reader,
-                    deed.work.pins,
-                    tell=tell,
-                    clock=self._clock,
-                    remember=remember,
-                    changed_by=changed_by,
-                    done=plan.done,
-                    limits=self._limits,
-                )
+            endings = await run_phases(self._list_phases(deed), deed.work.pins, tell, partial(self._remember, record))
         except (StoreUnavailable, Superseded):
             raise  # it has no result yet: the next process that takes it follows it again
         except Exception as error:  # noqa: BLE001 - a follow must end with a word, whatever broke
@@ -177,6 +149,25 @@ class FollowTasks:
         replaced = all(ending.verdict is Verdict.REPLACED for ending in endings)
         notices = (await self._notice(deed, about, last, replaced=replaced),) if worth_it else ()
         await self._end(record, state, result, deed.voice, last.plus(*offer_full_change(record)), notices)
+
+    def _list_phases(self, running: RunningAction) -> tuple[Follower, ...]:
+        """Return the phases that an action passes after its writes, in order."""
+        plan, reader, clock, total = running.work.offer.plan, running.reader, self._clock, self._limits.total
+        if plan.drain:
+            return (NodeDrain(running, plan.drain, self._executor, self._ledger, clock, total),)
+        if deleted_uid := _find_deleted_uid(plan):
+            return (DeletionFollower(reader, clock, total, deleted_uid),)
+        if is_object(running.work.pins[0]):
+            return (ObjectFollower(reader, clock, total),)
+        remember = partial(self._remember, running.record)
+        changed_by = partial(changed_since, self._ledger, since=running.record.ran)
+        return (RolloutFollower(reader, clock, self._limits, remember, changed_by, plan.done),)
+
+    async def _remember(
+        self, record: ActionRecord, write: TrackedWrite, revision: str, outcome: Fate, number: int
+    ) -> None:
+        now = self._clock.now()
+        await self._ledger.fate(RevisionFate(write.uid, revision, outcome, now, record.actor, record.id, number))
 
     async def _notice(self, deed: RunningAction, about: str, shown: Reply, *, replaced: bool = False) -> Message:
         """The state in a new message that mentions the requester, with its buttons: edits notify nobody."""

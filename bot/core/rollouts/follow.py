@@ -4,72 +4,69 @@ It only reads. status.py and diagnosis.py judge what it sees, and `progress_mess
 """
 
 import asyncio
-from collections.abc import Awaitable, Callable
-from typing import Final, TypeAlias
+from dataclasses import dataclass
+from typing import Final
 
 from bot.core.clock import Clock, sleep_or_wake, within
 from bot.core.cluster import Reader
+from bot.core.rollouts.follower import OnEnding, Remember, Tell
 from bot.core.rollouts.messages import progress_message
 from bot.core.rollouts.progress import Ending, Phase, Update
 from bot.core.rollouts.tracked_write import TrackedWrite
-from bot.core.rollouts.watcher import ChangedBy, Limits, Remember, RolloutWatcher
-from bot.core.workload import Workload
-
-Tell: TypeAlias = Callable[[Update], Awaitable[None]]
-"""Shows the message; the next one replaces it."""
+from bot.core.rollouts.watcher import ChangedBy, Limits, RolloutWatcher
 
 _BETWEEN_TELLS: Final = 1.0
 _REFRESH: Final = (5.0, 15.0)  # how often to update a message if only its elapsed time changed
 _LEAST_WAIT: Final = 0.05  # a remainder of nanoseconds is not worth waking for
-_LIMITS: Final = Limits()
 
 
-async def _nobody_known(_workload: Workload) -> str:
-    return ""
+@dataclass(frozen=True, slots=True)
+class RolloutFollower:
+    """The `Follower` for workloads.
 
-
-async def follow(
-    reader: Reader,
-    pins: tuple[TrackedWrite, ...],
-    *,
-    tell: Tell,
-    clock: Clock,
-    remember: Remember,
-    changed_by: ChangedBy = _nobody_known,
-    done: str = "",
-    limits: Limits = _LIMITS,
-) -> tuple[Ending, ...]:
-    """Watch each tracked write until its verdict. Return one Ending each, in the same order.
-
-    `tell` gets the combined message: at once when the phase changes, otherwise at most once a second. `remember` gets a
-    revision's outcome before it is reported (not for a mere scaling). `changed_by` returns who superseded a write.
-    `done` is the plan's success text. Cluster failures end as UNKNOWN; exceptions from the three callbacks propagate.
+    `remember` gets a revision that is stuck or has failed, before that is reported. `changed_by` returns who superseded
+    a write. `done` is the plan's success text.
     """
-    changed = asyncio.Event()
-    alone = len(pins) == 1
-    chases = [
-        RolloutWatcher(
-            reader,
-            pin,
-            clock=clock,
-            remember=remember,
-            changed_by=changed_by,
-            limits=limits,
-            done=done if alone else "",
-            alone=alone,
-            changed=changed,
-        )
-        for pin in pins
-    ]
-    tasks = [asyncio.create_task(chase.run(), name=f"chase {chase.standing.pin.followed.ref}") for chase in chases]
-    try:
-        if chases:
-            await _announce(chases, tasks, tell, clock, changed, done)
-    finally:
-        for task in tasks:
-            task.cancel()
-        await asyncio.gather(*tasks, return_exceptions=True)
-    return tuple(chase.standing.ending for chase in chases if chase.standing.ending is not None)
+
+    reader: Reader
+    clock: Clock
+    limits: Limits
+    remember: Remember
+    changed_by: ChangedBy
+    done: str
+
+    async def follow(self, writes: tuple[TrackedWrite, ...], tell: Tell, on_ending: OnEnding) -> tuple[Ending, ...]:
+        """Watch each write until its verdict. Return one Ending each, in the same order.
+
+        `tell` gets the combined message: at once when its `Phase` changes, otherwise at most once a second. Cluster
+        failures end as UNKNOWN.
+        """
+        changed = asyncio.Event()
+        alone = len(writes) == 1
+        chases = [
+            RolloutWatcher(
+                self.reader,
+                pin,
+                clock=self.clock,
+                remember=self.remember,
+                on_ending=on_ending,
+                changed_by=self.changed_by,
+                limits=self.limits,
+                done=self.done if alone else "",
+                alone=alone,
+                changed=changed,
+            )
+            for pin in writes
+        ]
+        tasks = [asyncio.create_task(chase.run(), name=f"chase {chase.standing.pin.followed.ref}") for chase in chases]
+        try:
+            if chases:
+                await _announce(chases, tasks, tell, self.clock, changed, self.done)
+        finally:
+            for task in tasks:
+                task.cancel()
+            await asyncio.gather(*tasks, return_exceptions=True)
+        return tuple(chase.standing.ending for chase in chases if chase.standing.ending is not None)
 
 
 async def _announce(

@@ -8,6 +8,7 @@ from bot.core.rollouts.diagnosis import Cause
 from bot.core.rollouts.snapshot import RolloutSnapshot
 from bot.core.rollouts.status import Verdict
 from bot.core.rollouts.tracked_write import TrackedWrite
+from bot.core.workload import Revision
 
 
 class Phase(StrEnum):
@@ -40,6 +41,8 @@ class Ending:
     text: str
     cause: Cause | None
     revision: str
+    healthy_revision: Revision | None = None
+    """The revision that this rollout has shown to work. A scaling shows nothing, nor does a rollout without pods."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -14,6 +14,7 @@ from bot.core.cluster import Gone, Reader
 from bot.core.errors import Forbidden, Judge, SteersmanError
 from bot.core.ledger import Fate
 from bot.core.rollouts.diagnosis import Cause
+from bot.core.rollouts.follower import OnEnding, Remember
 from bot.core.rollouts.messages import ending_text
 from bot.core.rollouts.progress import Ending, Phase, RolloutProgress
 from bot.core.rollouts.snapshot import RolloutSnapshot, take_snapshot
@@ -22,8 +23,6 @@ from bot.core.rollouts.tracked_write import TrackedWrite
 from bot.core.text.durations import span
 from bot.core.workload import Kind, Workload
 
-Remember: TypeAlias = Callable[[TrackedWrite, str, Fate, int], Awaitable[None]]
-"""Keeps what became of a revision (its stable name) in one run (its number)."""
 ChangedBy: TypeAlias = Callable[[Workload], Awaitable[str]]
 """How one of our actions changed the workload after the pinned write ("rolled back to v1 by @bob"); "" for none."""
 
@@ -58,6 +57,7 @@ class RolloutWatcher:
         *,
         clock: Clock,
         remember: Remember,
+        on_ending: OnEnding,
         changed_by: ChangedBy,
         limits: Limits,
         done: str,
@@ -69,6 +69,7 @@ class RolloutWatcher:
         self._reader = reader
         self._clock = clock
         self._remember = remember
+        self._on_ending = on_ending
         self._changed_by = changed_by
         self._limits = limits
         self._done = done
@@ -250,25 +251,25 @@ class RolloutWatcher:
         return RolloutVerdict(Verdict.FAILED, f"nothing moved for {span(self._limits.stall)}")
 
     async def _note(self, fate: Fate, sight: RolloutSnapshot | None) -> None:
-        """Remember what became of the revision; a scaling says nothing about it, nor does one without pods."""
+        """Remember that the revision is stuck or has failed; a scaling says nothing about it."""
         revision = sight.revision if sight else None
         if revision is None or self.standing.pin.scales_only or fate is self._fate:
-            return
-        if fate.good and sight is not None and not sight.workload.replicas:
             return
         self._fate = fate
         await self._remember(self.standing.pin, revision.name, fate, revision.number)
 
     async def _end(self, ruling: RolloutVerdict, cause: Cause | None = None) -> None:
         pin, sight = self.standing.pin, self.standing.sight
-        if ruling.verdict is Verdict.ROLLED_OUT:
-            await self._note(Fate.ROLLED_OUT, sight)
-        elif ruling.verdict is Verdict.FAILED and not (cause and cause.inherited):
+        if ruling.verdict is Verdict.FAILED and not (cause and cause.inherited):
             await self._note(Fate.FAILED, sight)
         took = self._clock.now() - pin.since
         text = ending_text(pin, ruling, sight, cause, took, self._done, alone=self._alone)
         revision = sight.revision.name if sight and sight.revision else ""
-        ending = Ending(pin, ruling.verdict, text, cause, revision)
+        healthy_revision = None
+        if ruling.verdict is Verdict.ROLLED_OUT and sight and sight.workload.replicas and not pin.scales_only:
+            healthy_revision = sight.revision
+        ending = Ending(pin, ruling.verdict, text, cause, revision, healthy_revision)
+        await self._on_ending(ending)
         self.standing = replace(self.standing, phase=Phase.ENDED, ending=ending, trouble="")
 
     async def _wait(self) -> None:
