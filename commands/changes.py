@@ -25,12 +25,13 @@ from bot.core.text.durations import age
 from bot.core.text.suggest import did_you_mean, nearest
 from bot.core.text.time_range import HOW, TimeRange, period
 from bot.core.text.tokenizer import short
-from bot.core.workload import Workload
+from bot.core.workload import WORKLOAD_RESOURCES, Workload
 
 _USUAL: Final = "24h"
 _TIMELY: Final = re.compile(r"\d+[smhdw].*|\d{4}-.*|.*\.\..*|today|yesterday")
 _KINDS: Final = (
-    *("deployments.apps", "statefulsets.apps", "daemonsets.apps", "horizontalpodautoscalers.autoscaling"),
+    *WORKLOAD_RESOURCES,
+    "horizontalpodautoscalers.autoscaling",
     *("configmaps", "services", "ingresses.networking.k8s.io", "cronjobs.batch"),
 )
 _OF_CHANNELS: Final = ("alert/", "subscription/")  # these change what is posted, not what runs
@@ -65,7 +66,7 @@ class _Change:
 
 @query(
     "changes",
-    needs=(*FIND, *REVISIONS, *(list_(kind) for kind in _KINDS if not kind.endswith(".apps")), list_("nodes")),
+    needs=(*FIND, *REVISIONS, *(list_(kind) for kind in _KINDS if kind not in WORKLOAD_RESOURCES), list_("nodes")),
     examples=("changes", "changes 1h", "changes myapp 7d", "changes yesterday on prod -A"),
 )
 async def changes(ctx: Context, args: ChangesArgs) -> Reply:

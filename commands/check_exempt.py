@@ -11,10 +11,9 @@ from bot.core.plan import ClusterWrite, PatchType, Plan, Risk, Verb, same
 from bot.core.rights import FIND
 from bot.core.rollouts.deploy_targets import only
 from bot.core.text.tokenizer import quote
-from bot.core.workload import Workload
+from bot.core.workload import WORKLOAD_RESOURCES, Workload
 
-_KINDS: Final = ("deployments.apps", "statefulsets.apps", "daemonsets.apps")
-_NEEDS: Final = (*FIND, *map(get, _KINDS), *map(patch, _KINDS))
+_NEEDS: Final = (*FIND, *map(get, WORKLOAD_RESOURCES), *map(patch, WORKLOAD_RESOURCES))
 
 
 class CheckExemptArgs(ChangeArgs, AppArgs):

@@ -22,15 +22,14 @@ from bot.core.rollouts import change_warnings
 from bot.core.rollouts.deletion import judge_deletion
 from bot.core.rollouts.drain_messages import shortened
 from bot.core.text.suggest import listed
+from bot.core.workload import WORKLOAD_API_VERSIONS, WORKLOAD_RESOURCES
 
 _KINDS: Final = (
     "pods",
     "services",
     "configmaps",
     "persistentvolumeclaims",
-    "deployments.apps",
-    "statefulsets.apps",
-    "daemonsets.apps",
+    *WORKLOAD_RESOURCES,
     "jobs.batch",
     "cronjobs.batch",
     "ingresses.networking.k8s.io",
@@ -166,7 +165,7 @@ async def _describe_replacement(ctx: Context, pod: Json, reads: PermittedReads) 
 
 def _describe_dependents(ref: ObjectRef, dependents: Sequence[Neighbour]) -> tuple[Note, ...]:
     """Name what is deleted with an object. Claims and the pods of a workload have notes of their own."""
-    told = (CLAIMS.kind, "Pod") if ref.api_version == "apps/v1" else (CLAIMS.kind,)
+    told = (CLAIMS.kind, "Pod") if ref.api_version in WORKLOAD_API_VERSIONS else (CLAIMS.kind,)
     others = [dependent for dependent in dependents if dependent.ref.kind not in told]
     return (Note(f"Deleted with it: {_join_names(others)}.", Tone.WARN),) if others else ()
 
@@ -211,6 +210,6 @@ def _find_controller(manifest: Json) -> Json:
 
 def _list_content(ref: ObjectRef) -> tuple[str, ...]:
     """Return the fields whose loss a person agrees to. Replicas and a pod's spec change without anyone's edit."""
-    if ref.api_version == "apps/v1":
+    if ref.api_version in WORKLOAD_API_VERSIONS:
         return ("spec.template",)
     return () if ref.kind == "Pod" else ("data", "binaryData", "spec")

@@ -11,7 +11,7 @@ from bot.core.health.checks.dangers import new_dangers
 from bot.core.image import Image, by_digest, is_short_digest, version_beside, version_of
 from bot.core.json_values import Json
 from bot.core.ledger import last_fate
-from bot.core.plan import ClusterWrite, Followed, PatchType, Plan, Risk, Verb, same
+from bot.core.plan import ClusterWrite, Followed, Plan, Risk
 from bot.core.reply import Button, Buttons, Note, Part, Reply, Table, Tone
 from bot.core.rights import CHANGE_PODS
 from bot.core.rollouts import change_warnings
@@ -30,7 +30,7 @@ from bot.core.rollouts.status import status
 from bot.core.rollouts.undo_target import fate_words
 from bot.core.text.suggest import listed
 from bot.core.text.tokenizer import quote, short
-from bot.core.workload import Workload
+from bot.core.workload import Workload, patch_workload
 
 _MOST_OFFERED: Final = 8
 
@@ -173,8 +173,7 @@ def _step(aim: DeployTarget, image: Image, reason: str) -> ClusterWrite:
         "spec": {"template": {"spec": {aim.list_name: [{"name": aim.container.name, "image": str(image)}]}}},
         **({"metadata": {"annotations": {"kubernetes.io/change-cause": reason}}} if reason else {}),
     }
-    expects = same(workload.uid, workload.manifest, aim.path)
-    return ClusterWrite(workload.ref, Verb.PATCH, body, PatchType.STRATEGIC, expects)
+    return patch_workload(workload, body, aim.path)
 
 
 def _notes(ctx: Context, aim: DeployTarget, image: Image) -> Iterable[Note]:

@@ -19,10 +19,11 @@ from bot.core.parsing.object_args import KindWords, ObjectName, Selector
 from bot.core.reply import Button, Buttons, Code, Note, Part, Reply, Text
 from bot.core.rights import ANY_KIND
 from bot.core.text.suggest import listed
+from bot.core.workload import WORKLOAD_RESOURCES
 
 _MOST = 4
 _MOST_OBJECTS = 20
-_ALL = ("deployments.apps", "statefulsets.apps", "daemonsets.apps", "cronjobs.batch", "jobs.batch", "pods", "services")
+_ALL = (*WORKLOAD_RESOURCES, "cronjobs.batch", "jobs.batch", "pods", "services")
 """What `get all` means: all that runs, and how it is reached."""
 
 

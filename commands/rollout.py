@@ -10,9 +10,9 @@ from bot.core.errors import Choice, NotFound, Refused
 from bot.core.json_values import Json, pick
 from bot.core.ledger import last_fate
 from bot.core.objects.revisions import RESTARTED_AT, current, matches
-from bot.core.plan import ClusterWrite, Followed, PatchType, Plan, Risk, Verb, same
+from bot.core.plan import Followed, Plan, Risk
 from bot.core.reply import Note, Tone
-from bot.core.rights import FIND, FOLLOW
+from bot.core.rights import CHANGE_PODS, FIND, FOLLOW
 from bot.core.rollouts import change_warnings
 from bot.core.rollouts.deploy_targets import only
 from bot.core.rollouts.exact_undo import check_unchanged
@@ -23,10 +23,10 @@ from bot.core.rollouts.undo_args import ExactUndos
 from bot.core.rollouts.undo_target import previous
 from bot.core.rollouts.undo_workloads import current_outcomes, workload_history
 from bot.core.rollouts.version_undo import WayBack, taken_back, version_title
-from bot.core.workload import Kind, Revision, Workload
+from bot.core.workload import Kind, Revision, Workload, patch_workload
 
 _STAMP: Final = f'spec.template.metadata.annotations."{RESTARTED_AT}"'
-_PATCH_ALL: Final = (patch("deployments.apps"), patch("statefulsets.apps"), patch("daemonsets.apps"))
+_PAUSABLE: Final = tuple(kind.full_name for kind in Kind if kind.pausable)
 
 
 class RolloutUndoArgs(ChangeArgs, AppArgs):
@@ -53,7 +53,7 @@ class ResumeArgs(ChangeArgs, AppArgs):
 @action(
     "rollout undo",
     risk=Risk.CHANGE,
-    needs=(*FOLLOW, *_PATCH_ALL),
+    needs=CHANGE_PODS,
     examples=("rollout undo myapp", "rollout undo deploy/myapp --to 12", "rollout undo sts/db --to-revision 3"),
 )
 async def rollout_undo(ctx: Context, args: RolloutUndoArgs) -> Plan:
@@ -96,7 +96,7 @@ async def rollout_undo(ctx: Context, args: RolloutUndoArgs) -> Plan:
 @action(
     "rollout restart",
     risk=Risk.CHANGE,
-    needs=(*FOLLOW, *_PATCH_ALL),
+    needs=CHANGE_PODS,
     examples=("restart myapp", "rollout restart ds/agent on dev"),
     aliases=("restart",),
 )
@@ -118,7 +118,7 @@ async def restart(ctx: Context, args: RestartArgs) -> Plan:
     body: Json = {"spec": {"template": {"metadata": {"annotations": {RESTARTED_AT: now}}}}}
     return Plan(
         summary=f"Restart {args.app}",
-        steps=tuple(_step(workload, body, "spec.paused", _STAMP) for workload in accepted),
+        steps=tuple(patch_workload(workload, body, "spec.paused", _STAMP) for workload in accepted),
         risk=Risk.CHANGE,
         follow=tuple(Followed(workload.ref) for workload in accepted),
         notes=(*notes, *(note for workload in accepted for note in change_warnings.held(workload, ctx.prefix))),
@@ -129,19 +129,19 @@ async def restart(ctx: Context, args: RestartArgs) -> Plan:
 @action(
     "rollout pause",
     risk=Risk.CHANGE,
-    needs=(*FIND, get("deployments.apps"), patch("deployments.apps")),
+    needs=(*FIND, *map(get, _PAUSABLE), *map(patch, _PAUSABLE)),
     examples=("rollout pause myapp", "rollout pause deploy/myapp in shop"),
 )
 async def pause(ctx: Context, args: PauseArgs) -> Plan:
     def refusal(workload: Workload) -> str:
-        if workload.kind is not Kind.DEPLOYMENT:
+        if not workload.kind.pausable:
             return "pausing is not supported"
         return "is already paused" if workload.paused else ""
 
     accepted, notes = _accepted(ctx, refusal, cure="rollout resume")
     return Plan(
         summary=f"Pause {args.app}",
-        steps=tuple(_step(workload, {"spec": {"paused": True}}, "spec.paused") for workload in accepted),
+        steps=tuple(patch_workload(workload, {"spec": {"paused": True}}, "spec.paused") for workload in accepted),
         risk=Risk.CHANGE,
         notes=(*notes, *(note for workload in accepted for note in change_warnings.owned(workload))),
         done=f"{args.app} is paused: changes of its pods wait until it is resumed",
@@ -152,12 +152,12 @@ async def pause(ctx: Context, args: PauseArgs) -> Plan:
 @action(
     "rollout resume",
     risk=Risk.CHANGE,
-    needs=(*FOLLOW, patch("deployments.apps")),
+    needs=(*FOLLOW, *map(patch, _PAUSABLE)),
     examples=("rollout resume myapp", "rollout resume deploy/myapp in shop"),
 )
 async def resume(ctx: Context, args: ResumeArgs) -> Plan:
     def refusal(workload: Workload) -> str:
-        if workload.kind is not Kind.DEPLOYMENT:
+        if not workload.kind.pausable:
             return "resuming is not supported"
         return "" if workload.paused else "is not paused"
 
@@ -167,7 +167,8 @@ async def resume(ctx: Context, args: ResumeArgs) -> Plan:
         summary=f"Resume {args.app}",
         # The template is what it rolls out: an approval does not hold for another one.
         steps=tuple(
-            _step(workload, {"spec": {"paused": None}}, "spec.paused", "spec.template") for workload in accepted
+            patch_workload(workload, {"spec": {"paused": None}}, "spec.paused", "spec.template")
+            for workload in accepted
         ),
         risk=Risk.CHANGE,
         follow=tuple(Followed(workload.ref) for workload in accepted),
@@ -210,7 +211,7 @@ def _accepted(
     """
     refusals = [(workload, refusal(workload)) for workload in ctx.app.workloads]
     accepted = tuple(workload for workload, why in refusals if not why)
-    sentences = [f'{workload.kind.resource}.apps "{workload.name}" {why}' for workload, why in refusals if why]
+    sentences = [f'{workload.kind.full_name} "{workload.name}" {why}' for workload, why in refusals if why]
     if not accepted:
         paused = [workload.label for workload, _ in refusals if workload.paused]
         raise Refused(
@@ -219,8 +220,3 @@ def _accepted(
             choices=[Choice(f"Resume {label}", f"{cure} {label} {ctx.at()}") for label in paused if cure],
         )
     return accepted, tuple(Note(f"Left alone: {sentence}.", Tone.WARN) for sentence in sentences)
-
-
-def _step(workload: Workload, body: Json, *decided_from: str) -> ClusterWrite:
-    expects = same(workload.uid, workload.manifest, *decided_from)
-    return ClusterWrite(workload.ref, Verb.PATCH, body, PatchType.STRATEGIC, expects)

@@ -26,7 +26,7 @@ from bot.core.reply import Note, Tone
 from bot.core.rights import FOLLOW
 from bot.core.rollouts import change_warnings
 from bot.core.rollouts.deploy_targets import scalable
-from bot.core.workload import Autoscaler, Workload
+from bot.core.workload import Autoscaler, Kind, Workload
 
 
 class ScaleArgs(ChangeArgs, AppArgs):
@@ -64,10 +64,7 @@ async def _take_back(ctx: Context, change: ActionRecord) -> Plan:
     risk=Risk.CHANGE,
     needs=(
         *FOLLOW,
-        get("deployments.apps/scale"),
-        patch("deployments.apps/scale"),
-        get("statefulsets.apps/scale"),
-        patch("statefulsets.apps/scale"),
+        *(verb(f"{kind.full_name}/scale") for kind in Kind if kind.scalable for verb in (get, patch)),
         list_("horizontalpodautoscalers.autoscaling"),
     ),
     examples=("scale myapp 5", "scale deploy/myapp 10 --current 3 -n shop", "scale sts/db 3"),

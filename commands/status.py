@@ -16,7 +16,6 @@ from bot.core.rollouts.exact_undo import write_serving_line
 from bot.core.rollouts.messages import cause_parts
 from bot.core.rollouts.snapshot import RolloutSnapshot, examine
 from bot.core.rollouts.status import status
-from bot.core.workload import Kind
 
 _BY_GRAVITY: Final = (Tone.GOOD, Tone.WAIT, Tone.WARN, Tone.BAD)
 
@@ -67,7 +66,7 @@ def _tone(sight: RolloutSnapshot) -> Tone:
     if _certain(sight):
         return Tone.BAD
     if now.failed:  # of the other kinds kubectl only says that it cannot tell
-        return Tone.BAD if sight.workload.kind is Kind.DEPLOYMENT else Tone.WARN
+        return Tone.BAD if sight.workload.kind.has_deadline else Tone.WARN
     return Tone.WARN if sight.workload.paused else Tone.WAIT
 
 
@@ -100,7 +99,7 @@ def _buttons(ctx: Context, args: StatusArgs, snapshots: Sequence[RolloutSnapshot
     shown = [snapshot for snapshot in unfinished if snapshot.serving] or unfinished
     found = [Button("Undo", write_serving_line(str(args.app), shown, at))] if moving and not paused else []
     for workload in moving:
-        if workload.kind is Kind.DEPLOYMENT:
+        if workload.kind.pausable:
             word = "Resume" if workload.paused else "Pause"
             found.append(Button(word, f"rollout {word.lower()} {workload.label} {at}"))
     logs, past = Button("Logs", f"logs {args.app} {at}"), Button("History", f"rollout history {args.app} {at}")

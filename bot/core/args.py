@@ -193,7 +193,7 @@ class AppRef:
 KIND_WORDS: Final = {
     word: kind
     for kind in Kind
-    for word in (kind.short, kind.resource, kind.kind.lower(), f"{kind.resource}.apps", f"{kind.kind.lower()}.apps")
+    for word in (kind.short, kind.resource, kind.kind.lower(), kind.full_name, f"{kind.kind.lower()}.{kind.group}")
 }
 """Every word that kubectl too takes for a workload kind, lower-case."""
 

@@ -12,12 +12,11 @@ from bot.core.command import Action, Command, Decision, Verdict, create, delete_
 from bot.core.errors import Forbidden, Judge, Unavailable
 from bot.core.plan import Place
 from bot.core.unread import Unread
-from bot.core.workload import Kind, Workload
+from bot.core.workload import WORKLOAD_RESOURCES, Kind, Workload
 
 READING: Final = frozenset({"get", "list", "watch"})
-_KINDS: Final = tuple(f"{kind.resource}.apps" for kind in Kind)
 
-FIND: Final[tuple[Right, ...]] = (*(list_(kind) for kind in _KINDS), list_("namespaces"))
+FIND: Final[tuple[Right, ...]] = (*(list_(kind) for kind in WORKLOAD_RESOURCES), list_("namespaces"))
 """To resolve an app and its place."""
 
 REVISIONS: Final[tuple[Right, ...]] = (list_("replicasets.apps"), list_("controllerrevisions.apps"))
@@ -28,13 +27,13 @@ PODS: Final[tuple[Right, ...]] = (list_("pods"), list_("events"), get("pods/log"
 
 FOLLOW: Final[tuple[Right, ...]] = (
     *FIND,
-    *(right for kind in _KINDS for right in (get(kind), watch(kind))),
+    *(right for kind in WORKLOAD_RESOURCES for right in (get(kind), watch(kind))),
     *REVISIONS,
     *PODS,
 )
 """To find an app, and to watch it to its verdict."""
 
-CHANGE_PODS: Final[tuple[Right, ...]] = (*FOLLOW, *(patch(kind) for kind in _KINDS))
+CHANGE_PODS: Final[tuple[Right, ...]] = (*FOLLOW, *(patch(kind) for kind in WORKLOAD_RESOURCES))
 """To change the pod template of an app, and to follow that."""
 
 ANY_KIND: Final[tuple[Right, ...]] = (get("*"), list_("*"))
@@ -91,7 +90,7 @@ def list_guard_reads(command: Command) -> tuple[Right, ...]:
     written = (right for right in command.needs if right.verb not in READING and right.resource != "pods")
     used = any(right.group in USED_BY_PODS and not of_no_namespace(right) for right in written)
     running = (list_("pods"), list_("jobs.batch")) if used else ()
-    return (*map(list_, _KINDS), list_("cronjobs.batch"), list_("services"), *running)
+    return (*map(list_, WORKLOAD_RESOURCES), list_("cronjobs.batch"), list_("services"), *running)
 
 
 def named_needs(command: Command) -> tuple[Right, ...]:
@@ -150,7 +149,7 @@ async def unlisted(
     Lists skip such kinds silently. Kinds that have a result or were `listed` are not checked; "" is the whole cluster.
     """
     there = {*listed, *(workload.kind for workload in found)}
-    absent = {list_(f"{kind.resource}.apps"): kind.resource for kind in Kind if kind not in there}
+    absent = {list_(kind.full_name): kind.resource for kind in Kind if kind not in there}
     try:
         lacking = await refused(reader, absent, namespace)
     except Unavailable:

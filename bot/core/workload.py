@@ -3,23 +3,57 @@
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from datetime import datetime
-from enum import Enum
+from enum import Enum, Flag, auto
+from typing import Final
 
 from bot.core.json_values import Json
-from bot.core.plan import ObjectRef, Place
+from bot.core.plan import ClusterWrite, ObjectRef, PatchType, Place, Verb, same
+
+
+class _Trait(Flag):
+    SCALABLE = auto()
+    """It has `spec.replicas` and the subresource `scale`."""
+    PER_NODE = auto()
+    """It runs one pod on each node that it selects."""
+    ORDERED = auto()
+    """Its pods have ordinals and are replaced in that order, down to a partition."""
+    REPLICA_SETS = auto()
+    """Its revisions are ReplicaSets, which own the pods. Other kinds have ControllerRevisions and own their pods."""
+    PAUSABLE = auto()
+    """It has `spec.paused`."""
+    DEADLINE = auto()
+    """Its controller declares a rollout failed after `spec.progressDeadlineSeconds`."""
 
 
 class Kind(Enum):
-    """The three kinds that roll out. `short` is how people type them (`deploy/web`)."""
+    """The kinds that roll out, with their facts. `short` is how people type them (`deploy/web`).
 
-    DEPLOYMENT = ("Deployment", "deployments", "deploy")
-    STATEFUL_SET = ("StatefulSet", "statefulsets", "sts")
-    DAEMON_SET = ("DaemonSet", "daemonsets", "ds")
+    Ask for a fact, not for a member. What no fact expresses is a `match` over all members, which mypy checks.
+    """
 
-    def __init__(self, kind: str, resource: str, short: str) -> None:
+    DEPLOYMENT = (
+        "apps/v1",
+        "Deployment",
+        "deployments",
+        "deploy",
+        _Trait.SCALABLE | _Trait.REPLICA_SETS | _Trait.PAUSABLE | _Trait.DEADLINE,
+    )
+    STATEFUL_SET = ("apps/v1", "StatefulSet", "statefulsets", "sts", _Trait.SCALABLE | _Trait.ORDERED)
+    DAEMON_SET = ("apps/v1", "DaemonSet", "daemonsets", "ds", _Trait.PER_NODE)
+
+    def __init__(self, api_version: str, kind: str, resource: str, short: str, traits: _Trait) -> None:
+        self.api_version = api_version
+        self.group = api_version.rpartition("/")[0]
         self.kind = kind
         self.resource = resource
+        self.full_name = f"{resource}.{self.group}"  # `deployments.apps`, as rights name it
         self.short = short
+        self.scalable = _Trait.SCALABLE in traits
+        self.per_node = _Trait.PER_NODE in traits
+        self.ordered = _Trait.ORDERED in traits
+        self.has_replica_sets = _Trait.REPLICA_SETS in traits
+        self.pausable = _Trait.PAUSABLE in traits
+        self.has_deadline = _Trait.DEADLINE in traits
 
     @classmethod
     def of(cls, kind: str) -> "Kind":
@@ -30,7 +64,12 @@ class Kind(Enum):
         raise ValueError(f"{kind} is no workload kind")
 
     def ref(self, place: Place, name: str, subresource: str = "") -> ObjectRef:
-        return ObjectRef(place.cluster, "apps/v1", self.kind, self.resource, place.namespace, name, subresource)
+        return ObjectRef(place.cluster, self.api_version, self.kind, self.resource, place.namespace, name, subresource)
+
+
+WORKLOAD_KINDS: Final = frozenset(kind.kind for kind in Kind)
+WORKLOAD_API_VERSIONS: Final = frozenset(kind.api_version for kind in Kind)
+WORKLOAD_RESOURCES: Final = tuple(kind.full_name for kind in Kind)
 
 
 @dataclass(frozen=True, slots=True)
@@ -157,6 +196,15 @@ class Workload:
 
     def container(self, name: str) -> Container | None:
         return next((container for container in self.containers if container.name == name), None)
+
+
+def patch_workload(workload: Workload, patch: Json, *unchanged_paths: str) -> ClusterWrite:
+    """Return the write of a strategic merge patch, which expects the fields at `unchanged_paths` as they are now."""
+    expects = same(workload.uid, workload.manifest, *unchanged_paths)
+    # A custom resource takes no strategic patch, and as a merge patch the same body would replace all its containers.
+    match workload.kind:
+        case Kind.DEPLOYMENT | Kind.STATEFUL_SET | Kind.DAEMON_SET:
+            return ClusterWrite(workload.ref, Verb.PATCH, patch, PatchType.STRATEGIC, expects)
 
 
 @dataclass(frozen=True, slots=True)

@@ -41,7 +41,7 @@ async def read(caller: ReadClient, workload: Workload) -> Autoscaler | None:
         return None  # a cluster that serves no autoscaling scales nothing by itself
     for item in found:
         target = item.spec.scale_target_ref
-        same_group = target.api_version.partition("/")[0] in ("apps", "")
+        same_group = target.api_version.partition("/")[0] in (workload.kind.group, "")
         if same_group and (target.kind, target.name) == (workload.kind.kind, workload.name):
             return Autoscaler(
                 name=item.metadata.name,

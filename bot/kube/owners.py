@@ -9,4 +9,4 @@ from bot.kube.meta import ManagedMeta
 
 def owner(kind: Kind, meta: ManagedMeta) -> Owner | None:
     """Return what manages a workload, None for nothing."""
-    return find_owner("apps/v1", kind.kind, msgspec.to_builtins(meta))
+    return find_owner(kind.api_version, kind.kind, msgspec.to_builtins(meta))

@@ -9,7 +9,7 @@ import msgspec
 
 from bot.core.errors import Unavailable
 from bot.core.masking import hidden
-from bot.core.workload import Kind, Revision, Workload
+from bot.core.workload import Revision, Workload
 from bot.kube.meta import Meta
 from bot.kube.read_client import ReadClient
 from bot.kube.request import Address
@@ -46,7 +46,7 @@ class _ControllerRevision(msgspec.Struct, gc=False):
 
 async def read(caller: ReadClient, workload: Workload) -> tuple[Revision, ...]:
     """The revisions that the workload controls, lowest number first."""
-    resource = "replicasets" if workload.kind is Kind.DEPLOYMENT else "controllerrevisions"
+    resource = "replicasets" if workload.kind.has_replica_sets else "controllerrevisions"
     address = Address("apps/v1", resource, workload.ref.namespace)
     manifests = await caller.objects(address, query=(("labelSelector", workload.selector),))
     try:
@@ -58,7 +58,7 @@ async def read(caller: ReadClient, workload: Workload) -> tuple[Revision, ...]:
 
 def _revision(workload: Workload, manifest: dict[str, Any]) -> Revision | None:
     """None for what another workload controls, and for a ReplicaSet whose number is no number, as in kubectl."""
-    if workload.kind is Kind.DEPLOYMENT:
+    if workload.kind.has_replica_sets:
         replica_set = msgspec.convert(manifest, _ReplicaSet)
         meta = replica_set.metadata
         text = (meta.annotations or {}).get(_NUMBER, "0")

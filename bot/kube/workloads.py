@@ -5,7 +5,7 @@ from contextlib import aclosing
 from dataclasses import replace
 from datetime import datetime
 from functools import lru_cache, partial
-from typing import Any, Final
+from typing import Any, Final, assert_never
 
 import msgspec
 
@@ -87,8 +87,10 @@ class _Status(msgspec.Struct, rename="camel", gc=False):
                     self.number_ready,
                     self.number_available,
                 )
-            case _:
+            case Kind.DEPLOYMENT | Kind.STATEFUL_SET:
                 counters = (self.replicas, self.updated_replicas, self.ready_replicas, self.available_replicas)
+            case _:
+                assert_never(kind)
         replicas, updated, ready, available = counters
         return Status(
             observed_generation=self.observed_generation,
@@ -116,7 +118,7 @@ class ClusterWorkloads:
         self._pace = pace
 
     async def get(self, kind: Kind, namespace: str, name: str) -> Workload:
-        address = Address("apps/v1", kind.resource, namespace)
+        address = Address(kind.api_version, kind.resource, namespace)
         manifest = await self._caller.read(address.request("get", name), dict[str, Any])
         return workload(kind, self._caller.cluster, manifest)
 
@@ -130,7 +132,7 @@ class ClusterWorkloads:
         async def of_kind(kind: Kind) -> tuple[Workload, ...]:
             async def inside(where: str) -> tuple[Workload, ...]:
                 make = partial(_listed, kind, self._caller.cluster, manifest_if)
-                found = await self._caller.made(Address("apps/v1", kind.resource, where), msgspec.Raw, make)
+                found = await self._caller.made(Address(kind.api_version, kind.resource, where), msgspec.Raw, make)
                 if on_listed and where == (namespace or ""):
                     on_listed(kind)
                 return tuple(found)
@@ -148,7 +150,7 @@ class ClusterWorkloads:
 
     async def named(self, kind: Kind, namespace: str, name: str) -> tuple[Workload, ...]:
         query = (("fieldSelector", f"metadata.name={name}"),)
-        found = await self._caller.objects(Address("apps/v1", kind.resource, namespace), query=query)
+        found = await self._caller.objects(Address(kind.api_version, kind.resource, namespace), query=query)
         return tuple(workload(kind, self._caller.cluster, manifest) for manifest in found)
 
     async def revisions(self, workload: Workload) -> tuple[Revision, ...]:
@@ -215,7 +217,7 @@ def _value(kind: Kind, cluster: str, read: _Workload, manifest: Mapping[str, Jso
     meta, spec = read.metadata, read.spec
     status = read.status.value(kind)
     labels, annotations, managers = meta.labels or {}, meta.annotations or {}, meta.managed_fields or []
-    strategy = (spec.strategy if kind is Kind.DEPLOYMENT else spec.update_strategy) or _Strategy()
+    strategy = (spec.strategy if kind.has_replica_sets else spec.update_strategy) or _Strategy()
     rolling = strategy.rolling_update
     wanted = 1 if spec.replicas is None else spec.replicas  # the API's own default
     return Workload(
@@ -227,7 +229,7 @@ def _value(kind: Kind, cluster: str, read: _Workload, manifest: Mapping[str, Jso
         labels=labels,
         annotations=annotations,
         selector=spec.selector.text,
-        replicas=status.replicas if kind is Kind.DAEMON_SET else wanted,
+        replicas=status.replicas if kind.per_node else wanted,
         containers=spec.template.containers,
         strategy=Strategy(strategy.type, (rolling.partition or 0) if rolling else 0, rolling is not None),
         status=status,

@@ -16,15 +16,7 @@ IN_NAMESPACES: Final[Mapping[str, tuple[str, ...]]] = {
         "serviceaccounts",
         "services",
     ),
-    "apps": (
-        "controllerrevisions",
-        "daemonsets",
-        "deployments",
-        "deployments/scale",
-        "replicasets",
-        "statefulsets",
-        "statefulsets/scale",
-    ),
+    "apps": ("controllerrevisions", "replicasets"),
     "autoscaling": ("horizontalpodautoscalers",),
     "batch": ("cronjobs", "jobs"),
     "coordination.k8s.io": ("leases",),
@@ -34,7 +26,7 @@ IN_NAMESPACES: Final[Mapping[str, tuple[str, ...]]] = {
     "policy": ("poddisruptionbudgets",),
     "rbac.authorization.k8s.io": ("rolebindings", "roles"),
 }
-"""By API group."""
+"""By API group. The workloads are added from `bot.core.workload.Kind`."""
 
 OF_CLUSTERS: Final[Mapping[str, tuple[str, ...]]] = {
     "": ("namespaces", "nodes", "persistentvolumes"),

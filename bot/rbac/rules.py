@@ -11,10 +11,14 @@ from bot.core.json_values import Json
 from bot.core.policy.engine import Policy
 from bot.core.policy.rules import Role
 from bot.core.rights import ANY_KIND, PODS, READING, REVISIONS, list_guard_reads, of_no_namespace
-from bot.core.workload import Kind
+from bot.core.workload import WORKLOAD_RESOURCES, Kind
 from bot.rbac.kinds import IN_NAMESPACES, OF_CLUSTERS
 
-_ALERT_DETAILS: Final = (*(get(f"{kind.resource}.apps") for kind in Kind), *REVISIONS, *PODS)
+_ALERT_DETAILS: Final = (*map(get, WORKLOAD_RESOURCES), *REVISIONS, *PODS)
+_SHOW_WORKLOADS: Final = (
+    *(verb(resource) for resource in WORKLOAD_RESOURCES for verb in (get, list_)),
+    *(get(f"{kind.full_name}/scale") for kind in Kind if kind.scalable),
+)
 """To add the cause and the last log lines to an alert. They are read as the person who typed `alerts here`."""
 
 OBSERVED: Final = frozenset((*SEEN, *READ, *_ALERT_DETAILS, watch("pods")))
@@ -32,7 +36,8 @@ def rights_of(role: Role, policy: Policy, registry: Registry, namespaces: Collec
     rights = {right for command in covered for right in command.needs if right not in ANY_KIND}
     rights |= {right for command in covered for right in list_guard_reads(command)}
     if any(right in ANY_KIND for command in covered for right in command.needs):
-        rights |= set(_shown(IN_NAMESPACES)) | {verb(kind) for kind in policy.kinds for verb in (get, list_)}
+        rights |= {*_shown(IN_NAMESPACES), *_SHOW_WORKLOADS}
+        rights |= {verb(kind) for kind in policy.kinds for verb in (get, list_)}
         rights |= set(_shown(OF_CLUSTERS)) if patterns else set()
     if any(command.name == "alerts here" for command in covered):
         rights |= set(_ALERT_DETAILS)
@@ -61,7 +66,5 @@ def rule(group: str, resources: Sequence[str], verbs: Sequence[str], names: Sequ
 def _shown(kinds: Mapping[str, tuple[str, ...]]) -> Iterable[Right]:
     for group, resources in kinds.items():
         for resource in resources:
-            name, _, subresource = resource.partition("/")
-            yield Right("get", group, name, subresource)
-            if not subresource:
-                yield Right("list", group, name)
+            yield Right("get", group, resource)
+            yield Right("list", group, resource)

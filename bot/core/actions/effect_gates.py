@@ -5,6 +5,7 @@ from typing import Final
 
 from bot.core.json_values import Json, items, mapping, number, pick, text
 from bot.core.objects.belonging import find_template, list_references, read_pod_labels, select_app_labels
+from bot.core.workload import WORKLOAD_API_VERSIONS
 
 _REPLICAS: Final = "spec.replicas"
 # Commands that make the same kind of change. One of them meets the gates of those before it, other commands of all.
@@ -38,7 +39,7 @@ def list_gates(command: str, before: Json, after: Json, users: Sequence[Json]) -
 def stops_workload(before: Json, after: Json) -> bool:
     """Tell whether a change takes all pods of a workload away, or deletes a volume claim."""
     if not after:
-        return text(before, "apiVersion") == "apps/v1" or text(before, "kind") == "PersistentVolumeClaim"
+        return text(before, "apiVersion") in WORKLOAD_API_VERSIONS or text(before, "kind") == "PersistentVolumeClaim"
     return number(before, _REPLICAS) > 0 and number(after, _REPLICAS) == 0
 
 
@@ -76,7 +77,11 @@ def _list_pod_changes(before: Json, after: Json) -> Iterator[tuple[str, ...]]:
     # Under another app's name, the next change of the image would pass other gates.
     if _read_apps(before) != _read_apps(after) or _list_mounted_images(old) != _list_mounted_images(new):
         found.append(("deploy",))
-    if not found and text(after, "apiVersion") == "apps/v1" and find_template(before) != find_template(after):
+    if (
+        not found
+        and text(after, "apiVersion") in WORKLOAD_API_VERSIONS
+        and find_template(before) != find_template(after)
+    ):
         found.append(("rollout restart",))
     yield from found
 

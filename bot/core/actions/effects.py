@@ -85,11 +85,11 @@ def _resumes(step: Transition) -> bool:
 
 async def _find_release(ctx: Context, step: Transition) -> Transition:
     """Return what resuming a Deployment sets in motion: the rollout from its newest revision to its template."""
-    workload = await ctx.reader.workloads.get(Kind.DEPLOYMENT, step.ref.namespace, step.ref.name)
+    workload = await ctx.reader.workloads.get(Kind.of(step.ref.kind), step.ref.namespace, step.ref.name)
     revisions = await PermittedReads().get(ctx.reader.workloads.revisions(workload), ())
     if current(workload, revisions) in revisions[-1:] and find_template(step.before) == find_template(step.after):
         return Transition(step.ref, step.after, step.after)
-    running = template(Kind.DEPLOYMENT, revisions[-1]) if revisions else {}
+    running = template(workload.kind, revisions[-1]) if revisions else {}
     spec: Json = {**mapping(step.after, "spec"), "template": running}
     return Transition(step.ref, {**step.after, "spec": spec}, step.after)
 

@@ -30,7 +30,7 @@ from bot.core.reply import Button, Buttons, Reply, Text, Tone
 from bot.core.responder import Responder
 from bot.core.rollouts.status import status
 from bot.core.rollouts.watcher import Limits as FollowLimits
-from bot.core.workload import Kind, Workload
+from bot.core.workload import WORKLOAD_API_VERSIONS, Kind, Workload
 
 _CALM: Final = timedelta(minutes=10)  # the kubelet waits five minutes at most between two starts
 
@@ -178,7 +178,7 @@ class ActionRunner:
     async def _remember_healthy(self, deed: RunningAction) -> None:
         """Record the current revision as an undo target if it is healthy. Read errors are ignored."""
         for followed in deed.work.offer.plan.follow:
-            if followed.ref.api_version != "apps/v1" or deed.record.command == "delete":
+            if followed.ref.api_version not in WORKLOAD_API_VERSIONS or deed.record.command == "delete":
                 continue  # a volume claim has no revisions, and a deleted workload loses them
             try:
                 workload = await _workload(deed, followed.ref)

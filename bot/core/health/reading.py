@@ -57,7 +57,7 @@ def _right(resource: str) -> Right:
 
 
 SEEN: Final[tuple[Right, ...]] = (
-    *(list_(f"{kind.resource}.apps") for kind in Kind),
+    *(list_(kind.full_name) for kind in Kind),
     *(_right(resource) for resource in _KINDS),
     list_("events"),
 )

@@ -11,7 +11,7 @@ from bot.core.json_values import Json, items, mapping, number, pick, text
 from bot.core.manifests.fields import REPLICAS
 from bot.core.plan import ClusterWrite, Followed, ObjectRef
 from bot.core.reply import Note, Tone
-from bot.core.workload import Workload
+from bot.core.workload import WORKLOAD_API_VERSIONS, Workload
 
 # What makes a change dangerous: its name, the fields of the pod, and those of each container.
 _DANGERS: Final = (
@@ -73,7 +73,7 @@ class ObjectWrite:
 def followed(writes: Sequence[ObjectWrite]) -> tuple[Followed, ...]:
     """Return what is watched to its end: the workloads whose spec changes, or else a single new Job."""
     changed = [one for one in writes if one.after and one.before.get("spec") != one.after.get("spec")]
-    workloads = [one.ref for one in changed if one.ref.api_version == "apps/v1"]
+    workloads = [one.ref for one in changed if one.ref.api_version in WORKLOAD_API_VERSIONS]
     jobs = [one.ref for one in changed if one.ref.kind == "Job" and not one.before]
     return tuple(map(Followed, workloads or (jobs if len(jobs) == 1 else ())))
 

@@ -3,6 +3,8 @@
 from dataclasses import dataclass
 from typing import Final
 
+from bot.core.workload import Kind
+
 
 @dataclass(frozen=True, slots=True)
 class AppliedKind:
@@ -28,9 +30,7 @@ APPLIED: Final = (
     AppliedKind("v1", "PersistentVolumeClaim", "persistentvolumeclaims"),
     AppliedKind("v1", "Service", "services"),
     AppliedKind("policy/v1", "PodDisruptionBudget", "poddisruptionbudgets"),
-    AppliedKind("apps/v1", "DaemonSet", "daemonsets", runs=True),
-    AppliedKind("apps/v1", "StatefulSet", "statefulsets", runs=True),
-    AppliedKind("apps/v1", "Deployment", "deployments", runs=True),
+    *(AppliedKind(kind.api_version, kind.kind, kind.resource, runs=True) for kind in reversed(Kind)),
     AppliedKind("batch/v1", "Job", "jobs", runs=True),
     AppliedKind("batch/v1", "CronJob", "cronjobs", runs=True),
     AppliedKind("autoscaling/v2", "HorizontalPodAutoscaler", "horizontalpodautoscalers"),

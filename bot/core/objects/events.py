@@ -12,7 +12,7 @@ from bot.core.fan_out import both
 from bot.core.masking import secrets_in, without
 from bot.core.objects.lookup import PermittedReads
 from bot.core.pod import Event
-from bot.core.workload import Kind, Workload
+from bot.core.workload import Workload
 
 
 async def events_of(
@@ -49,6 +49,6 @@ async def subjects(reader: Reader, workload: Workload, reads: PermittedReads) ->
     return (
         (workload.kind.kind, workload.name),
         *((("HorizontalPodAutoscaler", scaler.name),) if scaler else ()),
-        *((("ReplicaSet", revisions[-1].name),) if revisions and workload.kind is Kind.DEPLOYMENT else ()),
+        *((("ReplicaSet", revisions[-1].name),) if revisions and workload.kind.has_replica_sets else ()),
         *(("Pod", pod.name) for pod in pods),
     )

@@ -4,8 +4,8 @@ from collections.abc import Iterator
 from typing import Final
 
 from bot.core.json_values import Json, JsonValue, items, pick, text
+from bot.core.workload import WORKLOAD_KINDS
 
-_WORKLOADS: Final = ("Deployment", "StatefulSet", "DaemonSet")
 _POD_MAKERS: Final = ("ReplicaSet", "StatefulSet", "DaemonSet", "Job")
 
 
@@ -23,7 +23,7 @@ def _find_references(kind: str, manifest: Json) -> Iterator[tuple[str, str]]:
         yield text(manifest, "spec.scaleTargetRef.kind"), text(manifest, "spec.scaleTargetRef.name")
     elif kind == "CronJob":
         yield from _find_in_pod(pick(manifest, "spec.jobTemplate.spec.template.spec"))
-    elif kind in _WORKLOADS or (kind == "Job" and not _has_job_ended(manifest)):
+    elif kind in WORKLOAD_KINDS or (kind == "Job" and not _has_job_ended(manifest)):
         yield from _find_in_pod(pick(manifest, "spec.template.spec"))
     elif kind == "Pod" and text(manifest, "status.phase") not in ("Succeeded", "Failed"):
         owners = items(manifest, "metadata.ownerReferences")

@@ -8,11 +8,10 @@ from typing import Final
 from bot.core.errors import NotFound
 from bot.core.ledger import ActionRecord, LedgerReader, Span
 from bot.core.plan import OURS, Place
-from bot.core.workload import Kind
+from bot.core.workload import WORKLOAD_KINDS
 
 _REMEMBERED: Final = timedelta(days=30)
 _MOST_READ: Final = 100
-_WORKLOAD_KINDS: Final = frozenset(kind.kind for kind in Kind)
 
 
 async def list_related_changes(
@@ -33,7 +32,7 @@ async def list_related_changes(
 
 def _concerns(action: ActionRecord, place: Place, names: Collection[str]) -> bool:
     """Pods come back, locks and silences change no object, and a workload that exists has a history of its own."""
-    ignored = {"Pod", *(() if action.command == "delete" else _WORKLOAD_KINDS)}
+    ignored = {"Pod", *(() if action.command == "delete" else WORKLOAD_KINDS)}
     if not any(ref.place == place and ref.api_version != OURS and ref.kind not in ignored for ref in action.targets):
         return False
     affected = [name for effect in action.effects if effect.place == place for name in effect.names]

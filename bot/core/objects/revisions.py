@@ -21,7 +21,7 @@ def current(workload: Workload, revisions: Sequence[Revision]) -> Revision | Non
     the highest ControllerRevision whose data does. None while the controller has not made it yet.
     """
     equal = [revision for revision in revisions if matches(workload, revision)]
-    if workload.kind is Kind.DEPLOYMENT:
+    if workload.kind.has_replica_sets:
         return min(equal, key=lambda revision: (revision.created, revision.name), default=None)
     return max(equal, key=lambda revision: revision.number, default=None)
 
@@ -33,7 +33,7 @@ def matches(workload: Workload, revision: Revision) -> bool:
 
 def template(kind: Kind, revision: Revision) -> Json:
     """The pod template that a revision holds, without the marks of ReplicaSets and ControllerRevisions."""
-    found = revision.payload if kind is Kind.DEPLOYMENT else pick(revision.payload, "spec.template")
+    found = revision.payload if kind.has_replica_sets else pick(revision.payload, "spec.template")
     if not isinstance(found, Mapping):
         return {}
     kept = {key: value for key, value in found.items() if key != "$patch"}

@@ -8,6 +8,7 @@ from bot.core.parsing.place_resolver import UnknownApp
 from bot.core.plan import Place
 from bot.core.requests.scope import RequestScope
 from bot.core.text.durations import ago
+from bot.core.workload import WORKLOAD_API_VERSIONS
 
 
 async def explain_deletion(error: UnknownApp, scope: RequestScope, ledger: LedgerReader, now: datetime) -> None:
@@ -17,6 +18,6 @@ async def explain_deletion(error: UnknownApp, scope: RequestScope, ledger: Ledge
         reach = scope.policy.reach(scope.actor, cluster, scope.command)
         for deletion in await list_deletions(ledger, Place(cluster, ""), now):
             action, target = deletion.action, deletion.action.targets[0]
-            if target.api_version == "apps/v1" and name in action.names and reach.covers(target.namespace):
+            if target.api_version in WORKLOAD_API_VERSIONS and name in action.names and reach.covers(target.namespace):
                 error.message += f" @{action.actor.name} deleted {target} in {target.place} {ago(action.ran, now)}."
                 return

@@ -89,7 +89,7 @@ class LastChange:
 def health(workload: Workload) -> Health:
     """The word for one workload. Whether it rolls out is judged as `kubectl rollout status` does."""
     now = status(workload)
-    if now.failed and workload.kind is Kind.DEPLOYMENT:
+    if now.failed and workload.kind.has_deadline:
         return Health.STUCK
     if workload.replicas == 0 and workload.status.replicas == 0:
         return Health.STOPPED
@@ -97,7 +97,7 @@ def health(workload: Workload) -> Health:
         return Health.PAUSED if workload.paused else Health.ROLLING
     if workload.status.ready < workload.replicas:
         return Health.DEGRADED if workload.status.ready else Health.DOWN
-    if workload.kind is not Kind.DEPLOYMENT and workload.status.updated < workload.replicas:
+    if not workload.kind.has_replica_sets and workload.status.updated < workload.replicas:
         return Health.OUTDATED
     return Health.PAUSED if workload.paused else Health.UP
 

@@ -60,11 +60,11 @@ def held(workload: Workload, prefix: str) -> tuple[Note, ...]:
     notes = []
     if workload.paused:
         notes.append(f"{label} is paused: nothing rolls out until `{prefix} rollout resume {label}`.")
-    if workload.kind is not Kind.DEPLOYMENT and strategy.type == "OnDelete":
+    if not workload.kind.has_replica_sets and strategy.type == "OnDelete":
         notes.append(f"{label} has the strategy OnDelete: a pod changes only when it is deleted.")
-    if workload.kind is Kind.STATEFUL_SET and strategy.type != "OnDelete" and strategy.partition > 0:
+    if workload.kind.ordered and strategy.type != "OnDelete" and strategy.partition > 0:
         notes.append(f"{label} has the partition {strategy.partition}: only pods from that ordinal on will change.")
-    if workload.replicas == 0 and workload.kind is not Kind.DAEMON_SET:
+    if workload.replicas == 0 and workload.kind.scalable:
         notes.append(f"{label} is scaled to 0: no pod will start.")
     return tuple(Note(text, Tone.WARN) for text in notes)
 
@@ -131,7 +131,7 @@ def undone(workload: Workload, to: Revision, prefix: str) -> tuple[Note, ...]:
     if isinstance(applied, str) and not _agrees(applied, taken_back):
         notes.append(f"{workload.label} was made by `kubectl apply`: the next apply may revert this.")
     if (
-        workload.kind is Kind.STATEFUL_SET
+        workload.kind.ordered
         and workload.status.ready < workload.replicas
         and pick(workload.manifest, "spec.podManagementPolicy") != "Parallel"
     ):

@@ -17,14 +17,14 @@ from bot.core.objects.belonging import attribute_pods
 from bot.core.objects.jobs import CRON_JOBS, JOBS
 from bot.core.objects.lookup import PermittedReads
 from bot.core.objects.references import list_references
-from bot.core.plan import Absent, ClusterWrite, Followed, PatchType, Plan, Risk, Verb, same
+from bot.core.plan import Absent, ClusterWrite, Followed, Plan, Risk, Verb
 from bot.core.reply import Note, Tone
 from bot.core.rollouts import change_warnings
 from bot.core.rollouts.config_change import NewText, trace_texts
 from bot.core.rollouts.config_lookup import read_config_maps
 from bot.core.rollouts.config_reach import explain_reaches
 from bot.core.rollouts.config_readers import in_words
-from bot.core.workload import Workload
+from bot.core.workload import Workload, patch_workload
 
 _NUMBER: Final = re.compile(r"-(\d{1,6})$")
 _TRIED: Final = 20
@@ -63,14 +63,10 @@ async def copy_config(ctx: Context, source: ConfigMap, name: str, texts: Sequenc
         steps=(
             ClusterWrite(replace(source.ref, name=name), Verb.CREATE, body, None, Absent()),
             *(
-                ClusterWrite(
-                    one.ref,
-                    Verb.PATCH,
-                    {"spec": {"template": {"spec": pointed_to(one, source.name, name)}}},
-                    PatchType.STRATEGIC,
-                    same(one.uid, one.manifest, "spec.template"),
+                patch_workload(
+                    workload, {"spec": {"template": {"spec": pointed_to(workload, source.name, name)}}}, "spec.template"
                 )
-                for one in workloads
+                for workload in workloads
             ),
         ),
         risk=Risk.CHANGE,

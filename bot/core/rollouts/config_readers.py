@@ -9,9 +9,9 @@ from bot.core.config_maps.reach import Reach
 from bot.core.config_maps.uses import ConfigUse
 from bot.core.json_values import Json, pick, time, words
 from bot.core.objects.revisions import RESTARTED_AT
-from bot.core.plan import ClusterWrite, ObjectRef, PatchType, Verb, same
+from bot.core.plan import ClusterWrite, ObjectRef
 from bot.core.reply import Note, Tone
-from bot.core.workload import Workload
+from bot.core.workload import Workload, patch_workload
 
 Readers: TypeAlias = Sequence[tuple[Workload, tuple[ConfigUse, ...]]]
 """Workloads, each with the ways in which it reads what changes."""
@@ -49,8 +49,7 @@ def restart_write(ctx: Context, workload: Workload) -> ClusterWrite:
         moment = last.astimezone(UTC) + timedelta(seconds=1)  # the same stamp again would restart nothing
     now = moment.strftime("%Y-%m-%dT%H:%M:%SZ")
     body: Json = {"spec": {"template": {"metadata": {"annotations": {RESTARTED_AT: now}}}}}
-    expects = same(workload.uid, workload.manifest, "spec.paused", _STAMP)
-    return ClusterWrite(workload.ref, Verb.PATCH, body, PatchType.STRATEGIC, expects)
+    return patch_workload(workload, body, "spec.paused", _STAMP)
 
 
 def used_by(

@@ -5,12 +5,13 @@ from collections.abc import Callable, Sequence
 from bot.core.command import Context
 from bot.core.errors import Ambiguous, Choice, NotFound
 from bot.core.json_values import Json
-from bot.core.plan import THIS_ACTION, ClusterWrite, Followed, PatchType, Plan, Risk, Verb, same
+from bot.core.plan import THIS_ACTION, Followed, Plan, Risk
 from bot.core.reply import Note
 from bot.core.rollouts import change_warnings
 from bot.core.rollouts.deploy_targets import DeployTarget, obvious, only
 from bot.core.rollouts.idle_workloads import describe_success
 from bot.core.text.suggest import did_you_mean, listed, nearest
+from bot.core.workload import patch_workload
 
 
 def container_meant(ctx: Context, wanted: str, line: Callable[[str, str], str]) -> DeployTarget:
@@ -44,10 +45,9 @@ def change_container(
     workload = target.workload
     at = f"spec.template.spec.{target.list_name}[name={target.container.name}]"
     body: Json = {"spec": {"template": {"spec": {target.list_name: [{"name": target.container.name, **fields}]}}}}
-    expects = same(workload.uid, workload.manifest, *(f"{at}.{field}" for field in fields))
     return Plan(
         summary=summary,
-        steps=(ClusterWrite(workload.ref, Verb.PATCH, body, PatchType.STRATEGIC, expects),),
+        steps=(patch_workload(workload, body, *(f"{at}.{field}" for field in fields)),),
         risk=Risk.CHANGE,
         follow=(Followed(workload.ref),),
         notes=(*notes, *change_warnings.held(workload, ctx.prefix), *change_warnings.warn_of_no_history(workload)),

@@ -8,7 +8,7 @@ from typing import TypeAlias
 from bot.core.errors import Ambiguous, Choice, NotFound, Refused
 from bot.core.image import Image
 from bot.core.text.suggest import did_you_mean, listed, nearest
-from bot.core.workload import App, Container, Kind, Workload
+from bot.core.workload import App, Container, Workload
 
 LineFor: TypeAlias = Callable[[str, str], str]
 """The same command line again, for another app or workload and with a container ("" for none)."""
@@ -55,7 +55,7 @@ def scalable(app: App, line: Callable[[str], str]) -> Workload:
 
     Raises Refused for a DaemonSet alone, and Ambiguous with `line` for each label.
     """
-    candidates = [workload for workload in app.workloads if workload.kind is not Kind.DAEMON_SET]
+    candidates = [workload for workload in app.workloads if workload.kind.scalable]
     if not candidates:
         label = app.workloads[0].label
         raise Refused(

@@ -17,7 +17,7 @@ from bot.core.rollouts.creation_faults import creation_fault
 from bot.core.rollouts.faults import Fault, trim
 from bot.core.rollouts.pod_faults import pod_faults
 from bot.core.rollouts.tracked_write import is_restart
-from bot.core.workload import Kind, Revision, Workload
+from bot.core.workload import Revision, Workload
 
 
 @dataclass(frozen=True, slots=True)
@@ -81,7 +81,7 @@ def find_blocking_pod(
 
     One that goes in order replaces no pod before all are ready, not even the broken one (kubernetes/kubernetes#67250).
     """
-    if workload.kind is not Kind.STATEFUL_SET or pick(workload.manifest, "spec.podManagementPolicy") == "Parallel":
+    if not workload.kind.ordered or pick(workload.manifest, "spec.podManagementPolicy") == "Parallel":
         return None
     told = tuple(events)
     for pod in sorted(old, key=lambda pod: pod.name):

@@ -2,14 +2,14 @@
 
 from collections.abc import Iterable
 
-from bot.core.workload import Kind, Workload
+from bot.core.workload import Workload
 
 
 def describe_success(done: str, saved: str, workloads: Iterable[Workload]) -> str:
     """Return `done`, which speaks of running pods, only as far as there are any. `saved` is true without them."""
     changed = {workload.ref: workload for workload in workloads}.values()
     idle = [
-        f"{workload.label} {'selects no node' if workload.kind is Kind.DAEMON_SET else 'is scaled to 0'}"
+        f"{workload.label} {'selects no node' if workload.kind.per_node else 'is scaled to 0'}"
         for workload in changed
         if not workload.replicas
     ]

@@ -248,7 +248,7 @@ def _buttons(standings: Sequence[RolloutProgress], phase: Phase) -> tuple[Part, 
             f"rollout {word.lower()} {label(one.pin)} {at}",
         )
         for one in standings
-        if one.pin.followed.ref.kind == Kind.DEPLOYMENT.kind
+        if any(kind.pausable and kind.kind == one.pin.followed.ref.kind for kind in Kind)
         for word in _pausing(one)
     ]
     if verdicts & {Verdict.SUPERSEDED, Verdict.REPLACED, Verdict.UNKNOWN}:

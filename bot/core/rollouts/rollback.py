@@ -10,7 +10,7 @@ from bot.core.json_values import Json, JsonValue
 from bot.core.objects.revisions import template
 from bot.core.plan import ClusterWrite, PatchType, Verb, same
 from bot.core.rollouts.status import observed, status
-from bot.core.workload import Kind, Revision, Workload
+from bot.core.workload import Revision, Workload, patch_workload
 
 _OBSERVED_WITHIN: Final = 5.0
 # Annotations of a Deployment that an undo never takes from the old ReplicaSet: kubectl's annotationsToSkip.
@@ -34,9 +34,8 @@ def restore(workload: Workload, revision: Revision) -> ClusterWrite:
     `$patch: replace`. Replicas, strategy and labels of the workload are not rolled back, and ConfigMaps neither.
     """
     manifest = workload.manifest
-    if workload.kind is not Kind.DEPLOYMENT:
-        expects = same(workload.uid, manifest, "spec.template")
-        return ClusterWrite(workload.ref, Verb.PATCH, revision.payload, PatchType.STRATEGIC, expects)
+    if not workload.kind.has_replica_sets:
+        return patch_workload(workload, revision.payload, "spec.template")
     operations: Sequence[JsonValue] = [
         {"op": "replace", "path": "/spec/template", "value": template(workload.kind, revision)},
         # `add` and not `replace`: it sets the map whether or not there is one.
@@ -76,7 +75,7 @@ def not_paused(workload: Workload, resume: str) -> None:
 
 def no_history(workload: Workload) -> str:
     """Return kubectl's message, without a full stop, for a workload that has no earlier revision."""
-    if workload.kind is Kind.DEPLOYMENT:
+    if workload.kind.has_replica_sets:
         return f'no rollout history found for deployment "{workload.name}"'
     return "no last revision to roll back to"
 

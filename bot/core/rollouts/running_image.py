@@ -5,7 +5,7 @@ from bot.core.errors import Refused
 from bot.core.image import Image
 from bot.core.pod import Pod
 from bot.core.rollouts.status import status
-from bot.core.workload import Container, Kind, Workload
+from bot.core.workload import Container, Workload
 
 
 async def running_image(reader: Reader, workload: Workload, container: Container) -> Image:
@@ -41,6 +41,6 @@ def _serves(pod: Pod, workload: Workload) -> bool:
     A terminating pod is still ready for a while, and a selector may match the pods of a canary or a Job too.
     """
     owner = workload.name
-    if workload.kind is Kind.DEPLOYMENT:
+    if workload.kind.has_replica_sets:
         owner += f"-{pod.labels.get('pod-template-hash')}"
     return pod.owner == owner and pod.phase == "Running" and pod.ready and not pod.deleting

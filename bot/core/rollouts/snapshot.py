@@ -22,7 +22,7 @@ from bot.core.pod import Event, LogRequest, Pod
 from bot.core.rollouts.container_faults import container_faults
 from bot.core.rollouts.diagnosis import Cause, diagnose, find_blocking_pod
 from bot.core.rollouts.undo_target import title
-from bot.core.workload import Kind, Revision, Workload
+from bot.core.workload import Revision, Workload
 
 # The events of this many unready pods are enough; a DaemonSet may have thousands.
 _PODS_ASKED_ABOUT: Final = 5
@@ -181,7 +181,7 @@ async def _explained(
     if sight.revision is None or _without_fault(sight):
         return sight
     # Of the kinds only a StatefulSet can be held up by a pod of an older revision.
-    telling = (*sight.new, *sight.old) if workload.kind is Kind.STATEFUL_SET else sight.new
+    telling = (*sight.new, *sight.old) if workload.kind.ordered else sight.new
     events = await reads.get(_events(reader, workload, sight.revision, telling), ())
     if (found := _cause(sight, events, now, since, changes)) is None:
         return sight
@@ -223,7 +223,7 @@ async def _revisions(reader: Reader, workload: Workload, before: RolloutSnapshot
 
 
 async def _events(reader: Reader, workload: Workload, revision: Revision, pods: Sequence[Pod]) -> tuple[Event, ...]:
-    maker = [("ReplicaSet", revision.name)] if workload.kind is Kind.DEPLOYMENT else []
+    maker = [("ReplicaSet", revision.name)] if workload.kind.has_replica_sets else []
     unready = sorted(pod.name for pod in pods if not pod.ready)[:_PODS_ASKED_ABOUT]
     about = [(workload.kind.kind, workload.name), *maker, *(("Pod", name) for name in unready)]
     return await reader.events.list(workload.place.namespace, about, without=_ROUTINE)
@@ -248,14 +248,14 @@ async def _output(
 
 def _belongs(workload: Workload, revisions: Sequence[Revision], pod: Pod) -> bool:
     """Tell whether the workload controls the pod: its selector may also match pods of others."""
-    if workload.kind is Kind.DEPLOYMENT:
+    if workload.kind.has_replica_sets:
         return any(pod.owner == revision.name for revision in revisions)
     return pod.owner == workload.name
 
 
 def _is_of(workload: Workload, revision: Revision, pod: Pod) -> bool:
     """A ReplicaSet owns its pods; a ControllerRevision is named on them, a DaemonSet's by its hash alone."""
-    if workload.kind is Kind.DEPLOYMENT:
+    if workload.kind.has_replica_sets:
         return pod.owner == revision.name
     mark = pod.labels.get(_REVISION_HASH, "")
     return bool(mark) and revision.name in (mark, f"{workload.name}-{mark}")

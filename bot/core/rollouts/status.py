@@ -66,13 +66,13 @@ def status(workload: Workload) -> RolloutStatus:
 def observed(workload: Workload) -> bool:
     """Whether the controller has seen the newest spec, so that its counters refer to it."""
     seen = workload.status.observed_generation
-    return workload.generation <= seen and (seen > 0 or workload.kind is not Kind.STATEFUL_SET)
+    return workload.generation <= seen and (seen > 0 or not workload.kind.ordered)
 
 
 def has_deadline(workload: Workload) -> bool:
     """Whether the API itself will declare a stuck rollout failed: Deployments with a progress deadline only."""
     deadline = workload.progress_deadline
-    return workload.kind is Kind.DEPLOYMENT and deadline is not None and deadline < _NO_DEADLINE
+    return workload.kind.has_deadline and deadline is not None and deadline < _NO_DEADLINE
 
 
 def template_digest(manifest: Json) -> str:
@@ -186,7 +186,7 @@ _NOT_ROLLING: Final = RolloutStatus(
 
 
 def _only_on_delete(workload: Workload) -> bool:
-    return workload.kind is not Kind.DEPLOYMENT and workload.strategy.type != "RollingUpdate"
+    return not workload.kind.has_replica_sets and workload.strategy.type != "RollingUpdate"
 
 
 def _on_delete(workload: Workload) -> str:

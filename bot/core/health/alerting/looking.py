@@ -9,7 +9,6 @@ from bot.core.health.grouping import ProblemGroup, grouped
 from bot.core.health.problem import Problem, Subject
 from bot.core.health.snapshots.cluster import ClusterSnapshot
 from bot.core.health.snapshots.workloads import WorkloadSnapshot
-from bot.core.workload import Kind
 
 
 def look_at(snapshot: ClusterSnapshot, now: datetime, pace: int = 1) -> Look:
@@ -28,7 +27,7 @@ def look_at(snapshot: ClusterSnapshot, now: datetime, pace: int = 1) -> Look:
         stopped={
             about: item.stopped_by
             for about, item in workloads.items()
-            if not item.workload.replicas and item.workload.kind is not Kind.DAEMON_SET
+            if not item.workload.replicas and item.workload.kind.scalable
         },
     )
 

@@ -9,7 +9,6 @@ from bot.core.health.checks.inventory import Application, Inventory
 from bot.core.image import Image
 from bot.core.json_values import Json, items, mapping, number, pick, text, words
 from bot.core.severity import Severity
-from bot.core.workload import Kind
 
 _HOST: Final = "kubernetes.io/hostname"
 _ZONE: Final = "topology.kubernetes.io/zone"
@@ -19,13 +18,13 @@ CONTROL_PLANE: Final = frozenset({"node-role.kubernetes.io/control-plane", "node
 
 
 def _alone(app: Application) -> str | None:
-    if app.workload.kind is Kind.DAEMON_SET or not app.services or app.workload.replicas == 0:
+    if app.workload.kind.per_node or not app.services or app.workload.replicas == 0:
         return None
     return "it runs a single pod" if app.least < 2 else ""
 
 
 def _spread(app: Application, key: str) -> str | None:
-    if app.workload.kind is Kind.DAEMON_SET or app.most < 2:
+    if app.workload.kind.per_node or app.most < 2:
         return None
     apart = mapping(app.pod, "affinity.podAntiAffinity")
     terms = (
@@ -42,7 +41,7 @@ def _across_zones(inventory: Inventory) -> Iterator[Result]:
 
 
 def _no_budget(app: Application) -> str | None:
-    if app.workload.kind is Kind.DAEMON_SET or app.least < 2:
+    if app.workload.kind.per_node or app.least < 2:
         return None
     return "" if app.budgets else "a drain may stop all its pods at once"
 
@@ -98,7 +97,7 @@ def _paused(inventory: Inventory) -> Iterator[Result]:
 
 
 def _shared_volume(app: Application) -> str | None:
-    if app.workload.kind is not Kind.DEPLOYMENT or not app.claims:
+    if not app.workload.kind.has_replica_sets or not app.claims:
         return None
     fixed = [one for one in app.claims if set(words(one, "spec.accessModes")) <= _ONE_NODE]
     surge = app.workload.strategy.type != "Recreate"
@@ -136,7 +135,7 @@ def _classes(inventory: Inventory) -> Iterator[Result]:
 
 def _on_control_plane(app: Application) -> str | None:
     found = [text(one, "key") for one in items(app.pod, "tolerations") if text(one, "key") in CONTROL_PLANE]
-    return f"it tolerates {found[0]}" if found and app.workload.kind is not Kind.DAEMON_SET else ""
+    return f"it tolerates {found[0]}" if found and not app.workload.kind.per_node else ""
 
 
 def _files(app: Application, maps: dict[str, tuple[str, ...]]) -> str:

@@ -9,7 +9,8 @@ from bot.core.health.checks.inventory import Application
 from bot.core.health.checks.score import Assessment
 from bot.core.health.checks.security import STRONG, as_root
 from bot.core.json_values import Json, JsonValue, items, mapping, pick, text, words
-from bot.core.plan import Absent, ClusterWrite, ObjectRef, PatchType, Verb, same
+from bot.core.plan import Absent, ClusterWrite, ObjectRef, Verb
+from bot.core.workload import patch_workload
 
 _BUDGET: Final = "disruption-budget"
 _LISTS: Final = ("containers", "initContainers")
@@ -84,8 +85,7 @@ def template_write(app: Application, patch: Json) -> ClusterWrite:
     """Return the write of a patch to the pod template, which expects the fields that it touches as they are now."""
     workload = app.workload
     paths = (f"spec.template.{part}.{field}" for part in patch for field in sorted(mapping(patch, part)))
-    expects = same(workload.uid, workload.manifest, *paths)
-    return ClusterWrite(workload.ref, Verb.PATCH, {"spec": {"template": patch}}, PatchType.STRATEGIC, expects)
+    return patch_workload(workload, {"spec": {"template": patch}}, *paths)
 
 
 def _budget(app: Application) -> ClusterWrite:

@@ -9,7 +9,6 @@ from bot.core.health.checks.inventory import Application, Inventory
 from bot.core.json_values import Json, items, mapping, text
 from bot.core.objects.quantity import quantity
 from bot.core.severity import Severity
-from bot.core.workload import Kind
 
 _AUTOSCALERS: Final = ("horizontalpodautoscalers",)
 
@@ -23,7 +22,7 @@ def _lacks(side: str, resource: str) -> Callable[[Json], str]:
 
 
 def _no_scaler(app: Application) -> str | None:
-    if app.workload.kind is not Kind.DEPLOYMENT or app.workload.replicas < 2 or app.claims:
+    if not app.workload.kind.has_replica_sets or app.workload.replicas < 2 or app.claims:
         return None
     return "" if app.autoscaler else f"it always has {app.workload.replicas} replicas"
 

@@ -14,7 +14,7 @@ from bot.core.health.snapshots.workloads import WorkloadSnapshot
 from bot.core.listing import counted
 from bot.core.rollouts.app_state import Health, health
 from bot.core.rollouts.creation_faults import creation_fault
-from bot.core.workload import Kind, Revision
+from bot.core.workload import Revision
 
 _HOLD: Final = timedelta(minutes=10)
 _HOLD_IN_ORDER: Final = timedelta(minutes=15)  # StatefulSets and DaemonSets replace their pods one after the other
@@ -57,7 +57,7 @@ def missing_replicas(facts: Facts) -> Iterator[Problem]:
         if health(workload) not in (Health.DEGRADED, Health.DOWN):
             continue
         down = not workload.status.ready
-        usual = _HOLD if workload.kind is Kind.DEPLOYMENT else _HOLD_IN_ORDER
+        usual = _HOLD if workload.kind.has_replica_sets else _HOLD_IN_ORDER
         yield Problem(
             rule=Rule.UNAVAILABLE,
             severity=Severity.CRITICAL if down else Severity.WARNING,

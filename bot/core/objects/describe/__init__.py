@@ -6,6 +6,7 @@ password elsewhere is hidden too, also where the object repeats it.
 
 from collections.abc import Sequence
 from datetime import datetime
+from typing import Final
 
 from bot.core.json_values import Json, text
 from bot.core.masking import secrets_in, without
@@ -22,6 +23,9 @@ from bot.core.objects.describe.storage import claim, storage_class, volume
 from bot.core.objects.describe.workload import workload
 from bot.core.plain_reply import reworded
 from bot.core.reply import Part
+from bot.core.workload import Kind
+
+_WORKLOADS: Final = frozenset({*((kind.group, kind.kind) for kind in Kind), ("apps", "ReplicaSet")})
 
 
 def describe(manifest: Json, now: datetime, *, slices: Sequence[Json] | None = None) -> tuple[Part, ...]:
@@ -35,7 +39,7 @@ def describe(manifest: Json, now: datetime, *, slices: Sequence[Json] | None = N
 def _by_kind(manifest: Json, now: datetime, slices: Sequence[Json] | None) -> tuple[Part, ...]:
     group = text(manifest, "apiVersion").rpartition("/")[0]
     match group, text(manifest, "kind"):
-        case "apps", "Deployment" | "StatefulSet" | "DaemonSet" | "ReplicaSet":
+        case group_and_kind if group_and_kind in _WORKLOADS:
             return workload(manifest, now)
         case "", "Pod":
             return pod(manifest, now)
