@@ -1,6 +1,5 @@
 """`secret keys`, `secret set` and `secret unset`: values are entered in a form and never read."""
 
-from dataclasses import replace
 from typing import Annotated, Final
 
 from bot.core.apps import app_names
@@ -22,7 +21,6 @@ from bot.core.plan import (
     ACTION_ID,
     Absent,
     ClusterWrite,
-    Followed,
     ObjectRef,
     PatchType,
     Plan,
@@ -32,14 +30,11 @@ from bot.core.plan import (
 )
 from bot.core.reply import Note, Reply, Tone
 from bot.core.rights import CHANGE_PODS, FIND
-from bot.core.rollouts.config_reach import explain_reaches
+from bot.core.rollouts.config_change import add_restarts
 from bot.core.rollouts.config_readers import (
     list_readers,
     missed_keys,
-    restart_write,
-    restarts_now,
     to_restart,
-    used_by,
     warn_of_deletion,
 )
 from bot.core.text.suggest import did_you_mean, nearest
@@ -135,18 +130,9 @@ async def _with_readers(ctx: Context, args: SecretSetArgs, plan: Plan) -> Plan:
     """Add the restart of the workloads that read the key."""
     workloads = await ctx.reader.workloads.list(ctx.place.namespace)
     reaches = find_reaches(workloads, [(Source("secret", args.name), args.key)], {})
-    readers = list_readers(reaches)
     missed = () if plan.secret_key else missed_keys(list_readers(reaches, declared=True), [args.key])
-    restarted = [] if args.no_restart or missed else to_restart(readers)
-    risk = Risk.DANGER if missed else plan.risk
-    used = used_by(ctx, readers, restarted, [args.key]) if readers or not reaches else ()
-    return replace(
-        plan,
-        steps=(*plan.steps, *(restart_write(ctx, one) for one in restarted)),
-        risk=risk,
-        follow=tuple(Followed(one.ref) for one in restarted if restarts_now(one)),
-        notes=(*plan.notes, *missed, *explain_reaches(ctx, reaches), *used),
-    )
+    restarted = [] if args.no_restart or missed else to_restart(list_readers(reaches))
+    return add_restarts(ctx, plan, reaches, restarted, [args.key], missed)
 
 
 async def _existing(ctx: Context, ref: ObjectRef) -> SecretKeys:

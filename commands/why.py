@@ -1,7 +1,7 @@
 """`why`: who changed an app last, what and by which way, and why it is broken where it is."""
 
 import asyncio
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 from typing import Annotated, ClassVar, Final
@@ -16,12 +16,13 @@ from bot.core.json_values import text
 from bot.core.ledger import ActionRecord, Span
 from bot.core.listing import counted
 from bot.core.masking import hidden, redact_line
+from bot.core.objects.diff import parse_diffs
 from bot.core.objects.edit_summary import explain_edit
 from bot.core.objects.lookup import PermittedReads
 from bot.core.objects.managed_fields import CONTROLLERS, OURSELVES, FieldsEdit, edits
 from bot.core.objects.past_deletions import Deletion, list_deletions
 from bot.core.objects.related_changes import list_related_changes
-from bot.core.reply import Button, Buttons, Diff, Note, Part, Reply, Sign, Style, Table, Tone
+from bot.core.reply import Button, Buttons, Note, Part, Reply, Style, Table, Tone
 from bot.core.rights import FIND, PODS, REVISIONS
 from bot.core.rollouts import change_warnings
 from bot.core.rollouts.app_state import Health, health
@@ -156,21 +157,7 @@ async def _diff(ctx: Context, action: ActionRecord) -> tuple[Part, ...]:
     """What an action changed, as it was shown before."""
     records = await ctx.ledger.records(Span(action=action.id))
     lines = [line for record in records if record.kind == "STARTED" for line in record.diff]
-    return tuple(_read(lines))
-
-
-def _read(lines: Sequence[str]) -> Iterator[Diff]:
-    """The diffs that a record keeps: a title each, then its lines with their signs."""
-    title, shown = "", list[tuple[Sign, str]]()
-    for line in lines:
-        if line[1:2] == " " and line[0] in "".join(Sign):
-            shown.append((Sign(line[0]), line[2:]))
-            continue
-        if shown:
-            yield Diff(title, tuple(shown))
-        title, shown = line, []
-    if shown:
-        yield Diff(title, tuple(shown))
+    return tuple(diff for diff in parse_diffs(lines) if diff.lines)
 
 
 def _stuck(sight: RolloutSnapshot) -> bool:

@@ -6,7 +6,8 @@ from bot.core.actions.replies import change_parts
 from bot.core.actions.work import Work
 from bot.core.ledger import ActionRecord, Record
 from bot.core.objects.defaults import has_hidden_defaults
-from bot.core.reply import Button, Buttons, Diff, Sign
+from bot.core.objects.diff import parse_diffs
+from bot.core.reply import Button, Buttons, Diff
 
 
 def offer_full_change(record: ActionRecord) -> tuple[Buttons, ...]:
@@ -25,15 +26,4 @@ def list_full_diffs(record: ActionRecord, entries: Sequence[Record]) -> tuple[Di
     try:
         return change_parts(Work.read(record.work).offer.preview)
     except ValueError:
-        return _parse_diffs(next((entry.diff for entry in reversed(entries) if entry.diff), ()))
-
-
-def _parse_diffs(lines: Sequence[str]) -> tuple[Diff, ...]:
-    """Read back `Proposal.diff`: a title, then lines that begin with their sign."""
-    diffs: list[tuple[str, list[tuple[Sign, str]]]] = []
-    for line in lines:
-        if diffs and line[:1] in tuple(Sign):
-            diffs[-1][1].append((Sign(line[0]), line[2:]))
-        else:
-            diffs.append((line, []))
-    return tuple(Diff(title, tuple(signed)) for title, signed in diffs)
+        return parse_diffs(next((entry.diff for entry in reversed(entries) if entry.diff), ()))

@@ -92,6 +92,17 @@ def lines(change: ObjectChange) -> Diff:
     return Diff(str(change.ref), tuple(shown))
 
 
+def parse_diffs(audit_lines: Sequence[str]) -> tuple[Diff, ...]:
+    """Read the diffs of an audit record (`Proposal.diff`): a title, then lines that begin with their sign."""
+    diffs: list[tuple[str, list[tuple[Sign, str]]]] = []
+    for line in audit_lines:
+        if diffs and line[:1] in tuple(Sign):
+            diffs[-1][1].append((Sign(line[0]), line[2:]))
+        else:
+            diffs.append((line, []))
+    return tuple(Diff(title, tuple(signed)) for title, signed in diffs)
+
+
 def looks_secret(kind: str, change: FieldChange) -> bool:
     """Return whether the values of a change of this kind of object are hidden from people, and so never stored."""
     return (_of_secret if kind == "Secret" else _discreet)(change) != change

@@ -2,7 +2,7 @@
 
 import asyncio
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Final
 
 from bot.core.command import Context
@@ -71,8 +71,7 @@ async def change_config(ctx: Context, texts: Sequence[NewText], summary: str, ef
         )
     workloads = await ctx.reader.workloads.list(ctx.place.namespace)
     reaches = await trace_texts(ctx, workloads, texts)
-    readers = list_readers(reaches)
-    restarted = to_restart(readers) if restart else []
+    restarted = to_restart(list_readers(reaches)) if restart else []
     rolling = list(filter(restarts_now, restarted))
     changed = in_words(list(config_maps))
     doomed = {
@@ -81,22 +80,40 @@ async def change_config(ctx: Context, texts: Sequence[NewText], summary: str, ef
     ending = _describe_ending(ctx, reaches, rolling, changed, effect)
     secret = await asyncio.to_thread(_any_secret, texts)
     missed = missed_keys(list_readers(reaches, declared=True), [text.key for text in texts if text.text is None])
-    return Plan(
+    plan = Plan(
         summary=summary,
-        steps=(*(_write(one, texts) for one in config_maps.values()), *(restart_write(ctx, one) for one in restarted)),
-        risk=Risk.DANGER if missed else Risk.CHANGE,
-        follow=tuple(Followed(one.ref) for one in rolling),
-        notes=(
-            *(note for notes in doomed.values() for note in notes),
-            *missed,
-            *explain_reaches(ctx, reaches),
-            *(used_by(ctx, readers, restarted, list(config_maps)) if readers or not reaches else ()),
-            *(note for one in rolling for note in change_warnings.held(one, ctx.prefix)),
-            *((NO_UNDO,) if secret else ()),
-        ),
+        steps=tuple(_write(config_map, texts) for config_map in config_maps.values()),
+        risk=Risk.CHANGE,
+        notes=tuple(note for notes in doomed.values() for note in notes),
         done="; ".join([ending, *(f"{name} is being deleted" for name in doomed)]),
         undo="" if secret else THIS_ACTION,
         former=() if secret else await asyncio.to_thread(_former, texts),
+    )
+    plan = add_restarts(ctx, plan, reaches, restarted, list(config_maps), missed)
+    warnings = (note for workload in rolling for note in change_warnings.held(workload, ctx.prefix))
+    return replace(plan, notes=(*plan.notes, *warnings, *((NO_UNDO,) if secret else ())))
+
+
+def add_restarts(
+    ctx: Context,
+    plan: Plan,
+    reaches: Sequence[Reach],
+    restarted: Sequence[Workload],
+    names: Sequence[str],
+    missing_key_warnings: Sequence[Note],
+) -> Plan:
+    """Add restarts to a plan that changes ConfigMaps or a Secret, and say when each reader gets the change.
+
+    `names` stand for what changes if no workload reads it. Removing a key that pods need makes the plan dangerous.
+    """
+    readers = list_readers(reaches)
+    reader_notes = used_by(ctx, readers, restarted, names) if readers or not reaches else ()
+    return replace(
+        plan,
+        steps=(*plan.steps, *(restart_write(ctx, workload) for workload in restarted)),
+        risk=Risk.DANGER if missing_key_warnings else plan.risk,
+        follow=tuple(Followed(workload.ref) for workload in restarted if restarts_now(workload)),
+        notes=(*plan.notes, *missing_key_warnings, *explain_reaches(ctx, reaches), *reader_notes),
     )
 
 
