@@ -8,13 +8,13 @@ from rigs.real import eventually
 pytestmark = [pytest.mark.real, pytest.mark.timeout(300)]
 
 CHANGES = (
+    "restart web",  # not after `config set`, which restarts too: a second restart within a second is refused
     "deploy web v2",
     "scale web 3",
     "env set web COLOR=blue NEW=1",
     "env unset web OLD",
     "resources web cpu=200m",
     "config set web LEVEL=debug",
-    "restart web",
     "job suspend tidy",
     "rollout pause web",
 )
