@@ -3,6 +3,11 @@
 from collections.abc import Mapping
 from dataclasses import dataclass
 from datetime import datetime
+from typing import Final
+
+STARTING_REASONS: Final = frozenset({"", "ContainerCreating", "PodInitializing", "RestartingAllContainers"})
+"""Why a container waits that is about to start. Any other reason of the kubelet's is a fault."""
+CRASH_LOOP_BACK_OFF: Final = "CrashLoopBackOff"
 
 
 @dataclass(frozen=True, slots=True)
@@ -60,6 +65,13 @@ class Pod:
     `unschedulable` is the scheduler's message while no node takes it, else "". `scheduling_gates` keep it from the
     scheduler. `readiness_gates` says which conditions it lacks once all its containers are ready, else "". `reason` and
     `message` tell why it failed. `default_container` is the one that its annotation names for kubectl, "" for none.
+
+    `app_kind` and `app` name what the pod belongs to: the Deployment instead of its ReplicaSet, else the controller;
+    "" for a pod of its own. `placed` is when the scheduler last decided on it, `turned` when it became ready or ceased
+    to be. `gone_by` is when a deleted pod should be gone. `disrupted` is why something ends it on purpose
+    (EvictionByEvictionAPI, PreemptionByScheduler …). `claims` are the volume claims that it mounts.
+
+    A compact pod, of which health keeps thousands, has no labels, and its messages are cut to one short line.
     """
 
     name: str
@@ -79,6 +91,13 @@ class Pod:
     scheduling_gates: tuple[str, ...] = ()
     readiness_gates: str = ""
     default_container: str = ""
+    app_kind: str = ""
+    app: str = ""
+    placed: datetime | None = None
+    turned: datetime | None = None
+    gone_by: datetime | None = None
+    disrupted: str = ""
+    claims: tuple[str, ...] = ()
 
     @property
     def restarts(self) -> int:

@@ -8,24 +8,22 @@ from contextlib import aclosing
 from dataclasses import dataclass
 from datetime import datetime
 from types import MappingProxyType
-from typing import Any, Final, TypeAlias, assert_never
+from typing import TypeAlias, assert_never
 
 from bot.core.errors import SteersmanError
-from bot.core.health.snapshots.pods import PodSnapshot, pod_snapshot
-from bot.core.json_values import text
+from bot.core.pod import STARTING_REASONS, Pod
+from bot.kube.pods import RawPod, decode_pod
 from bot.kube.read_client import ReadClient
 from bot.kube.request import Address
 from bot.kube.watch import Alive, Anew, Broken, Collection, Lost, Pace, Seen, Whole, changes
-
-_ORDINARY: Final = frozenset({"", "ContainerCreating", "PodInitializing"})
 
 
 @dataclass(frozen=True, slots=True)
 class PodChange:
     """What became of one pod: `before` is None for a new one, `now` for one that is gone."""
 
-    before: PodSnapshot | None
-    now: PodSnapshot | None
+    before: Pod | None
+    now: Pod | None
 
     @property
     def is_bad(self) -> bool:
@@ -48,9 +46,9 @@ class AllKnown:
         return False
 
 
-def _waits(pod: PodSnapshot) -> int:
+def _waits(pod: Pod) -> int:
     """Count the containers that wait because of a problem, not for normal startup."""
-    return sum(one.waiting is not None and one.waiting.reason not in _ORDINARY for one in pod.containers)
+    return sum(one.waiting is not None and one.waiting.reason not in STARTING_REASONS for one in pod.containers)
 
 
 PodNews: TypeAlias = PodChange | AllKnown
@@ -66,13 +64,13 @@ class PodWatch:
         self._caller = caller
         self._pace = pace
         self._namespace = namespace
-        self._pods: dict[str, PodSnapshot] = {}
+        self._pods: dict[str, Pod] = {}
         self._synced = False
         self._heard: datetime | None = None
         self._trouble: SteersmanError | None = None
 
     @property
-    def pods(self) -> Mapping[str, PodSnapshot]:
+    def pods(self) -> Mapping[str, Pod]:
         """A view that changes as the cluster does; complete once `synced`."""
         return MappingProxyType(self._pods)
 
@@ -97,7 +95,7 @@ class PodWatch:
         Survives resets, 410, silence, malformed data and outages. Raises Forbidden, NotFound and Invalid as
         `watch.changes` does. One iteration at a time.
         """
-        everything = Collection(Address("v1", "pods", self._namespace), dict[str, Any], streamed=True)
+        everything = Collection(Address("v1", "pods", self._namespace), RawPod, streamed=True)
         missing: set[str] = set()
         async with aclosing(changes(self._caller, everything, self._pace)) as stream:
             async for change in stream:
@@ -109,13 +107,13 @@ class PodWatch:
                 match change:
                     case Anew():
                         missing = set(self._pods)
-                    case Seen(item) if self._caller.reach.covers(text(item, "metadata.namespace")):
-                        pod = pod_snapshot(item)
+                    case Seen(item) if self._caller.reach.covers(item.metadata.namespace):
+                        pod = decode_pod(item, compact=True)
                         missing.discard(pod.uid)
                         if news := self._keep(pod):
                             yield news
                     case Lost(item):
-                        if news := self._drop(text(item, "metadata.uid")):
+                        if news := self._drop(item.metadata.uid):
                             yield news
                     case Whole():
                         for uid in missing:
@@ -129,7 +127,7 @@ class PodWatch:
                     case _:
                         assert_never(change)
 
-    def _keep(self, pod: PodSnapshot) -> PodChange | None:
+    def _keep(self, pod: Pod) -> PodChange | None:
         before = self._pods.get(pod.uid)
         if pod == before:
             return None

@@ -1,7 +1,10 @@
 """Pods and their logs."""
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from datetime import datetime
+from functools import partial
+from sys import intern
+from types import MappingProxyType
 from typing import Final
 
 import msgspec
@@ -9,9 +12,12 @@ import msgspec
 from bot.core.errors import Invalid, NotFound, Refused, SteersmanError
 from bot.core.masking import hidden
 from bot.core.objects.log_lines import newest_lines
+from bot.core.objects.revisions import TEMPLATE_HASH
 from bot.core.pod import ContainerState, LogRequest, Pod, Terminated, Waiting
+from bot.core.rollouts.faults import trim
 from bot.core.text.sanitize import sanitize
 from bot.kube.meta import DEFAULT_CONTAINER, Meta
+from bot.kube.namespaces import everywhere
 from bot.kube.read_client import ReadClient
 from bot.kube.request import Address
 
@@ -19,6 +25,7 @@ from bot.kube.request import Address
 # was cut: fewer lines are asked for then.
 _MOST: Final = 1024 * 1024
 _FEWER: Final = 4
+_NO_LABELS: Final[Mapping[str, str]] = MappingProxyType({})
 
 
 class _Waiting(msgspec.Struct, gc=False):
@@ -69,8 +76,13 @@ class _ImageSource(msgspec.Struct, gc=False):
     reference: str = ""
 
 
-class _Volume(msgspec.Struct, gc=False):
+class _ClaimSource(msgspec.Struct, rename="camel", gc=False):
+    claim_name: str = ""
+
+
+class _Volume(msgspec.Struct, rename="camel", gc=False):
     name: str = ""
+    persistent_volume_claim: _ClaimSource | None = None
     image: _ImageSource | None = None
 
 
@@ -99,7 +111,9 @@ class PodStatus(msgspec.Struct, rename="camel", gc=False):
     init_container_statuses: list[ContainerStatus] | None = None
 
 
-class _Pod(msgspec.Struct, gc=False):
+class RawPod(msgspec.Struct, gc=False):
+    """The fields of a pod's JSON that `decode_pod` reads."""
+
     metadata: Meta
     spec: _Spec = msgspec.field(default_factory=_Spec)
     status: PodStatus = msgspec.field(default_factory=PodStatus)
@@ -115,10 +129,19 @@ class ClusterPods:
         if not namespace:
             raise ValueError("pods are listed in one namespace: without one, it would be all of them")
         query = (("labelSelector", selector),) if selector else ()
-        return tuple(await self._caller.made(Address("v1", "pods", namespace), _Pod, _pod, query=query))
+        return tuple(await self._caller.made(Address("v1", "pods", namespace), RawPod, decode_pod, query=query))
+
+    async def list_compact(self, namespace: str | None) -> tuple[Pod, ...]:
+        async def list_in(namespace: str) -> tuple[Pod, ...]:
+            address = Address("v1", "pods", namespace)
+            return tuple(await self._caller.made(address, RawPod, partial(decode_pod, compact=True)))
+
+        if namespace:
+            return await list_in(namespace)
+        return tuple(await everywhere(self._caller, "pods", list_in, lambda pod: pod.namespace))
 
     async def get(self, namespace: str, name: str) -> Pod:
-        return _pod(await self._caller.read(Address("v1", "pods", namespace).request("get", name), _Pod))
+        return decode_pod(await self._caller.read(Address("v1", "pods", namespace).request("get", name), RawPod))
 
     async def logs(self, namespace: str, request: LogRequest) -> str:
         """The newest lines, at most `limit` characters of them, as plain text.
@@ -162,46 +185,79 @@ def _log_error(error: Invalid, request: LogRequest) -> SteersmanError:
     return error
 
 
-def _pod(item: _Pod) -> Pod:
-    meta, spec, status = item.metadata, item.spec, item.status
+def decode_pod(raw: RawPod, *, compact: bool = False) -> Pod:
+    """Return a pod as a value. A `compact` one takes about a kilobyte; strings that many pods have are shared."""
+    meta, spec, status = raw.metadata, raw.spec, raw.status
+    redact = _shorten_and_redact if compact else hidden
     conditions = {condition.type: condition for condition in status.conditions or []}
-    ready = conditions.get("Ready")
-    images = {volume.name: volume.image.reference for volume in spec.volumes or [] if volume.image}
+    ready, scheduled, disruption = (
+        conditions.get(name) or Condition() for name in ("Ready", "PodScheduled", "DisruptionTarget")
+    )
+    volumes = spec.volumes or []
+    images = {volume.name: volume.image.reference for volume in volumes if volume.image}
+    claims = (volume.persistent_volume_claim for volume in volumes)
+    app_kind, app = _find_app(meta)
     return Pod(
         name=meta.name,
-        namespace=meta.namespace,
+        namespace=intern(meta.namespace),
         uid=meta.uid,
         created=meta.created,
-        phase=status.phase,
-        node=spec.node_name,
-        owner=meta.controller.name if meta.controller else "",
-        labels=meta.labels or {},
+        phase=intern(status.phase),
+        node=intern(spec.node_name),
+        owner=intern(meta.controller.name) if meta.controller else "",
+        labels=_NO_LABELS if compact else meta.labels or {},
         containers=(
-            *_states(spec.containers, status.container_statuses, images, init=False),
-            *_states(spec.init_containers, status.init_container_statuses, images, init=True),
+            *_states(spec.containers, status.container_statuses, images, redact, init=False),
+            *_states(spec.init_containers, status.init_container_statuses, images, redact, init=True),
         ),
-        ready=ready is not None and ready.status == "True",
+        ready=ready.status == "True",
         deleting=meta.deletion_timestamp is not None,
-        unschedulable=_missing(conditions.get("PodScheduled"), "Unschedulable", "SchedulerError"),
-        reason=status.reason,
-        message=hidden(status.message),
+        unschedulable=_missing(scheduled, redact, "Unschedulable", "SchedulerError"),
+        reason=intern(status.reason),
+        message=redact(status.message),
         scheduling_gates=tuple(gate.name for gate in spec.scheduling_gates or []),
-        readiness_gates=_missing(ready, "ReadinessGatesNotReady"),
-        default_container=(meta.annotations or {}).get(DEFAULT_CONTAINER, ""),
+        readiness_gates=_missing(ready, redact, "ReadinessGatesNotReady"),
+        default_container=intern((meta.annotations or {}).get(DEFAULT_CONTAINER, "")),
+        app_kind=intern(app_kind),
+        app=intern(app),
+        placed=scheduled.last_transition_time,
+        turned=ready.last_transition_time,
+        gone_by=meta.deletion_timestamp,
+        disrupted=intern(disruption.reason) if disruption.status == "True" else "",
+        claims=tuple(intern(claim.claim_name) for claim in claims if claim and claim.claim_name),
     )
 
 
-def _missing(condition: Condition | None, *reasons: str) -> str:
+def _shorten_and_redact(message: str) -> str:
+    return hidden(trim(message)) if message else ""
+
+
+def _find_app(meta: Meta) -> tuple[str, str]:
+    """Return the kind and name of the controller, or of the Deployment behind a ReplicaSet named after it.
+
+    A mirror pod of a static pod is controlled by its Node, which says nothing about whose it is.
+    """
+    owner = meta.controller
+    if owner is None or owner.kind == "Node":
+        return "", ""
+    template_hash = (meta.labels or {}).get(TEMPLATE_HASH)
+    if owner.kind == "ReplicaSet" and template_hash and owner.name.endswith(f"-{template_hash}"):
+        return "Deployment", owner.name.removesuffix(f"-{template_hash}")
+    return owner.kind, owner.name
+
+
+def _missing(condition: Condition, redact: Callable[[str], str], *reasons: str) -> str:
     """The words of a condition that is not met for one of these reasons; else ""."""
-    if condition is None or condition.status != "False" or condition.reason not in reasons:
+    if condition.status != "False" or condition.reason not in reasons:
         return ""
-    return hidden(condition.message)
+    return intern(redact(condition.message) or condition.reason)
 
 
 def _states(
     containers: list[_Container] | None,
     statuses: list[ContainerStatus] | None,
     images: Mapping[str, str],
+    redact: Callable[[str], str],
     *,
     init: bool,
 ) -> tuple[ContainerState, ...]:
@@ -213,15 +269,15 @@ def _states(
         waiting, terminated = status.state.waiting, status.state.terminated
         found.append(
             ContainerState(
-                name=container.name,
-                image=container.image,
+                name=intern(container.name),
+                image=intern(container.image),
                 ready=status.ready,
                 restarts=status.restart_count,
-                waiting=Waiting(waiting.reason, hidden(waiting.message.strip())) if waiting else None,
-                terminated=_ended(terminated),
-                last=_ended(status.last_state.terminated),
+                waiting=Waiting(intern(waiting.reason), redact(waiting.message.strip())) if waiting else None,
+                terminated=_ended(terminated, redact),
+                last=_ended(status.last_state.terminated, redact),
                 init=init,
-                image_id=status.image_id,
+                image_id=intern(status.image_id),
                 running=status.state.running.started_at if status.state.running else None,
                 sidecar=init and container.restart_policy == "Always",
                 started=status.started is True,
@@ -231,7 +287,7 @@ def _states(
     return tuple(found)
 
 
-def _ended(state: _Terminated | None) -> Terminated | None:
+def _ended(state: _Terminated | None, redact: Callable[[str], str]) -> Terminated | None:
     if state is None:
         return None
-    return Terminated(state.reason, state.exit_code, hidden(state.message), state.finished_at, state.started_at)
+    return Terminated(intern(state.reason), state.exit_code, redact(state.message), state.finished_at, state.started_at)

@@ -51,6 +51,10 @@ class Closed:
         return self
 
     @property
+    def pods(self) -> "Closed":
+        return self
+
+    @property
     def events(self) -> "Closed":
         return self
 
@@ -60,6 +64,9 @@ class Closed:
         return Access(allowed=True, reason="")
 
     async def list(self, *_: object, **__: object) -> None:
+        raise self.fails
+
+    async def list_compact(self, *_: object) -> None:
         raise self.fails
 
     async def each(self, *_: object) -> None:

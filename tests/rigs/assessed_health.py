@@ -24,7 +24,6 @@ from bot.core.health.snapshots.network import (
     service_snapshot,
 )
 from bot.core.health.snapshots.nodes import node_snapshot
-from bot.core.health.snapshots.pods import pod_snapshot
 from bot.core.health.snapshots.storage import claim_snapshot
 from bot.core.health.snapshots.workloads import workload_snapshot
 from bot.core.parsing.command_parser import CommandParser
@@ -33,6 +32,7 @@ from bot.demo.kinds import stored
 from bot.demo.objects import Json, copied
 from bot.demo.store import Store
 from bot.kube.events import _Event
+from bot.kube.pods import RawPod, decode_pod
 from bot.kube.workloads import workload
 
 Objects: TypeAlias = dict[str, list[Json]]
@@ -80,7 +80,7 @@ def _event(text: bytes):
 
 @lru_cache(maxsize=1024)
 def _pod(text: bytes):
-    return pod_snapshot(msgspec.json.decode(text))
+    return decode_pod(msgspec.json.decode(text, type=RawPod), compact=True)
 
 
 @lru_cache(maxsize=256)

@@ -19,17 +19,16 @@ from bot.core.health.snapshots.network import (
     service_snapshot,
 )
 from bot.core.health.snapshots.nodes import node_snapshot
-from bot.core.health.snapshots.pods import PodSnapshot, pod_snapshot
 from bot.core.health.snapshots.storage import claim_snapshot
 from bot.core.health.snapshots.workloads import workload_snapshot
 from bot.core.json_values import Json
+from bot.core.pod import Pod
 from bot.core.workload import Kind
 
 T = TypeVar("T")
 
 _WITHIN: Final = timedelta(seconds=15)
 _KINDS: Final = {
-    "pods": "v1 Pod",
     "nodes": "v1 Node",
     "namespaces": "v1 Namespace",
     "persistentvolumeclaims": "v1 PersistentVolumeClaim",
@@ -58,15 +57,14 @@ def _right(resource: str) -> Right:
 
 SEEN: Final[tuple[Right, ...]] = (
     *(list_(kind.full_name) for kind in Kind),
+    list_("pods"),
     *(_right(resource) for resource in _KINDS),
     list_("events"),
 )
 """The rights that `read_snapshot` uses."""
 
 
-async def read_snapshot(
-    reader: Reader, namespace: str | None, known: Sequence[PodSnapshot] | None = None
-) -> ClusterSnapshot:
+async def read_snapshot(reader: Reader, namespace: str | None, known: Sequence[Pod] | None = None) -> ClusterSnapshot:
     """Return a cluster, or one namespace of it with the nodes, as far as it may be read.
 
     Its pods are not asked for where they are `known`.
@@ -81,7 +79,7 @@ async def read_snapshot(
         raise TimedOut(f"{reader.cluster} did not answer within {_WITHIN.seconds} s.") from None
 
 
-async def _read(reader: Reader, namespace: str | None, known: Sequence[PodSnapshot] | None) -> ClusterSnapshot:
+async def _read(reader: Reader, namespace: str | None, known: Sequence[Pod] | None) -> ClusterSnapshot:
     failed: list[Unavailable] = []
 
     async def readable(lists: Awaitable[Sequence[T]]) -> Sequence[T] | None:
@@ -108,7 +106,7 @@ async def _read(reader: Reader, namespace: str | None, known: Sequence[PodSnapsh
 
         workloads = start(reader.workloads.list(namespace))
         events = start(reader.events.list(namespace, without=_ORDINARY))
-        listed = each("pods", pod_snapshot) if known is None else None
+        listed = start(reader.pods.list_compact(namespace)) if known is None else None
         jobs = each("jobs", job_snapshot)
         cron_jobs = each("cronjobs", cron_job_snapshot)
         nodes = each("nodes", node_snapshot)

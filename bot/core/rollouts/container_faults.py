@@ -9,10 +9,18 @@ from dataclasses import dataclass
 from datetime import datetime, timedelta
 from typing import Final
 
-from bot.core.json_values import pick
-from bot.core.pod import ContainerState, Event, LogRequest, Pod, Terminated, Waiting
-from bot.core.rollouts.faults import ON_ITS_WAY, Fault, events_of, kind_of, named, trim
-from bot.core.workload import Workload
+from bot.core.json_values import Json, pick
+from bot.core.pod import (
+    CRASH_LOOP_BACK_OFF,
+    STARTING_REASONS,
+    ContainerState,
+    Event,
+    LogRequest,
+    Pod,
+    Terminated,
+    Waiting,
+)
+from bot.core.rollouts.faults import Fault, events_of, kind_of, named, trim
 
 _PULL: Final = frozenset(
     {
@@ -26,7 +34,6 @@ _PULL: Final = frozenset(
     }
 )
 _CONFIG: Final = "CreateContainerConfigError"
-_BACK_OFF: Final = "CrashLoopBackOff"
 _NEVER_STARTED: Final = frozenset({"StartError", "ContainerCannotRun"})
 # The kubelet did not see these runs end: their exit code, 137, is made up.
 _UNSEEN: Final = "ContainerStatusUnknown"
@@ -97,10 +104,11 @@ _RECENT: Final = timedelta(minutes=10)
 _LAST_LINES: Final = 8
 
 
-def container_faults(workload: Workload, pod: Pod, events: tuple[Event, ...], now: datetime) -> Iterator[Fault]:
+def container_faults(manifest: Json, pod: Pod, events: tuple[Event, ...], now: datetime) -> Iterator[Fault]:
     """The faults of a pod's containers, init containers first as they run first.
 
     Of a pod that failed as a whole, because it was evicted for example, the containers tell nothing more.
+    `manifest` is that of the pod's workload, for its memory limits; empty where there is none.
     """
     if pod.phase == "Failed" and pod.reason:
         return
@@ -108,7 +116,7 @@ def container_faults(workload: Workload, pod: Pod, events: tuple[Event, ...], no
         if container.ready:
             continue
         waiting = container.waiting
-        if waiting is not None and waiting.reason not in (*ON_ITS_WAY, _BACK_OFF):
+        if waiting is not None and waiting.reason not in (*STARTING_REASONS, CRASH_LOOP_BACK_OFF):
             if waiting.reason in _PULL:
                 yield _pull(pod, container, waiting, events)
             elif waiting.reason == _CONFIG:
@@ -120,7 +128,7 @@ def container_faults(workload: Workload, pod: Pod, events: tuple[Event, ...], no
                 continue
             if ended.reason in _NEVER_STARTED:
                 yield _start(pod, container, ended.reason, ended.message)
-            elif (crash := _crash(workload, pod, container, ended, events, now)) is not None:
+            elif (crash := _crash(manifest, pod, container, ended, events, now)) is not None:
                 yield crash
 
 
@@ -200,14 +208,14 @@ def _start(pod: Pod, container: ContainerState, reason: str, message: str) -> Fa
 
 
 def _crash(
-    workload: Workload,
+    manifest: Json,
     pod: Pod,
     container: ContainerState,
     ended: Terminated,
     events: tuple[Event, ...],
     now: datetime,
 ) -> Fault | None:
-    backing_off = container.waiting is not None and container.waiting.reason == _BACK_OFF
+    backing_off = container.waiting is not None and container.waiting.reason == CRASH_LOOP_BACK_OFF
     down = backing_off or container.terminated is not None
     if not down and ended.finished is not None and now - ended.finished > _RECENT:
         return None  # it crashed long ago and runs since: something else keeps it from being ready
@@ -222,7 +230,7 @@ def _crash(
         fields: tuple[str, ...] = ()
     elif ended.reason == "OOMKilled":
         where = "initContainers" if container.init else "containers"
-        limit = pick(workload.manifest, f"spec.template.spec.{where}[name={container.name}].resources.limits.memory")
+        limit = pick(manifest, f"spec.template.spec.{where}[name={container.name}].resources.limits.memory")
         of = f" of {limit}" if limit else ""
         title = "out of memory"
         sentence = f"{name} was killed {times} for using more than its memory limit{of} (OOMKilled)."
@@ -241,7 +249,7 @@ def _crash(
         hint = "Its last lines say why. Fix it, or undo."
         fields = ("image", "command", "args", "env", "envFrom", "volumeMounts", "volumes", "resources")
     return Fault(
-        reason=ended.reason if ended.reason == "OOMKilled" or not backing_off else _BACK_OFF,
+        reason=ended.reason if ended.reason == "OOMKilled" or not backing_off else CRASH_LOOP_BACK_OFF,
         title=title,
         sentence=sentence,
         hint=hint,

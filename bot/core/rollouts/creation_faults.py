@@ -8,7 +8,7 @@ from typing import Final
 
 from bot.core.pod import Event
 from bot.core.rollouts.faults import CLOCK_SKEW, Fault, trim
-from bot.core.workload import Revision, Workload
+from bot.core.workload import Workload
 
 _POD_IN_MESSAGE: Final = re.compile(r'pods "([^"]+)"')
 # What controllers and the API server put before the reason. The names in it may hold any word, "quota" for example.
@@ -109,14 +109,15 @@ _REFUSED: Final = _Refusal(
 
 
 def creation_fault(
-    workload: Workload, revision: Revision, made: int, events: Sequence[Event], *, since: datetime
+    workload: Workload, revision_name: str, made: int, events: Sequence[Event], *, since: datetime
 ) -> Fault | None:
     """Pods of this revision that the API server refuses to create. `made` is how many pods exist.
 
+    For any revision of a Deployment, `revision_name` is the start that all their names have: `web-`.
     Deployments tell it in a condition (ReplicaFailure), the other kinds only in events. Each attempt has a new name for
     the pod, which is left out: it is one fault, however often it is tried.
     """
-    message = _failed_creation(workload, revision, events, since) if made < workload.replicas else ""
+    message = _failed_creation(workload, revision_name, events, since) if made < workload.replicas else ""
     if not message:
         return None
     prefix = _PREFIX.match(message)
@@ -144,14 +145,14 @@ def find_refusal(events: Sequence[Event]) -> str:
     return trim(_PREFIX.sub("", newest.message, count=1)).rstrip(".")
 
 
-def _failed_creation(workload: Workload, revision: Revision, events: Sequence[Event], since: datetime) -> str:
+def _failed_creation(workload: Workload, revision_name: str, events: Sequence[Event], since: datetime) -> str:
     condition = workload.status.condition("ReplicaFailure")
     if condition is not None and condition.status == "True":
         named = _POD_IN_MESSAGE.search(condition.message)
         # The condition may still refer to an older ReplicaSet, whose pods nobody needs any more.
-        if named is None or named[1].startswith(revision.name[:_NAME_KEPT]):
+        if named is None or named[1].startswith(revision_name[:_NAME_KEPT]):
             return condition.message
-    makers = {("ReplicaSet", revision.name), (workload.kind.kind, workload.name)}
+    makers = {("ReplicaSet", revision_name), (workload.kind.kind, workload.name)}
     told = [
         event
         for event in events

@@ -63,9 +63,9 @@ def diagnose(
     present = sorted((pod for pod in pods if not pod.deleting), key=lambda pod: pod.name)
     faults: list[Fault] = []
     for pod in present:
-        faults.extend(container_faults(workload, pod, told, now))
+        faults.extend(container_faults(workload.manifest, pod, told, now))
         faults.extend(pod_faults(pod, told, now))
-    if (refused := creation_fault(workload, revision, len(present), told, since=since)) is not None:
+    if (refused := creation_fault(workload, revision.name, len(present), told, since=since)) is not None:
         faults.append(refused)
     worst = next((fault for fault in faults if fault.certain), faults[0] if faults else None)
     if worst is None:
@@ -85,7 +85,7 @@ def find_blocking_pod(
         return None
     told = tuple(events)
     for pod in sorted(old, key=lambda pod: pod.name):
-        faults = (*container_faults(workload, pod, told, now), *pod_faults(pod, told, now))
+        faults = (*container_faults(workload.manifest, pod, told, now), *pod_faults(pod, told, now))
         worst = next((fault for fault in faults if fault.certain and not pod.ready), None)
         if worst is not None:
             delete = f"kubectl delete pod {pod.name} -n {workload.place.namespace}"

@@ -8,8 +8,6 @@ from bot.core.pod import ContainerState, Event, LogRequest, Pod
 
 CLOCK_SKEW: Final = timedelta(seconds=5)
 """How far the clocks of the nodes, of the API server and our own may differ when their times are compared."""
-ON_ITS_WAY: Final = frozenset({"", "ContainerCreating", "PodInitializing", "RestartingAllContainers"})
-"""Why a container waits that is about to start. Any other reason of the kubelet's is a fault."""
 _LONGEST: Final = 300
 
 

@@ -11,14 +11,13 @@ from bot.core.listing import counted
 from bot.core.objects.jobs import CRON_JOBS, JOBS, keeps_run, pods_of
 from bot.core.objects.lookup import PermittedReads
 from bot.core.plan import ObjectRef
-from bot.core.pod import Event, Pod
+from bot.core.pod import STARTING_REASONS, Event, Pod
 from bot.core.reply import Button, Buttons, Note, Part
 from bot.core.rollouts.creation_faults import find_refusal
 from bot.core.rollouts.progress import ObjectState
 from bot.core.rollouts.status import Verdict
 from bot.core.text.durations import span
 
-_STARTING: Final = frozenset({"ContainerCreating", "PodInitializing"})
 _FAILURES: Final = frozenset(
     {"BackoffLimitExceeded", "DeadlineExceeded", "FailedIndexes", "MaxFailedIndexesExceeded", "PodFailurePolicy"}
 )
@@ -103,5 +102,5 @@ def _blocked(pods: Sequence[Pod]) -> str:
         return ""
     if pods[-1].unschedulable:
         return pods[-1].unschedulable.rstrip(".")
-    waits = [one.waiting for one in pods[-1].containers if one.waiting and one.waiting.reason not in _STARTING]
-    return f"{waits[0].reason}: {waits[0].message}".rstrip(": .") if waits and waits[0].reason else ""
+    waits = [one.waiting for one in pods[-1].containers if one.waiting and one.waiting.reason not in STARTING_REASONS]
+    return f"{waits[0].reason}: {waits[0].message}".rstrip(": .") if waits else ""

@@ -19,7 +19,6 @@ _SKIPPED: Final = {
     "max cluster cpu limit reached": "held back by the cluster's limit for cpu",
     "max cluster memory limit reached": "held back by the cluster's limit for memory",
 }
-_BACKOFF: Final = re.compile(r"scaleUp:\s*(status:\s*)?Backoff", re.IGNORECASE)
 _MOST: Final = 5
 
 

@@ -5,8 +5,8 @@ from collections.abc import Iterator
 from datetime import datetime
 from typing import Final
 
-from bot.core.pod import ContainerState, Event, LogRequest, Pod
-from bot.core.rollouts.faults import ON_ITS_WAY, Fault, events_of, named, trim
+from bot.core.pod import STARTING_REASONS, ContainerState, Event, LogRequest, Pod
+from bot.core.rollouts.faults import Fault, events_of, named, trim
 from bot.core.rollouts.node_groups import GROWS, STAYS, newest_word
 
 # An autoscaler may add a node; one that said so takes a few minutes.
@@ -134,7 +134,7 @@ def _unconfirmed(pod: Pod) -> Fault:
 
 def _set_up(pod: Pod, events: tuple[Event, ...], now: datetime) -> Iterator[Fault]:
     # Once a container was made the set-up is over, and its events tell of the past.
-    if not all(one.waiting is not None and one.waiting.reason in ON_ITS_WAY for one in pod.containers):
+    if not all(one.waiting is not None and one.waiting.reason in STARTING_REASONS for one in pod.containers):
         return
     told = events_of(pod, events, *_SET_UP)
     if not told:

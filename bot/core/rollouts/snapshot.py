@@ -86,7 +86,9 @@ class RolloutSnapshot:
 
     def find_broken_revisions(self, now: datetime) -> tuple[Revision, ...]:
         """Return the earlier revisions that have a pod with a fault."""
-        broken = [pod for pod in self.old if not pod.ready and any(container_faults(self.workload, pod, (), now))]
+        broken = [
+            pod for pod in self.old if not pod.ready and any(container_faults(self.workload.manifest, pod, (), now))
+        ]
         return tuple(
             revision for revision in self.revisions if any(_is_of(self.workload, revision, pod) for pod in broken)
         )

@@ -21,10 +21,10 @@ from bot.core.health.alerting.details import change_before, details, stopped_by
 from bot.core.health.alerting.looking import look_at
 from bot.core.health.alerting.writer import AlertWriter
 from bot.core.health.reading import read_snapshot
-from bot.core.health.snapshots.pods import PodSnapshot
 from bot.core.json_values import digest
 from bot.core.ledger import LedgerReader
 from bot.core.message import Outbox
+from bot.core.pod import Pod
 
 _PAUSE: Final = 0.5  # seconds between two looks, at least
 _REST: Final = 2  # minimum pause, as a multiple of the last check's duration
@@ -47,7 +47,7 @@ class FollowedPods(Protocol):
     """
 
     @property
-    def pods(self) -> Mapping[str, PodSnapshot]: ...
+    def pods(self) -> Mapping[str, Pod]: ...
     @property
     def synced(self) -> bool: ...
     @property

@@ -10,8 +10,8 @@ from bot.core.health.assess import assess
 from bot.core.health.digest.trends import joined
 from bot.core.health.problem import Problem, Rule, Severity, Subject
 from bot.core.health.snapshots.cluster import ClusterSnapshot, Facts
-from bot.core.health.snapshots.pods import PodSnapshot
 from bot.core.health.snapshots.workloads import WorkloadSnapshot
+from bot.core.pod import Pod
 from bot.core.samples import Counts, SampledHour, SeenProblem, hour_of
 from bot.core.workload import Kind
 
@@ -70,7 +70,7 @@ def _counted(facts: Facts, before: Mapping[str, int] | None) -> Iterator[tuple[S
         yield subject, counts
 
 
-def _restarted(pods: Iterable[PodSnapshot]) -> Iterator[tuple[str, int, bool]]:
+def _restarted(pods: Iterable[Pod]) -> Iterator[tuple[str, int, bool]]:
     """Yield the containers that have ever restarted: a key, how often, and whether the last was an OOM kill."""
     for pod in pods:
         for container in pod.containers:
@@ -79,7 +79,7 @@ def _restarted(pods: Iterable[PodSnapshot]) -> Iterator[tuple[str, int, bool]]:
                 yield f"{pod.uid}/{container.name}", container.restarts, bool(ended and ended.reason == _OUT_OF_MEMORY)
 
 
-def _counters(pods: Iterable[PodSnapshot]) -> Mapping[str, int]:
+def _counters(pods: Iterable[Pod]) -> Mapping[str, int]:
     return {key: restarts for key, restarts, _ in _restarted(pods)}
 
 
@@ -107,7 +107,7 @@ def _running_well(facts: Facts) -> Iterator[tuple[str, str]]:
             yield workload.uid, next(iter(revisions))
 
 
-def _calm(pod: PodSnapshot, now: datetime) -> bool:
+def _calm(pod: Pod, now: datetime) -> bool:
     return pod.ready and pod.turned is not None and now - pod.turned >= _CALM
 
 

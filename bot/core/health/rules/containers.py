@@ -5,7 +5,7 @@ from typing import Final
 
 import durationpy
 
-from bot.core.pod import ContainerState, Terminated
+from bot.core.pod import CRASH_LOOP_BACK_OFF, ContainerState, Terminated
 
 # The kubelet restarts a container at once, then after 10 s, 20 s, 40 s …, and begins again after ten calm minutes
 # (pkg/kubelet/kuberuntime). So the present wait tells how long it has been crashing; at the longest wait, which comes
@@ -15,7 +15,6 @@ _LONGEST_WAIT: Final = timedelta(minutes=5)
 _RESTARTS_BEFORE: Final = 6
 _CALM: Final = timedelta(minutes=10)
 _RESTARTS: Final = 3
-_BACK_OFF: Final = "CrashLoopBackOff"
 _REMEMBERED: Final = timedelta(minutes=60)
 _SLACK: Final = timedelta(seconds=30)
 
@@ -50,7 +49,7 @@ def out_of_memory(container: ContainerState, now: datetime) -> Terminated | None
 def _wait(container: ContainerState) -> timedelta:
     """Return the wait that the kubelet names: `back-off 2m40s restarting failed container=…`."""
     waiting = container.waiting
-    words = waiting.message.split() if waiting is not None and waiting.reason == _BACK_OFF else []
+    words = waiting.message.split() if waiting is not None and waiting.reason == CRASH_LOOP_BACK_OFF else []
     try:
         return durationpy.from_str(words[words.index("back-off") + 1])
     except (ValueError, IndexError):

@@ -7,8 +7,8 @@ from typing import Final
 
 from bot.core.health.problem import Problem, Rule, Severity, Subject
 from bot.core.health.snapshots.cluster import Facts
-from bot.core.health.snapshots.pods import PodSnapshot
 from bot.core.listing import counted
+from bot.core.pod import Pod
 from bot.core.text.durations import span
 
 _HOLD: Final = timedelta(minutes=5)
@@ -20,7 +20,7 @@ _MANY: Final = 5
 
 def undeleted_pods(facts: Facts) -> Iterator[Problem]:
     """Yield the pods that still exist after their deletion deadline."""
-    late: defaultdict[Subject, list[PodSnapshot]] = defaultdict(list)
+    late: defaultdict[Subject, list[Pod]] = defaultdict(list)
     for pod in facts.pods:
         if pod.gone_by is not None and pod.gone_by < facts.now:
             late[facts.owner(pod)].append(pod)
@@ -44,7 +44,7 @@ def undeleted_pods(facts: Facts) -> Iterator[Problem]:
 
 def evicted_pods(facts: Facts) -> Iterator[Problem]:
     """Yield the nodes that have evicted pods in the last half hour. The pods themselves stay until they are removed."""
-    evicted: defaultdict[str, list[PodSnapshot]] = defaultdict(list)
+    evicted: defaultdict[str, list[Pod]] = defaultdict(list)
     for pod in facts.pods:
         if pod.reason == "Evicted" and pod.node and facts.now - (pod.turned or pod.created) < _REMEMBERED:
             evicted[pod.node].append(pod)

@@ -10,13 +10,10 @@ from bot.core.health.problem import Rule, Subject
 from bot.core.health.rules import owners
 from bot.core.health.rules.containers import crashing_since, out_of_memory
 from bot.core.health.snapshots.cluster import Facts
-from bot.core.health.snapshots.pods import PodSnapshot
-from bot.core.plan import Place
-from bot.core.pod import ContainerState
+from bot.core.pod import CRASH_LOOP_BACK_OFF, ContainerState, Pod
 from bot.core.rollouts.container_faults import container_faults
 from bot.core.rollouts.faults import Fault
 from bot.core.rollouts.pod_faults import pod_faults
-from bot.core.workload import Kind, Status, Strategy, Workload
 
 _HOLD: Final = {
     Rule.IMAGE_PULL: timedelta(minutes=2),
@@ -32,7 +29,6 @@ _HOLD_WHILE_HALF_DOWN: Final = timedelta(minutes=5)
 _YOUNG: Final = timedelta(minutes=2)  # a new pod may fail briefly while it gets its image, volumes and network
 _MANY_RESTARTS: Final = 10  # this many restarts count as a crash loop without waiting
 
-_BACK_OFF: Final = "CrashLoopBackOff"
 _PULLED: Final = frozenset({"ErrImagePull", "ImagePullBackOff"})
 _OWN_FAULT: Final = ("not found", "manifest unknown", "no match")  # the registry answers well: the image is wrong
 _KINDS: Final = {"secret": "Secret", "configmap": "ConfigMap"}  # pragma: allowlist secret
@@ -44,7 +40,7 @@ class Trouble:
     """One thing that is wrong with one pod. `since`, `values` and `shared` are those of the problem."""
 
     rule: Rule
-    pod: PodSnapshot
+    pod: Pod
     title: str
     sentence: str
     since: datetime
@@ -58,7 +54,7 @@ class Trouble:
         return max(self.since + self.hold, self.pod.created + _YOUNG)
 
 
-def troubles(facts: Facts, pod: PodSnapshot) -> Iterator[Trouble]:
+def troubles(facts: Facts, pod: Pod) -> Iterator[Trouble]:
     """Yield a pod's container problems or, if there are none, its pod-level problems."""
     found = [trouble for one in pod.containers if (trouble := _of_container(facts, pod, one)) is not None]
     yield from found
@@ -66,7 +62,7 @@ def troubles(facts: Facts, pod: PodSnapshot) -> Iterator[Trouble]:
         yield trouble
 
 
-def _of_container(facts: Facts, pod: PodSnapshot, container: ContainerState) -> Trouble | None:
+def _of_container(facts: Facts, pod: Pod, container: ContainerState) -> Trouble | None:
     """Return the trouble of a container that waits in vain, crashes again and again, or was killed for its memory."""
     if container.waiting is None and not container.restarts:
         return None
@@ -75,7 +71,7 @@ def _of_container(facts: Facts, pod: PodSnapshot, container: ContainerState) -> 
         return None
     crashing = crashing_since(container, facts.now)
     since: datetime | None
-    if container.waiting is not None and container.waiting.reason == fault.reason != _BACK_OFF:
+    if container.waiting is not None and container.waiting.reason == fault.reason != CRASH_LOOP_BACK_OFF:
         # Secrets are needed to pull an image and for nothing else.
         rule = Rule.IMAGE_PULL if "imagePullSecrets" in fault.fields else Rule.CANNOT_START
         since = container.last.finished if container.last else pod.placed
@@ -98,7 +94,7 @@ def _of_container(facts: Facts, pod: PodSnapshot, container: ContainerState) -> 
     )
 
 
-def _around(facts: Facts, pod: PodSnapshot) -> Trouble | None:
+def _around(facts: Facts, pod: Pod) -> Trouble | None:
     """Return what keeps a pod from its node, from its start, or from being ready."""
     owner = facts.owner(pod)
     events = facts.events_of("Pod", pod.namespace, pod.name)
@@ -127,39 +123,17 @@ def _around(facts: Facts, pod: PodSnapshot) -> Trouble | None:
     )
 
 
-def _fault(facts: Facts, pod: PodSnapshot, container: ContainerState) -> Fault | None:
+def _fault(facts: Facts, pod: Pod, container: ContainerState) -> Fault | None:
     """Describe a container's last termination, even if it is ready again between crashes."""
     item = facts.workload(facts.owner(pod))
-    workload = item.workload if item else _without_workload(facts, pod)
+    manifest = item.workload.manifest if item else {}
     alone = replace(pod, containers=(replace(container, ready=False),))
     events = tuple(facts.events_of("Pod", pod.namespace, pod.name))
     ended = container.terminated or container.last
-    return next(container_faults(workload, alone, events, (ended and ended.finished) or facts.now), None)
+    return next(container_faults(manifest, alone, events, (ended and ended.finished) or facts.now), None)
 
 
-def _without_workload(facts: Facts, pod: PodSnapshot) -> Workload:
-    """Return a placeholder workload, with unknown limits, for a pod that has none."""
-    return Workload(
-        kind=Kind.DEPLOYMENT,
-        ref=Kind.DEPLOYMENT.ref(Place(facts.cluster, pod.namespace), pod.name),
-        uid="",
-        generation=0,
-        created=pod.created,
-        labels={},
-        annotations={},
-        selector="",
-        replicas=1,
-        containers=(),
-        strategy=Strategy(),
-        status=Status(),
-        paused=False,
-        owner=None,
-        edits=(),
-        manifest={},
-    )
-
-
-def _shared(facts: Facts, pod: PodSnapshot, container: ContainerState, fault: Fault) -> Subject | None:
+def _shared(facts: Facts, pod: Pod, container: ContainerState, fault: Fault) -> Subject | None:
     """Return what other workloads may fail on too: a registry that gives no answer, a missing Secret or ConfigMap."""
     if container.waiting is None:
         return None

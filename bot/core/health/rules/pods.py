@@ -2,22 +2,11 @@
 
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
-from typing import Final
 
 from bot.core.health.problem import Problem, Rule, Subject
 from bot.core.health.rules import owners
 from bot.core.health.rules.pod_troubles import Trouble, troubles
 from bot.core.health.snapshots.cluster import Facts
-
-RULES: Final = (
-    Rule.IMAGE_PULL,
-    Rule.CANNOT_START,
-    Rule.OUT_OF_MEMORY,
-    Rule.CRASH_LOOP,
-    Rule.UNSCHEDULABLE,
-    Rule.STUCK_STARTING,
-    Rule.NOT_READY,
-)
 
 
 def pod_problems(facts: Facts) -> Iterator[Problem]:

@@ -7,8 +7,8 @@ from typing import Final
 
 from bot.core.health.problem import Problem, Rule, Severity, Subject
 from bot.core.health.snapshots.cluster import Facts
-from bot.core.health.snapshots.pods import PodSnapshot
 from bot.core.health.snapshots.storage import ClaimSnapshot
+from bot.core.pod import Pod
 
 _HOLD: Final = timedelta(minutes=5)
 _HOLD_FILE_SYSTEM: Final = timedelta(minutes=15)
@@ -70,16 +70,16 @@ def unfinished_resizes(facts: Facts) -> Iterator[Problem]:
         )
 
 
-def _users(facts: Facts) -> defaultdict[tuple[str, str], list[PodSnapshot]]:
+def _users(facts: Facts) -> defaultdict[tuple[str, str], list[Pod]]:
     """Return the pods that mount each claim."""
-    found: defaultdict[tuple[str, str], list[PodSnapshot]] = defaultdict(list)
+    found: defaultdict[tuple[str, str], list[Pod]] = defaultdict(list)
     for pod in facts.pods:
         for claim in pod.claims:
             found[pod.namespace, claim].append(pod)
     return found
 
 
-def _subject(facts: Facts, claim: ClaimSnapshot, pods: Sequence[PodSnapshot]) -> Subject:
+def _subject(facts: Facts, claim: ClaimSnapshot, pods: Sequence[Pod]) -> Subject:
     """Return the workload whose pods mount a claim, else the claim."""
     if pods:
         return facts.owner(pods[0])

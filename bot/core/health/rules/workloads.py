@@ -9,12 +9,11 @@ from bot.core.health.rules import owners
 from bot.core.health.rules.namespaces import exceeded_quota
 from bot.core.health.snapshots.cluster import Facts
 from bot.core.health.snapshots.objects import condition
-from bot.core.health.snapshots.pods import PodSnapshot
 from bot.core.health.snapshots.workloads import WorkloadSnapshot
 from bot.core.listing import counted
+from bot.core.pod import Pod
 from bot.core.rollouts.app_state import Health, health
 from bot.core.rollouts.creation_faults import creation_fault
-from bot.core.workload import Revision
 
 _HOLD: Final = timedelta(minutes=10)
 _HOLD_IN_ORDER: Final = timedelta(minutes=15)  # StatefulSets and DaemonSets replace their pods one after the other
@@ -78,7 +77,7 @@ def refused_pods(facts: Facts) -> Iterator[Problem]:
         workload, subject = item.workload, facts.of_workload(item)
         made = sum(not (pod.deleting or pod.phase == "Failed") for pod in facts.pods_of(subject))
         events = facts.events_of(workload.kind.kind, workload.place.namespace, workload.name)
-        fault = creation_fault(workload, _any_revision(item), made, events, since=workload.created)
+        fault = creation_fault(workload, f"{workload.name}-", made, events, since=workload.created)
         if fault is None:
             continue
         told = condition(workload.status.conditions, "ReplicaFailure")
@@ -112,7 +111,7 @@ def _missing_since(facts: Facts, item: WorkloadSnapshot) -> datetime:
     return min(times, default=owners.moved(facts, item))
 
 
-def _unready(facts: Facts, item: WorkloadSnapshot) -> Iterator[PodSnapshot]:
+def _unready(facts: Facts, item: WorkloadSnapshot) -> Iterator[Pod]:
     for pod in facts.pods_of(facts.of_workload(item)):
         if not (pod.ready or pod.deleting or pod.phase in ("Succeeded", "Failed")):
             yield pod
@@ -121,18 +120,3 @@ def _unready(facts: Facts, item: WorkloadSnapshot) -> Iterator[PodSnapshot]:
 def _under(facts: Facts, item: WorkloadSnapshot) -> frozenset[str]:
     """Return the nodes of the pods that are not ready."""
     return frozenset(pod.node for pod in _unready(facts, item))
-
-
-def _any_revision(item: WorkloadSnapshot) -> Revision:
-    """Return a placeholder for all revisions of a Deployment, whose names start with the Deployment's."""
-    workload = item.workload
-    return Revision(
-        number=0,
-        name=f"{workload.name}-",
-        uid="",
-        created=workload.created,
-        containers=(),
-        change_cause="",
-        annotations={},
-        payload={},
-    )

@@ -13,11 +13,10 @@ from bot.core.health.snapshots.namespaces import BudgetSnapshot, NamespaceSnapsh
 from bot.core.health.snapshots.network import CertificateSnapshot, EndpointsSnapshot, IngressSnapshot, ServiceSnapshot
 from bot.core.health.snapshots.nodes import NodeSnapshot
 from bot.core.health.snapshots.objects import ObjectSnapshot
-from bot.core.health.snapshots.pods import PodSnapshot
 from bot.core.health.snapshots.storage import ClaimSnapshot
 from bot.core.health.snapshots.workloads import WorkloadSnapshot
 from bot.core.plan import Place
-from bot.core.pod import Event
+from bot.core.pod import Event, Pod
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -28,7 +27,7 @@ class ClusterSnapshot:
     """
 
     cluster: str
-    pods: Sequence[PodSnapshot] | None = None
+    pods: Sequence[Pod] | None = None
     workloads: Sequence[WorkloadSnapshot] | None = None
     jobs: Sequence[JobSnapshot] | None = None
     cron_jobs: Sequence[CronJobSnapshot] | None = None
@@ -68,7 +67,7 @@ class Facts:
         self._places: dict[str, Place] = {}
         self._jobs = {(job.namespace, job.name): job for job in self.jobs}
         self._workloads = {self.of_workload(item): item for item in self.workloads}
-        self._pods: defaultdict[Subject, list[PodSnapshot]] = defaultdict(list)
+        self._pods: defaultdict[Subject, list[Pod]] = defaultdict(list)
         for pod in self.pods:
             self._pods[self.owner(pod)].append(pod)
         named: Iterable[ObjectSnapshot] = chain(
@@ -99,7 +98,7 @@ class Facts:
         """Return a workload as a subject."""
         return self.subject(item.workload.kind.kind, item.workload.place.namespace, item.workload.name)
 
-    def owner(self, pod: PodSnapshot) -> Subject:
+    def owner(self, pod: Pod) -> Subject:
         """Return the workload that a pod belongs to, the CronJob of its Job, or the pod itself."""
         if pod.app_kind == "Job":
             job = self._jobs.get((pod.namespace, pod.app))
@@ -113,7 +112,7 @@ class Facts:
         """Return the workload that a subject is, None for other kinds."""
         return self._workloads.get(subject)
 
-    def pods_of(self, subject: Subject) -> Sequence[PodSnapshot]:
+    def pods_of(self, subject: Subject) -> Sequence[Pod]:
         """Return the pods that belong to a subject."""
         return self._pods.get(subject, ())
 
