@@ -119,7 +119,7 @@ async def _describe_effects(ctx: Context, ref: ObjectRef, manifest: Json, reads:
     """Return what the deletion does to what runs, by the kind of the object."""
     if ctx.target:
         [workload] = ctx.target.workloads
-        return Note(f"All its pods stop: {workload.replicas} now.", Tone.WARN), *change_warnings.owned(workload)
+        return (Note(f"All its pods stop: {workload.replicas} now.", Tone.WARN),)
     match ref.kind:
         case "Pod":
             scratch = any("emptyDir" in volume for volume in items(manifest, "spec.volumes"))

@@ -177,7 +177,6 @@ def _step(aim: DeployTarget, image: Image, reason: str) -> ClusterWrite:
 
 
 def _notes(ctx: Context, aim: DeployTarget, image: Image) -> Iterable[Note]:
-    yield from change_warnings.owned(aim.workload)
     yield from change_warnings.held(aim.workload, ctx.prefix)
     yield from change_warnings.warn_of_no_history(aim.workload)
     yield from change_warnings.deployed(aim.container.image, image)

@@ -143,7 +143,7 @@ async def pause(ctx: Context, args: PauseArgs) -> Plan:
         summary=f"Pause {args.app}",
         steps=tuple(patch_workload(workload, {"spec": {"paused": True}}, "spec.paused") for workload in accepted),
         risk=Risk.CHANGE,
-        notes=(*notes, *(note for workload in accepted for note in change_warnings.owned(workload))),
+        notes=notes,
         done=f"{args.app} is paused: changes of its pods wait until it is resumed",
         undo=f"rollout resume {args.app} {ctx.at()}",
     )
@@ -172,7 +172,7 @@ async def resume(ctx: Context, args: ResumeArgs) -> Plan:
         ),
         risk=Risk.CHANGE,
         follow=tuple(Followed(workload.ref) for workload in accepted),
-        notes=(*notes, *(note for workload in accepted for note in change_warnings.owned(workload))),
+        notes=notes,
         done=describe_success(f"{args.app} is resumed and rolled out", f"{args.app} is resumed", accepted),
         undo=_unresume(ctx, args, accepted),
     )

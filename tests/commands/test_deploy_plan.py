@@ -7,7 +7,7 @@ from bot.core.errors import Ambiguous, NotFound, Unavailable, UsageError
 from bot.core.ledger import Fate, RevisionFate
 from bot.core.plan import ClusterWrite, Followed, PatchType, Place, Plan, Risk, Verb, same
 from bot.core.reply import Note, Table, Tone
-from bot.core.workload import Kind, Owner, Reverts, Strategy, Workload
+from bot.core.workload import Kind, Strategy, Workload
 
 AT = "--cluster dev -n shop"
 
@@ -217,22 +217,6 @@ async def test_the_reason_becomes_the_change_cause_and_is_not_written_without_on
         (workload(images={"myapp": "myapp:v14"}), "deploy myapp v2", "v2 is older than v14, which runs now"),
         (workload(), "deploy myapp nginx:1", "The image changes from `myapp` to `nginx`"),
         (workload(), "deploy myapp latest", "`myapp:latest` uses a tag that can be moved"),
-        (
-            workload(owner=Owner("Argo CD", "s", Reverts.SYNC)),
-            "deploy myapp v2",
-            "Argo CD (`s`) owns deploy/myapp",
-        ),
-        (workload(owner=Owner("Helm", "shop", Reverts.UPGRADE)), "deploy myapp v2", "next upgrade may revert this"),
-        (
-            workload(owner=Owner("Flux", "shop", Reverts.DRIFT)),
-            "deploy myapp v2",
-            "Flux (`shop`) owns deploy/myapp: its next upgrade or its drift detection may revert this.",
-        ),
-        (
-            workload(owner=Owner("Kafka", "main", Reverts.OPERATOR)),
-            "deploy myapp v2",
-            "Kafka (`main`) owns deploy/myapp: its operator may revert this. Change the Kafka to keep it.",
-        ),
     ],
 )
 async def test_what_one_should_know_before_is_noted_and_forbids_nothing(myapp: Workload, line: str, says: str) -> None:

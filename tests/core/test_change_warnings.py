@@ -5,7 +5,9 @@ import json
 import pytest
 from rigs.planning import revision, workload
 
-from bot.core.rollouts.change_warnings import undone
+from bot.core.reply import Tone
+from bot.core.rollouts.change_warnings import undone, warn_of_owner
+from bot.core.workload import Owner, Reverts
 
 
 @pytest.mark.parametrize(
@@ -21,3 +23,19 @@ def test_an_apply_is_warned_of_only_where_it_may_bring_back_what_is_undone(appli
     notes = undone(now, revision(now, 1, "myapp:v1"), "/k8s")
 
     assert any("the next apply may revert this" in note.text for note in notes) is warns
+
+
+@pytest.mark.parametrize(
+    ("owner", "text"),
+    [
+        (Owner("Argo CD", "s", Reverts.SYNC), "Argo CD (`s`) owns deploy/myapp"),
+        (Owner("Helm", "shop", Reverts.UPGRADE), "next upgrade may revert this"),
+        (Owner("Flux", "shop", Reverts.DRIFT), "its next upgrade or its drift detection may revert this."),
+        (Owner("Kafka", "main", Reverts.OPERATOR), "its operator may revert this. Change the Kafka to keep it."),
+    ],
+)
+def test_owner_warning_says_how_the_change_may_be_reverted(owner: Owner, text: str) -> None:
+    note = warn_of_owner(owner, "deploy/myapp")
+
+    assert text in note.text
+    assert note.tone is Tone.WARN

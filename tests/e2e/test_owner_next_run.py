@@ -178,3 +178,10 @@ async def test_owner_keeps_what_a_change_adds_and_the_reply_names_it(whole) -> N
     answer = await whole.bot.says("config set web NEW=1 --dry-run")
 
     assert "An upgrade does not remove what this adds: key NEW." in answer.text
+
+
+async def test_owner_is_named_once_for_pause_resume_and_delete(whole) -> None:
+    for line in ("rollout pause web", "rollout resume web", "delete deploy/web"):
+        answer = await whole.bot.says(line)
+
+        assert answer.text.count("Helm (`web`) owns deploy/web") == 1, answer.text

@@ -20,7 +20,10 @@ LAST_APPLIED = 'metadata.annotations."kubectl.kubernetes.io/last-applied-configu
 
 
 def owned(workload: Workload) -> tuple[Note, ...]:
-    """Name the tool or operator that manages the workload, and say what may happen to this change."""
+    """Name the tool or operator that manages the workload, and say what may happen to this change.
+
+    The preview adds this note for a write to the workload itself, but not for one to its scale or its autoscaler.
+    """
     return (warn_of_owner(workload.owner, workload.label),) if workload.owner else ()
 
 
