@@ -4,8 +4,9 @@ A decision is one of `Allow`, `Confirm` (by the requester), `Ask` (others must a
 """
 
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field, fields, is_dataclass, replace
 from datetime import timedelta
+from enum import Enum
 from functools import cached_property
 from types import MappingProxyType
 from typing import Final, TypeAlias, assert_never
@@ -130,8 +131,8 @@ class Policy:
 
     @cached_property
     def version(self) -> str:
-        """The policy's name and a short hash of its rules, as recorded in the audit."""
-        return f"{self.name}@{digest(str(self))[:12]}"
+        """The policy's name and a short hash of its rules, as recorded in the audit. No decision depends on it."""
+        return f"{self.name}@{digest(_list_content(self))[:12]}"
 
     def decide(
         self,
@@ -347,3 +348,17 @@ def some(names: Sequence[str]) -> str:
 
 def _or(words: Sequence[str]) -> str:
     return words[0] if len(words) == 1 else f"{', '.join(words[:-1])} or {words[-1]}"
+
+
+def _list_content(value: object) -> object:
+    """Return rules as nested lists of plain values, so that renaming a class or field keeps the policy's version.
+
+    Fields without `compare` (line numbers) or without `repr` (what affects no decision) are left out.
+    """
+    if is_dataclass(value):
+        return [_list_content(getattr(value, field.name)) for field in fields(value) if field.compare and field.repr]
+    if isinstance(value, tuple):
+        return [_list_content(member) for member in value]
+    if isinstance(value, timedelta):
+        return value.total_seconds()
+    return value.value if isinstance(value, Enum) else value
