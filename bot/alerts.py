@@ -7,12 +7,11 @@ from typing import Final
 
 import structlog
 
-import commands
 from bot.app import report_bug
 from bot.core.alerts.timing import Timing
 from bot.core.clock import Clock
 from bot.core.cluster import Reach
-from bot.core.command import Registry
+from bot.core.command import CommandRegistry
 from bot.core.errors import SteersmanError, StoreUnavailable
 from bot.core.health.alerting.access import ChannelCheck, RouteAccess
 from bot.core.health.alerting.declared import declare
@@ -32,6 +31,7 @@ _DECLARED_EVERY: Final = timedelta(minutes=1)
 
 async def watch_for_alerts(
     store: Store,
+    registry: CommandRegistry,
     clusters: KubeClusters,
     directory: Directory,
     policy: Callable[[], Policy],
@@ -49,7 +49,7 @@ async def watch_for_alerts(
     `said` is called when messages wait there, and `notice` when something fails; `observer` is the identity that reads
     the clusters.
     """
-    access = RouteAccess(policy, directory, clusters, Registry.of(commands), objection, observer)
+    access = RouteAccess(policy, directory, clusters, registry, objection, observer)
     writer = AlertWriter(store.ledger, lambda group: policy().mention(group, "please look at this."))
 
     def failed(what: str, error: Exception) -> None:

@@ -11,6 +11,7 @@ import uuid
 from collections.abc import AsyncIterator, Awaitable, Callable, Mapping
 from contextlib import AsyncExitStack, asynccontextmanager, suppress
 from datetime import UTC, datetime, timedelta
+from functools import cache
 from importlib import metadata
 from pathlib import Path
 from typing import Final
@@ -159,13 +160,19 @@ async def beside(run: Callable[[], Awaitable[None]]) -> AsyncIterator[None]:
             await task
 
 
-def read_policy(path: Path) -> Policy:
+@cache
+def load_registry() -> CommandRegistry:
+    """Import the command files, once in a process. Each entry point calls this and passes the registry down."""
+    return CommandRegistry.of(commands)
+
+
+def read_policy(path: Path, registry: CommandRegistry) -> Policy:
     """The policy of a file. Raises BadPolicy with every problem and its line."""
     try:
         raw = path.read_bytes()
     except OSError as error:
         raise BadPolicy([Problem(0, f"{path} cannot be read: {error.strerror}")]) from error
-    return load(raw, CommandRegistry.of(commands))
+    return load(raw, registry)
 
 
 def new_id() -> str:

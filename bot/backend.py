@@ -13,7 +13,6 @@ from typing import Final
 
 import structlog
 
-import commands
 from bot.alerts import watch_for_alerts
 from bot.app import SystemClock, beside, clusters_on, new_uid, pipeline_with, report_bug
 from bot.core.audit.checkpoints import Checkpointer
@@ -114,6 +113,7 @@ class Service:
 @asynccontextmanager
 async def serving(
     settings: Settings,
+    registry: CommandRegistry,
     sources: Mapping[str, Source],
     policy_file: Path,
     poster: Callable[[Store], Poster],
@@ -139,7 +139,7 @@ async def serving(
 
         source = await PolicySource.opened(
             policy_file,
-            CommandRegistry.of(commands),
+            registry,
             clock,
             changed=adopt,
             refused=lambda error: log.warning("policy refused, the old one stays in force", problems=error.message),
@@ -153,9 +153,7 @@ async def serving(
         clusters = await stack.enter_async_context(clusters_on(settings, sources, directory.policy))
         monitor.begin(clusters)
         pipeline = await stack.enter_async_context(
-            pipeline_with(
-                settings, CommandRegistry.of(commands), clusters, lambda: directory.policy, known, store.services
-            )
+            pipeline_with(settings, registry, clusters, lambda: directory.policy, known, store.services)
         )
 
         def unposted(error: SteersmanError) -> None:
@@ -182,6 +180,7 @@ async def serving(
         await stack.enter_async_context(beside(source.watch))
         digests = Digests(
             store,
+            registry,
             clusters,
             known,
             lambda: directory.policy,
@@ -197,7 +196,7 @@ async def serving(
         ]
         await stack.enter_async_context(repeating(jobs, report_bug))
         await stack.enter_async_context(beside(partial(digests.sample, lease)))
-        watch = partial(watch_for_alerts, store, clusters, known, lambda: directory.policy, clock)
+        watch = partial(watch_for_alerts, store, registry, clusters, known, lambda: directory.policy, clock)
         watch = partial(watch, lease=lease, said=sender.call, objection=objection, notice=monitor.notice)
         await stack.enter_async_context(beside(watch))
         yield Service(

@@ -7,11 +7,10 @@ from datetime import timedelta
 
 import structlog
 
-import commands
 from bot.app import report_bug
 from bot.core.clock import Clock
 from bot.core.cluster import Clusters
-from bot.core.command import Registry
+from bot.core.command import CommandRegistry
 from bot.core.errors import SteersmanError, StoreUnavailable
 from bot.core.health.digest.declared import declare
 from bot.core.health.digest.posting import ChannelCheck as ChannelCheck
@@ -39,6 +38,7 @@ class Digests:
     def __init__(
         self,
         store: Store,
+        registry: CommandRegistry,
         clusters: Clusters,
         directory: Directory,
         policy: Callable[[], Policy],
@@ -60,7 +60,7 @@ class Digests:
             ledger=store.ledger,
             holds=store.holds,
             alerts=store.alerts,
-            registry=Registry.of(commands),
+            registry=registry,
             clock=clock,
             objection=objection,
             observer=observer,

@@ -13,13 +13,13 @@ from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING, Final, TextIO
 from urllib.parse import quote
 
-import commands
 from bot.app import (
     SystemClock,
     beside,
     clusters_on,
     context_place,
     kubeconfig_path,
+    load_registry,
     log_to_stderr,
     new_id,
     new_uid,
@@ -34,7 +34,6 @@ from bot.console.tour import END, TOUR
 from bot.core.alerts.timing import Timing
 from bot.core.args import name_cluster
 from bot.core.cluster import Reach
-from bot.core.command import CommandRegistry
 from bot.core.errors import StoreUnavailable
 from bot.core.health.checks.history import take_scores
 from bot.core.people import Actor, Identity, KubeconfigUser
@@ -111,7 +110,7 @@ async def demo_bot(settings: Settings, tempo: Tempo, directory: PolicyDirectory 
     """The whole bot on the embedded clusters, by the demo's policy or that of another directory."""
     from bot.demo.clusters import DemoClusters
 
-    clock = SystemClock()
+    clock, registry = SystemClock(), load_registry()
     async with DemoClusters(tempo=tempo, clock=clock.now, new_uid=new_uid) as world:
         with TemporaryDirectory(prefix="steersman-") as folder:
             kubeconfig = Path(folder) / "kubeconfig"
@@ -121,11 +120,9 @@ async def demo_bot(settings: Settings, tempo: Tempo, directory: PolicyDirectory 
             async with (
                 local_store(Path(folder) / "demo.db") as store,
                 clusters_on(settings, sources, people.policy, at_once=_DEMO_REQUESTS) as clusters,
-                pipeline_with(
-                    settings, CommandRegistry.of(commands), clusters, lambda: people.policy, people, store.services
-                ) as pipeline,
+                pipeline_with(settings, registry, clusters, lambda: people.policy, people, store.services) as pipeline,
             ):
-                digests = ChatDigests(store, clusters, people, lambda: people.policy, timing=_HASTY)
+                digests = ChatDigests(store, registry, clusters, people, lambda: people.policy, timing=_HASTY)
                 yield Demo(pipeline, world, digests, store)
 
 
@@ -188,15 +185,13 @@ async def _console(
         channels=(ChannelRule("console", place),),
     )
     sources: dict[str, Source] = {cluster: Kubeconfig(path, context)}
-    people = OwnDirectory(policy)
+    people, registry = OwnDirectory(policy), load_registry()
     async with (
         local_store(state / f"{quote(context, safe='')}.db") as store,
         clusters_on(settings, sources, None) as clusters,
-        pipeline_with(
-            settings, CommandRegistry.of(commands), clusters, lambda: policy, people, store.services
-        ) as pipeline,
+        pipeline_with(settings, registry, clusters, lambda: policy, people, store.services) as pipeline,
         keeping(pipeline, session := chat_session(pipeline, Speaking((me,), "console", settings.command), script)),
-        ChatDigests(store, clusters, people, lambda: policy, KubeconfigUser()).posted_to(session.board),
+        ChatDigests(store, registry, clusters, people, lambda: policy, KubeconfigUser()).posted_to(session.board),
     ):
         if script is not None:
             await run_script(session, script_lines(script), confirms=not assume_yes)

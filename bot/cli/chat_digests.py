@@ -11,6 +11,7 @@ from bot.alerts import watch_for_alerts
 from bot.app import SystemClock, beside, report_bug
 from bot.core.alerts.timing import Timing
 from bot.core.clock import sleep_or_wake
+from bot.core.command import CommandRegistry
 from bot.core.errors import StoreUnavailable
 from bot.core.people import Directory, Identity
 from bot.core.policy.engine import Policy
@@ -32,6 +33,7 @@ class ChatDigests:
     """The digests of a chat. `observer` is the identity that reads the clusters for them."""
 
     store: Store
+    registry: CommandRegistry
     clusters: KubeClusters
     people: Directory
     policy: Callable[[], Policy]
@@ -42,7 +44,7 @@ class ChatDigests:
     async def posted_to(self, board: Conversation) -> AsyncIterator[None]:
         """Post to the chat what is due and what breaks, while the block runs."""
         clock, news = SystemClock(), asyncio.Event()
-        common = (self.store, self.clusters, self.people, self.policy, clock)
+        common = (self.store, self.registry, self.clusters, self.people, self.policy, clock)
         digests = Digests(*common, said=news.set, objection=no_objection, observer=self.observer)
         watch = watch_for_alerts(
             *common, lease=LEASE, said=news.set, objection=no_objection, observer=self.observer, timing=self.timing

@@ -8,13 +8,12 @@ from typing import TextIO
 
 import structlog
 
-import commands
-from bot.app import SystemClock, beside, log_to_stderr
+from bot.app import SystemClock, beside, load_registry, log_to_stderr
 from bot.cli.chat import chat_session, demo_pipeline, script_lines
 from bot.console.chat import Chat
 from bot.console.script import run_script
 from bot.console.session import Speaking
-from bot.core.command import Registry
+from bot.core.command import CommandRegistry
 from bot.core.errors import NotFound, SteersmanError
 from bot.core.policy.directory import PolicyDirectory
 from bot.core.policy.engine import Policy
@@ -57,7 +56,7 @@ def spoken(policy: Policy, clusters: Collection[str]) -> Policy:
     return replace(named, people=people, user_groups=())
 
 
-def give(world: DemoClusters, policy: Policy, registry: Registry) -> None:
+def give(world: DemoClusters, policy: Policy, registry: CommandRegistry) -> None:
     """Give the embedded clusters the rights of a policy, and none where it does not know a cluster."""
     known = [rule.name for rule in policy.clusters]
     for name in world.clusters:
@@ -67,7 +66,7 @@ def give(world: DemoClusters, policy: Policy, registry: Registry) -> None:
 
 async def _trial(settings: Settings, path: Path, script: TextIO | None, kubeconfig: Path | None) -> int:
     log_to_stderr(settings)
-    registry = Registry.of(commands)
+    registry = load_registry()
     log = structlog.get_logger()
 
     def adopt(policy: Policy) -> None:

@@ -11,13 +11,12 @@ from typing import Final
 
 from prometheus_client import CollectorRegistry
 
-import commands
-from bot.app import log_to_stderr, open_clusters, read_policy
+from bot.app import load_registry, log_to_stderr, open_clusters, read_policy
 from bot.cli.rbac import granted
 from bot.cli.start_checks import Keys, find_clusters, find_missing, read_keys
 from bot.core.clock import Clock
 from bot.core.cluster import Reach, Right
-from bot.core.command import Registry
+from bot.core.command import CommandRegistry
 from bot.core.errors import Forbidden, NotFound, SteersmanError, TooManyRequests, UsageError
 from bot.core.listing import counted
 from bot.core.people import KubeconfigUser
@@ -90,9 +89,9 @@ async def examine(policy_file: Path, clock: Clock) -> AsyncIterator[Finding]:
         yield _wrong("settings", error)
         return
     log_to_stderr(settings)
-    policy = None
+    policy, registry = None, load_registry()
     try:
-        policy = read_policy(policy_file)
+        policy = read_policy(policy_file, registry)
         people, clusters = counted(len(policy.people), "person", "people"), [rule.name for rule in policy.clusters]
         yield Finding(State.OK, "policy", f"{policy_file} is valid: {people}, on {listed(clusters)}.")
     except BadPolicy as error:
@@ -102,7 +101,7 @@ async def examine(policy_file: Path, clock: Clock) -> AsyncIterator[Finding]:
     async for finding in _check_slack(settings, policy, clock):
         yield finding
     if policy is not None:
-        async for finding in _check_clusters(settings, policy_file, policy):
+        async for finding in _check_clusters(settings, policy_file, policy, registry):
             yield finding
     yield await _tried("database", check_database(settings.database_url.get_secret_value(), clock))
     if settings.checkpoint_key is not None:
@@ -170,7 +169,9 @@ async def _check_people(line: SlackApi, found: Granted, policy: Policy, clock: C
     yield Finding(State.OK, "people", f"Slack knows {known} of {len(policy.people)} as members who may use the bot.")
 
 
-async def _check_clusters(settings: Settings, policy_file: Path, policy: Policy) -> AsyncIterator[Finding]:
+async def _check_clusters(
+    settings: Settings, policy_file: Path, policy: Policy, registry: CommandRegistry
+) -> AsyncIterator[Finding]:
     try:
         sources, unreached = find_clusters(settings, policy)
         clusters = await open_clusters(settings, sources)
@@ -186,20 +187,20 @@ async def _check_clusters(settings: Settings, policy_file: Path, policy: Policy)
         )
     try:
         for name in clusters.names:
-            async for finding in _check_cluster(clusters, name, settings, policy_file, policy):
+            async for finding in _check_cluster(clusters, name, settings, policy_file, policy, registry):
                 yield finding
     finally:
         await clusters.close()
 
 
 async def _check_cluster(
-    clusters: KubeClusters, name: str, settings: Settings, policy_file: Path, policy: Policy
+    clusters: KubeClusters, name: str, settings: Settings, policy_file: Path, policy: Policy, registry: CommandRegistry
 ) -> AsyncIterator[Finding]:
     bot = clusters.reader(name, KubeconfigUser(), Reach(("*",)))
     try:
         excess = await self_audit(bot, named_namespaces(policy))
         account, constrained = await _find_account(clusters, name), await is_constrained(bot)
-        printed = manifests(policy, Registry.of(commands), name, account, constrained=constrained)
+        printed = manifests(policy, registry, name, account, constrained=constrained)
         gaps = await find_gaps(clusters, name, printed)
     except SteersmanError as error:
         yield _wrong("cluster", error)
@@ -209,7 +210,8 @@ async def _check_cluster(
         yield Finding(state, "cluster", _sentence(too_much(name, excess)))
     apply = _write_apply(policy_file, name, account, constrained=constrained)
     for gap in gaps:
-        yield Finding(State.WRONG, "rights", f"{_lacking(name, gap)} Apply the policy's rights: `{apply}`")
+        problem = _lacking(name, gap, registry)
+        yield Finding(State.WRONG, "rights", f"{problem} Apply the policy's rights: `{apply}`")
     if not excess and not gaps:
         yield Finding(State.OK, "cluster", f"{name} answers, and gives each role what its commands need.")
     try:  # the bot's own login may read nothing, but the observer lists roles and bindings for the checks
@@ -262,12 +264,12 @@ def _name_rights(rights: Sequence[tuple[Right, str]]) -> str:
     return _first([f"{right} {name}".strip() for right, name in rights])
 
 
-def _lacking(cluster: str, gap: Gap) -> str:
+def _lacking(cluster: str, gap: Gap, registry: CommandRegistry) -> str:
     where = f"in {gap.namespace} on {cluster}" if gap.namespace else f"on {cluster}"
     who = f"The role {gap.role}" if gap.role else "The bot"
     told = f"{who} lacks rights {where}: {_name_rights(gap.rights)}."
     lacking = {right for right, _ in gap.rights}
-    refused = [command.name for command in Registry.of(commands) if lacking.intersection(named_needs(command))]
+    refused = [command.name for command in registry if lacking.intersection(named_needs(command))]
     return f"{told} The cluster refuses {_first(refused)}." if refused and gap.role else told
 
 

@@ -7,12 +7,10 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Final, TypeAlias
 
-import commands
 from bot import signing
-from bot.app import kubeconfig_path
+from bot.app import kubeconfig_path, load_registry
 from bot.cli.manifest import slack_manifest
 from bot.cli.rbac import rights
-from bot.core.command import Registry
 from bot.core.errors import UsageError
 from bot.core.policy.rules import Environment
 from bot.core.text.suggest import did_you_mean, listed, nearest
@@ -118,7 +116,7 @@ def _ask_people(clusters: Mapping[str, Environment], ask: Ask, say: Say) -> Sequ
         role = _choose("Their role", list(ROLES), "deployer", ask, say) if people else "admin"
         new = Member(member, name, role)
         try:
-            load(first_policy(clusters, [*people, new]).encode(), Registry.of(commands))
+            load(first_policy(clusters, [*people, new]).encode(), load_registry())
             people.append(new)
         except BadPolicy as error:
             say(re.sub("`people[^`]*`", "A name", error.problems[0].message))

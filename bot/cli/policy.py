@@ -3,10 +3,8 @@
 import asyncio
 from pathlib import Path
 
-import commands
-from bot.app import read_policy
+from bot.app import load_registry, read_policy
 from bot.console.output import TerminalOutput
-from bot.core.command import Registry
 from bot.core.listing import counted
 from bot.core.parsing.command_parser import CommandParser
 from bot.core.policy.explain import Asked, explain, standing_rules
@@ -16,7 +14,7 @@ from bot.policyfile import load
 
 def check(path: Path) -> str:
     """Return a summary of a valid policy and its gates. Raises BadPolicy for an invalid one."""
-    policy = read_policy(path)
+    policy = read_policy(path, load_registry())
     people, roles = counted(len(policy.people), "person", "people"), counted(len(policy.roles), "role")
     grants, gates = counted(len(policy.grants), "grant"), counted(len(policy.gates), "gate")
     clusters = listed([rule.name for rule in policy.clusters])
@@ -31,5 +29,6 @@ def schema() -> str:
 
 def show_explanation(path: Path, asked: Asked, prefix: str) -> None:
     """Print the policy's decision on a line. Errors of `explain` propagate."""
-    reply = explain(read_policy(path), CommandParser(Registry.of(commands), prefix=prefix), asked)
+    registry = load_registry()
+    reply = explain(read_policy(path, registry), CommandParser(registry, prefix=prefix), asked)
     asyncio.run(TerminalOutput.on_pipe().say("explained", reply))

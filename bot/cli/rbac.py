@@ -7,12 +7,11 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Final
 
-import commands
-from bot.app import context_place, kubeconfig_path, log_to_stderr, open_clusters, read_policy
+from bot.app import context_place, kubeconfig_path, load_registry, log_to_stderr, open_clusters, read_policy
 from bot.console.output import TerminalOutput
 from bot.core.args import label
 from bot.core.cluster import Reach, Reader, ServedKind
-from bot.core.command import Registry
+from bot.core.command import CommandRegistry
 from bot.core.errors import UsageError
 from bot.core.listing import counted
 from bot.core.people import KubeconfigUser
@@ -40,7 +39,8 @@ _BINDINGS: Final = ServedKind(_RBAC, "RoleBinding", "rolebindings", "rolebinding
 
 def run_report(settings: Settings, file: Path, account: str, context: str | None) -> int:
     """Print who can make the policy's changes directly, without the bot. Returns 0. Raises BadPolicy."""
-    return asyncio.run(_report(settings, read_policy(file), login(account), context))
+    registry = load_registry()
+    return asyncio.run(_report(settings, read_policy(file, registry), registry, login(account), context))
 
 
 def run_audit(settings: Settings, context: str | None) -> int:
@@ -54,9 +54,11 @@ async def granted(reader: Reader) -> Granted:
     return Granted(*[await reader.objects.each(kind, None, lambda found: found) for kind in kinds])
 
 
-async def _report(settings: Settings, policy: Policy, account: Account, context: str | None) -> int:
+async def _report(
+    settings: Settings, policy: Policy, registry: CommandRegistry, account: Account, context: str | None
+) -> int:
     async with _reading(settings, context) as reader:
-        found = report(await granted(reader), policy, Registry.of(commands), account)
+        found = report(await granted(reader), policy, registry, account)
     note = Note("Not listed: the members of groups, and administrators who use a certificate (system:masters).")
     if not found:
         told = "Only the bot's groups have the rights to make these changes."
@@ -116,14 +118,15 @@ def login(account: str) -> Account:
 
 def rights(path: Path, cluster: str | None, mode: str | None, account: str, *, constrained: bool) -> str:
     """The manifests of a policy's rights on one cluster, as YAML. Raises BadPolicy, NotFound, UsageError."""
-    policy = read_policy(path)
+    registry = load_registry()
+    policy = read_policy(path, registry)
     if mode is not None:
         policy = replace(policy, mode=Mode(mode))
     names = [rule.name for rule in policy.clusters]
     if cluster is None and len(names) > 1:
         raise UsageError(f"The policy has the clusters {listed(names)}.", hint="Choose one with --cluster.")
     name = cluster or names[0]
-    made = manifests(policy, Registry.of(commands), name, login(account), constrained=constrained)
+    made = manifests(policy, registry, name, login(account), constrained=constrained)
     title = (
         f"Rights on {name} for {policy.name}: as each {policy.mode.value}. Made by `steersman rbac`; edit the policy. "
         "Applying deletes nothing: `steersman doctor` reports what an earlier policy left."

@@ -21,12 +21,10 @@ from urllib.parse import urlsplit
 import structlog
 from prometheus_client import CollectorRegistry
 
-import commands
-from bot.app import SystemClock, log_to_stderr, read_policy, report_bug, spoken
+from bot.app import SystemClock, load_registry, log_to_stderr, read_policy, report_bug, spoken
 from bot.backend import Service, serving
 from bot.cli.metrics import BotCollector
 from bot.cli.start_checks import Keys, find_clusters, find_missing, read_keys
-from bot.core.command import Registry
 from bot.core.errors import SteersmanError
 from bot.core.people import Directory
 from bot.core.policy.directory import PolicyDirectory
@@ -96,8 +94,8 @@ async def running(
     settings: Settings, policy_file: Path, say: Callable[[str], None], emit: Callable[[str], None]
 ) -> AsyncIterator[RunningBot]:
     """Run the whole bot during the block. Raises SteersmanError if it cannot start."""
-    keys = read_keys(settings)
-    sources, unknown = find_clusters(settings, read_policy(policy_file))
+    keys, commands = read_keys(settings), load_registry()
+    sources, unknown = find_clusters(settings, read_policy(policy_file, commands))
     found = await fetch_installation(keys.bot_token, settings.slack_api_url)
     check_granted(found, workspace=settings.slack_workspace, app=settings.slack_app)
     clock, registry, tally = SystemClock(), CollectorRegistry(), SendCounters()
@@ -131,14 +129,12 @@ async def running(
         )
         objection = partial(channel_objection, line)
         service = await enter(
-            serving(settings, sources, policy_file, poster, emit=emit, people=people, objection=objection)
+            serving(settings, commands, sources, policy_file, poster, emit=emit, people=people, objection=objection)
         )
         registry.register(BotCollector(service.monitor))
         readiness.lacking = lambda: service.monitor.unreachable
         asides = ImmediateReplies(line)
-        home = HomeTab(
-            line, service.directory, service.ledger, service.policy, Registry.of(commands), clock, settings.command
-        )
+        home = HomeTab(line, service.directory, service.ledger, service.policy, commands, clock, settings.command)
         gate = WorkspaceCheck(found.installed, asides.shared, clock)
         door = SlackReceiver(
             gate,

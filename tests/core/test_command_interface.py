@@ -4,6 +4,8 @@ import importlib
 
 import pytest
 
+from bot.core.command import Context
+
 NAMES = {
     "args": """
         Arg Opt label cluster_name Label Name ClusterName Duration AppRef KIND_WORDS Where Args ClusterArgs
@@ -33,3 +35,8 @@ def test_a_command_file_finds_every_name_that_it_could_import_before(module: str
     found = vars(importlib.import_module(f"bot.core.{module}"))
 
     assert set(names.split()) <= found.keys()
+
+
+@pytest.mark.parametrize("name", ["ledger", "holds", "locks", "subscriptions", "alerts", "samples"])
+def test_context_offers_each_service_under_its_own_name(name: str) -> None:
+    assert hasattr(Context, name)

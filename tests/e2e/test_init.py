@@ -9,12 +9,10 @@ from rigs.slack.rig import SlackRig
 from rigs.slack.workspace import ALICE, APP_TOKEN, BOB, BOT_TOKEN
 from rigs.whole_bot import Ahead, small_world
 
-import commands
 from bot.__main__ import cli
-from bot.app import read_policy
+from bot.app import load_registry, read_policy
 from bot.cli.demo_policy import give
 from bot.cli.doctor import State, examine
-from bot.core.command import Registry
 from bot.demo.clusters import ADMIN
 from bot.demo.seed_people import BOT
 
@@ -36,7 +34,7 @@ async def test_its_files_and_its_steps_make_a_bot_in_which_all_is_in_order(
         result = init(folder, ANSWERS)
         assert result.exit_code == 0, result.output
 
-        registry, policy = Registry.of(commands), read_policy(folder / "policy.yaml")
+        registry, policy = load_registry(), read_policy(folder / "policy.yaml", load_registry())
         give(world, policy, registry)  # step 1: kubectl apply, and the token of the login
         for name, cluster in world.clusters.items():
             assert f"--context {name} apply -f login.yaml -f rights-{name}.yaml" in result.output
@@ -82,7 +80,7 @@ def test_answers_that_cannot_be_right_are_asked_again(kubeconfig: Path, tmp_path
     assert "It must be `production`, `staging` or `development`." in result.output
     assert "alice is not a member id. They look like U0123ABCD." in result.output
     assert "A name must be lower-case letters" in result.output
-    made = read_policy(tmp_path / "bot" / "policy.yaml")
+    made = read_policy(tmp_path / "bot" / "policy.yaml", load_registry())
     assert [person.name for person in made.people] == ["alice"]
     login = (tmp_path / "bot" / "kubeconfig").read_text()
     assert f"certificate-authority: {tmp_path}/ca.pem" in login

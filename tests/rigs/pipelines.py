@@ -10,8 +10,7 @@ from rigs.memory_holds import MemoryHolds
 from rigs.memory_subscriptions import MemorySubscriptions
 from rigs.process_ledger import MemoryLedger
 
-import commands
-from bot.app import clusters_on, pipeline_with
+from bot.app import clusters_on, load_registry, pipeline_with
 from bot.core.alerts.store import Alerts
 from bot.core.clock import Clock
 from bot.core.cluster import Clusters
@@ -24,7 +23,7 @@ from bot.core.services import WritableServices
 from bot.kube.credentials import Source
 from bot.settings import Settings
 
-REGISTRY: Final = CommandRegistry.of(commands)
+REGISTRY: Final = load_registry()
 
 
 def build_services(

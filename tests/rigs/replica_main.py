@@ -24,7 +24,7 @@ from pydantic import SecretStr
 from rigs.slack.workspace import APP_TOKEN, BOT_TOKEN
 from rigs.slack_rates import unhurried
 
-from bot.app import log_to_stderr
+from bot.app import load_registry, log_to_stderr
 from bot.backend import Service, serving
 from bot.cli.run import running
 from bot.core.errors import StoreUnavailable
@@ -223,7 +223,8 @@ async def _service(config: Config, settings: Settings, paper: Paper) -> AsyncIte
                 yield standing.service
         return
     sources = {name: Kubeconfig(config.kubeconfig, name) for name in config.clusters}
-    async with serving(settings, sources, Path(config.policy), lambda _store: paper, emit=print) as service:
+    registry = load_registry()
+    async with serving(settings, registry, sources, Path(config.policy), lambda _store: paper, emit=print) as service:
         yield service
 
 
