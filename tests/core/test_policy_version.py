@@ -20,7 +20,7 @@ people:
   U1: {name: alice, user: alice@example.com}
   U2: {name: bob, user: bob@example.com}
 groups:
-  sre: [U2]
+  sre: [U1, U2]
 roles:
   deployer: {commands: [reads, deploy]}
 grants:
@@ -44,7 +44,7 @@ def load_policy(text: str = SAMPLE) -> Policy:
 
 def test_version_of_a_sample_policy_is_pinned() -> None:
     """Adding or reordering a field of a rule changes the version of every policy. Renaming one must not."""
-    assert load_policy().version == ""
+    assert load_policy().version == "sample@d7552ed986d6"
 
 
 def test_version_survives_renamed_classes_and_fields() -> None:
