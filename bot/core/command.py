@@ -317,12 +317,14 @@ def _right(verb: str, resource: str) -> Right:
 def _model(handler: Callable[..., object]) -> type[Args]:
     annotations = {key: value for key, value in handler.__annotations__.items() if key != "return"}
     model = list(annotations.values())[-1]
-    if isinstance(model, str):
+    if is_postponed := isinstance(model, str):
         # `from __future__ import annotations`. The other annotations may name what only a type checker imports.
         last_argument = SimpleNamespace(__annotations__={"args": model})
         model = get_type_hints(last_argument, inspect.unwrap(handler).__globals__)["args"]
     if not (isinstance(model, type) and issubclass(model, Args)):
         raise TypeError(f"{handler.__name__} must take (ctx: Context, args: SomeArgs)")
+    if is_postponed:
+        model.model_rebuild()  # else a field whose type is defined after the model silently lacks its `Opt`
     return model
 
 
