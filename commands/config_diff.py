@@ -14,8 +14,8 @@ from bot.core.json_values import JsonValue, split_path
 from bot.core.ledger import ActionRecord
 from bot.core.listing import ROWS
 from bot.core.masking import hidden, hidden_value, secrets_in, without
-from bot.core.parsing.other_place import other_place
 from bot.core.reply import Diff, Note, Part, Reply, Sign, Table, Tone
+from bot.core.resolving.source_place import other_place
 from bot.core.rights import FIND
 from bot.core.rollouts.config_lookup import ConfigArgs, config_maps_meant, read_config_maps
 from bot.core.text.durations import ago

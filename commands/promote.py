@@ -9,9 +9,9 @@ from bot.core.args import AppArgs, ChangeArgs, Label, Opt
 from bot.core.command import Context, action
 from bot.core.errors import Ambiguous, Choice, NotFound, Refused
 from bot.core.image import version_beside
-from bot.core.parsing.other_place import other_place
 from bot.core.plan import Place, Plan, Risk
 from bot.core.reply import Note, Reply, Tone
+from bot.core.resolving.source_place import other_place
 from bot.core.rights import CHANGE_PODS
 from bot.core.rollouts.app_state import Health, health
 from bot.core.rollouts.deploy_targets import DeployTarget, containers_for, obvious, repository_of

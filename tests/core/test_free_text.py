@@ -9,8 +9,8 @@ from bot.core.args import AppRef, Where
 from bot.core.command import Action, Registry
 from bot.core.errors import Ambiguous, UsageError
 from bot.core.parsing.command_parser import CommandParser
-from bot.core.parsing.free_text import FreeTextReader
-from bot.core.parsing.word_meanings import KnownNames
+from bot.core.parsing.free_text.interpretation import FreeTextReader
+from bot.core.parsing.free_text.word_classifier import KnownNames
 
 GRAMMAR = CommandParser(Registry.of(commands))
 READER = FreeTextReader(GRAMMAR)

@@ -11,8 +11,8 @@ from bot.core.apps import apps_of, match
 from bot.core.args import AppRef, Where
 from bot.core.cluster import Access, Reader, Right
 from bot.core.errors import Ambiguous, Forbidden, Judge, NotFound, Unavailable, UsageError
-from bot.core.parsing.place_resolver import PlaceQuery, UnknownApp, resolve
 from bot.core.plan import Place
+from bot.core.resolving.place_resolver import PlaceQuery, UnknownApp, resolve
 from bot.core.workload import Kind, Status, Strategy, Workload
 
 

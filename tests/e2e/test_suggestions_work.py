@@ -10,7 +10,7 @@ from rigs.chat import Answer, Bot, as_text
 from rigs.interpreted_lines import rows, understood
 
 from bot.core.command import Query
-from bot.core.parsing.word_reader import tokens
+from bot.core.parsing.free_text.phrase_matcher import tokens
 from bot.core.policy.engine import Confirm
 
 CHANGES = (

@@ -1,1 +1,1 @@
-"""From a typed line to one command, its arguments, its place and its app."""
+"""Parse a line strictly: one command and its arguments, as its model declares them. Sentences are in `free_text/`."""

@@ -17,7 +17,7 @@ from bot.core.command import Command
 from bot.core.errors import Choice, HelpWanted, UsageError
 from bot.core.parsing import place_words
 from bot.core.parsing.conflicts import check_assignments, check_exclusions
-from bot.core.parsing.scope_words import scope_as_options
+from bot.core.parsing.place_lists import scope_as_options
 from bot.core.parsing.usage import (
     CLUSTER,
     EVERYWHERE,

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from typing import Final
 
 from bot.core.args import Args, Where
-from bot.core.command import Command, Query, Registry
+from bot.core.command import Command, CommandRegistry, Query
 from bot.core.errors import Choice, HelpWanted, UsageError
 from bot.core.parsing import place_words
 from bot.core.parsing.argument_parser import ArgumentParser, where_of
@@ -60,7 +60,7 @@ class Parsed:
 class CommandParser:
     """Reads lines for one registry. The syntax of every command is built once, here."""
 
-    def __init__(self, registry: Registry, prefix: str = "/k8s") -> None:
+    def __init__(self, registry: CommandRegistry, prefix: str = "/k8s") -> None:
         """Raises ValueError where two options of a command have one spelling."""
         self.registry = registry
         self.prefix = prefix

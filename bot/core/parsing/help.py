@@ -4,7 +4,7 @@ from collections.abc import Iterable, Iterator
 from functools import lru_cache
 from typing import Final, TypeAlias, assert_never
 
-from bot.core.command import Action, Command, Decision, Query, Registry
+from bot.core.command import Action, Command, CommandRegistry, Decision, Query
 from bot.core.parsing.usage import Parameter, parameters, place_parameters, summary, usage
 from bot.core.reply import Button, Buttons, Code, Note, Part, Reply, Table, Tone
 from bot.core.text.suggest import did_you_mean, listed, nearest
@@ -22,7 +22,7 @@ _Row: TypeAlias = tuple[str, str]
 
 
 @lru_cache(maxsize=1)
-def overview(registry: Registry, prefix: str = "/k8s") -> Reply:
+def overview(registry: CommandRegistry, prefix: str = "/k8s") -> Reply:
     """Every command with its summary, grouped by what people do."""
     groups = {group: [command for command in registry if _group(command) == group] for group in _GROUPS}
     return Reply(
@@ -38,7 +38,7 @@ def overview(registry: Registry, prefix: str = "/k8s") -> Reply:
     )
 
 
-def command_help(registry: Registry, name: str, prefix: str = "/k8s") -> Reply:
+def command_help(registry: CommandRegistry, name: str, prefix: str = "/k8s") -> Reply:
     """One command; or the commands that begin with a word (`rollout`); or the nearest names to an unknown one."""
     name = name.lower()
     family = [each for each in registry if each.name.startswith(f"{name} ")]

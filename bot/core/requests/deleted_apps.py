@@ -4,9 +4,9 @@ from datetime import datetime
 
 from bot.core.ledger import LedgerReader
 from bot.core.objects.past_deletions import list_deletions
-from bot.core.parsing.place_resolver import UnknownApp
 from bot.core.plan import Place
 from bot.core.requests.scope import RequestScope
+from bot.core.resolving.place_resolver import UnknownApp
 from bot.core.text.durations import ago
 from bot.core.workload import WORKLOAD_API_VERSIONS
 

@@ -16,13 +16,11 @@ from bot.core.command import Action, CommandRegistry, Context, Decision, Decisio
 from bot.core.errors import NotFound, SteersmanError, UsageError
 from bot.core.health.digest.subscribed import whole
 from bot.core.parsing.command_parser import CommandParser, Parsed
-from bot.core.parsing.corrections import with_corrections
-from bot.core.parsing.free_text import FreeTextReader
-from bot.core.parsing.kubectl_options import spell_dry_run
-from bot.core.parsing.marks import drop_quotation_marks
-from bot.core.parsing.place_resolver import PlaceQuery, Target, UnknownApp, resolve
+from bot.core.parsing.free_text.interpretation import FreeTextReader
+from bot.core.parsing.free_text.kubectl_options import spell_dry_run
+from bot.core.parsing.free_text.marks import drop_quotation_marks
+from bot.core.parsing.free_text.word_classifier import KnownNames, is_change
 from bot.core.parsing.place_words import UnknownPlace
-from bot.core.parsing.word_meanings import KnownNames, is_change
 from bot.core.people import Actor, Directory
 from bot.core.plan import Place
 from bot.core.policy.engine import Policy
@@ -36,6 +34,8 @@ from bot.core.requests.orders import require_direction, require_order, require_v
 from bot.core.requests.permissions import PolicyPermissions
 from bot.core.requests.scope import RequestScope
 from bot.core.requests.visible_records import restrict_records
+from bot.core.resolving.corrections import with_corrections
+from bot.core.resolving.place_resolver import PlaceQuery, Target, UnknownApp, resolve
 from bot.core.services import WritableServices
 from bot.core.text.suggest import did_you_mean
 from bot.core.text.tokenizer import quote_answer

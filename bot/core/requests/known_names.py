@@ -6,7 +6,7 @@ from typing import Final
 
 from bot.core.apps import app_names
 from bot.core.fan_out import ask_all
-from bot.core.parsing.word_meanings import KnownNames
+from bot.core.parsing.free_text.word_classifier import KnownNames
 from bot.core.policy.engine import Policy
 from bot.core.policy.rules import Environment
 from bot.core.requests.scope import RequestScope

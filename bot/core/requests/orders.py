@@ -10,8 +10,8 @@ from bot.core.errors import Ambiguous, Choice
 from bot.core.image import MOVING_TAGS, Image
 from bot.core.listing import counted
 from bot.core.parsing.command_parser import CommandParser, Parsed
-from bot.core.parsing.conditions import find_condition, is_time
-from bot.core.parsing.marks import is_question, is_quotation
+from bot.core.parsing.free_text.conditions import find_condition, is_time
+from bot.core.parsing.free_text.marks import is_question, is_quotation
 from bot.core.parsing.usage import parameters
 from bot.core.rollouts.deploy_targets import containers_for
 from bot.core.rollouts.known_images import is_known_tag

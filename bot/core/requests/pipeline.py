@@ -37,9 +37,8 @@ from bot.core.errors import (
 from bot.core.ledger import ActionRecord, Record, State
 from bot.core.masking import redact_line
 from bot.core.parsing.command_parser import Parsed
-from bot.core.parsing.corrections import with_hinted
+from bot.core.parsing.free_text.ignored_options import note_ignored
 from bot.core.parsing.help import command_help
-from bot.core.parsing.ignored_options import note_ignored
 from bot.core.people import Actor, Directory, TimelyDirectory
 from bot.core.plan import Place
 from bot.core.policy.engine import Policy
@@ -50,6 +49,7 @@ from bot.core.requests.partial_answers import run_query
 from bot.core.requests.suggestions import SuggestionCheck, keep_dry_run
 from bot.core.requests.typed_secrets import cut_unjudged, refuse_redacted, refuse_secret, refuse_typed_secret
 from bot.core.requests.visible_ledger import restrict_ledger
+from bot.core.resolving.corrections import with_hinted
 from bot.core.responder import Responder
 from bot.core.rollouts.watcher import Limits as FollowLimits
 from bot.core.services import WritableServices

@@ -10,16 +10,14 @@ from typing import Final, TypeAlias
 from bot.core.args import KIND_WORDS
 from bot.core.command import Action, Command, Query
 from bot.core.errors import HelpWanted, UsageError
-from bot.core.parsing.cleaning import END, cleaned
 from bot.core.parsing.command_parser import CommandParser, Parsed
-from bot.core.parsing.conditions import is_time
-from bot.core.parsing.keywords import clear_match, is_keyword
-from bot.core.parsing.kubectl_options import with_our_options
-from bot.core.parsing.kubectl_words import translated
-from bot.core.parsing.object_args import ObjectArgs
-from bot.core.parsing.place_words import PREPOSITIONS
-from bot.core.parsing.vocabulary import ASIDE, DEPLOYS, EARLIER, NOISE, OWN, SYNONYMS, WEAK
-from bot.core.parsing.word_meanings import (
+from bot.core.parsing.free_text.conditions import is_time
+from bot.core.parsing.free_text.filler_words import END, cleaned
+from bot.core.parsing.free_text.keywords import clear_match, is_keyword
+from bot.core.parsing.free_text.kubectl_options import with_our_options
+from bot.core.parsing.free_text.kubectl_words import translated
+from bot.core.parsing.free_text.vocabulary import ASIDE, DEPLOYS, EARLIER, NOISE, OWN, SYNONYMS, WEAK
+from bot.core.parsing.free_text.word_classifier import (
     VALUE,
     KnownNames,
     WordMeaning,
@@ -31,6 +29,8 @@ from bot.core.parsing.word_meanings import (
     with_kinds,
     with_whole_names,
 )
+from bot.core.parsing.object_args import ObjectArgs
+from bot.core.parsing.place_words import PREPOSITIONS
 from bot.core.text.tokenizer import Token
 
 _NUMBER: Final = re.compile(r"[0-9]+(\.[0-9]+)*")

@@ -6,11 +6,11 @@ from typing import Final
 from bot.core.command import Command
 from bot.core.errors import UsageError
 from bot.core.parsing.command_parser import CommandParser
-from bot.core.parsing.conditions import find_condition, takes_time
+from bot.core.parsing.free_text.conditions import find_condition, takes_time
+from bot.core.parsing.free_text.phrase_matcher import NamedChange
+from bot.core.parsing.free_text.word_classifier import KnownNames, has_app_slot, unknown_words
 from bot.core.parsing.place_words import PREPOSITIONS
 from bot.core.parsing.usage import parameters
-from bot.core.parsing.word_meanings import KnownNames, has_app_slot, unknown_words
-from bot.core.parsing.word_reader import NamedChange
 from bot.core.text.suggest import listed
 from bot.core.text.tokenizer import Token, short
 

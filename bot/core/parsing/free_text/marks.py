@@ -4,7 +4,7 @@ import re
 from typing import Final
 
 from bot.core.parsing.command_parser import CommandParser
-from bot.core.parsing.vocabulary import ASKING, POLITE, QUESTIONS
+from bot.core.parsing.free_text.vocabulary import ASKING, POLITE, QUESTIONS
 from bot.core.text.tokenizer import Token, words
 
 # Slack sends the emoji of a question mark by its name.

@@ -5,8 +5,8 @@ from dataclasses import replace
 from bot.core.args import AppRef, Where
 from bot.core.errors import Choice, SteersmanError
 from bot.core.parsing.command_parser import CommandParser, Parsed
-from bot.core.parsing.place_resolver import UnknownApp
 from bot.core.parsing.place_words import UnknownPlace
+from bot.core.resolving.place_resolver import UnknownApp
 from bot.core.text.suggest import asked_about, nearest
 from bot.core.text.tokenizer import quote
 

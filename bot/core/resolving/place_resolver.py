@@ -17,8 +17,8 @@ from bot.core.config_maps.uses import config_maps_of
 from bot.core.errors import Ambiguous, Choice, Forbidden, NotFound, SteersmanError, UsageError
 from bot.core.fan_out import ask_all
 from bot.core.parsing.place_words import UnknownPlace, split_place
-from bot.core.parsing.resolver_scope import ResolverScope
 from bot.core.plan import Place
+from bot.core.resolving.resolver_scope import ResolverScope
 from bot.core.rights import unlisted
 from bot.core.text.suggest import did_you_mean, nearest
 from bot.core.workload import App, Workload

@@ -12,11 +12,10 @@ from typing import Final
 from bot.core.command import Command, Query
 from bot.core.errors import HelpWanted, UsageError
 from bot.core.parsing.command_parser import CommandParser, Parsed
-from bot.core.parsing.conditions import find_condition, takes_time
-from bot.core.parsing.keyword_table import GROUPS, SUBJECTS, TABLE
-from bot.core.parsing.place_words import PREPOSITIONS
-from bot.core.parsing.sentence import Sentence, read_sentence
-from bot.core.parsing.vocabulary import (
+from bot.core.parsing.free_text.conditions import find_condition, takes_time
+from bot.core.parsing.free_text.entities import Sentence, read_sentence
+from bot.core.parsing.free_text.keyword_table import GROUPS, SUBJECTS, TABLE
+from bot.core.parsing.free_text.vocabulary import (
     ASIDE,
     ASKING,
     DEPLOYS,
@@ -29,7 +28,8 @@ from bot.core.parsing.vocabulary import (
     VERB_OBJECTS,
     WISHING,
 )
-from bot.core.parsing.word_meanings import KnownNames, is_change, unknown_words
+from bot.core.parsing.free_text.word_classifier import KnownNames, is_change, unknown_words
+from bot.core.parsing.place_words import PREPOSITIONS
 from bot.core.schedules.typed import in_schedule
 from bot.core.text.tokenizer import Token
 

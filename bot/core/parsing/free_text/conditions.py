@@ -5,9 +5,9 @@ from collections.abc import Container, Sequence
 from typing import Final
 
 from bot.core.command import Command
-from bot.core.parsing.cleaning import END
+from bot.core.parsing.free_text.filler_words import END
+from bot.core.parsing.free_text.vocabulary import CONDITIONS
 from bot.core.parsing.usage import parameters
-from bot.core.parsing.vocabulary import CONDITIONS
 from bot.core.schedules.typed import says_when
 from bot.core.text.tokenizer import Token
 

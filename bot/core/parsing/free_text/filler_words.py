@@ -5,8 +5,8 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Final
 
+from bot.core.parsing.free_text.vocabulary import NOISE, OPENERS, POLITE
 from bot.core.parsing.place_words import PREPOSITIONS
-from bot.core.parsing.vocabulary import NOISE, OPENERS, POLITE
 from bot.core.text.tokenizer import Token
 
 END: Final = "!?.,;:…)"

@@ -6,8 +6,8 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Final
 
-from bot.core.parsing.cleaning import cleaned
-from bot.core.parsing.word_meanings import KnownNames
+from bot.core.parsing.free_text.filler_words import cleaned
+from bot.core.parsing.free_text.word_classifier import KnownNames
 from bot.core.text.tokenizer import Token
 
 _NUMBERS: Final = ("zero", "one", "two", "three", "four", "five", "six", "seven", "eight", "nine", "ten")

@@ -4,7 +4,7 @@ import re
 from collections.abc import Sequence
 from typing import Final
 
-from bot.core.parsing.kubectl_words import without_tool
+from bot.core.parsing.free_text.kubectl_words import without_tool
 from bot.core.text.tokenizer import Token
 from bot.core.text.tokenizer import words as split_words
 

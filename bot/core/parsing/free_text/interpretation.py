@@ -13,21 +13,28 @@ from typing import Final
 from bot.core.args import Where
 from bot.core.command import Query
 from bot.core.errors import Ambiguous, Choice, UsageError
-from bot.core.parsing.cleaning import END, commands_of
 from bot.core.parsing.command_parser import CommandParser, Parsed
-from bot.core.parsing.keywords import find_nearest_change, is_keyword, matches, offers
-from bot.core.parsing.kubectl_options import with_our_options
-from bot.core.parsing.kubectl_words import translated, unserved, without_tool
-from bot.core.parsing.place_words import PREPOSITIONS, place_options
-from bot.core.parsing.refusals import explain_condition, explain_words
-from bot.core.parsing.vocabulary import ASIDE, CONDITIONS, POLITE, QUESTIONS
-from bot.core.parsing.word_meanings import (
+from bot.core.parsing.free_text.filler_words import END, commands_of
+from bot.core.parsing.free_text.keywords import find_nearest_change, is_keyword, matches, offers
+from bot.core.parsing.free_text.kubectl_options import with_our_options
+from bot.core.parsing.free_text.kubectl_words import translated, unserved, without_tool
+from bot.core.parsing.free_text.phrase_matcher import (
+    FILTERED,
+    LONGEST_PHRASE,
+    LONGEST_SENTENCE,
+    Reading,
+    WordReader,
+    tokens,
+)
+from bot.core.parsing.free_text.refusals import explain_condition, explain_words
+from bot.core.parsing.free_text.vocabulary import ASIDE, CONDITIONS, POLITE, QUESTIONS
+from bot.core.parsing.free_text.word_classifier import (
     KnownNames,
     is_change,
     is_name,
     mistyped,
 )
-from bot.core.parsing.word_reader import FILTERED, LONGEST_PHRASE, LONGEST_SENTENCE, Reading, WordReader, tokens
+from bot.core.parsing.place_words import PREPOSITIONS, place_options
 from bot.core.text.tokenizer import Token
 
 _SPOKEN: Final = frozenset({"the", "me", "my", "i", "you", "we", "please", "pls"})  # no names, but words of a sentence
