@@ -4,6 +4,8 @@ A dataclass is an object of its fields; where a union has several, its class's n
 value, a datetime ISO 8601 in UTC, a timedelta whole microseconds, a tuple or frozenset a list. A field that an older
 program did not write takes its default; a field that this one does not know is refused. A field that is marked `ADDED`
 is left out at its default.
+
+So names are stored data. A renamed field keeps its old name with `stored_as`, a renamed class with `STORED_TAG`.
 """
 
 import dataclasses
@@ -117,7 +119,9 @@ def _dataclass(kind: type) -> _Coder:
     hints = {field.name: field.type for field in dataclasses.fields(kind)}
     if any(isinstance(hint, str) for hint in hints.values()):
         hints = get_type_hints(kind)
-    needed = {f.name for f in dataclasses.fields(kind) if f.default is MISSING and f.default_factory is MISSING}
+    keys = {f.name: f.metadata.get("stored_as", f.name) for f in dataclasses.fields(kind)}
+    names = {key: name for name, key in keys.items()}
+    needed = {keys[f.name] for f in dataclasses.fields(kind) if f.default is MISSING and f.default_factory is MISSING}
     added = {f.name: f.default for f in dataclasses.fields(kind) if ADDED.items() <= f.metadata.items()}
     # Resolved at first use, so that a class can be recursive.
     coders: dict[str, _Coder] = {}
@@ -131,25 +135,31 @@ def _dataclass(kind: type) -> _Coder:
         value = _same_kind(kind, value)
         said = {name: getattr(value, name) for name in fields()}
         return {
-            name: fields()[name].encode(one) for name, one in said.items() if name not in added or one != added[name]
+            keys[name]: fields()[name].encode(member)
+            for name, member in said.items()
+            if name not in added or member != added[name]
         }
 
     def decode(value: JsonValue) -> object:
         given = _exactly(dict, value)
-        if not needed <= given.keys() <= hints.keys():
-            raise ValueError(f"a {kind.__name__} of another shape: {', '.join(sorted(given.keys() ^ hints.keys()))}")
-        return kind(**{name: fields()[name].decode(one) for name, one in given.items()})
+        if not needed <= given.keys() <= names.keys():
+            raise ValueError(f"a {kind.__name__} of another shape: {', '.join(sorted(given.keys() ^ names.keys()))}")
+        return kind(**{names[key]: fields()[names[key]].decode(member) for key, member in given.items()})
 
     return _Coder(encode, decode)
 
 
+def _get_tag(kind: type) -> str:
+    return str(vars(kind).get("STORED_TAG", kind.__name__))
+
+
 def _union(members: Sequence[object]) -> _Coder:
-    classes = {one.__name__: one for one in members if isinstance(one, type) and dataclasses.is_dataclass(one)}
+    classes = {_get_tag(one): one for one in members if isinstance(one, type) and dataclasses.is_dataclass(one)}
     tagged = classes if len(classes) > 1 else {}
     plain = [one for one in members if one not in tagged.values()]
 
     def encode(value: object) -> JsonValue:
-        name = type(value).__name__
+        name = _get_tag(type(value))
         if tagged.get(name) is type(value):
             return {_TAG: name, **cast(Json, _made(type(value)).encode(value))}
         return _first(plain, lambda one: _coder(one).encode(value))

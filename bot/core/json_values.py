@@ -23,6 +23,11 @@ At its default it is not written: stored text stays the same, and an older progr
 """
 
 
+def stored_as(name: str) -> Mapping[str, object]:
+    """Return the metadata of a dataclass field that was renamed: it is still written and read under `name`."""
+    return {"stored_as": name}
+
+
 def digest(value: object) -> str:
     """A short stable hash of a JSON-like value (sorted keys, no spaces)."""
     text = json.dumps(value, sort_keys=True, separators=(",", ":"), ensure_ascii=False, default=str)
