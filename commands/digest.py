@@ -78,7 +78,7 @@ async def digest_now(ctx: Context, scope: DigestScope, since: datetime) -> Diges
     """Return the digest of the time since then as the person who asks may see it."""
 
     async def read(place: Place) -> Findings:
-        sources = Sources(reader_at(ctx, place), ctx.samples, ctx.ledger, ctx.holds, ctx.alerts, ctx.channel)
+        sources = Sources(reader_at(ctx, place), ctx.samples, ctx.ledger, ctx.locks, ctx.alerts, ctx.channel)
         report = await gather(sources, place, since, ctx.now, scope.app)
         found = findings(report, zone_named(ctx.zone or _UTC), cure="Your roles do not give them.")
         if place == ctx.place or ctx.permissions.ruling(digest, whole(place)).allowed:

@@ -71,7 +71,7 @@ async def freeze(ctx: Context, args: FreezeArgs) -> Plan | Reply:
         return Reply("Why? People who are stopped by the freeze will read it.", Tone.WAIT, (text, ask))
     around = [
         other
-        for other in await ctx.holds.standing((ctx.place.cluster,))
+        for other in await ctx.locks.standing((ctx.place.cluster,))
         if other.place.namespace == hold.place.namespace or not (other.place.namespace and hold.place.namespace)
     ]
     when = _when(hold, zone, at_once=not args.from_)
@@ -151,7 +151,7 @@ async def _found(ctx: Context, freeze_id: str) -> ChangeLock:
     command = ctx.registry.find("unfreeze")
     freezes = [
         hold
-        for hold in await ctx.holds.standing([cluster for cluster, _ in ctx.identities])
+        for hold in await ctx.locks.standing([cluster for cluster, _ in ctx.identities])
         if hold.kind is HoldKind.FREEZE and command and ctx.permissions.ruling(command, hold.place).allowed
     ]
     for hold in freezes:

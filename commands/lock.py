@@ -73,7 +73,7 @@ async def lock(ctx: Context, args: LockArgs) -> Plan | Reply:
     if args.length > _LONGEST:
         raise UsageError("A lock lasts 7d at most.", hint="To extend it, lock again later.", field="for_")
     name = args.app.name if args.app else ""
-    holds = await ctx.holds.standing((ctx.place.cluster,))
+    holds = await ctx.locks.standing((ctx.place.cluster,))
     there = _lock_of(ctx, name, holds)
     if args.restore:
         return _restore_lock(ctx, args, there)
@@ -109,7 +109,7 @@ async def lock(ctx: Context, args: LockArgs) -> Plan | Reply:
 async def unlock(ctx: Context, args: UnlockArgs) -> Plan:
     """Return the plan. To take another person's lock away is dangerous, and the plan says whose it is."""
     name = args.name.name if args.name else ""
-    holds = await ctx.holds.standing()
+    holds = await ctx.locks.standing()
     hold = _lock_of(ctx, name, holds)
     names = await read_names(ctx, args.name, holds)
     if hold is None:

@@ -18,7 +18,7 @@ class LocksArgs(WidePlaceArgs):
 
 @query("locks", needs=(list_("namespaces"),), examples=("locks", "locks in shop", "locks on prod -A"))
 async def locks(ctx: Context, args: LocksArgs) -> Reply:
-    standing = await ctx.holds.standing((ctx.place.cluster,))
+    standing = await ctx.locks.standing((ctx.place.cluster,))
     holds = [hold for hold in standing if _about(hold, ctx.place)]
     if not holds:
         hint = Note("`lock myapp --reason 'database migration'` keeps an app for you, `freeze` stops all changes.")

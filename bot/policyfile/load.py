@@ -4,7 +4,7 @@ import json
 
 from pydantic import ValidationError
 
-from bot.core.command import Registry
+from bot.core.command import CommandRegistry
 from bot.core.plan import Place, Risk
 from bot.core.policy.engine import Policy
 from bot.core.policy.rules import (
@@ -32,7 +32,7 @@ from bot.policyfile.yaml_reader import Document, read
 _RISKS = {Danger.LOW: Risk.LOW, Danger.CHANGE: Risk.CHANGE, Danger.DANGER: Risk.DANGER}
 
 
-def load(raw: bytes, registry: Registry) -> Policy:
+def load(raw: bytes, registry: CommandRegistry) -> Policy:
     """Read a policy. Its commands are those of the registry. Raises BadPolicy with every problem and its line."""
     document = read(raw)
     try:

@@ -4,7 +4,7 @@ from collections.abc import Collection, Iterator, Mapping
 from fnmatch import fnmatchcase
 from itertools import chain, islice
 
-from bot.core.command import Action, Command, Decision, Registry
+from bot.core.command import Action, Command, CommandRegistry, Decision
 from bot.core.policy.rules import matches
 from bot.core.text.suggest import did_you_mean, listed, nearest
 from bot.policyfile.models import AskPart, GatePart, PolicyShape, WhoPart, is_user_group
@@ -16,7 +16,7 @@ READS = "reads"
 """Among a role's commands: all that change nothing."""
 
 
-def check(shape: PolicyShape, document: Document, registry: Registry) -> Iterator[Problem]:
+def check(shape: PolicyShape, document: Document, registry: CommandRegistry) -> Iterator[Problem]:
     """Everything that does not fit together, each with its line."""
     found = chain(
         _people(shape),
@@ -75,7 +75,7 @@ def _groups(shape: PolicyShape) -> _Found:
                 yield ("groups", group), f"`{member}` is called `{other}` already"
 
 
-def _commands(shape: PolicyShape, registry: Registry) -> _Found:
+def _commands(shape: PolicyShape, registry: CommandRegistry) -> _Found:
     for role, part in shape.roles.items():
         for at, pattern in enumerate(part.commands):
             if pattern != READS:
@@ -86,7 +86,9 @@ def _commands(shape: PolicyShape, registry: Registry) -> _Found:
             yield from _pattern(pattern, ("gates", number, "commands", at), registry, actions)
 
 
-def _pattern(pattern: str, path: Path, registry: Registry, meant: Collection[Command] | Registry) -> _Found:
+def _pattern(
+    pattern: str, path: Path, registry: CommandRegistry, meant: Collection[Command] | CommandRegistry
+) -> _Found:
     if any(fnmatchcase(command.name, pattern) for command in meant if not isinstance(command, Decision)):
         return
     command = registry.find(pattern)

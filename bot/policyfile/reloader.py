@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Final, Self, TypeAlias
 
 from bot.core.clock import Clock
-from bot.core.command import Registry
+from bot.core.command import CommandRegistry
 from bot.core.policy.engine import Policy
 from bot.policyfile.load import load
 from bot.policyfile.problem import BadPolicy, Problem
@@ -29,7 +29,7 @@ class PolicySource:
     """
 
     path: Path
-    registry: Registry
+    registry: CommandRegistry
     clock: Clock
     policy: Policy
     changed: Callable[[Policy], None]
@@ -41,7 +41,7 @@ class PolicySource:
     async def opened(
         cls,
         path: Path,
-        registry: Registry,
+        registry: CommandRegistry,
         clock: Clock,
         *,
         changed: Callable[[Policy], None],

@@ -9,7 +9,7 @@ from dataclasses import dataclass, replace
 from typing import Final
 
 from bot.core.cluster import Right
-from bot.core.command import Registry
+from bot.core.command import CommandRegistry
 from bot.core.errors import NotFound
 from bot.core.json_values import Json, mapping
 from bot.core.plan import Place
@@ -49,7 +49,7 @@ class Account:
 
 
 def manifests(
-    policy: Policy, registry: Registry, cluster: str, account: Account = Account(), *, constrained: bool = False
+    policy: Policy, registry: CommandRegistry, cluster: str, account: Account = Account(), *, constrained: bool = False
 ) -> tuple[Manifest, ...]:
     """All the rights of one cluster. `constrained` limits by KEP-5284 what the bot may do as others (Kubernetes 1.36).
 
@@ -81,7 +81,9 @@ def _add_account(manifest: Manifest, account: Account) -> Manifest:
     return replace(manifest, body={**manifest.body, "metadata": metadata})
 
 
-def _role(policy: Policy, registry: Registry, cluster: str, role: Role, grants: Sequence[Grant]) -> Iterator[Manifest]:
+def _role(
+    policy: Policy, registry: CommandRegistry, cluster: str, role: Role, grants: Sequence[Grant]
+) -> Iterator[Manifest]:
     patterns = list(dict.fromkeys(pattern for grant in grants for pattern in grant.namespaces))
     rights = rights_of(role, policy, registry, patterns)
     name = _group(role.name)

@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from typing import Final
 
 from bot.core.cluster import Right
-from bot.core.command import Action, Registry
+from bot.core.command import Action, CommandRegistry
 from bot.core.json_values import Json, JsonValue, pick
 from bot.core.policy.engine import Policy
 from bot.core.policy.rules import GROUP_PREFIX
@@ -44,7 +44,7 @@ class Direct:
     person: str = ""
 
 
-def report(granted: Granted, policy: Policy, registry: Registry, account: Account) -> tuple[Direct, ...]:
+def report(granted: Granted, policy: Policy, registry: CommandRegistry, account: Account) -> tuple[Direct, ...]:
     """Every binding of a subject other than the bot that gives a right to change what some command changes.
 
     Group members are known only to the cluster's authenticator. Control plane subjects (`system:`) are left out, as are
@@ -69,7 +69,7 @@ def report(granted: Granted, policy: Policy, registry: Registry, account: Accoun
     return tuple(sorted(set(found)))
 
 
-def _could(rules: Sequence[Json], registry: Registry) -> Iterator[str]:
+def _could(rules: Sequence[Json], registry: CommandRegistry) -> Iterator[str]:
     """Return the commands for which a write right is granted, and the rights that allow escalation to all."""
     for command in registry:
         if isinstance(command, Action):

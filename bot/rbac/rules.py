@@ -4,7 +4,7 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Final
 
 from bot.core.cluster import Right
-from bot.core.command import Registry, get, list_, watch
+from bot.core.command import CommandRegistry, get, list_, watch
 from bot.core.health.checks.reading import READ
 from bot.core.health.reading import SEEN
 from bot.core.json_values import Json
@@ -25,7 +25,7 @@ OBSERVED: Final = frozenset((*SEEN, *READ, *_ALERT_DETAILS, watch("pods")))
 """The observer's rights: for digests, samples, the daily checks and alerts. `doctor` lists roles and bindings too."""
 
 
-def rights_of(role: Role, policy: Policy, registry: Registry, namespaces: Collection[str]) -> frozenset[Right]:
+def rights_of(role: Role, policy: Policy, registry: CommandRegistry, namespaces: Collection[str]) -> frozenset[Right]:
     """Return what a role's commands need in these namespaces, with the kinds of `get` and `show` spelled out.
 
     `namespaces` are names and patterns. Only a role for all of them changes what belongs to the whole cluster, such as

@@ -7,7 +7,7 @@ from typing import Final
 
 from bot.core.actions.replies import error_reply
 from bot.core.clock import Clock
-from bot.core.command import Action, Registry
+from bot.core.command import Action, CommandRegistry
 from bot.core.errors import SteersmanError
 from bot.core.ledger import Ledger, Record, Span, State
 from bot.core.people import Actor, Directory
@@ -39,7 +39,7 @@ class HomeTab:
         directory: Directory,
         ledger: Ledger,
         policy: Callable[[], Policy],
-        registry: Registry,
+        registry: CommandRegistry,
         clock: Clock,
         prefix: str,
     ) -> None:

@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from typing import Final
 from urllib.parse import quote, urlsplit
 
-from bot.core.command import Registry
+from bot.core.command import CommandRegistry
 from bot.core.errors import UsageError
 from bot.core.json_values import Json
 from bot.slack.receive.http import PATH
@@ -26,7 +26,7 @@ _NEW_APP: Final = "https://api.slack.com/apps?new_app=1&manifest_json="
 _SHOWN_FIRST: Final = ("deploy", "why", "undo", "help")  # in the hint: what a newcomer tries
 
 
-def manifest(registry: Registry, command: str, address: str = "") -> Json:
+def manifest(registry: CommandRegistry, command: str, address: str = "") -> Json:
     """The manifest for this slash command.
 
     `address` is where Slack reaches the bot ("https://bot.example.com"); "" for Socket Mode. Raises UsageError for one
@@ -93,7 +93,7 @@ def link(made: Json) -> str:
     return f"{_NEW_APP}{quote(json.dumps(made, separators=(',', ':')), safe='')}"
 
 
-def _examples(registry: Registry) -> Iterator[str]:
+def _examples(registry: CommandRegistry) -> Iterator[str]:
     for name in _SHOWN_FIRST:
         command = registry.find(name)
         if command is not None:

@@ -9,13 +9,13 @@ from benchmarks.figures import Figure, Unit
 from rigs.large_policy import large_policy
 
 import commands
-from bot.core.command import Registry
+from bot.core.command import CommandRegistry
 from bot.core.people import Actor
 from bot.core.plan import Place, Risk
 from bot.policyfile.load import load
 from bot.policyfile.problem import BadPolicy
 
-REGISTRY: Final = Registry.of(commands)
+REGISTRY: Final = CommandRegistry.of(commands)
 PEOPLE: Final = 2_400
 
 

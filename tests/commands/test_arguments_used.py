@@ -7,12 +7,12 @@ import pytest
 from rigs.chat import Bot
 
 import commands
-from bot.core.command import Command, Registry
+from bot.core.command import Command, CommandRegistry
 from bot.core.errors import UsageError
 from bot.core.parsing.command_parser import CommandParser
 from bot.core.parsing.usage import Parameter, parameters, place_parameters
 
-REGISTRY = Registry.of(commands)
+REGISTRY = CommandRegistry.of(commands)
 GRAMMAR = CommandParser(REGISTRY)
 ROOT = Path(__file__).parents[2]
 ALWAYS_ON = {"server_side", "ignore_daemonsets"}

@@ -3,10 +3,10 @@
 import pytest
 
 import commands
-from bot.core.command import Registry
+from bot.core.command import CommandRegistry
 from bot.core.parsing.command_parser import CommandParser
 
-PARSER = CommandParser(Registry.of(commands))
+PARSER = CommandParser(CommandRegistry.of(commands))
 
 
 @pytest.mark.parametrize(

@@ -6,13 +6,13 @@ import pytest
 
 import commands
 from bot.core.args import AppRef, Where
-from bot.core.command import Action, Registry
+from bot.core.command import Action, CommandRegistry
 from bot.core.errors import Ambiguous, UsageError
 from bot.core.parsing.command_parser import CommandParser
 from bot.core.parsing.free_text.interpretation import FreeTextReader
 from bot.core.parsing.free_text.word_classifier import KnownNames
 
-GRAMMAR = CommandParser(Registry.of(commands))
+GRAMMAR = CommandParser(CommandRegistry.of(commands))
 READER = FreeTextReader(GRAMMAR)
 NAMES = KnownNames(
     clusters={"dev": ("dev",), "prod": ("prod",), "production": ("prod",), "live": ("eu", "us")},

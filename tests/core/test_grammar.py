@@ -14,7 +14,7 @@ from rigs.grammar_commands import (
 )
 
 from bot.core.args import AppRef, Args, Where
-from bot.core.command import Query, Registry
+from bot.core.command import CommandRegistry, Query
 from bot.core.errors import HelpWanted, UsageError
 from bot.core.parsing.command_parser import CommandParser, Parsed
 from bot.core.workload import Kind
@@ -109,7 +109,7 @@ class TestCommand:
         assert isinstance(twice, Query)
 
         with pytest.raises(ValueError, match="two options of `app` are called `--to`"):
-            CommandParser(Registry([Query("app", Twice, (), (), (), twice.run)]))
+            CommandParser(CommandRegistry([Query("app", Twice, (), (), (), twice.run)]))
 
 
 class TestArguments:

@@ -16,7 +16,7 @@ from rigs.phone_lines import PHONE_LINES
 
 import commands
 from bot.core.args import AppRef, Args, Where
-from bot.core.command import Registry
+from bot.core.command import CommandRegistry
 from bot.core.errors import HelpWanted, UsageError
 from bot.core.parsing.command_parser import CommandParser, Parsed
 from bot.core.parsing.usage import parameters, place_parameters
@@ -38,10 +38,10 @@ _NASTY = (
 )  # fmt: skip
 
 _JUNK = st.lists(st.sampled_from(_NASTY) | st.characters(), max_size=6).map("".join)
-_REGISTRIES = {"sample": sample_registry(), "real": Registry.of(commands)}
+_REGISTRIES = {"sample": sample_registry(), "real": CommandRegistry.of(commands)}
 
 
-def _vocabulary(registry: Registry) -> Iterator[str]:
+def _vocabulary(registry: CommandRegistry) -> Iterator[str]:
     for command in registry:
         yield from command.name.split()
         yield from (word for example in command.examples for word in example.split())
@@ -73,7 +73,7 @@ def _mutate(word: str, at: int, extra: str) -> str:
     return word[:cut] + extra + word[cut:]
 
 
-def _lines(registry: Registry) -> st.SearchStrategy[str]:
+def _lines(registry: CommandRegistry) -> st.SearchStrategy[str]:
     word = st.sampled_from(sorted(set(_vocabulary(registry))))
     mutated = st.builds(_mutate, word, st.integers(0, 12), _JUNK)
     name = st.sampled_from(registry.names)

@@ -4,7 +4,7 @@ import pytest
 from rigs.phone_lines import PHONE_LINES
 
 import commands
-from bot.core.command import Registry
+from bot.core.command import CommandRegistry
 from bot.core.errors import UsageError
 from bot.core.parsing import place_words
 from bot.core.parsing.command_parser import CommandParser
@@ -12,7 +12,7 @@ from bot.core.parsing.command_parser import CommandParser
 
 @pytest.fixture(scope="module")
 def grammar() -> CommandParser:
-    return CommandParser(Registry.of(commands))
+    return CommandParser(CommandRegistry.of(commands))
 
 
 def test_the_corpus_is_large() -> None:

@@ -14,7 +14,7 @@ from rigs.rollouts import HeldClock
 
 from bot.core.args import AppArgs, Args
 from bot.core.cluster import Clusters, Reach, Reader
-from bot.core.command import Action, Context, Query, Registry
+from bot.core.command import Action, CommandRegistry, Context, Query
 from bot.core.errors import Forbidden, Judge, StoreUnavailable, Superseded, Unavailable
 from bot.core.message import Message
 from bot.core.people import Identity
@@ -73,7 +73,7 @@ def talking(
         cast(Clusters, OneCluster()),
         HeldClock(),
         build_services(ledger),
-        registry=Registry(commands),
+        registry=CommandRegistry(commands),
         report=lambda reference, error: bugs.append((reference, error)),
         limits=Limits(answer=answer),
     )

@@ -6,7 +6,7 @@ from typing import Annotated
 import pytest
 
 from bot.core.args import Arg, WidePlaceArgs
-from bot.core.command import Context, Query, Registry
+from bot.core.command import CommandRegistry, Context, Query
 from bot.core.errors import UsageError
 from bot.core.parsing.command_parser import CommandParser
 from bot.core.reply import Reply
@@ -107,7 +107,7 @@ def test_a_command_with_a_schedule_knows_times_from_places(line: str, words: str
     async def never(_ctx: Context, _args: DigestArgs) -> Reply:
         raise AssertionError("it is only read")
 
-    parser = CommandParser(Registry([Query("digest", DigestArgs, (), (), (), never)]))
+    parser = CommandParser(CommandRegistry([Query("digest", DigestArgs, (), (), (), never)]))
     args = parser.parse(line).args
 
     assert isinstance(args, DigestArgs)

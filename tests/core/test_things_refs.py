@@ -3,14 +3,14 @@
 import pytest
 
 from bot.core.args import AppRef
-from bot.core.command import Registry
+from bot.core.command import CommandRegistry
 from bot.core.errors import UsageError
 from bot.core.parsing.command_parser import CommandParser
 from bot.core.parsing.object_args import KindAndName, PodRef
 from bot.core.workload import Kind
 from commands import logs, show
 
-GRAMMAR = CommandParser(Registry([show.show, logs.logs]))
+GRAMMAR = CommandParser(CommandRegistry([show.show, logs.logs]))
 
 
 @pytest.mark.parametrize(

@@ -8,13 +8,13 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 import commands
-from bot.core.command import Registry
+from bot.core.command import CommandRegistry
 from bot.core.errors import UsageError
 from bot.core.parsing.command_parser import CommandParser
 from bot.core.text.slack_text import decode_text, encode_text
 from bot.core.text.tokenizer import quote, words
 
-GRAMMAR = CommandParser(Registry.of(commands))
+GRAMMAR = CommandParser(CommandRegistry.of(commands))
 PIECES = (*"\"'`\\ =<>|&;.,!?@#-a1", "&lt;", "&amp;", "<a:b>", "<@U1>", "<!here>", "it's", "--reason")
 TEXTS = st.lists(st.sampled_from((*PIECES, *"\u201c\u201d\u2018\u2019\u00ab\u2014\u2011\u00a0")), max_size=8).map(
     "".join

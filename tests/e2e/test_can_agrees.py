@@ -7,7 +7,7 @@ from rigs.whole_bot import small_world, whole_bot
 
 import commands
 from bot.cli.demo_policy import give
-from bot.core.command import Registry
+from bot.core.command import CommandRegistry
 from bot.core.parsing.command_parser import CommandParser
 from bot.core.policy.explain import Asked, explain
 from bot.core.policy.rules import Consent, Gate, Grant, Role
@@ -26,12 +26,12 @@ def make_policy(*gates, alices=("*",)):
 @asynccontextmanager
 async def chat(policy):
     async with small_world("myapp", "mailer", replicas=1) as world, whole_bot(world, policy=policy) as whole:
-        give(world, policy, Registry.of(commands))
+        give(world, policy, CommandRegistry.of(commands))
         yield whole
 
 
 def explain_for_alice(policy, line):
-    return explain(policy, CommandParser(Registry.of(commands)), Asked("alice", line))
+    return explain(policy, CommandParser(CommandRegistry.of(commands)), Asked("alice", line))
 
 
 async def test_can_answers_for_the_whole_cluster_where_the_command_means_it():

@@ -14,7 +14,7 @@ from rigs.decisions import MANY_SHAPES, SPACES, granted
 import commands
 from bot.cli.chat import demo_pipeline
 from bot.cli.demo_policy import give
-from bot.core.command import Action, Command, Registry
+from bot.core.command import Action, Command, CommandRegistry
 from bot.core.plan import Place
 from bot.core.policy.directory import PolicyDirectory
 from bot.core.policy.engine import Policy
@@ -26,7 +26,7 @@ from bot.demo.clusters import DemoClusters
 from bot.demo.controllers.tempo import FAST
 from bot.settings import Settings
 
-REGISTRY = Registry.of(commands)
+REGISTRY = CommandRegistry.of(commands)
 ASKED = [command for command in REGISTRY if named_needs(command)]
 PLACES = [Place(cluster, namespace) for cluster in ("dev", "prod") for namespace in SPACES]
 

@@ -21,7 +21,7 @@ import commands
 from bot.__main__ import cli
 from bot.cli.demo_policy import give
 from bot.cli.doctor import State, examine
-from bot.core.command import Registry
+from bot.core.command import CommandRegistry
 from bot.demo.clusters import DemoClusters
 from bot.policyfile.load import load
 
@@ -50,7 +50,7 @@ class Desk:
 
     def apply_rights(self, old: str = "", new: str = "") -> None:
         """Do what `steersman rbac | kubectl apply` does, with this change of the policy."""
-        registry = Registry.of(commands)
+        registry = CommandRegistry.of(commands)
         give(self.world, load((self.folder / "policy.yaml").read_text().replace(old, new).encode(), registry), registry)
 
     def write_kubeconfig(self, old: str = "", new: str = "") -> None:

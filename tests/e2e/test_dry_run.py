@@ -4,7 +4,7 @@ import pytest
 
 import commands
 from bot.core.args import ChangeArgs
-from bot.core.command import Action, Registry
+from bot.core.command import Action, CommandRegistry
 
 
 def read_written(world) -> dict:
@@ -18,7 +18,7 @@ def read_written(world) -> dict:
 
 
 def test_dry_run_is_an_option_of_every_action() -> None:
-    actions = [command for command in Registry.of(commands) if isinstance(command, Action)]
+    actions = [command for command in CommandRegistry.of(commands) if isinstance(command, Action)]
 
     assert [action.name for action in actions if not issubclass(action.args, ChangeArgs)] == []
 

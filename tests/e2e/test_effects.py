@@ -6,7 +6,7 @@ from rigs.asked_rights import right_of
 from rigs.whole_bot import budget, config_map, deployment, small_world, whole_bot
 
 import commands
-from bot.core.command import Query, Registry
+from bot.core.command import CommandRegistry, Query
 from bot.core.errors import Forbidden, Judge
 from bot.core.ledger import State
 from bot.core.policy.rules import Consent, Gate, Grant, Role
@@ -14,7 +14,7 @@ from bot.demo import admission
 from bot.demo.policy import demo_policy
 from bot.kube.workloads import ClusterWorkloads
 
-REGISTRY = Registry.of(commands)
+REGISTRY = CommandRegistry.of(commands)
 BOB = Consent(("bob",))
 MYAPP = Gate(apps=("myapp",), consent=BOB)
 

@@ -7,7 +7,7 @@ from rigs.whole_bot import config_map, whole_bot
 
 import commands
 from bot.core.args import PlaceArgs, WidePlaceArgs
-from bot.core.command import Action, Registry
+from bot.core.command import Action, CommandRegistry
 from bot.core.errors import UsageError
 from bot.core.ledger import State
 from bot.core.parsing.command_parser import CommandParser
@@ -16,7 +16,7 @@ from bot.core.policy.usual_effects import ALWAYS_MAKES, MAY_MAKE
 from bot.core.rights import writes_to_cluster
 from bot.demo.policy import demo_policy
 
-REGISTRY = Registry.of(commands)
+REGISTRY = CommandRegistry.of(commands)
 # Those that write to a cluster come first: a freeze from an example would stop them for another reason.
 ACTIONS = sorted((command for command in REGISTRY if isinstance(command, Action)), key=writes_to_cluster, reverse=True)
 POLICY = replace(

@@ -8,7 +8,7 @@ from rigs.whole_bot import config_map, deployment, small_world, whole_bot
 
 import commands
 from bot.cli.demo_policy import give
-from bot.core.command import Registry
+from bot.core.command import CommandRegistry
 from bot.core.ledger import State
 from bot.core.policy.rules import Consent, Gate, Role
 from bot.demo import admission
@@ -57,7 +57,7 @@ async def test_what_a_bare_pod_or_a_waiting_job_uses_meets_the_gate_with_the_pri
     roles = (Role("viewer", reads=False), Role("deployer", ("config set",), reads=False), Role("sre", ("*",)))
     policy = replace(GATED, roles=roles)
     async with small_world() as world, whole_bot(world, policy=policy) as whole:
-        give(world, policy, Registry.of(commands))
+        give(world, policy, CommandRegistry.of(commands))
         store = world.clusters["dev"].store
         admission.create(store, "configmaps", config_map("once", A="1"))
         admission.create(store, resource, make_runner(kind, "once"))

@@ -8,7 +8,7 @@ from rigs.whole_bot import deployment, small_world, whole_bot
 
 import commands
 from bot.core.actions.approvals import judged
-from bot.core.command import Registry
+from bot.core.command import CommandRegistry
 from bot.core.plan import Risk
 from bot.core.policy.engine import Allow, Ask, Confirm, Deny
 from bot.core.policy.rules import Consent, Environment, Gate
@@ -62,7 +62,7 @@ async def test_no_command_gains_what_a_gate_on_deploy_withholds():
             await whole.bot.applies(manifest, line="apply -n data")
         deploy, *others = [action for action in whole.ledger.actions if action.state.undecided]
     assert len(others) == 8
-    chance, registry, seen = Random(19), Registry.of(commands), set()  # noqa: S311 - the same at every run
+    chance, registry, seen = Random(19), CommandRegistry.of(commands), set()  # noqa: S311 - the same at every run
 
     for _ in range(POLICIES):
         policy = replace(demo_policy(), gates=tuple(gate(chance) for _ in range(chance.randint(1, 6))))

@@ -12,7 +12,7 @@ from rigs.whole_bot import Whole, deployment, small_world, whole_bot
 
 import commands
 from bot.core.args import Args
-from bot.core.command import Context, Query, Registry, action, query
+from bot.core.command import CommandRegistry, Context, Query, action, query
 from bot.core.ledger import State
 from bot.core.message import Message
 from bot.core.plan import Plan, Risk
@@ -106,7 +106,9 @@ def secrets(whole: Whole) -> tuple[str, ...]:
 async def test_no_command_tells_a_secret_not_even_to_who_may_read_it(
     whole: Whole, caplog: pytest.LogCaptureFixture
 ) -> None:
-    examples = [line for command in Registry.of(commands) if isinstance(command, Query) for line in command.examples]
+    examples = [
+        line for command in CommandRegistry.of(commands) if isinstance(command, Query) for line in command.examples
+    ]
     for line in (*SECRET_LINES, *examples):
         await whole.bot.says(line, by="bob")
     for line in ("deploy myapp v2", "deploy myapp v-bad", "undo myapp", "scale myapp 2", "restart myapp"):
@@ -164,7 +166,7 @@ async def explodes(ctx: Context, args: NoArgs) -> Plan:
 
 @pytest.mark.parametrize("line", ["breaks", "explodes"])
 async def test_a_bug_shows_only_its_reference(line: str) -> None:
-    async with small_world("myapp") as world, whole_bot(world, registry=Registry([breaks, explodes])) as whole:
+    async with small_world("myapp") as world, whole_bot(world, registry=CommandRegistry([breaks, explodes])) as whole:
         answer = await whole.bot.says(line)
 
         ((reference, error),) = whole.bugs

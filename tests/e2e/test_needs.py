@@ -5,11 +5,11 @@ from rigs.asked_rights import right_of
 from rigs.chat import Bot
 
 import commands
-from bot.core.command import Query, Registry
+from bot.core.command import CommandRegistry, Query
 from bot.core.rights import list_guard_reads
 from bot.demo.clusters import DemoClusters
 
-REGISTRY = Registry.of(commands)
+REGISTRY = CommandRegistry.of(commands)
 LINES = (
     "approvals",
     "approvals --review",

@@ -14,7 +14,7 @@ import commands
 from bot.cli.demo_policy import give
 from bot.core.alerts.settings import Route, put
 from bot.core.cluster import Right
-from bot.core.command import Registry
+from bot.core.command import CommandRegistry
 from bot.core.plan import Place
 from bot.core.policy.rules import Grant, Role
 from bot.demo import admission
@@ -23,7 +23,7 @@ from bot.demo.policy import demo_policy
 from bot.rbac.gaps import Gap, find_gaps
 from bot.rbac.manifests import manifests
 
-REGISTRY = Registry.of(commands)
+REGISTRY = CommandRegistry.of(commands)
 ROLES = "clusterroles.rbac.authorization.k8s.io"
 
 

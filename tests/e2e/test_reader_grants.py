@@ -19,7 +19,7 @@ import commands
 from bot.app import SystemClock
 from bot.core.alerts.incident import About
 from bot.core.args import WidePlaceArgs
-from bot.core.command import Context, Query, Registry, list_, query
+from bot.core.command import CommandRegistry, Context, Query, list_, query
 from bot.core.ledger import Record
 from bot.core.people import Actor
 from bot.core.plan import Place
@@ -38,7 +38,7 @@ CANARY = "canary"
 OTHER = Place("dev", "canary-team")
 AT_OTHER = "--cluster dev -n canary-team"
 AT_PROD = "--cluster prod -n shop"
-REGISTRY = Registry.of(commands)
+REGISTRY = CommandRegistry.of(commands)
 POLICY = replace(
     demo_policy(),
     grants=(
@@ -92,7 +92,9 @@ async def team(tmp_path: Path) -> AsyncIterator[Team]:
         store = await stack.enter_async_context(
             open_store(address, owner="me", lease=lease, outbox=False, clock=SystemClock())
         )
-        pipeline = open_pipeline(sources, PolicyDirectory(POLICY), store.services, registry=Registry((*REGISTRY, dump)))
+        pipeline = open_pipeline(
+            sources, PolicyDirectory(POLICY), store.services, registry=CommandRegistry((*REGISTRY, dump))
+        )
         yield Team(Bot(await stack.enter_async_context(pipeline)), store)
 
 

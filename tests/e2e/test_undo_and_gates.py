@@ -9,7 +9,7 @@ from rigs.whole_bot import small_world, whole_bot
 
 import commands
 from bot.cli.demo_policy import give
-from bot.core.command import Registry
+from bot.core.command import CommandRegistry
 from bot.core.policy.rules import Consent, Gate, Role
 from bot.demo.policy import demo_policy
 
@@ -76,7 +76,7 @@ async def test_the_policy_refuses_an_undo_of_values_before_the_printed_rights_do
     roles = (Role("viewer"), Role("deployer", ("*",)), Role("sre", ("undo",), reads=False))
     policy = replace(demo_policy(), gates=(), roles=roles)
     async with small_world("myapp") as world, whole_bot(world, policy=policy) as whole:
-        give(world, policy, Registry.of(commands))
+        give(world, policy, CommandRegistry.of(commands))
         await whole.bot.says("scale myapp 4")
         refused = await whole.bot.says("undo myapp", by="bob")
         for line in ("deploy myapp v2", "scale myapp 5"):

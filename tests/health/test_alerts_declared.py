@@ -9,7 +9,7 @@ from rigs.planning import NOW
 
 import commands
 from bot.core.alerts.settings import Route, put
-from bot.core.command import Registry
+from bot.core.command import CommandRegistry
 from bot.core.health.alerting.declared import declare
 from bot.core.people import Actor
 from bot.core.plan import Place
@@ -19,7 +19,7 @@ from bot.core.severity import Severity
 from bot.policyfile.load import load
 
 FILE = (Path(__file__).parents[2] / "deploy/policy.yaml").read_text()
-REGISTRY = Registry.of(commands)
+REGISTRY = CommandRegistry.of(commands)
 
 
 @pytest.fixture

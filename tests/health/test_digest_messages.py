@@ -16,7 +16,7 @@ from rigs.virtual_cluster import SPACE
 import commands
 from bot.core.alerts.settings import Acknowledgement, Silence
 from bot.core.alerts.telling import Shown
-from bot.core.command import Registry
+from bot.core.command import CommandRegistry
 from bot.core.health.digest.report import health_of
 from bot.core.parsing.command_parser import CommandParser
 from bot.core.reply import Reply, Tone
@@ -25,7 +25,7 @@ from bot.slack.render import limits
 from bot.slack.render.plain_text import whole
 from bot.slack.render.render import render
 
-PARSER = CommandParser(Registry.of(commands))
+PARSER = CommandParser(CommandRegistry.of(commands))
 
 
 def said(reply: Reply | None) -> str:

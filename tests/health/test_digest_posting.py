@@ -11,7 +11,7 @@ from rigs.process_ledger import MemoryLedger
 
 import commands
 from bot.core.cluster import Access, Clusters, Reader
-from bot.core.command import Registry
+from bot.core.command import CommandRegistry
 from bot.core.errors import Forbidden, Judge, SteersmanError, Unavailable
 from bot.core.health.digest.posting import DigestRenderer
 from bot.core.health.digest.scope import DigestScope
@@ -98,7 +98,7 @@ class Desk:
             ledger=MemoryLedger(),
             holds=MemoryHolds(),
             alerts=MemoryAlerts(),
-            registry=Registry.of(commands),
+            registry=CommandRegistry.of(commands),
             clock=cast("object", self),
             objection=objection,
             log=lambda name, why: self.logged.append((name, why)),

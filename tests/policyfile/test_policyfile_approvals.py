@@ -5,7 +5,7 @@ from datetime import timedelta
 import pytest
 
 import commands
-from bot.core.command import Registry
+from bot.core.command import CommandRegistry
 from bot.core.plan import Risk
 from bot.core.policy.explain import standing_rules
 from bot.core.policy.rules import Consent, Environment, Gate, Glass, UserGroup
@@ -13,7 +13,7 @@ from bot.core.policy.user_groups import with_members
 from bot.policyfile.load import load
 from bot.policyfile.problem import BadPolicy
 
-REGISTRY = Registry.of(commands)
+REGISTRY = CommandRegistry.of(commands)
 GOOD = """\
 version: 1
 name: the test's

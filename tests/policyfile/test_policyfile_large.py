@@ -4,13 +4,13 @@ import pytest
 from rigs.large_policy import large_policy
 
 import commands
-from bot.core.command import Registry
+from bot.core.command import CommandRegistry
 from bot.core.people import Actor
 from bot.core.plan import Place, Risk
 from bot.policyfile.load import load
 from bot.policyfile.problem import BadPolicy
 
-REGISTRY = Registry.of(commands)
+REGISTRY = CommandRegistry.of(commands)
 
 
 def test_a_refusal_names_a_few_of_five_thousand_people_who_may() -> None:

@@ -3,11 +3,11 @@
 import pytest
 
 import commands
-from bot.core.command import Registry
+from bot.core.command import CommandRegistry
 from bot.policyfile.load import load
 from bot.policyfile.problem import BadPolicy, Problem
 
-REGISTRY = Registry.of(commands)
+REGISTRY = CommandRegistry.of(commands)
 GOOD = """\
 version: 1
 name: the test's

@@ -8,12 +8,12 @@ from pathlib import Path
 import pytest
 
 import commands
-from bot.core.command import Registry
+from bot.core.command import CommandRegistry
 from bot.core.policy.engine import Policy
 from bot.policyfile.problem import BadPolicy
 from bot.policyfile.reloader import PolicySource
 
-REGISTRY = Registry.of(commands)
+REGISTRY = CommandRegistry.of(commands)
 GOOD = (Path(__file__).parents[2] / "deploy/policy.yaml").read_text()
 
 

@@ -8,7 +8,7 @@ import yaml
 from rigs.demo_rights import demo_rights, seed
 
 import commands
-from bot.core.command import Registry
+from bot.core.command import CommandRegistry
 from bot.core.errors import NotFound
 from bot.core.people import Actor
 from bot.core.plan import Place
@@ -21,7 +21,7 @@ from bot.policyfile.load import load
 from bot.rbac.manifests import Account, manifests
 from bot.rbac.text import text
 
-REGISTRY = Registry.of(commands)
+REGISTRY = CommandRegistry.of(commands)
 EXAMPLE = load((Path(__file__).parents[2] / "deploy/policy.yaml").read_bytes(), REGISTRY)
 
 

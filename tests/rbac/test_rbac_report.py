@@ -1,14 +1,14 @@
 """Who could do it without the bot, read from bindings."""
 
 import commands
-from bot.core.command import Registry
+from bot.core.command import CommandRegistry
 from bot.core.json_values import Json
 from bot.core.policy.engine import Policy
 from bot.core.policy.rules import ClusterRule, Person
 from bot.rbac.manifests import Account
 from bot.rbac.report import Direct, Granted, report
 
-REGISTRY = Registry.of(commands)
+REGISTRY = CommandRegistry.of(commands)
 POLICY = Policy("test", (ClusterRule("dev"),), (Person("U1", "alice", "alice@example.com"),), (), ())
 PATCH_SCALE = {"apiGroups": ["apps"], "resources": ["deployments/scale"], "verbs": ["patch"]}
 

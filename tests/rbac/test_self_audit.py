@@ -8,7 +8,7 @@ from rigs.recording_server import Standstill
 
 import commands
 from bot.core.cluster import Access, Reach, Reader, Right, Writer
-from bot.core.command import Registry
+from bot.core.command import CommandRegistry
 from bot.core.errors import Forbidden, SteersmanError, Unavailable
 from bot.core.people import Identity, KubeconfigUser
 from bot.core.plan import Place
@@ -16,7 +16,7 @@ from bot.core.policy.engine import Policy
 from bot.core.policy.rules import AppRule, ChannelRule, ClusterRule, Grant
 from bot.rbac.selfaudit import QUESTIONS, ask_again, named_namespaces, refuse_overprivileged, self_audit
 
-REGISTRY = Registry.of(commands)
+REGISTRY = CommandRegistry.of(commands)
 SECRETS = "get secrets"  # pragma: allowlist secret
 
 

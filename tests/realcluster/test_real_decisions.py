@@ -17,7 +17,7 @@ from rigs.real_rights import logged_in
 
 import commands
 from bot.core.cluster import Right
-from bot.core.command import Registry
+from bot.core.command import CommandRegistry
 from bot.core.people import Actor
 from bot.core.plan import Place
 from bot.core.policy.engine import Policy
@@ -26,7 +26,7 @@ from bot.core.rights import named_needs, of_no_namespace
 
 pytestmark = pytest.mark.real
 
-REGISTRY = Registry.of(commands)
+REGISTRY = CommandRegistry.of(commands)
 ASKED = [command for command in REGISTRY if named_needs(command)]
 POLICIES, DECISIONS = (10, 250) if os.environ.get("STEERSMAN_SOAK") else (1, 120)
 

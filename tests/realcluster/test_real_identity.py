@@ -13,7 +13,7 @@ from rigs.real_rights import logged_in
 from rigs.whole_bot import OpenLedger, granted
 
 import commands
-from bot.core.command import Registry
+from bot.core.command import CommandRegistry
 from bot.core.policy.engine import Policy
 from bot.core.policy.rules import ClusterRule, Grant, Person, Role
 from bot.demo.kubeconfig import Entry, write_kubeconfig
@@ -207,7 +207,7 @@ async def test_no_identity_of_kubernetes_itself_can_be_spoken_for(dev: Real, spa
                 await itself.ask("GET", "/api/v1/namespaces", headers=headers)
 
 
-REGISTRY = Registry.of(commands)
+REGISTRY = CommandRegistry.of(commands)
 ZOES = "--as-group steersman:looks-{0}"
 CONTROLLERS = (
     "deployment-controller",

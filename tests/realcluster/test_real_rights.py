@@ -10,7 +10,7 @@ from rigs.real_rights import logged_in
 
 import commands
 from bot.app import SystemClock
-from bot.core.command import Registry
+from bot.core.command import CommandRegistry
 from bot.core.errors import Forbidden, SteersmanError
 from bot.core.policy.engine import Policy
 from bot.core.policy.rules import ClusterRule, Grant, Mode, Person, Role
@@ -21,7 +21,7 @@ from bot.rbac.selfaudit import named_namespaces, refuse_overprivileged
 
 pytestmark = pytest.mark.real
 
-REGISTRY = Registry.of(commands)
+REGISTRY = CommandRegistry.of(commands)
 
 
 def policy_of(space: str, mode: Mode) -> Policy:

@@ -24,7 +24,7 @@ import commands.decide
 from bot.core.args import AppArgs, Arg, ChangeArgs
 from bot.core.clock import Clock
 from bot.core.cluster import Clusters, Reach, Reader, Stamp, Writer, Written
-from bot.core.command import Action, Context, Decision, Query, Registry
+from bot.core.command import Action, CommandRegistry, Context, Decision, Query
 from bot.core.errors import Stale, SteersmanError
 from bot.core.json_values import Json, JsonValue
 from bot.core.ledger import Ledger
@@ -213,7 +213,7 @@ class ApprovalRig(Bot):
                 cast(Clusters, OneThing(thing)),
                 clock,
                 build_services(self.ledger, self.holds),
-                registry=Registry([action or change(thing), *said]),
+                registry=CommandRegistry([action or change(thing), *said]),
                 report=lambda reference, error: self.bugs.append(error),
                 id_prefix=name,
             ),

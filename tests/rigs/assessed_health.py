@@ -10,7 +10,7 @@ from rigs.virtual_cluster import DEPLOYMENTS, Lab
 from rigs.virtual_cluster import workload as app_body
 
 import commands
-from bot.core.command import Registry
+from bot.core.command import CommandRegistry
 from bot.core.health.assess import assess
 from bot.core.health.problem import Problem, Rule
 from bot.core.health.snapshots.autoscalers import autoscaler_snapshot
@@ -105,7 +105,7 @@ def begins(found: Mapping[str, Sequence[Json]], rule: Rule, at: datetime) -> Pro
 
 @cache
 def _parser() -> CommandParser:
-    return CommandParser(Registry.of(commands))
+    return CommandParser(CommandRegistry.of(commands))
 
 
 # -- situations ------------------------------------------------------------------------------------------------------

@@ -3,7 +3,7 @@
 from dataclasses import replace
 from random import Random
 
-from bot.core.command import Command, Query, Registry
+from bot.core.command import Command, CommandRegistry, Query
 from bot.core.plan import Place
 from bot.core.policy.engine import Policy
 from bot.core.policy.rules import ClusterRule, Environment, Gate, Grant, Mode, Person, Role
@@ -36,7 +36,7 @@ MANY_SHAPES = Policy(
 )
 
 
-def random_policy(chance: Random, mark: str, cluster: str, registry: Registry, mode: Mode) -> Policy:
+def random_policy(chance: Random, mark: str, cluster: str, registry: CommandRegistry, mode: Mode) -> Policy:
     """Another one at each call. Its roles end in `mark`, its namespaces begin with it: no other test has them."""
     names = [command.name for command in registry]
     roles = tuple(

@@ -3,7 +3,7 @@
 from pathlib import Path
 
 import commands
-from bot.core.command import Registry
+from bot.core.command import CommandRegistry
 from bot.demo.policy import demo_policy
 from bot.demo.seed_people import CLUSTERS
 from bot.rbac.manifests import manifests
@@ -15,7 +15,7 @@ SEEDS = Path(__file__).parents[2] / "bot/demo/seeds"
 def demo_rights(cluster: str) -> str:
     policy = demo_policy()
     title = f"Rights on {cluster} for {policy.name}, as tests/rigs/demo_rights.py writes them."
-    return text(manifests(policy, Registry.of(commands), cluster), title)
+    return text(manifests(policy, CommandRegistry.of(commands), cluster), title)
 
 
 def seed(cluster: str) -> Path:

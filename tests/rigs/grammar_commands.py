@@ -4,7 +4,7 @@ from enum import StrEnum
 from typing import Annotated, Literal
 
 from bot.core.args import AppArgs, Arg, Args, ClusterArgs, Duration, Label, Name, Opt, PlaceArgs, WidePlaceArgs
-from bot.core.command import Action, Command, Context, Query, Registry
+from bot.core.command import Action, Command, CommandRegistry, Context, Query
 from bot.core.plan import Plan, Risk
 from bot.core.reply import Reply
 
@@ -88,7 +88,7 @@ async def _plan(_ctx: Context, _args: Args) -> Plan:
     return Plan("do nothing", (), Risk.LOW)
 
 
-def sample_registry() -> Registry:
+def sample_registry() -> CommandRegistry:
     def query(name: str, args: type[Args], *aliases: str) -> Query:
         return Query(name, args, (), (f"{name} myapp",), aliases, _reply)
 
@@ -108,4 +108,4 @@ def sample_registry() -> Registry:
         action("label", LabelArgs),
         query("help", HelpArgs, "?"),
     )
-    return Registry(commands)
+    return CommandRegistry(commands)

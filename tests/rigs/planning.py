@@ -9,7 +9,7 @@ from rigs.pipelines import build_services
 from rigs.process_ledger import MemoryLedger
 
 from bot.core.cluster import Gone, Reader
-from bot.core.command import Action, Context, Decision, Permissions, Query, Registry
+from bot.core.command import Action, CommandRegistry, Context, Decision, Permissions, Query
 from bot.core.errors import Choice, Forbidden, Judge, NotFound, SteersmanError
 from bot.core.json_values import Json, JsonValue
 from bot.core.parsing.command_parser import CommandParser
@@ -34,7 +34,7 @@ NOW = datetime(2026, 11, 23, 9, 0, tzinfo=UTC)
 DEV = Place("dev", "shop")
 ALICE = Actor("U1", "alice")
 GRAMMAR = CommandParser(
-    Registry(
+    CommandRegistry(
         [
             deploy.deploy,
             scale.scale,

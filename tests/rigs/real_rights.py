@@ -6,7 +6,7 @@ from pathlib import Path
 from rigs.controlplane.api import Json
 from rigs.real import Real
 
-from bot.core.command import Registry
+from bot.core.command import CommandRegistry
 from bot.core.policy.engine import Policy
 from bot.demo.kubeconfig import Entry, write_kubeconfig
 from bot.rbac.manifests import IMPERSONATOR, Account, manifests
@@ -14,7 +14,13 @@ from bot.rbac.text import text
 
 
 async def logged_in(
-    cluster: Real, space: str, policy: Policy, registry: Registry, *, constrained: bool = False, name: str = "bot"
+    cluster: Real,
+    space: str,
+    policy: Policy,
+    registry: CommandRegistry,
+    *,
+    constrained: bool = False,
+    name: str = "bot",
 ) -> Path:
     """Apply the rights of a policy for a new account in `space`, and write its kubeconfig.
 

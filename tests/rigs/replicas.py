@@ -22,7 +22,7 @@ from rigs.replica_main import Config
 from rigs.whole_bot import deployment, small_world
 
 import commands
-from bot.core.command import Registry
+from bot.core.command import CommandRegistry
 from bot.core.request import Request
 from bot.demo import admission
 from bot.demo.clusters import DemoClusters
@@ -238,7 +238,7 @@ async def _prepare(world: DemoClusters, apps: Sequence[str], policy: str) -> Non
 
 def grant(world: DemoClusters, policy: str) -> None:
     """Give the cluster the rights that a policy needs, as `steersman rbac` makes them."""
-    registry = Registry.of(commands)
+    registry = CommandRegistry.of(commands)
     world.grant("dev", [dict(one.body) for one in manifests(load(policy.encode(), registry), registry, "dev")])
 
 

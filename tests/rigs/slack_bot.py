@@ -16,7 +16,7 @@ from rigs.slack.workspace import APP_TOKEN, BOT_TOKEN, SIGNING_SECRET
 import commands
 from bot.cli.demo_policy import give
 from bot.cli.run import RunningBot, running
-from bot.core.command import Registry
+from bot.core.command import CommandRegistry
 from bot.demo.clusters import DemoClusters
 from bot.policyfile.load import load
 from bot.settings import Settings, SlackMode
@@ -73,7 +73,7 @@ def settings_for(slack: SlackRig, folder: Path, **more: object) -> Settings:
 
 def prepare(world: DemoClusters, folder: Path, policy: str = POLICY) -> Path:
     """Write the policy and the kubeconfig of a world, and give what the policy grants; the policy's path."""
-    registry = Registry.of(commands)
+    registry = CommandRegistry.of(commands)
     give(world, load(policy.encode(), registry), registry)
     world.write_kubeconfig(folder / "kubeconfig")
     path = folder / "policy.yaml"

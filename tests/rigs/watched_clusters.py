@@ -15,7 +15,7 @@ import commands
 from bot.app import new_uid
 from bot.core.alerts.settings import Route, put
 from bot.core.cluster import Reach
-from bot.core.command import Registry
+from bot.core.command import CommandRegistry
 from bot.core.health.alerting.access import RouteAccess
 from bot.core.health.alerting.observer import AlertObserver
 from bot.core.health.alerting.writer import AlertWriter
@@ -113,7 +113,7 @@ async def watching(kubeconfig: Path, cluster: str, folder: Path) -> AsyncIterato
             return objections.get(channel, "")
 
         access = RouteAccess(
-            lambda: people.policy, people, clusters, Registry.of(commands), objection, observer=THE_OBSERVER
+            lambda: people.policy, people, clusters, CommandRegistry.of(commands), objection, observer=THE_OBSERVER
         )
         observer = AlertObserver(
             clusters=clusters,

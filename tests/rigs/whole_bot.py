@@ -19,7 +19,7 @@ from rigs.pipelines import REGISTRY, build_pipeline, build_services
 from rigs.process_ledger import MemoryLedger
 
 from bot.app import new_uid
-from bot.core.command import Registry
+from bot.core.command import CommandRegistry
 from bot.core.ledger import ActionRecord, State
 from bot.core.policy.directory import PolicyDirectory
 from bot.core.policy.engine import Policy
@@ -111,7 +111,7 @@ async def whole_bot(
     *,
     policy: Policy | None = None,
     directory: PolicyDirectory | None = None,
-    registry: Registry = REGISTRY,
+    registry: CommandRegistry = REGISTRY,
     deadline: float = 20.0,
     answer: timedelta = timedelta(seconds=20),
     follow: FollowLimits | None = None,

@@ -14,7 +14,7 @@ from rigs.slack.workspace import ALICE, BOB, BOT_TOKEN, EVE, GUEST, TEAM
 
 import commands
 from bot.app import SystemClock
-from bot.core.command import Registry
+from bot.core.command import CommandRegistry
 from bot.core.ledger import ActionRecord, Record, State
 from bot.core.people import Actor
 from bot.core.plan import Place, Risk
@@ -50,7 +50,7 @@ async def home(slack: SlackRig, store: Store) -> AsyncIterator[HomeTab]:
     clock = SystemClock()
     async with web(BOT_TOKEN, within=timedelta(seconds=2), base_url=slack.api_url) as line:
         directory = SlackDirectory(line, PolicyDirectory(POLICY), Organisation(TEAM), clock)
-        yield HomeTab(line, directory, store.ledger, lambda: POLICY, Registry.of(commands), clock, "/k8s")
+        yield HomeTab(line, directory, store.ledger, lambda: POLICY, CommandRegistry.of(commands), clock, "/k8s")
 
 
 def deploy(action: str, state: State) -> ActionRecord:

@@ -14,14 +14,14 @@ from rigs.slack import scopes as slacks
 
 import commands
 from bot.__main__ import cli
-from bot.core.command import Registry
+from bot.core.command import CommandRegistry
 from bot.core.errors import UsageError
 from bot.slack.manifest import EVENTS, manifest
 from bot.slack.receive.payloads import INVESTIGATE, event
 from bot.slack.scopes import NEEDED, OPTIONAL
 
 ROOT = Path(__file__).parents[2]
-REGISTRY = Registry.of(commands)
+REGISTRY = CommandRegistry.of(commands)
 
 SCOPES_OF_EVENTS = {
     "app_home_opened": set[str](),

@@ -9,7 +9,7 @@ from rigs.store_values import ALICE, action, record
 import commands
 from bot.app import SystemClock
 from bot.cli.audit import run_export
-from bot.core.command import Registry
+from bot.core.command import CommandRegistry
 from bot.core.policy.engine import Policy
 from bot.core.requests.visible_ledger import restrict_ledger
 from bot.store.engine import open_store
@@ -32,7 +32,7 @@ async def test_an_old_action_is_shown_without_its_secret_and_keeps_its_line_for_
     old = replace(action(), line="env set myapp PGPASSWORD=sunshine", summary="Set PGPASSWORD=sunshine in myapp")
     async with open_store(url, owner="me", lease=timedelta(seconds=30), outbox=True, clock=SystemClock()) as store:
         await store.ledger.begin(old)
-        visible = restrict_ledger(store.ledger, Policy("test", (), (), (), ()), ALICE, Registry.of(commands))
+        visible = restrict_ledger(store.ledger, Policy("test", (), (), (), ()), ALICE, CommandRegistry.of(commands))
 
         shown, stored = await visible.action(old.id), await store.ledger.action(old.id)
 

@@ -9,14 +9,14 @@ from rigs.store_values import ALICE, BOB, NOW, action, record
 from rigs.stores import Stores
 
 import commands
-from bot.core.command import Registry
+from bot.core.command import CommandRegistry
 from bot.core.ledger import LedgerReader, Span, State
 from bot.core.plan import Place
 from bot.core.policy.engine import Policy
 from bot.core.policy.rules import Grant, Role
 from bot.core.requests.visible_ledger import VisibleLedger, restrict_ledger
 
-REGISTRY = Registry.of(commands)
+REGISTRY = CommandRegistry.of(commands)
 VIEWER = Role("viewer")
 PLACES = ("dev/shop", "dev/team-a", "dev/team-b", "dev/", "d_v/shop", "prod/shop", "/", "dev/other", "dev/other")
 

@@ -4,7 +4,7 @@ from dataclasses import dataclass
 from itertools import product
 from typing import Final
 
-from bot.core.command import Command, Registry
+from bot.core.command import Command, CommandRegistry
 from bot.core.people import Actor
 from bot.core.plan import Place
 from bot.core.policy.engine import Policy
@@ -52,7 +52,9 @@ class Visibility:
         return tuple(dict.fromkeys(found))
 
 
-def find_visibility(policy: Policy, actor: Actor, registry: Registry, command: Command | None = None) -> Visibility:
+def find_visibility(
+    policy: Policy, actor: Actor, registry: CommandRegistry, command: Command | None = None
+) -> Visibility:
     """Return where a person may read records: where they may use `audit`, or the command that they are running.
 
     A command that needs no cluster right is about no place, so being allowed to run it opens none.

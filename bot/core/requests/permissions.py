@@ -8,7 +8,7 @@ from bot.core.actions.approval_card import asking
 from bot.core.actions.approvals import add_vote, judged, may_review
 from bot.core.actions.full_change import list_full_diffs
 from bot.core.args import AppArgs
-from bot.core.command import Action, Command, Holder, Registry, Ruling
+from bot.core.command import Action, Command, CommandRegistry, Holder, Ruling
 from bot.core.errors import SteersmanError
 from bot.core.ledger import ActionRecord, Record
 from bot.core.people import Actor
@@ -26,7 +26,7 @@ class PolicyPermissions:
 
     policy: Policy
     actor: Actor
-    registry: Registry
+    registry: CommandRegistry
 
     @property
     def policy_name(self) -> str:

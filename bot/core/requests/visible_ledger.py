@@ -5,7 +5,7 @@ from dataclasses import dataclass, replace
 from typing import Final
 
 from bot.core.actions.redacted_action import redact_action
-from bot.core.command import Permissions, Registry
+from bot.core.command import CommandRegistry, Permissions
 from bot.core.errors import NotFound
 from bot.core.ledger import NEWEST, ActionRecord, LedgerReader, Record, RevisionFate, Span
 from bot.core.people import Actor
@@ -136,7 +136,7 @@ class VisibleLedger:
         )
 
 
-def restrict_ledger(ledger: LedgerReader, policy: Policy, actor: Actor, registry: Registry) -> VisibleLedger:
+def restrict_ledger(ledger: LedgerReader, policy: Policy, actor: Actor, registry: CommandRegistry) -> VisibleLedger:
     """Return the ledger as a person may read it where no command has a place: the Home tab, a decision."""
     return VisibleLedger(ledger, find_visibility(policy, actor, registry), PolicyPermissions(policy, actor, registry))
 

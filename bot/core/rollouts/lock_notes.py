@@ -11,7 +11,7 @@ from bot.core.reply import Note, Tone
 async def list_active_locks(ctx: Context, place: Place, names: Collection[str] | None = None) -> list[ChangeLock]:
     """Return the locks and freezes that cover an app of these names now; without names, any app of the place."""
     anything = ObjectRef(place.cluster, "", "", "", place.namespace, "*")
-    holds = await ctx.holds.standing((place.cluster,))
+    holds = await ctx.locks.standing((place.cluster,))
     active = (hold for hold in holds if hold.since <= ctx.now < hold.until)
     return [hold for hold in active if hold.covers(anything, [hold.name] if names is None else names)]
 

@@ -7,7 +7,7 @@ from typing import Final, TypeAlias
 
 from bot.core.alerts.settings import Route
 from bot.core.cluster import Clusters, Reach, Reader
-from bot.core.command import Registry
+from bot.core.command import CommandRegistry
 from bot.core.errors import Forbidden, Judge, TimedOut
 from bot.core.health.digest.subscribed import check_readable, whole
 from bot.core.people import Directory, Identity
@@ -27,7 +27,7 @@ class RouteAccess:
     policy: Callable[[], Policy]
     directory: Directory
     clusters: Clusters
-    registry: Registry
+    registry: CommandRegistry
     objection: ChannelCheck
     observer: Identity
 

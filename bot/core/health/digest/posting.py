@@ -9,7 +9,7 @@ from typing import Final, TypeAlias
 from bot.core.alerts.store import AlertsReader
 from bot.core.clock import Clock
 from bot.core.cluster import Clusters, Reach
-from bot.core.command import Registry
+from bot.core.command import CommandRegistry
 from bot.core.errors import Forbidden, Judge, Unavailable
 from bot.core.health.digest.findings import Findings, findings
 from bot.core.health.digest.message import digest_message
@@ -53,7 +53,7 @@ class DigestRenderer:
     ledger: Ledger
     holds: HoldsReader
     alerts: AlertsReader
-    registry: Registry
+    registry: CommandRegistry
     clock: Clock
     objection: ChannelCheck
     log: Callable[[str, str], None]
