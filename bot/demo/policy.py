@@ -18,7 +18,7 @@ def demo_policy() -> Policy:
     sres = ("bob",)
     return Policy(
         name="the demo's policy",
-        clusters=(ClusterRule("dev"), ClusterRule("prod", Environment.PRODUCTION)),
+        clusters=(ClusterRule("dev", Environment.DEVELOPMENT), ClusterRule("prod", Environment.PRODUCTION)),
         people=tuple(Person(name, name, name) for name in names),
         roles=(Role("viewer"), Role("deployer", ("*",)), Role("sre", ("*", "secret *"))),
         grants=(

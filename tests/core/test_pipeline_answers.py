@@ -21,14 +21,14 @@ from bot.core.people import Identity
 from bot.core.plan import Place, Plan, Risk
 from bot.core.policy.directory import PolicyDirectory
 from bot.core.policy.engine import Policy
-from bot.core.policy.rules import ChannelRule, ClusterRule, Gate, Grant, Person, Role
+from bot.core.policy.rules import ChannelRule, ClusterRule, Environment, Gate, Grant, Person, Role
 from bot.core.reply import Button, Buttons, Reply, Tone
 from bot.core.request import Request
 from bot.core.requests.pipeline import Limits
 
 POLICY = Policy(
     name="test",
-    clusters=(ClusterRule("dev"),),
+    clusters=(ClusterRule("dev", Environment.DEVELOPMENT),),
     people=(Person("alice", "alice", "alice"), Person("bob", "bob", "bob")),
     roles=(Role("all", ("*",)), Role("viewer")),
     grants=(Grant(("alice",), "all"), Grant(("bob",), "viewer")),

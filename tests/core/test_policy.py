@@ -34,7 +34,7 @@ async def deploy(ctx: Context, args: Looking) -> Plan:
 def policy(*gates: Gate) -> Policy:
     return Policy(
         name="test",
-        clusters=(ClusterRule("dev"), ClusterRule("prod", environment=Environment.PRODUCTION)),
+        clusters=(ClusterRule("dev", Environment.DEVELOPMENT), ClusterRule("prod", environment=Environment.PRODUCTION)),
         people=tuple(Person(name, name, name) for name in ("alice", "bob", "eve")),
         roles=(Role("viewer"), Role("deployer", ("deploy",)), Role("sre", ("*",))),
         grants=(
@@ -139,7 +139,7 @@ def test_nothing_is_allowed_without_a_grant_that_names_the_person(
 ) -> None:
     rules = Policy(
         "generated",
-        (ClusterRule("dev"),),
+        (ClusterRule("dev", Environment.DEVELOPMENT),),
         (Person("alice", "alice", "alice"),),
         (Role("sre", ("*",)),),
         (Grant((grant_to,), "sre", (where,), (where,)),),

@@ -44,7 +44,7 @@ def policy(*gates: Gate, glass: tuple[Glass, ...] = ()) -> Policy:
     return Policy(
         name="test",
         clusters=(
-            ClusterRule("dev"),
+            ClusterRule("dev", Environment.DEVELOPMENT),
             ClusterRule("stage", Environment.STAGING),
             ClusterRule("prod", Environment.PRODUCTION),
         ),

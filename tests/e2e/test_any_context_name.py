@@ -24,7 +24,7 @@ async def chat(world: DemoClusters, tmp_path: Path) -> AsyncIterator[Bot]:
     sources = {DEV: Kubeconfig(f"{tmp_path}/config", "dev"), PROD: Kubeconfig(f"{tmp_path}/config", "prod")}
     policy = Policy(
         name="test",
-        clusters=(ClusterRule(DEV, environment=Environment.DEVELOPMENT), ClusterRule(PROD)),
+        clusters=(ClusterRule(DEV, environment=Environment.DEVELOPMENT), ClusterRule(PROD, Environment.DEVELOPMENT)),
         people=(Person("alice", "alice", "alice"),),
         roles=(Role("operator", ("*",)),),
         grants=(Grant(("alice",), "operator"),),

@@ -13,7 +13,7 @@ from rigs.real import LONE, eventually
 from rigs.whole_bot import budget, config_map, deployment
 
 from bot.core.json_values import pick
-from bot.core.policy.rules import ClusterRule, Consent, Gate
+from bot.core.policy.rules import ClusterRule, Consent, Environment, Gate
 from bot.demo.policy import demo_policy
 
 pytestmark = needs_kubectl
@@ -136,7 +136,7 @@ async def test_a_job_is_created_and_deleted_with_its_pods_as_kubectl_does(served
     "kind", ["embedded", pytest.param("real", marks=[pytest.mark.real, pytest.mark.xdist_group(LONE)])]
 )
 async def test_a_node_is_cordoned_and_drained_as_kubectl_does(kind, tmp_path):
-    policy = replace(OPEN, clusters=(*OPEN.clusters, ClusterRule(LONE)))
+    policy = replace(OPEN, clusters=(*OPEN.clusters, ClusterRule(LONE, Environment.DEVELOPMENT)))
     async with served_cluster(kind, tmp_path, policy, LONE) as served:
         at, agent = await served.namespace(), {**deployment("agent"), "kind": "DaemonSet"}
         del agent["spec"]["replicas"]

@@ -9,7 +9,7 @@ from rigs.real import LONE, eventually
 from rigs.whole_bot import deployment
 
 from bot.core.json_values import pick
-from bot.core.policy.rules import ClusterRule
+from bot.core.policy.rules import ClusterRule, Environment
 from bot.core.reply import Diff
 from bot.demo.policy import demo_policy
 
@@ -93,7 +93,7 @@ async def test_a_job_shows_what_its_cronjob_asks_for_and_the_defaults_behind_a_b
     "kind", ["embedded", pytest.param("real", marks=[pytest.mark.real, pytest.mark.xdist_group(LONE)])]
 )
 async def test_a_drain_evicts_a_pod_that_comes_back_once_as_kubectl_does(kind, pinned, tmp_path):
-    policy = replace(OPEN, clusters=(*OPEN.clusters, ClusterRule(LONE)))
+    policy = replace(OPEN, clusters=(*OPEN.clusters, ClusterRule(LONE, Environment.DEVELOPMENT)))
     async with served_cluster(kind, tmp_path, policy, LONE) as served:
         namespace, node, sticky = await served.namespace(), f"{served.cluster}-worker-1", deployment("sticky", 1)
         sticky["metadata"]["namespace"] = namespace

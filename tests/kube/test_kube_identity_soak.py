@@ -17,7 +17,7 @@ from bot.core.cluster import Reach, Right, Stamp
 from bot.core.people import Actor
 from bot.core.plan import Absent, ClusterWrite, ObjectRef, PatchType, Verb
 from bot.core.policy.engine import Policy
-from bot.core.policy.rules import ClusterRule, Grant, Mode, Person, Role
+from bot.core.policy.rules import ClusterRule, Environment, Grant, Mode, Person, Role
 from bot.kube.clusters import KubeClusters
 
 CALLS = 100_000 if os.environ.get("STEERSMAN_SOAK") else 2_000
@@ -33,7 +33,7 @@ def roles_of(number: int) -> list[str]:
 
 POLICY = Policy(
     "of many guilds",
-    (ClusterRule("prod"),),
+    (ClusterRule("prod", Environment.DEVELOPMENT),),
     tuple(Person(name, name, f"{name}@example.com") for name in PEOPLE),
     tuple(Role(name, ("*",)) for name in ROLES),
     tuple(Grant((name,), role) for number, name in enumerate(PEOPLE) for role in roles_of(number)),

@@ -43,7 +43,7 @@ def rules(objects: dict[tuple[str, str, str], Json], *key: str) -> list[Json]:
 def policy(*grants: Grant, mode: Mode = Mode.PERSON) -> Policy:
     return Policy(
         "test",
-        (ClusterRule("dev"), ClusterRule("prod", environment=Environment.PRODUCTION)),
+        (ClusterRule("dev", Environment.DEVELOPMENT), ClusterRule("prod", environment=Environment.PRODUCTION)),
         tuple(Person(name.upper(), name, f"{name}@example.com") for name in ("ann", "ben", "cat")),
         (Role("viewer"), Role("shipper", ("deploy",), reads=False)),
         grants,

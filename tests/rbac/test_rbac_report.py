@@ -4,12 +4,14 @@ import commands
 from bot.core.command import CommandRegistry
 from bot.core.json_values import Json
 from bot.core.policy.engine import Policy
-from bot.core.policy.rules import ClusterRule, Person
+from bot.core.policy.rules import ClusterRule, Environment, Person
 from bot.rbac.manifests import Account
 from bot.rbac.report import Direct, Granted, report
 
 REGISTRY = CommandRegistry.of(commands)
-POLICY = Policy("test", (ClusterRule("dev"),), (Person("U1", "alice", "alice@example.com"),), (), ())
+POLICY = Policy(
+    "test", (ClusterRule("dev", Environment.DEVELOPMENT),), (Person("U1", "alice", "alice@example.com"),), (), ()
+)
 PATCH_SCALE = {"apiGroups": ["apps"], "resources": ["deployments/scale"], "verbs": ["patch"]}
 
 

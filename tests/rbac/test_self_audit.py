@@ -13,7 +13,7 @@ from bot.core.errors import Forbidden, SteersmanError, Unavailable
 from bot.core.people import Identity, KubeconfigUser
 from bot.core.plan import Place
 from bot.core.policy.engine import Policy
-from bot.core.policy.rules import AppRule, ChannelRule, ClusterRule, Grant
+from bot.core.policy.rules import AppRule, ChannelRule, ClusterRule, Environment, Grant
 from bot.rbac.selfaudit import QUESTIONS, ask_again, named_namespaces, refuse_overprivileged, self_audit
 
 REGISTRY = CommandRegistry.of(commands)
@@ -97,7 +97,7 @@ async def test_a_right_on_everything_is_told_once_and_not_again_for_each_namespa
 def test_the_namespaces_of_a_policy_are_those_that_it_calls_by_name() -> None:
     policy = Policy(
         "test",
-        (ClusterRule("dev"),),
+        (ClusterRule("dev", Environment.DEVELOPMENT),),
         (),
         (),
         (Grant(("ann",), "viewer", namespaces=("shop", "team-*", "*")),),

@@ -11,7 +11,7 @@ from rigs.real import LONE, Real, bot_on, eventually
 from rigs.tcp_proxy import Line
 from rigs.whole_bot import granted
 
-from bot.core.policy.rules import ClusterRule, Grant
+from bot.core.policy.rules import ClusterRule, Environment, Grant
 
 pytestmark = [pytest.mark.real, pytest.mark.xdist_group("lone")]
 
@@ -19,7 +19,7 @@ pytestmark = [pytest.mark.real, pytest.mark.xdist_group("lone")]
 @pytest.fixture
 async def bot(lone: Real, line: Line, tmp_path: Path) -> AsyncIterator[Bot]:
     rules = granted(Grant(("alice",), "deployer", (LONE,)))
-    rules = replace(rules, clusters=(ClusterRule(LONE),))
+    rules = replace(rules, clusters=(ClusterRule(LONE, Environment.DEVELOPMENT),))
     async with bot_on((lone.over(line),), tmp_path, policy=rules) as chat:
         yield chat
 

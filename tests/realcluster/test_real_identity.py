@@ -15,7 +15,7 @@ from rigs.whole_bot import OpenLedger, granted
 import commands
 from bot.core.command import CommandRegistry
 from bot.core.policy.engine import Policy
-from bot.core.policy.rules import ClusterRule, Grant, Person, Role
+from bot.core.policy.rules import ClusterRule, Environment, Grant, Person, Role
 from bot.demo.kubeconfig import Entry, write_kubeconfig
 from bot.demo.seed_people import BOT
 
@@ -271,7 +271,9 @@ SYSTEM_GROUPS = (
 def policy_of(space: str) -> Policy:
     looks = f"looks-{space}"
     people = (Person("zoe", "zoe", f"zoe-{space}"),)
-    return Policy("the test's", (ClusterRule(DEV),), people, (Role(looks),), (Grant(("zoe",), looks),))
+    return Policy(
+        "the test's", (ClusterRule(DEV, Environment.DEVELOPMENT),), people, (Role(looks),), (Grant(("zoe",), looks),)
+    )
 
 
 def writes(lines: list[Json], namespace: str) -> list[Json]:

@@ -13,7 +13,7 @@ from bot.app import SystemClock
 from bot.core.command import CommandRegistry
 from bot.core.errors import Forbidden, SteersmanError
 from bot.core.policy.engine import Policy
-from bot.core.policy.rules import ClusterRule, Grant, Mode, Person, Role
+from bot.core.policy.rules import ClusterRule, Environment, Grant, Mode, Person, Role
 from bot.core.reply import Table
 from bot.kube.clusters import KubeClusters, Options, connect
 from bot.kube.credentials import Kubeconfig
@@ -29,7 +29,7 @@ def policy_of(space: str, mode: Mode) -> Policy:
     ships, looks = f"ships-{space}", f"looks-{space}"
     return Policy(
         "the test's",
-        (ClusterRule(DEV),),
+        (ClusterRule(DEV, Environment.DEVELOPMENT),),
         (Person("zoe", "zoe", f"zoe-{space}"), Person("yan", "yan", f"yan-{space}")),
         (Role(looks), Role(ships, ("deploy", "scale"))),
         (Grant(("zoe",), ships, (DEV,), (space,)), Grant(("zoe", "yan"), looks)),

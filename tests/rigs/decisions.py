@@ -14,7 +14,7 @@ _PEOPLE = tuple(Person(name, name, f"{name}@example.com") for name in NAMES)
 
 MANY_SHAPES = Policy(
     name="of many shapes",
-    clusters=(ClusterRule("dev"), ClusterRule("prod", environment=Environment.PRODUCTION)),
+    clusters=(ClusterRule("dev", Environment.DEVELOPMENT), ClusterRule("prod", environment=Environment.PRODUCTION)),
     people=_PEOPLE,
     roles=(
         Role("support", ("can", "who-can", "pods", "logs"), reads=False),
@@ -55,7 +55,7 @@ def random_policy(chance: Random, mark: str, cluster: str, registry: CommandRegi
         for _ in range(8)
     )
     people = tuple(replace(person, user=f"{person.name}-{mark}@example.com") for person in _PEOPLE)
-    return Policy(f"random {mark}", (ClusterRule(cluster),), people, roles, grants, mode=mode)
+    return Policy(f"random {mark}", (ClusterRule(cluster, Environment.DEVELOPMENT),), people, roles, grants, mode=mode)
 
 
 def granted(policy: Policy, person: str, command: Command, place: Place) -> bool:

@@ -22,7 +22,7 @@ from bot.core.policy.rules import ChannelRule, ClusterRule, Environment, Gate, G
 
 POLICY = Policy(
     "the test's",
-    clusters=(ClusterRule("dev"), ClusterRule("prod", Environment.PRODUCTION)),
+    clusters=(ClusterRule("dev", Environment.DEVELOPMENT), ClusterRule("prod", Environment.PRODUCTION)),
     people=tuple(Person(name, name, name) for name in ("alice", "bob", "carol", "dave", "eve")),
     roles=(Role("keeper", ("*",)), Role("locker", ("lock", "unlock", "freeze", "unfreeze")), Role("viewer")),
     grants=(

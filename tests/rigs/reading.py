@@ -19,7 +19,7 @@ from bot.core.plan import ClusterWrite, ObjectRef, Place
 from bot.core.pod import ContainerState, Event, LogRequest, Pod, Terminated, Usage, Waiting
 from bot.core.policy.directory import PolicyDirectory
 from bot.core.policy.engine import Policy
-from bot.core.policy.rules import ChannelRule, ClusterRule, Grant, Person, Role
+from bot.core.policy.rules import ChannelRule, ClusterRule, Environment, Grant, Person, Role
 from bot.core.workload import Autoscaler, Kind, Revision, Status, Workload
 
 KINDS = (
@@ -253,7 +253,7 @@ def reading_bot(*shelves: Shelf, ledger: MemoryLedger | None = None) -> Bot:
     names = tuple(shelf.name for shelf in shelves)
     policy = Policy(
         "the test's",
-        clusters=tuple(ClusterRule(name) for name in names),
+        clusters=tuple(ClusterRule(name, Environment.DEVELOPMENT) for name in names),
         people=(Person("alice", "alice", "alice"),),
         roles=(Role("keeper", ("*",)),),
         grants=(Grant(("alice",), "keeper"),),

@@ -23,7 +23,7 @@ from bot.core.message import Message, Notice
 from bot.core.people import Actor
 from bot.core.plan import Place
 from bot.core.policy.directory import PolicyDirectory
-from bot.core.policy.rules import THE_OBSERVER, ClusterRule
+from bot.core.policy.rules import THE_OBSERVER, ClusterRule, Environment
 from bot.core.reply import Mention
 from bot.demo.clusters import DemoClusters
 from bot.demo.kubeconfig import Entry, write_kubeconfig
@@ -96,7 +96,10 @@ async def watching(kubeconfig: Path, cluster: str, folder: Path) -> AsyncIterato
     """Look at the cluster of this context."""
     async with AsyncExitStack() as stack:
         policy = demo_policy()
-        clock, people = Ahead(), PolicyDirectory(replace(policy, clusters=(ClusterRule(cluster),)))
+        clock, people = (
+            Ahead(),
+            PolicyDirectory(replace(policy, clusters=(ClusterRule(cluster, Environment.DEVELOPMENT),))),
+        )
         options = Options(clock=clock, random=lambda: 0.0, agent=AGENT, deadline=5.0)
         clusters = await connect({cluster: Kubeconfig(str(kubeconfig), cluster)}, options)
         stack.push_async_callback(clusters.close)

@@ -16,14 +16,14 @@ from bot.core.people import Actor
 from bot.core.plan import Place
 from bot.core.policy.directory import PolicyDirectory
 from bot.core.policy.engine import Policy
-from bot.core.policy.rules import ClusterRule, Grant, Person, Role, UserGroup
+from bot.core.policy.rules import ClusterRule, Environment, Grant, Person, Role, UserGroup
 from bot.slack.api_client import web
 from bot.slack.directory import Organisation, SlackDirectory
 
 EVERYBODY = (ALICE, BOB, GUEST, SINGLE, GONE, ROBOT, STRANGER)
 POLICY = Policy(
     "acme",
-    (ClusterRule("dev"),),
+    (ClusterRule("dev", Environment.DEVELOPMENT),),
     (*(Person(one.id, one.name, one.name) for one in EVERYBODY), Person("carl", "carl", "carl")),
     (Role("viewer"),),
     (Grant((ALICE.id,), "viewer"),),

@@ -50,10 +50,10 @@ class Environment(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class ClusterRule:
-    """A cluster that the bot serves."""
+    """A cluster that the bot serves. It counts as production unless stated otherwise, as in the policy file."""
 
     name: str
-    environment: Environment = Environment.DEVELOPMENT
+    environment: Environment = Environment.PRODUCTION
 
 
 @dataclass(frozen=True, slots=True)
