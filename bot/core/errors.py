@@ -4,15 +4,21 @@ Everything that is not a `SteersmanError` is a bug: its text never leaves the pr
 
     SteersmanError
     ├── UsageError        the words could not be read
+    ├── HelpWanted        not a failure: the person asked for a command's help
     ├── Ambiguous         the words name several things; carries the choices
     ├── NotFound          the thing named is not there
     ├── Forbidden         the policy or the cluster says no; says which of the two
     ├── Refused           the thing is there, and its state forbids this (kubectl's own refusals)
+    │   └── FieldConflict     a server-side apply would change fields that others manage
     ├── Invalid           the cluster rejected the content (400, 422, admission)
     ├── Stale             it changed in between; nothing was written
+    │   └── Late          the deadline for deciding or starting has passed
+    ├── Superseded        another process has taken over this work
     └── Unavailable       the cluster, or what stands before it, does not answer
+        ├── StoreUnavailable  the bot's own database does not answer
         ├── TimedOut      no answer in time; a write may have happened
         ├── TooManyRequests   429, with the seconds to wait
+        │   └── BudgetExhausted   a disruption budget allows no eviction now
         └── Expired       410: the resourceVersion is too old, list again
 """
 

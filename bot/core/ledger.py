@@ -176,7 +176,7 @@ class Record:
 
 @dataclass(frozen=True, slots=True)
 class Entry:
-    """A record in its chain: `seq` counts from 1 without a gap, `hash` is `chain.link` of the one before and of it."""
+    """A record in the audit's chain. `seq` counts from 1 without a gap; `hash` also covers the previous hash."""
 
     seq: int
     record: Record

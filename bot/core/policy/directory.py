@@ -27,7 +27,7 @@ class PolicyDirectory:
         self._policy = with_members(policy, self._members)
 
     def fill(self, members: Mapping[str, frozenset[str]]) -> None:
-        """Return the present members of each user group, by its id."""
+        """Set the current members of each user group, by its id."""
         if members != self._members:
             self._members = members
             self._policy = with_members(self._rules, members)
