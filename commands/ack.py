@@ -6,6 +6,7 @@ from bot.core.alerts.incident import Incident
 from bot.core.alerts.settings import Acknowledgement, drop, put
 from bot.core.args import AppRef, Arg, ChangeArgs, Opt, PlaceArgs
 from bot.core.command import Context, action
+from bot.core.command_words import Keywords
 from bot.core.errors import NotFound
 from bot.core.plan import Plan, Risk
 from bot.core.reply import Note
@@ -21,7 +22,24 @@ class AckArgs(ChangeArgs, PlaceArgs):
     off: Annotated[bool, Opt(help="remove your acknowledgement")] = False
 
 
-@action("ack", risk=Risk.LOW, needs=FIND, examples=("ack 3fa91c", "ack myapp", "ack 3fa91c --off"))
+@action(
+    "ack",
+    risk=Risk.LOW,
+    needs=FIND,
+    examples=("ack 3fa91c", "ack myapp", "ack 3fa91c --off"),
+    keywords=(
+        Keywords(
+            "{app} [--reason={rest}]",
+            ("ack acknowledge mine", ("look", "into"), ("take", "care alert"), ("im it", "on"), ("got", "it")),
+            rank=460,
+        ),
+        Keywords(
+            "{id} [--reason={rest}]",
+            ("ack acknowledge mine", ("look", "into"), ("take", "care alert"), ("im it", "on"), ("got", "it")),
+            rank=470,
+        ),
+    ),
+)
 async def ack(ctx: Context, args: AckArgs) -> Plan:
     incidents = await open_incidents(ctx)
     names = " and ".join(one.about.label for one in incidents)

@@ -8,6 +8,7 @@ from bot.core.alerts.incident import UNREACHABLE, AlertState, Incident
 from bot.core.alerts.settings import Acknowledgement, Route, Setting, Silence, concerned, drop, put, setting_id
 from bot.core.args import Arg, ChangeArgs, Opt, WidePlaceArgs
 from bot.core.command import Context, action, list_, query
+from bot.core.command_words import Keywords
 from bot.core.errors import Choice, Forbidden, NotFound, Refused, UsageError
 from bot.core.health.alerting.readable import check_all_readable
 from bot.core.listing import counted, listing
@@ -49,7 +50,14 @@ class OffArgs(ChangeArgs, WidePlaceArgs):
     cluster_is_whole: ClassVar[bool] = True
 
 
-@query("alerts", needs=(list_("namespaces"),), examples=("alerts", "alerts on prod"), then="alerts here")
+@query(
+    "alerts",
+    needs=(list_("namespaces"),),
+    examples=("alerts", "alerts on prod"),
+    then="alerts here",
+    synonyms=("incidents", "incident", "outage", "alarms", "whats firing", "firing"),
+    keywords=(Keywords("", ("alert alarm firing incident page outage",), rank=1130),),
+)
 async def alerts(ctx: Context, args: AlertsArgs) -> Reply:
     state, settings = await ctx.alerts.state(ctx.place.cluster), await ctx.alerts.settings()
     places = await _readable(ctx, state, settings)
@@ -88,6 +96,26 @@ async def alerts(ctx: Context, args: AlertsArgs) -> Reply:
     risk=Risk.LOW,
     needs=(list_("namespaces"),),
     examples=("alerts here", "alerts here critical on prod", "alerts here critical in shop --mention oncall"),
+    keywords=(
+        Keywords(
+            "critical [--mention={person}]",
+            (
+                ("critical", "alert notification", "enable subscribe send post route channel here"),
+                ("critical", "notify only"),
+            ),
+            rank=640,
+        ),
+        Keywords(
+            "[--mention={person}]",
+            (
+                "notify",
+                ("alert notification", "enable subscribe send post route channel here"),
+                ("alert", "turn", "on"),
+            ),
+            rank=650,
+        ),
+    ),
+    fillers=("ping",),
 )
 async def here(ctx: Context, args: HereArgs) -> Plan:
     """The requester must be able to read the whole place, because the channel sees it with their rights."""
@@ -116,7 +144,14 @@ async def here(ctx: Context, args: HereArgs) -> Plan:
     )
 
 
-@action("alerts off", risk=Risk.LOW, needs=(list_("namespaces"),), examples=("alerts off", "alerts off on prod"))
+@action(
+    "alerts off",
+    risk=Risk.LOW,
+    needs=(list_("namespaces"),),
+    examples=("alerts off", "alerts off on prod"),
+    keywords=(Keywords("", (("alert notification", "off disable stop unsubscribe"),), rank=630),),
+    fillers=("post",),
+)
 async def off(ctx: Context, args: OffArgs) -> Plan:
     known = _routes(await ctx.alerts.settings(), ctx.channel)
     one = next((one for one in known if one.place == ctx.place and not one.declared), None)

@@ -11,6 +11,7 @@ from typing import Final
 from bot.core.apps import app_names, apps_of
 from bot.core.args import AppArgs, WidePlaceArgs
 from bot.core.command import Context, list_, query
+from bot.core.command_words import Keywords
 from bot.core.ledger import ActionRecord
 from bot.core.listing import ROWS, counted, listing
 from bot.core.objects.events import events_of
@@ -53,7 +54,23 @@ class AppsArgs(WidePlaceArgs):
     """List the apps: version, ready pods, health."""
 
 
-@query("apps", needs=(*FIND, *REVISIONS, *PODS), examples=("apps", "apps in shop", "apps -A"))
+@query(
+    "apps",
+    needs=(*FIND, *REVISIONS, *PODS),
+    examples=("apps", "apps in shop", "apps -A"),
+    synonyms=(
+        "what is deployed",
+        "whats deployed",
+        "what's deployed",
+        "applications",
+        "what is running",
+        "what's running",
+        "whats running",
+        "deployments",
+        "list",
+    ),
+    keywords=(Keywords("", ("app application service everything workload",), rank=1220),),
+)
 async def apps(ctx: Context, args: AppsArgs) -> Reply:
     kinds: list[Kind] = []
     with collect_unread() as unread:
@@ -100,7 +117,13 @@ class AppCardArgs(AppArgs):
     """Show one app: version, health, last change, owner."""
 
 
-@query("app", needs=(*FIND, *REVISIONS, *PODS, list_("horizontalpodautoscalers.autoscaling")), examples=("app myapp",))
+@query(
+    "app",
+    needs=(*FIND, *REVISIONS, *PODS, list_("horizontalpodautoscalers.autoscaling")),
+    examples=("app myapp",),
+    synonyms=("where is", "open"),
+    keywords=(Keywords("{app}", ("own owner about detail info",), rank=1200),),
+)
 async def card(ctx: Context, args: AppCardArgs) -> Reply:
     app = ctx.app
     reads = PermittedReads()

@@ -5,6 +5,7 @@ from typing import Annotated
 
 from bot.core.args import ChangeArgs, Opt, PlaceArgs
 from bot.core.command import Context, action, create, delete_, get, list_, patch
+from bot.core.command_words import Keywords
 from bot.core.errors import NotFound, UsageError
 from bot.core.manifests.apply import offer_rest, plan_apply
 from bot.core.manifests.kinds import APPLIED
@@ -45,6 +46,7 @@ class ApplyArgs(ChangeArgs, PlaceArgs):
     ),
     examples=("apply", "apply to prod", "apply -f myapp.yaml -n shop"),
     take_back=plan_undo,
+    keywords=(Keywords("", (("yaml manifest", "apply deploy upload paste"),), rank=100),),
 )
 async def apply(ctx: Context, args: ApplyArgs) -> Plan | Reply:
     flags = f"{' --force-conflicts' * args.force_conflicts}{' --skip-unsupported' * args.skip_unsupported}"

@@ -5,6 +5,7 @@ from typing import Annotated, Final
 
 from bot.core.args import Arg, Args, Opt
 from bot.core.command import Context, query
+from bot.core.command_words import Keywords
 from bot.core.errors import NotFound, UsageError
 from bot.core.health.digest.subscribed import whole
 from bot.core.ledger import ActionRecord, Span
@@ -25,7 +26,28 @@ class ApprovalsArgs(Args):
     full: Annotated[bool, Opt(help="the change of one action, with the API server's defaults")] = False
 
 
-@query("approvals", examples=("approvals", "approvals 7k2m4q", "approvals --review"), open_to_all=True)
+@query(
+    "approvals",
+    examples=("approvals", "approvals 7k2m4q", "approvals --review"),
+    open_to_all=True,
+    synonyms=(
+        "do i need to approve",
+        "show request",
+        "show approval",
+        "approve",
+        "deny",
+        "pending approvals",
+        "waiting approvals",
+        "what waits for me",
+        "requests",
+        "pending",
+    ),
+    keywords=(
+        Keywords("{id}", ("request approval show detail",), rank=540),
+        Keywords("--review", ("unreviewed", ("glass emergency", "review unreviewed")), rank=780),
+        Keywords("", ("approval approve approver wait request review", ("sign", "off")), rank=800),
+    ),
+)
 async def approvals(ctx: Context, args: ApprovalsArgs) -> Reply:
     if args.full:
         if not args.id:

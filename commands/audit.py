@@ -9,6 +9,7 @@ from typing import Annotated, Final, TypeAlias
 
 from bot.core.args import KIND_WORDS, AppRef, Arg, Opt, WidePlaceArgs
 from bot.core.command import Context, list_, query
+from bot.core.command_words import Keywords
 from bot.core.errors import NotFound, UsageError
 from bot.core.ledger import Record, Span
 from bot.core.listing import ROWS, counted, listing
@@ -127,6 +128,19 @@ class _Wanted:
     "audit",
     needs=(list_("namespaces"),),
     examples=("audit", "audit 7d myapp", "audit 2026-11-01..2026-11-08 --csv", "audit yesterday @bob in shop"),
+    group="Explain",
+    synonyms=("audit log", "audit logs", "audit trail"),
+    keywords=(
+        Keywords(
+            "[{span}] [{app}] [{person}] --csv",
+            ("csv export spreadsheet", ("csv export spreadsheet", "audit log trail")),
+            rank=810,
+        ),
+        Keywords("[{span}] [{app}] {person}", ("do done activity change deploy action",), rank=820),
+        Keywords(
+            "[{span}] [{app}]", ("audit denied refuse glass emergency activity", ("audit", "log trail")), rank=830
+        ),
+    ),
 )
 async def audit(ctx: Context, args: AuditArgs) -> Reply:
     wanted = _read(ctx, args.words)

@@ -19,6 +19,7 @@ from bot.core.autoscaling.vertical import vertical_autoscalers
 from bot.core.autoscaling.wishes import AtMost, Target, UsageTarget, Wait
 from bot.core.cluster import Right
 from bot.core.command import Context, action, get, list_, patch
+from bot.core.command_words import Keywords
 from bot.core.errors import Ambiguous, Choice, NotFound, Refused, UsageError
 from bot.core.json_values import Json, JsonValue, mapping, number
 from bot.core.ledger import ActionRecord
@@ -95,6 +96,15 @@ async def _take_back(ctx: Context, change: ActionRecord) -> Plan:
         "autoscale myapp --down-after 10m --down-by 1/m",
     ),
     take_back=_take_back,
+    keywords=(
+        Keywords(
+            "{app} --min={number} --max={number2} [--cpu={percent}]", ("autoscale autoscaler hpa between",), rank=130
+        ),
+        Keywords("{app} [--min={min}] --max={max} [--cpu={percent}]", ("autoscale autoscaler hpa min max",), rank=140),
+        Keywords("{app} --min={min} [--cpu={percent}]", ("autoscale autoscaler hpa min",), rank=150),
+        Keywords("{app} --cpu={percent}", (("autoscale autoscaler hpa target", "cpu"),), rank=160),
+    ),
+    fillers=("raise", "lower", "set"),
 )
 async def autoscale(ctx: Context, args: AutoscaleArgs) -> Plan:
     """Create a workload's autoscaler, or change the given settings of the existing one."""

@@ -6,6 +6,7 @@ from typing import Annotated
 from bot.core.args import Arg, WidePlaceArgs
 from bot.core.cluster import Right
 from bot.core.command import Command, Context, Decision, Ruling, list_, query
+from bot.core.command_words import Keywords
 from bot.core.errors import NotFound
 from bot.core.locks import HoldKind
 from bot.core.plan import Place
@@ -27,7 +28,14 @@ class CanArgs(WidePlaceArgs):
         return self.command
 
 
-@query("can", needs=(list_("namespaces"),), examples=("can", "can deploy to prod", "can rollout undo in shop"))
+@query(
+    "can",
+    needs=(list_("namespaces"),),
+    examples=("can", "can deploy to prod", "can rollout undo in shop"),
+    group="Explain",
+    synonyms=("what can i do", "what am i allowed to do", "can i", "am i allowed to", "may i", "can-i"),
+    keywords=(Keywords("", ("permission right allow access",), rank=1140),),
+)
 async def can(ctx: Context, args: CanArgs) -> Reply:
     if args.command:
         command, rest = _find_command(ctx, args.command)

@@ -10,6 +10,7 @@ from typing import Annotated, Final
 from bot.core.apps import app_name, match
 from bot.core.args import AppRef, Arg, WidePlaceArgs
 from bot.core.command import Context, list_, query
+from bot.core.command_words import Keywords
 from bot.core.config_maps.uses import config_maps_of
 from bot.core.errors import NotFound, UsageError
 from bot.core.json_values import Json, pick, text
@@ -68,6 +69,10 @@ class _Change:
     "changes",
     needs=(*FIND, *REVISIONS, *(list_(kind) for kind in _KINDS if kind not in WORKLOAD_RESOURCES), list_("nodes")),
     examples=("changes", "changes 1h", "changes myapp 7d", "changes yesterday on prod -A"),
+    synonyms=("what changed", "whats changed", "what's changed", "whats new", "recent changes"),
+    keywords=(
+        Keywords("[{app}] [{span}]", ("change deploy release ship push happen timeline", ("went", "out")), rank=910),
+    ),
 )
 async def changes(ctx: Context, args: ChangesArgs) -> Reply:
     span, app = _wanted(args.words, ctx.now)

@@ -8,6 +8,7 @@ from typing import Annotated
 from bot.core.alerts.settings import Route
 from bot.core.args import AppRef, Arg, Opt, PlaceArgs
 from bot.core.command import Context, query
+from bot.core.command_words import Keywords
 from bot.core.health.checks.fixes import fixable
 from bot.core.health.checks.history import last_other
 from bot.core.health.checks.inventory import Inventory, Objects
@@ -38,6 +39,21 @@ class CheckArgs(PlaceArgs):
     needs=(*FIND, *READ),
     examples=("check", "check myapp", "check --only memory-request", "check in shop on prod --csv"),
     aliases=("score",),
+    synonyms=("production ready", "ready for production"),
+    keywords=(
+        Keywords("--only=memory-limit", (("no missing without", "memory", "limit"),), rank=750),
+        Keywords("--only=readiness-probe", (("no missing without", "probe"),), rank=760),
+        Keywords("--only=disruption-budget", (("no missing without", "pdb budget"),), rank=770),
+        Keywords(
+            "[{app}]",
+            (
+                "check scan practice score secure security compliance compliant lint probe risk readiness",
+                ("production", "ready"),
+                ("missing without", "limit"),
+            ),
+            rank=920,
+        ),
+    ),
 )
 async def check(ctx: Context, args: CheckArgs) -> Reply:
     checks = (known_check(args.only),) if args.only else CHECKS

@@ -4,6 +4,7 @@ from typing import Annotated, Final
 
 from bot.core.args import AppArgs, Arg, ChangeArgs, Day, Opt
 from bot.core.command import Context, action, get, patch
+from bot.core.command_words import Keywords
 from bot.core.errors import NotFound, UsageError
 from bot.core.health.checks.exemptions import Exemption, annotation, exemptions
 from bot.core.health.checks.score import known_check
@@ -35,6 +36,7 @@ class CheckUnexemptArgs(ChangeArgs, AppArgs):
     risk=Risk.CHANGE,
     needs=_NEEDS,
     examples=("check exempt myapp writable-root --until 2027-01-31 --reason 'the vendor changes its image'",),
+    keywords=(Keywords("{app} {name} --until={date}", ("exempt waive ignore exception",), rank=710),),
 )
 async def check_exempt(ctx: Context, args: CheckExemptArgs) -> Plan:
     """The undo brings back an exemption that this one replaces."""
@@ -59,7 +61,13 @@ async def check_exempt(ctx: Context, args: CheckExemptArgs) -> Plan:
     )
 
 
-@action("check unexempt", risk=Risk.CHANGE, needs=_NEEDS, examples=("check unexempt myapp writable-root",))
+@action(
+    "check unexempt",
+    risk=Risk.CHANGE,
+    needs=_NEEDS,
+    examples=("check unexempt myapp writable-root",),
+    keywords=(Keywords("{app} {name}", ("unexempt", ("exemption exception", "remove revoke drop end")), rank=720),),
+)
 async def check_unexempt(ctx: Context, args: CheckUnexemptArgs) -> Plan:
     check = known_check(args.check).id
     workload = only(ctx.app, ctx.app.workloads, lambda label: f"check unexempt {label} {check} {ctx.at()}")

@@ -6,6 +6,7 @@ from dataclasses import replace
 from typing import Final
 
 from bot.core.command import Context, action, create, list_
+from bot.core.command_words import Keywords
 from bot.core.errors import Ambiguous, Choice, UsageError
 from bot.core.health.checks.arguments import CheckFixArgs
 from bot.core.health.checks.fixes import fixable, fixes, template_write
@@ -37,6 +38,10 @@ _MOST_BUTTONS: Final = 8
         "check fix myapp seccomp disruption-budget",
         "check fix seccomp",
         "check fix myapp memory-limit --value 512Mi",
+    ),
+    keywords=(
+        Keywords("{app} disruption-budget", (("add create fix", "pdb budget"),), rank=730),
+        Keywords("{app} [{name}]", ("harden", ("fix autofix", "finding check practice security seccomp")), rank=740),
     ),
 )
 async def check_fix(ctx: Context, args: CheckFixArgs) -> Plan | Reply:

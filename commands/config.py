@@ -5,6 +5,7 @@ from typing import Annotated, Final
 
 from bot.core.args import Arg
 from bot.core.command import Context, get, list_, query
+from bot.core.command_words import Keywords
 from bot.core.config_maps.config_map import ConfigMap, Setting, settings
 from bot.core.config_maps.secret_properties import redact_setting
 from bot.core.config_maps.uses import config_uses
@@ -32,6 +33,13 @@ class ConfigGetArgs(ConfigArgs):
     needs=(*FIND, get("configmaps"), list_("configmaps")),
     examples=("config get myapp", "config get myapp feature.beta-api", "config get myapp-config nginx.conf"),
     aliases=("config",),
+    synonyms=("settings", "configuration", "configmap"),
+    keywords=(
+        Keywords("{app} {property}", ("enable disable value set what",), rank=1000),
+        Keywords(
+            "{app}", ("config configuration configure configmap setting property flag", ("log", "level")), rank=1010
+        ),
+    ),
 )
 async def config_get(ctx: Context, args: ConfigGetArgs) -> Reply:
     wanted = f" {quote(args.name)}" if args.name else ""

@@ -7,6 +7,7 @@ from typing import Annotated, Final
 
 from bot.core.args import Opt
 from bot.core.command import Context, get, list_, query
+from bot.core.command_words import CONFIG_WORDS, Keywords
 from bot.core.config_maps.config_map import ConfigMap
 from bot.core.config_maps.secret_properties import redact_values
 from bot.core.errors import NotFound
@@ -35,6 +36,12 @@ class ConfigDiffArgs(ConfigArgs):
     "config diff",
     needs=(*FIND, get("configmaps"), list_("configmaps")),
     examples=("config diff myapp", "config diff myapp --with prod"),
+    synonyms=("compare config", "compare settings", "compare configuration"),
+    keywords=(
+        Keywords("{app} --with={cluster2}", ((CONFIG_WORDS, "drift diff differ different compare vs same"),), rank=840),
+        Keywords("{app} --with={cluster}", ((CONFIG_WORDS, "drift diff differ different compare vs same"),), rank=850),
+        Keywords("{app}", ((CONFIG_WORDS, "change diff"),), rank=860),
+    ),
 )
 async def config_diff(ctx: Context, args: ConfigDiffArgs) -> Reply:
     compared = f" --with {args.with_}" if args.with_ else ""

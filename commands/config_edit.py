@@ -6,6 +6,7 @@ from typing import Annotated, Final
 
 from bot.core.args import Arg, ChangeArgs, Opt
 from bot.core.command import Context, action, get, list_, patch
+from bot.core.command_words import CONFIG_WORDS, Keywords
 from bot.core.config_maps.config_map import ConfigMap, settings
 from bot.core.errors import Refused
 from bot.core.plan import Plan, Risk
@@ -42,6 +43,7 @@ class ConfigEditArgs(ChangeArgs, ConfigArgs):
     ),
     examples=("config edit myapp", "config edit myapp-config nginx.conf"),
     take_back=take_back,
+    keywords=(Keywords("{app} [{property}]", ("edit", (CONFIG_WORDS, "edit change update modify")), rank=260),),
 )
 async def config_edit(ctx: Context, args: ConfigEditArgs) -> Plan | Reply:
     """Offer a form for each file; with what a form returned, plan the change."""

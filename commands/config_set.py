@@ -6,6 +6,7 @@ from typing import Annotated, Final
 
 from bot.core.args import Arg, ChangeArgs, Name, Opt
 from bot.core.command import Context, action, create, get, list_, patch
+from bot.core.command_words import Keywords
 from bot.core.config_maps.config_map import ConfigMap, settings
 from bot.core.errors import Ambiguous, Choice, Refused
 from bot.core.plan import Plan, Risk
@@ -58,6 +59,8 @@ class ConfigCopyArgs(ChangeArgs, ConfigArgs):
     needs=_CHANGES,
     examples=("config set myapp feature.beta-api=true", "config set myapp-config LOG_LEVEL=debug --no-restart"),
     take_back=take_back,
+    synonyms=("set config",),
+    keywords=(Keywords("{app} {setting}", ("set change add update config",), rank=240),),
 )
 async def config_set(ctx: Context, args: ConfigSetArgs) -> Plan:
     """Write each value where its name is; a question with buttons where that is not clear."""
@@ -91,6 +94,7 @@ async def config_set(ctx: Context, args: ConfigSetArgs) -> Plan:
     needs=_CHANGES,
     examples=("config unset myapp feature.beta-api",),
     take_back=take_back,
+    keywords=(Keywords("{app} {property}", ("remove unset delete drop",), rank=250),),
 )
 async def config_unset(ctx: Context, args: ConfigUnsetArgs) -> Plan:
     def line(words: Sequence[str], app: str = str(args.app)) -> str:

@@ -7,6 +7,7 @@ from typing import Annotated, Final
 
 from bot.core.args import ChangeArgs, Opt
 from bot.core.command import Context, action, get, list_, patch
+from bot.core.command_words import CONFIG_WORDS, Keywords
 from bot.core.config_maps.config_map import ConfigMap
 from bot.core.errors import Choice, Refused
 from bot.core.json_values import time
@@ -44,6 +45,16 @@ class ConfigUndoArgs(ChangeArgs, ConfigArgs):
         patch("configmaps"),
     ),
     examples=("config undo myapp", "config undo myapp-config on prod"),
+    keywords=(
+        Keywords(
+            "{app}",
+            (
+                (CONFIG_WORDS, "undo revert rollback restore back"),
+                (CONFIG_WORDS, "undo revert rollback restore back", "change roll"),
+            ),
+            rank=30,
+        ),
+    ),
 )
 async def config_undo(ctx: Context, args: ConfigUndoArgs) -> Plan | Reply:
     """Plan the undo. A change that was already undone is restored only through an explicit button."""

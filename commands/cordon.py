@@ -6,6 +6,7 @@ from typing import Annotated
 
 from bot.core.args import Arg, ChangeArgs, ClusterArgs, Opt
 from bot.core.command import Context, action, create, get, list_, patch
+from bot.core.command_words import Keywords
 from bot.core.errors import Forbidden, Judge, NotFound
 from bot.core.json_values import Json, pick, text
 from bot.core.listing import NODES, PODS, counted
@@ -43,7 +44,14 @@ class DrainArgs(CordonArgs):
     ignore_daemonsets: Annotated[bool, Opt(help="as with kubectl; pods of DaemonSets always stay")] = False
 
 
-@action("cordon", risk=Risk.CHANGE, needs=_NEEDS, examples=("cordon worker-1", "cordon worker-1 on prod"))
+@action(
+    "cordon",
+    risk=Risk.CHANGE,
+    needs=_NEEDS,
+    examples=("cordon worker-1", "cordon worker-1 on prod"),
+    keywords=(Keywords("{name} [--reason={rest}]", ("cordon unschedulable", ("stop no", "schedule")), rank=320),),
+    fillers=("mark",),
+)
 async def cordon(ctx: Context, args: CordonArgs) -> Plan:
     reads = PermittedReads()
     write, alone, pods = await asyncio.gather(
@@ -64,7 +72,14 @@ async def cordon(ctx: Context, args: CordonArgs) -> Plan:
     )
 
 
-@action("uncordon", risk=Risk.CHANGE, needs=_NEEDS, examples=("uncordon worker-1", "uncordon worker-1 on prod"))
+@action(
+    "uncordon",
+    risk=Risk.CHANGE,
+    needs=_NEEDS,
+    examples=("uncordon worker-1", "uncordon worker-1 on prod"),
+    keywords=(Keywords("{name}", ("uncordon schedulable", ("node worker", "back")), rank=310),),
+    fillers=("put",),
+)
 async def uncordon(ctx: Context, args: UncordonArgs) -> Plan:
     write = await _write(ctx, "uncordon", args.node, cordoned=False)
     if write is None:
@@ -84,6 +99,9 @@ async def uncordon(ctx: Context, args: UncordonArgs) -> Plan:
     needs=(*_NEEDS, _EVICT, get("poddisruptionbudgets.policy")),
     optional=(list_("poddisruptionbudgets.policy"), get("persistentvolumeclaims"), get("persistentvolumes")),
     examples=("drain worker-1", "drain worker-1 --delete-emptydir-data on prod"),
+    keywords=(
+        Keywords("{name} [--reason={rest}]", ("drain evacuate", ("node worker", "empty evict maintenance")), rank=340),
+    ),
 )
 async def drain(ctx: Context, args: DrainArgs) -> Plan | Reply:
     """The plan names the node and no pod, so an approval holds while pods come and go."""

@@ -4,6 +4,7 @@ And `review` of a change made with break-glass.
 """
 
 from bot.core.command import Decision, DecisionArgs, Verdict
+from bot.core.command_words import Keywords
 
 
 class ConfirmArgs(DecisionArgs):
@@ -26,8 +27,44 @@ class ReviewArgs(DecisionArgs):
     """Record that you reviewed a change that was made with break-glass."""
 
 
-confirm = Decision("confirm", ConfirmArgs, ("confirm 7k2m4q",), Verdict.CONFIRM)
-cancel = Decision("cancel", CancelArgs, ("cancel 7k2m4q",), Verdict.CANCEL)
-approve = Decision("approve", ApproveArgs, ("approve 7k2m4q",), Verdict.APPROVE)
-deny = Decision("deny", DenyArgs, ("deny 7k2m4q --reason 'not on a Friday'",), Verdict.DENY)
-review = Decision("review", ReviewArgs, ("review 7k2m4q", "review 7k2m4q --reason 'was needed'"), Verdict.REVIEW)
+confirm = Decision(
+    "confirm",
+    ConfirmArgs,
+    ("confirm 7k2m4q",),
+    Verdict.CONFIRM,
+    keywords=(Keywords("{id}", ("confirm yes", ("go", "ahead")), rank=500),),
+)
+cancel = Decision(
+    "cancel",
+    CancelArgs,
+    ("cancel 7k2m4q",),
+    Verdict.CANCEL,
+    keywords=(Keywords("{id}", ("cancel withdraw abort drop",), rank=510),),
+    fillers=("request",),
+)
+approve = Decision(
+    "approve",
+    ApproveArgs,
+    ("approve 7k2m4q",),
+    Verdict.APPROVE,
+    keywords=(
+        Keywords("{id}", ("approve lgtm ok accept", ("ship", "it"), ("look", "good"), ("sign", "off")), rank=480),
+    ),
+    fillers=("request",),
+)
+deny = Decision(
+    "deny",
+    DenyArgs,
+    ("deny 7k2m4q --reason 'not on a Friday'",),
+    Verdict.DENY,
+    keywords=(Keywords("{id} [--reason={rest}]", ("deny reject decline refuse veto",), rank=490),),
+    fillers=("request",),
+)
+review = Decision(
+    "review",
+    ReviewArgs,
+    ("review 7k2m4q", "review 7k2m4q --reason 'was needed'"),
+    Verdict.REVIEW,
+    keywords=(Keywords("{id}", ("review",), rank=520),),
+    fillers=("mark",),
+)

@@ -7,6 +7,7 @@ from typing import Final
 
 from bot.core.args import AppRef, ChangeArgs
 from bot.core.command import Context, action, delete_, get, list_
+from bot.core.command_words import Keywords
 from bot.core.errors import Ambiguous, Choice, NotFound, Refused
 from bot.core.json_values import Json, items, number, pick, text
 from bot.core.listing import counted, spoken
@@ -52,6 +53,7 @@ class DeleteArgs(ChangeArgs, ObjectArgs):
     needs=(*FIND, *(right for kind in _KINDS for right in (get(kind), list_(kind), delete_(kind)))),
     optional=(get("persistentvolumes"),),
     examples=("delete pod/myapp-7f9c-x2x4v", "delete job/nightly-1219-020000", "delete ingress old -n shop"),
+    keywords=(Keywords("pod/{pod}", ("delete kill remove evict restart bounce nuke",), rank=110),),
 )
 async def delete(ctx: Context, args: DeleteArgs) -> Plan | Reply:
     ref, manifest = await _read_object(ctx, args)

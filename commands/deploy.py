@@ -6,6 +6,7 @@ from typing import Annotated, Final
 
 from bot.core.args import AppArgs, Arg, ChangeArgs, Label, Opt
 from bot.core.command import Context, action
+from bot.core.command_words import Keywords
 from bot.core.errors import Forbidden, UsageError
 from bot.core.health.checks.dangers import new_dangers
 from bot.core.image import Image, by_digest, is_short_digest, version_beside, version_of
@@ -56,6 +57,14 @@ class DeployArgs(ChangeArgs, AppArgs):
         "deploy deploy/web registry.example.com/shop/web:1.4.2 --container web --reason 'Fix the cart'",
     ),
     aliases=("ship",),
+    synonyms=("update", "upgrade", "release", "roll out", "push", "install", "bump", "put"),
+    keywords=(
+        Keywords(
+            "{app} {version}",
+            ("deploy ship release update upgrade bump push put roll install switch move get run hotfix",),
+            rank=60,
+        ),
+    ),
 )
 async def deploy(ctx: Context, args: DeployArgs) -> Plan | Reply:
     aims = containers_for(ctx.app, args.container or "", _line_for(ctx, args), args.version)

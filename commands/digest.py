@@ -7,6 +7,7 @@ from typing import Annotated, Final
 
 from bot.core.args import Arg, Args, Opt
 from bot.core.command import Context, query
+from bot.core.command_words import TROUBLE_CUES, Keywords, Synonyms
 from bot.core.health.digest.arguments import DigestApp, ScopeArgs, reader_at, scope_of_line
 from bot.core.health.digest.findings import Findings, findings
 from bot.core.health.digest.message import Digest, digest_message
@@ -44,6 +45,43 @@ class DigestsArgs(Args):
     examples=("digest", "digest on prod -A", "digest myapp", "digest on dev and prod"),
     aliases=("health", "cluster status"),
     then="digest schedule",
+    synonyms=(
+        "whats broken",
+        "what is broken",
+        "what's broken",
+        "anything broken",
+        "broken",
+        "everything ok",
+        "all ok",
+        "everything fine",
+        "any problems",
+        "any issues",
+        "problems",
+        "issues",
+        "whats down",
+        "what is down",
+        "what's down",
+        "overview",
+        "summary",
+        "report",
+        "unhealthy apps",
+        "broken apps",
+        "failing apps",
+        "status of the cluster",
+        "how is the cluster",
+        "is the cluster healthy",
+        "how is everything",
+        "how are we doing",
+        "whats failing",
+        "what is failing",
+        "what's failing",
+        "unhealthy",
+        Synonyms(("what is wrong", "whats wrong", "what's wrong"), fallback=True),
+    ),
+    keywords=(
+        Keywords("[{app}] --week", (("weekly", "digest report summary"),), rank=1160),
+        Keywords("[--also={cluster2}]", (*TROUBLE_CUES, "digest health healthy summary overview report"), rank=1190),
+    ),
 )
 async def digest(ctx: Context, args: DigestArgs) -> Reply:
     """Read the cluster as the person who asks."""
@@ -56,7 +94,12 @@ async def digest(ctx: Context, args: DigestArgs) -> Reply:
     return shown.main.plus(Buttons((Button("Details", f"{scope.line}{' --week' if args.week else ''} --details"),)))
 
 
-@query("digests", examples=("digests",), open_to_all=True)
+@query(
+    "digests",
+    examples=("digests",),
+    open_to_all=True,
+    keywords=(Keywords("", (("digest report summary", "schedule next list which when"),), rank=700),),
+)
 async def digests(ctx: Context, args: DigestsArgs) -> Reply:
     standing = [one for one in await ctx.subscriptions.standing() if _may(ctx, "digest", one)]
     here = digests_of(standing, ctx.channel)

@@ -6,6 +6,7 @@ from typing import Annotated, Final
 
 from bot.core.args import Arg, ChangeArgs, Duration, Opt, WidePlaceArgs
 from bot.core.command import Context, action, list_
+from bot.core.command_words import Keywords
 from bot.core.errors import Choice, Forbidden, Judge, NotFound, Refused
 from bot.core.health.digest.arguments import TimedScopeArgs, reader_at, scope_of_line
 from bot.core.health.digest.subscribed import (
@@ -67,6 +68,12 @@ class StopArgs(OneDigestArgs):
         'digest cron "0 9 * * 1-5"',
         "digest daily 09:00 for myapp",
     ),
+    keywords=(
+        Keywords(
+            "[{days}] {time} [{zone}] [--app={app}]", ("every schedule send post digest report summary",), rank=690
+        ),
+    ),
+    fillers=("health",),
 )
 async def schedule(ctx: Context, args: ScheduleArgs) -> Plan:
     """The requester must be able to read the whole scope, because the channel sees it with their rights."""
@@ -94,7 +101,13 @@ async def schedule(ctx: Context, args: ScheduleArgs) -> Plan:
     )
 
 
-@action("digest pause", risk=Risk.LOW, needs=(list_("namespaces"),), examples=("digest pause 3d", "digest pause"))
+@action(
+    "digest pause",
+    risk=Risk.LOW,
+    needs=(list_("namespaces"),),
+    examples=("digest pause 3d", "digest pause"),
+    keywords=(Keywords("[{span}]", (("digest report summary", "pause skip snooze mute"),), rank=670),),
+)
 async def pause(ctx: Context, args: PauseArgs) -> Plan:
     one = await _chosen(ctx, args, "pause")
     until = ctx.now + min(args.length, _LONGEST) if args.length else None
@@ -111,7 +124,13 @@ async def pause(ctx: Context, args: PauseArgs) -> Plan:
     )
 
 
-@action("digest resume", risk=Risk.LOW, needs=(list_("namespaces"),), examples=("digest resume",))
+@action(
+    "digest resume",
+    risk=Risk.LOW,
+    needs=(list_("namespaces"),),
+    examples=("digest resume",),
+    keywords=(Keywords("", (("digest report summary", "resume unpause restart"),), rank=680),),
+)
 async def resume(ctx: Context, args: ResumeArgs) -> Plan:
     """Slots that were missed meanwhile are not posted."""
     one = await _chosen(ctx, args, "resume")
@@ -128,7 +147,14 @@ async def resume(ctx: Context, args: ResumeArgs) -> Plan:
     )
 
 
-@action("digest stop", risk=Risk.LOW, needs=(list_("namespaces"),), examples=("digest stop", "digest stop in shop"))
+@action(
+    "digest stop",
+    risk=Risk.LOW,
+    needs=(list_("namespaces"),),
+    examples=("digest stop", "digest stop in shop"),
+    keywords=(Keywords("", (("digest report summary", "stop off disable cancel unsubscribe"),), rank=660),),
+    fillers=("daily", "weekly"),
+)
 async def stop(ctx: Context, args: StopArgs) -> Plan:
     one = await _chosen(ctx, args, "stop")
     return Plan(

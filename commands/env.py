@@ -7,6 +7,7 @@ from typing import Annotated, Final
 
 from bot.core.args import AppArgs, Arg, ChangeArgs, Label, Opt
 from bot.core.command import Context, action, get, query
+from bot.core.command_words import Keywords
 from bot.core.config_maps.environment import find_providers
 from bot.core.errors import Choice, Refused, UsageError
 from bot.core.json_values import Json, items, pick
@@ -52,7 +53,14 @@ class EnvUnsetArgs(ChangeArgs, AppArgs):
     container: Annotated[Label | None, Opt("-c", help="which container, where a pod has several")] = None
 
 
-@query("env get", needs=FIND, examples=("env get myapp", "env get myapp on prod"), aliases=("env",))
+@query(
+    "env get",
+    needs=FIND,
+    examples=("env get myapp", "env get myapp on prod"),
+    aliases=("env",),
+    synonyms=("variables", "env vars", "environment variables", "envs"),
+    keywords=(Keywords("{app}", ("env var variable",), rank=990),),
+)
 async def env_get(ctx: Context, args: EnvGetArgs) -> Reply:
     target = _meant(ctx, "get", args.container, ())
     rows = [_row(one) for one in _variables(target)]
@@ -77,6 +85,9 @@ async def env_get(ctx: Context, args: EnvGetArgs) -> Reply:
     risk=Risk.CHANGE,
     needs=_CHANGES,
     examples=("env set myapp LOG_LEVEL=debug", "env set myapp LOG_LEVEL=info CACHE=on --reason 'too much log'"),
+    synonyms=("set env", "set an environment variable", "set a variable"),
+    keywords=(Keywords("{app} {variable}", ("set change add update env variable",), rank=220),),
+    fillers=("var",),
 )
 async def env_set(ctx: Context, args: EnvSetArgs) -> Plan:
     wanted = dict(_pair(word) for word in args.variables)
@@ -93,6 +104,8 @@ async def env_set(ctx: Context, args: EnvSetArgs) -> Plan:
     risk=Risk.CHANGE,
     needs=_CHANGES,
     examples=("env unset myapp LOG_LEVEL",),
+    keywords=(Keywords("{app} {key}", ("remove unset delete drop",), rank=230),),
+    fillers=("var", "variable"),
 )
 async def env_unset(ctx: Context, args: EnvUnsetArgs) -> Plan:
     target = _meant(ctx, "unset", args.container, args.names)

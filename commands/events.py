@@ -4,6 +4,7 @@ from typing import Annotated
 
 from bot.core.args import AppRef, Arg, Opt, WidePlaceArgs
 from bot.core.command import Context, list_, query
+from bot.core.command_words import Keywords, Synonyms
 from bot.core.errors import UsageError
 from bot.core.listing import ROWS, counted
 from bot.core.objects.describe.metadata import event_table
@@ -25,6 +26,11 @@ class EventsArgs(WidePlaceArgs):
     "events",
     needs=(*FIND, *REVISIONS, list_("pods"), list_("events"), list_("horizontalpodautoscalers.autoscaling")),
     examples=("events", "events myapp", "events --warnings in shop", "events -A -w"),
+    synonyms=("event", Synonyms(("warnings", "warning events"), arguments="--warnings")),
+    keywords=(
+        Keywords("[{app}] --warnings", ("warning", ("warning", "event")), rank=1030),
+        Keywords("[{app}]", ("event",), rank=1040),
+    ),
 )
 async def events(ctx: Context, args: EventsArgs) -> Reply:
     if args.app and args.where.everywhere:

@@ -5,6 +5,7 @@ from typing import Annotated
 
 from bot.core.args import Arg, ChangeArgs, PlaceArgs
 from bot.core.command import Context, action, get, list_, patch
+from bot.core.command_words import Keywords
 from bot.core.errors import NotFound, Refused, UsageError
 from bot.core.json_values import Json, pick, text
 from bot.core.objects.amounts import check_amount
@@ -37,6 +38,9 @@ class ExpandArgs(ChangeArgs, PlaceArgs):
         list_("pods"),
     ),
     examples=("expand myapp-data 20Gi", "expand data-db-0 50Gi in data"),
+    keywords=(
+        Keywords("{name} {size}", ("expand grow resize increase extend bump bigger larger volume disk pvc",), rank=300),
+    ),
 )
 async def expand(ctx: Context, args: ExpandArgs) -> Plan | Reply:
     check_amount("storage", args.size, lambda size: f"expand {args.claim} {size} {ctx.at()}")

@@ -6,6 +6,7 @@ from zoneinfo import ZoneInfo
 
 from bot.core.args import Arg, ChangeArgs, Duration, Opt, WidePlaceArgs
 from bot.core.command import Context, action, list_
+from bot.core.command_words import Keywords
 from bot.core.errors import Choice, NotFound, UsageError
 from bot.core.lock_messages import at, lifting_line
 from bot.core.locks import ChangeLock, HoldKind, drop, freeze_id, put, sentence
@@ -49,6 +50,19 @@ class UnfreezeArgs(ChangeArgs, WidePlaceArgs):
         "freeze -A --from '2026-12-24 12:00' --until 2026-12-27T08:00 --zone Europe/Berlin --reason holidays",
         "freeze --from 'fri 16:00' --until 'mon 08:00' --weekly --zone Europe/Berlin --reason weekend",
     ),
+    keywords=(
+        Keywords("--for={span} [--reason={rest}]", ("freeze", ("block stop no", "deploy change deployment")), rank=590),
+        Keywords(
+            "--until={time} [--zone={zone}] [--reason={rest}]",
+            (("freeze", "until till"), ("block stop no", "deploy change deployment")),
+            rank=600,
+        ),
+        Keywords(
+            "--from={time} --until={time2} [--zone={zone}] --weekly", (("freeze", "every weekly week"),), rank=610
+        ),
+        Keywords("--from={time} --until={time2} [--zone={zone}]", ("freeze",), rank=620),
+    ),
+    fillers=("next",),
 )
 async def freeze(ctx: Context, args: FreezeArgs) -> Plan | Reply:
     """Plan a freeze. The reply repeats its times in full, with the time zone."""
@@ -90,6 +104,7 @@ async def freeze(ctx: Context, args: FreezeArgs) -> Plan | Reply:
     risk=Risk.CHANGE,
     needs=(list_("namespaces"),),
     examples=("unfreeze 3fa91c07", "unfreeze 3fa91c07 in shop", "unfreeze 3fa91c07 on prod -A --reason 'hotfix'"),
+    keywords=(Keywords("{id}", ("unfreeze thaw", ("freeze", "lift end remove cancel")), rank=530),),
 )
 async def unfreeze(ctx: Context, args: UnfreezeArgs) -> Plan:
     """Return the plan. To end another person's freeze is dangerous, and the plan says whose it is."""

@@ -9,6 +9,7 @@ from typing import Annotated, Literal
 from bot.core.args import Arg, Opt, WidePlaceArgs
 from bot.core.cluster import ServedKind, ServerTable
 from bot.core.command import Context, list_, query
+from bot.core.command_words import Keywords, Synonyms
 from bot.core.errors import NotFound, SteersmanError, UsageError
 from bot.core.listing import column, counted, listing, shown, spoken
 from bot.core.objects.diff import yaml_lines
@@ -46,6 +47,18 @@ class GetArgs(WidePlaceArgs):
     "get",
     needs=(list_("namespaces"), *ANY_KIND),
     examples=("get ingresses", "get svc myapp -n shop", "get pods -l app=myapp --wide", "get deploy myapp -o yaml"),
+    synonyms=(
+        Synonyms(("show resource quotas",), arguments="resourcequotas"),
+        Synonyms(("namespaces", "which namespaces"), arguments="ns"),
+        Synonyms(("services",), arguments="svc"),
+    ),
+    keywords=(
+        Keywords("ingress", ("url hostname domain ingress address link",), rank=1080),
+        Keywords("services", ("port endpoint ip",), rank=1090),
+        Keywords("persistentvolumeclaims", ("volume disk storage pvc",), rank=1100),
+        Keywords("cronjobs", ("cron cronjob job",), rank=1110),
+        Keywords("resourcequotas", ("quota",), rank=1120),
+    ),
 )
 async def get(ctx: Context, args: GetArgs) -> Reply:
     if args.name and (args.selector or args.field_selector):

@@ -14,7 +14,7 @@ class HelloArgs(Args):
     """Say what I can do for you here."""
 
 
-@query("hello", examples=("hello",), aliases=("hi", "hey"), open_to_all=True)
+@query("hello", examples=("hello",), aliases=("hi", "hey"), open_to_all=True, group="Explain")
 async def hello(ctx: Context, args: HelloArgs) -> Reply:
     clusters = [cluster for cluster, _ in ctx.identities]
     greeting = f"Hello @{ctx.actor.name}. I show what runs on Kubernetes, and I change it for you."

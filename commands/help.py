@@ -4,6 +4,7 @@ from typing import Annotated
 
 from bot.core.args import Arg, Args
 from bot.core.command import Context, query
+from bot.core.command_words import Keywords
 from bot.core.parsing.help import command_help, overview
 from bot.core.reply import Reply
 
@@ -14,7 +15,18 @@ class HelpArgs(Args):
     command: Annotated[tuple[str, ...], Arg(help="a command, such as deploy or rollout undo", metavar="command")] = ()
 
 
-@query("help", examples=("help", "help deploy", "help rollout undo"), aliases=("?",), open_to_all=True)
+@query(
+    "help",
+    examples=("help", "help deploy", "help rollout undo"),
+    aliases=("?",),
+    open_to_all=True,
+    group="Explain",
+    synonyms=("list commands", "show commands", "commands", "what can you do", "what do you do", "man", "halp"),
+    keywords=(
+        Keywords("cancel", (("drain", "stop cancel abort"),), rank=330),
+        Keywords("", ("help command", ("bot", "can do")), rank=1210),
+    ),
+)
 async def explain(ctx: Context, args: HelpArgs) -> Reply:
     if not args.command:
         return overview(ctx.registry, ctx.prefix)

@@ -6,6 +6,7 @@ from typing import Annotated
 
 from bot.core.args import AppArgs, Opt
 from bot.core.command import Context, query
+from bot.core.command_words import Keywords
 from bot.core.errors import NotFound
 from bot.core.image import version_of
 from bot.core.ledger import ActionRecord, RevisionFate, last_fate
@@ -33,6 +34,21 @@ class HistoryArgs(AppArgs):
     needs=(*FIND, *REVISIONS),
     examples=("rollout history myapp", "rollout history deploy/myapp --revision 2"),
     aliases=("history",),
+    group="Explain",
+    synonyms=(
+        "previous deployments",
+        "previous releases",
+        "past deployments",
+        "deploy history",
+        "deployment history",
+        "revisions",
+        "past versions",
+        "previous versions",
+        "old versions",
+    ),
+    keywords=(
+        Keywords("{app}", ("history revision", ("earlier older previous past", "version release deploy")), rank=900),
+    ),
 )
 async def history(ctx: Context, args: HistoryArgs) -> Reply:
     if args.revision is not None:

@@ -6,6 +6,7 @@ from bot.core.args import AppArgs
 from bot.core.autoscaling.horizontal import autoscaler_ref, in_words
 from bot.core.autoscaling.reasons import reason
 from bot.core.command import Context, get, list_, query
+from bot.core.command_words import Keywords, Synonyms
 from bot.core.json_values import mapping, number
 from bot.core.listing import counted
 from bot.core.objects.describe.autoscaler import measured, measures
@@ -24,6 +25,8 @@ class HpaArgs(AppArgs):
     "hpa",
     needs=(*FIND, list_("horizontalpodautoscalers.autoscaling"), get("horizontalpodautoscalers.autoscaling")),
     examples=("hpa myapp", "hpa deploy/cart-web on prod"),
+    synonyms=("autoscaler", "how many replicas", "how many pods", Synonyms(("replicas",), fallback=True)),
+    keywords=(Keywords("{app}", ("autoscale autoscaler hpa scale replica max",), rank=980),),
 )
 async def hpa(ctx: Context, args: HpaArgs) -> Reply:
     workload = scalable(ctx.app, lambda label: f"hpa {label} {ctx.at()}")

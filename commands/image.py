@@ -4,6 +4,7 @@ from typing import Annotated
 
 from bot.core.args import AppArgs, ChangeArgs, Label, Opt
 from bot.core.command import Context, action
+from bot.core.command_words import Keywords
 from bot.core.plan import Plan, Risk
 from bot.core.rights import CHANGE_PODS
 from bot.core.rollouts.container_change import change_container, container_meant
@@ -21,6 +22,7 @@ class ImagePinArgs(ChangeArgs, AppArgs):
     risk=Risk.CHANGE,
     needs=CHANGE_PODS,
     examples=("image pin myapp", "image pin myapp to prod"),
+    keywords=(Keywords("{app}", ("pin", ("pin", "image digest")), rank=90),),
 )
 async def image_pin(ctx: Context, args: ImagePinArgs) -> Plan:
     """Keep the tag for people to read, and add the digest that counts."""

@@ -6,6 +6,7 @@ from typing import Annotated
 from bot.core.apps import apps_of
 from bot.core.args import AppRef, Arg, PlaceArgs
 from bot.core.command import Context, list_, query
+from bot.core.command_words import Keywords
 from bot.core.image import Image
 from bot.core.listing import counted, listing
 from bot.core.objects.lookup import PermittedReads
@@ -24,7 +25,13 @@ class ImagesArgs(PlaceArgs):
     app: Annotated[AppRef | None, Arg(help="only those of this app or workload")] = None
 
 
-@query("images", needs=(*FIND, list_("pods")), examples=("images", "images myapp", "images in shop on prod"))
+@query(
+    "images",
+    needs=(*FIND, list_("pods")),
+    examples=("images", "images myapp", "images in shop on prod"),
+    synonyms=("which image", "what image", "image"),
+    keywords=(Keywords("[{app}]", ("image sha",), rank=1020),),
+)
 async def images(ctx: Context, args: ImagesArgs) -> Reply:
     reads = PermittedReads()
     apps = (ctx.target,) if ctx.target else await _apps(ctx, reads)

@@ -4,6 +4,7 @@ from typing import Annotated
 
 from bot.core.args import Arg, ChangeArgs, PlaceArgs
 from bot.core.command import Context, action, create, get, list_, patch, watch
+from bot.core.command_words import Keywords
 from bot.core.errors import NotFound
 from bot.core.json_values import Json, pick, text
 from bot.core.objects.jobs import CRON_JOBS, run_of
@@ -40,6 +41,7 @@ class JobResumeArgs(ChangeArgs, PlaceArgs):
     needs=(*_READ, get("jobs.batch"), create("jobs.batch"), list_("pods")),
     optional=(watch("jobs.batch"), list_("events")),
     examples=("job run nightly-report", "job run nightly-report -n shop"),
+    keywords=(Keywords("{job}", ("run trigger start kick rerun",), rank=350),),
 )
 async def job_run(ctx: Context, args: JobRunArgs) -> Plan:
     ref, cron_job = await _read(ctx, "job run", args.cronjob)
@@ -56,7 +58,13 @@ async def job_run(ctx: Context, args: JobRunArgs) -> Plan:
     )
 
 
-@action("job suspend", risk=Risk.CHANGE, needs=(*_READ, patch("cronjobs.batch")), examples=("job suspend nightly",))
+@action(
+    "job suspend",
+    risk=Risk.CHANGE,
+    needs=(*_READ, patch("cronjobs.batch")),
+    examples=("job suspend nightly",),
+    keywords=(Keywords("{job}", ("suspend pause disable stop",), rank=360),),
+)
 async def job_suspend(ctx: Context, args: JobSuspendArgs) -> Plan:
     ref, cron_job = await _read(ctx, "job suspend", args.cronjob)
     if text(cron_job, _PATH) == "true":
@@ -70,7 +78,13 @@ async def job_suspend(ctx: Context, args: JobSuspendArgs) -> Plan:
     )
 
 
-@action("job resume", risk=Risk.CHANGE, needs=(*_READ, patch("cronjobs.batch")), examples=("job resume nightly",))
+@action(
+    "job resume",
+    risk=Risk.CHANGE,
+    needs=(*_READ, patch("cronjobs.batch")),
+    examples=("job resume nightly",),
+    keywords=(Keywords("{job}", ("resume unsuspend enable unpause",), rank=370),),
+)
 async def job_resume(ctx: Context, args: JobResumeArgs) -> Plan:
     ref, cron_job = await _read(ctx, "job resume", args.cronjob)
     schedule = text(cron_job, "spec.schedule")

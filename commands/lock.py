@@ -7,6 +7,7 @@ from typing import Annotated, Final
 
 from bot.core.args import AppRef, Arg, ChangeArgs, Duration, Opt, PlaceArgs
 from bot.core.command import Context, action, list_
+from bot.core.command_words import Keywords, Synonyms
 from bot.core.errors import Choice, NotFound, Refused, UsageError
 from bot.core.lock_messages import at, lifting_line, lock_refusal
 from bot.core.locks import ChangeLock, HoldKind, Waiting, drop, lock_id, put, sentence
@@ -67,6 +68,8 @@ class UnlockArgs(ChangeArgs, PlaceArgs):
         "lock myapp --queue --reason 'hotfix next'",
         "lock in shop --reason 'moving the namespace'",
     ),
+    synonyms=(Synonyms(("hold",), rank=1),),
+    keywords=(Keywords("{app} [--for={span}] [--reason={rest}]", ("lock reserve claim block",), rank=580),),
 )
 async def lock(ctx: Context, args: LockArgs) -> Plan | Reply:
     """Take it, prolong it, or wait for it."""
@@ -104,6 +107,10 @@ async def lock(ctx: Context, args: LockArgs) -> Plan | Reply:
         "unlock myapp in shop --reason 'carol is away'",
         "unlock myapp --to bob",
         "unlock in shop",
+    ),
+    keywords=(
+        Keywords("{app} --to={person}", (("lock", "hand give pass transfer"),), rank=560),
+        Keywords("{app}", ("unlock", ("lock", "release remove lift drop free"), ("done", "with")), rank=570),
     ),
 )
 async def unlock(ctx: Context, args: UnlockArgs) -> Plan:

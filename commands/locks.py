@@ -2,6 +2,7 @@
 
 from bot.core.args import WidePlaceArgs
 from bot.core.command import Context, list_, query
+from bot.core.command_words import Keywords
 from bot.core.listing import counted, listing
 from bot.core.lock_messages import next_steps, who_lifts
 from bot.core.locks import ChangeLock, HoldKind
@@ -16,7 +17,14 @@ class LocksArgs(WidePlaceArgs):
     """Show locks and freezes: who set them, until when, who waits, and who can lift them."""
 
 
-@query("locks", needs=(list_("namespaces"),), examples=("locks", "locks in shop", "locks on prod -A"))
+@query(
+    "locks",
+    needs=(list_("namespaces"),),
+    examples=("locks", "locks in shop", "locks on prod -A"),
+    group="Explain",
+    synonyms=("show active freezes", "show active locks", "who locked", "freezes"),
+    keywords=(Keywords("", ("lock freeze frozen unfreeze reserve block",), rank=790),),
+)
 async def locks(ctx: Context, args: LocksArgs) -> Reply:
     standing = await ctx.locks.standing((ctx.place.cluster,))
     holds = [hold for hold in standing if _about(hold, ctx.place)]

@@ -6,6 +6,7 @@ from typing import Annotated
 
 from bot.core.args import AppRef, Arg, Duration, Label, Opt, PlaceArgs
 from bot.core.command import Context, get, list_, query
+from bot.core.command_words import Keywords, Synonyms
 from bot.core.errors import Ambiguous, Choice, NotFound, Refused
 from bot.core.listing import counted
 from bot.core.masking import hidden
@@ -39,6 +40,26 @@ class LogsArgs(PlaceArgs):
     "logs",
     needs=(*FIND, list_("pods"), get("pods"), get("pods/log")),
     examples=("logs myapp", "logs myapp -c myapp --previous", "logs pod/myapp-0 --since 10m --tail 200", "logs sts/db"),
+    synonyms=(
+        "get logs",
+        "get log",
+        "log",
+        "tail",
+        "output",
+        "stdout",
+        "errors",
+        "error log",
+        "error logs",
+        Synonyms(("crashed logs", "crash logs", "previous logs", "prev logs"), arguments="--previous"),
+    ),
+    keywords=(
+        Keywords("{app} --previous", (("log", "crash prev previous dead died before"),), rank=10),
+        Keywords(
+            "{app} [--since={span}] [--tail={number}]",
+            ("log line tail output print exception stacktrace traceback trace error",),
+            rank=20,
+        ),
+    ),
 )
 async def logs(ctx: Context, args: LogsArgs) -> Reply:
     pods = await _pods(ctx, args)

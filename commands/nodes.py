@@ -4,6 +4,7 @@ from typing import Annotated
 
 from bot.core.args import ClusterArgs, Opt
 from bot.core.command import Context, list_, query
+from bot.core.command_words import Keywords
 from bot.core.listing import NODES, column, counted, listing, shown
 from bot.core.reply import Button, Buttons, Reply, Tone
 
@@ -16,7 +17,16 @@ class NodesArgs(ClusterArgs):
     wide: Annotated[bool, Opt("-w", help="with addresses, system and runtime")] = False
 
 
-@query("nodes", needs=(list_("nodes"),), examples=("nodes", "nodes on prod", "nodes --wide"))
+@query(
+    "nodes",
+    needs=(list_("nodes"),),
+    examples=("nodes", "nodes on prod", "nodes --wide"),
+    synonyms=("machines", "node", "cluster-info"),
+    keywords=(
+        Keywords("", (("kubernetes k8s kubelet", "version"),), rank=870),
+        Keywords("", ("node machine worker",), rank=1070),
+    ),
+)
 async def nodes(ctx: Context, args: NodesArgs) -> Reply:
     columns, rows = shown(await ctx.reader.objects.table(NODES, None), wide=args.wide)
     if not rows:

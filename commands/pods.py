@@ -9,6 +9,7 @@ from typing import Annotated
 from bot.core.args import AppRef, Arg, Opt, WidePlaceArgs
 from bot.core.cluster import ServerTable
 from bot.core.command import Context, list_, query
+from bot.core.command_words import Keywords
 from bot.core.errors import UsageError
 from bot.core.listing import PODS, cells, column, counted, listing, shown
 from bot.core.reply import Button, Buttons, Part, Reply, Tone
@@ -30,6 +31,8 @@ class PodsArgs(WidePlaceArgs):
     needs=(*FIND, list_("pods")),
     examples=("pods", "pods myapp --wide", "pods in shop", "pods -A"),
     aliases=("ps",),
+    synonyms=("containers", "instances", "pod", "po", "which pods", "pending pods", "restarts"),
+    keywords=(Keywords("[{app}]", ("pod container instance restart pending evict",), rank=1050),),
 )
 async def pods(ctx: Context, args: PodsArgs) -> Reply:
     if args.app and args.where.everywhere:

@@ -7,6 +7,7 @@ from typing import Annotated
 
 from bot.core.args import AppArgs, ChangeArgs, Label, Opt
 from bot.core.command import Context, action
+from bot.core.command_words import Keywords
 from bot.core.errors import Ambiguous, Choice, NotFound, Refused
 from bot.core.image import version_beside
 from bot.core.plan import Place, Plan, Risk
@@ -33,6 +34,14 @@ class PromoteArgs(ChangeArgs, AppArgs):
     risk=Risk.CHANGE,
     needs=CHANGE_PODS,
     examples=("promote myapp --from dev --to prod", "promote myapp --from dev/shop to prod"),
+    keywords=(
+        Keywords(
+            "{app} --from={cluster} --cluster={cluster2}",
+            ("promote copy move push ship same release deploy sync",),
+            rank=70,
+        ),
+        Keywords("{app} --from={source} --cluster={cluster}", ("promote",), rank=80),
+    ),
 )
 async def promote(ctx: Context, args: PromoteArgs) -> Plan | Reply:
     """Plan the `deploy` of what runs there; its gates apply."""

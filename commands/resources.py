@@ -6,6 +6,7 @@ from typing import Annotated, Final
 
 from bot.core.args import Amount, AppArgs, Arg, ChangeArgs, Label, Opt
 from bot.core.command import Context, action
+from bot.core.command_words import Keywords
 from bot.core.errors import UsageError
 from bot.core.json_values import Json, mapping, pick
 from bot.core.objects.amounts import check_amount
@@ -38,6 +39,17 @@ class ResourcesArgs(ChangeArgs, AppArgs):
     risk=Risk.CHANGE,
     needs=CHANGE_PODS,
     examples=("resources myapp", "resources myapp cpu=100m/500m memory=128Mi/512Mi", "resources myapp memory=256Mi"),
+    synonyms=("set resources",),
+    keywords=(
+        Keywords("{app} cpu={span}/{span2}", (("cpu", "request", "limit"),), rank=380),
+        Keywords("{app} memory={size}/{size2}", (("memory", "request", "limit"),), rank=390),
+        Keywords("{app} cpu=/{span}", (("cpu", "limit"),), rank=400),
+        Keywords("{app} cpu={span}", (("cpu", "set request give raise bump"),), rank=410),
+        Keywords("{app} memory=/{size}", (("memory ram mem", "limit"),), rank=420),
+        Keywords("{app} memory={size}", ("memory ram mem",), rank=430),
+        Keywords("{app}", ("limit resource", ("cpu memory", "limit request")), rank=950),
+    ),
+    fillers=("set", "raise", "bump", "give"),
 )
 async def resources(ctx: Context, args: ResourcesArgs) -> Plan | Reply:
     def line(label: str, name: str, words: Sequence[str] = args.values) -> str:

@@ -6,6 +6,7 @@ from typing import Annotated, Final
 
 from bot.core.args import AppArgs, ChangeArgs, Opt
 from bot.core.command import Context, action, get, patch
+from bot.core.command_words import Keywords, Synonyms
 from bot.core.errors import Choice, NotFound, Refused
 from bot.core.json_values import Json, pick
 from bot.core.ledger import last_fate
@@ -55,6 +56,7 @@ class ResumeArgs(ChangeArgs, AppArgs):
     risk=Risk.CHANGE,
     needs=CHANGE_PODS,
     examples=("rollout undo myapp", "rollout undo deploy/myapp --to 12", "rollout undo sts/db --to-revision 3"),
+    keywords=(Keywords("{app} --to-revision={revision}", ("undo revert rollback back",), rank=40),),
 )
 async def rollout_undo(ctx: Context, args: RolloutUndoArgs) -> Plan:
     """Choose as kubectl does: the given revision, else the second highest, whatever became of it."""
@@ -99,6 +101,18 @@ async def rollout_undo(ctx: Context, args: RolloutUndoArgs) -> Plan:
     needs=CHANGE_PODS,
     examples=("restart myapp", "rollout restart ds/agent on dev"),
     aliases=("restart",),
+    synonyms=(
+        "reboot",
+        "bounce",
+        "recycle",
+        "redeploy",
+        "reload",
+        "kick",
+        "kill",
+        Synonyms(("start", "turn on"), rank=1),
+    ),
+    keywords=(Keywords("{app}", ("restart reboot bounce recycle cycle kick redeploy refresh",), rank=120),),
+    fillers=("rolling",),
 )
 async def restart(ctx: Context, args: RestartArgs) -> Plan:
     """Stamp every pod template with the time, as `kubectl rollout restart` does, in UTC."""
@@ -131,6 +145,10 @@ async def restart(ctx: Context, args: RestartArgs) -> Plan:
     risk=Risk.CHANGE,
     needs=(*FIND, *map(get, _PAUSABLE), *map(patch, _PAUSABLE)),
     examples=("rollout pause myapp", "rollout pause deploy/myapp in shop"),
+    synonyms=("pause", "hold", Synonyms(("stop", "shut down", "turn off", "halt"), rank=1)),
+    keywords=(
+        Keywords("{app}", ("pause", ("halt stop hold abort cancel", "rollout deploy deployment release")), rank=200),
+    ),
 )
 async def pause(ctx: Context, args: PauseArgs) -> Plan:
     def refusal(workload: Workload) -> str:
@@ -154,6 +172,8 @@ async def pause(ctx: Context, args: PauseArgs) -> Plan:
     risk=Risk.CHANGE,
     needs=(*FOLLOW, *map(patch, _PAUSABLE)),
     examples=("rollout resume myapp", "rollout resume deploy/myapp in shop"),
+    synonyms=("resume", "unpause", "continue", "start", "turn on"),
+    keywords=(Keywords("{app}", ("resume unpause continue",), rank=210),),
 )
 async def resume(ctx: Context, args: ResumeArgs) -> Plan:
     def refusal(workload: Workload) -> str:

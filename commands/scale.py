@@ -6,6 +6,7 @@ from typing import Annotated
 
 from bot.core.args import AppArgs, Arg, ChangeArgs, Opt
 from bot.core.command import Context, action, get, list_, patch
+from bot.core.command_words import Keywords, Synonyms
 from bot.core.errors import Choice, Forbidden, Refused
 from bot.core.json_values import Json, number
 from bot.core.ledger import ActionRecord
@@ -69,6 +70,28 @@ async def _take_back(ctx: Context, change: ActionRecord) -> Plan:
     ),
     examples=("scale myapp 5", "scale deploy/myapp 10 --current 3 -n shop", "scale sts/db 3"),
     take_back=_take_back,
+    synonyms=(
+        "scale up",
+        "scale down",
+        "scale out",
+        "scale in",
+        "resize",
+        "replicas",
+        "copies",
+        Synonyms(("add",), arguments="--more"),
+        Synonyms(("remove",), arguments="--fewer"),
+        Synonyms(("stop", "shut down", "turn off", "halt"), arguments="0"),
+        Synonyms(("start", "turn on"), arguments="1", rank=2),
+        Synonyms(("kill",), arguments="0", rank=1),
+    ),
+    keywords=(
+        Keywords("{app} {number} --more", ("more add extra another additional", ("by", "up increase raise")), rank=170),
+        Keywords("{app} {number} --fewer", ("fewer less remove", ("by", "down decrease reduce lower")), rank=180),
+        Keywords(
+            "{app} {number}", ("scale replica copies instance pod increase decrease reduce raise lower bump",), rank=190
+        ),
+    ),
+    fillers=("run", "deploy", "update"),
 )
 async def scale(ctx: Context, args: ScaleArgs) -> Plan:
     step = " --more" if args.more else " --fewer" if args.fewer else ""

@@ -5,6 +5,7 @@ from typing import Annotated, Final
 from bot.core.apps import app_names
 from bot.core.args import Arg, ChangeArgs, DataKey, Opt, PlaceArgs
 from bot.core.command import Context, action, create, get, patch, query
+from bot.core.command_words import Keywords
 from bot.core.config_maps.environment import Source
 from bot.core.config_maps.former import data_path
 from bot.core.config_maps.reach import find_reaches
@@ -62,7 +63,13 @@ class SecretUnsetArgs(SecretSetArgs):
     change: Annotated[str, Opt(help="only if this action set it last; Undo sets it", metavar="id")] = ""
 
 
-@query("secret keys", needs=(*FIND, get("secrets")), examples=("secret keys myapp-secrets",), aliases=("secret get",))
+@query(
+    "secret keys",
+    needs=(*FIND, get("secrets")),
+    examples=("secret keys myapp-secrets",),
+    aliases=("secret get",),
+    keywords=(Keywords("{name}", ("key secret",), rank=290),),
+)
 async def secret_keys(ctx: Context, args: SecretKeysArgs) -> Reply:
     ref = _ref(ctx, args)
     secret = await _existing(ctx, ref)
@@ -78,6 +85,7 @@ async def secret_keys(ctx: Context, args: SecretKeysArgs) -> Reply:
     risk=Risk.CHANGE,
     needs=(*CHANGE_PODS, get("secrets"), create("secrets"), patch("secrets")),
     examples=("secret set myapp-secrets API_KEY", "secret set myapp-secrets DB_PASSWORD in prod"),
+    keywords=(Keywords("{name} {key}", ("set change update rotate add replace new",), rank=270),),
 )
 async def secret_set(ctx: Context, args: SecretSetArgs) -> Plan:
     ref = _ref(ctx, args)
@@ -104,6 +112,7 @@ async def secret_set(ctx: Context, args: SecretSetArgs) -> Plan:
     risk=Risk.CHANGE,
     needs=(*CHANGE_PODS, get("secrets"), patch("secrets")),
     examples=("secret unset myapp-secrets API_KEY",),
+    keywords=(Keywords("{name} {key}", ("remove unset delete drop",), rank=280),),
 )
 async def secret_unset(ctx: Context, args: SecretUnsetArgs) -> Plan:
     ref = _ref(ctx, args)

@@ -5,6 +5,7 @@ import asyncio
 from bot.core.args import AppRef
 from bot.core.cluster import ServedKind
 from bot.core.command import Context, get, list_, query
+from bot.core.command_words import Keywords
 from bot.core.errors import NotFound
 from bot.core.fan_out import both
 from bot.core.json_values import Json, text, time
@@ -43,6 +44,7 @@ class ShowArgs(ObjectArgs):
     ),
     examples=("show myapp", "show deploy/myapp", "show ingress myapp", "show secret/myapp-secrets -n shop"),
     aliases=("describe",),
+    keywords=(Keywords("node/{name}", ("node worker",), rank=1060),),
 )
 async def show(ctx: Context, args: ShowArgs) -> Reply:
     if isinstance(args.app, AppRef):

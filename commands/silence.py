@@ -8,6 +8,7 @@ from bot.core.alerts.incident import About
 from bot.core.alerts.settings import Silence, drop, put, setting_id
 from bot.core.args import AppRef, Arg, ChangeArgs, Opt, WidePlaceArgs
 from bot.core.command import Context, action
+from bot.core.command_words import Keywords
 from bot.core.errors import Choice, NotFound, UsageError
 from bot.core.health.alerting.arguments import SilenceArgs
 from bot.core.lock_messages import at
@@ -35,6 +36,13 @@ class UnsilenceArgs(ChangeArgs, WidePlaceArgs):
     risk=Risk.LOW,
     needs=FIND,
     examples=("silence 2h", 'silence 2h "database migration" for myapp', "silence 3fa91c 30m", "silence 1d in shop"),
+    keywords=(
+        Keywords(
+            "[{id}] {span} [--app={app}]",
+            ("mute snooze silence quiet suppress ignore", ("shut", "up"), ("stop", "alert page")),
+            rank=450,
+        ),
+    ),
 )
 async def silence(ctx: Context, args: SilenceArgs) -> Plan:
     """Incidents of it are still found and counted: `alerts` and digests show them."""
@@ -60,7 +68,15 @@ async def silence(ctx: Context, args: SilenceArgs) -> Plan:
     )
 
 
-@action("unsilence", risk=Risk.LOW, needs=FIND, examples=("unsilence myapp", "unsilence 3fa91c", "unsilence in shop"))
+@action(
+    "unsilence",
+    risk=Risk.LOW,
+    needs=FIND,
+    examples=("unsilence myapp", "unsilence 3fa91c", "unsilence in shop"),
+    keywords=(
+        Keywords("[{app}]", ("unmute unsilence unsnooze", ("silence mute", "end lift remove cancel stop")), rank=440),
+    ),
+)
 async def unsilence(ctx: Context, args: UnsilenceArgs) -> Plan:
     """End a silence. Problems that still exist are reported at once."""
     silences = [one for one in await ctx.alerts.settings() if isinstance(one, Silence)]

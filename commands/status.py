@@ -6,6 +6,7 @@ from typing import Final
 
 from bot.core.args import AppArgs
 from bot.core.command import Context, query
+from bot.core.command_words import Keywords
 from bot.core.objects.lookup import PermittedReads
 from bot.core.reply import Button, Buttons, Note, Part, Progress, Reply, Text, Tone
 from bot.core.rights import FIND, PODS, REVISIONS
@@ -29,6 +30,24 @@ class StatusArgs(AppArgs):
     needs=(*FIND, *REVISIONS, *PODS),
     examples=("status myapp", "rollout status sts/db -n data", "status myapp on prod"),
     aliases=("status",),
+    synonyms=(
+        "is",
+        "are",
+        "did",
+        "has",
+        "how is",
+        "hows",
+        "how's",
+        "how are",
+        "health",
+        "check",
+        "check if",
+        "check whether",
+        "state",
+    ),
+    keywords=(
+        Keywords("{app}", ("status rollout progress finish done complete through yet stuck ready live",), rank=1170),
+    ),
 )
 async def rollout_status(ctx: Context, args: StatusArgs) -> Reply:
     workloads = ctx.app.workloads

@@ -6,6 +6,7 @@ from typing import Annotated, Literal
 
 from bot.core.args import AppRef, Arg, ClusterArgs, Opt, WidePlaceArgs
 from bot.core.command import Context, list_, query
+from bot.core.command_words import Keywords
 from bot.core.errors import UsageError
 from bot.core.listing import counted, listing
 from bot.core.pod import Usage
@@ -32,6 +33,11 @@ class TopNodesArgs(ClusterArgs):
     needs=(*FIND, list_("pods.metrics.k8s.io")),
     examples=("top", "top pods", "top myapp --by memory", "top -A"),
     aliases=("top pods",),
+    synonyms=("usage", "memory", "cpu", "ram", "load", "metrics"),
+    keywords=(
+        Keywords("[{app}] --by=memory", (("memory mem ram", "most biggest top hog eat consumer highest"),), rank=960),
+        Keywords("[{app}]", ("cpu memory mem ram usage load hog eat leak consume throttle",), rank=970),
+    ),
 )
 async def top(ctx: Context, args: TopArgs) -> Reply:
     if args.app and args.where.everywhere:
@@ -53,7 +59,19 @@ async def top(ctx: Context, args: TopArgs) -> Reply:
     return Reply(headline, parts=listing(columns, rows, "Name an app: `top myapp`."), place=str(ctx.place))
 
 
-@query("top nodes", needs=(list_("nodes"), list_("nodes.metrics.k8s.io")), examples=("top nodes", "top nodes on prod"))
+@query(
+    "top nodes",
+    needs=(list_("nodes"), list_("nodes.metrics.k8s.io")),
+    examples=("top nodes", "top nodes on prod"),
+    synonyms=("how full are the nodes",),
+    keywords=(
+        Keywords(
+            "",
+            ("capacity", ("node machine cluster", "full busy capacity usage load cpu memory room utilization")),
+            rank=930,
+        ),
+    ),
+)
 async def top_nodes(ctx: Context, args: TopNodesArgs) -> Reply:
     used = await ctx.reader.metrics.nodes()
     if not used:

@@ -5,6 +5,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from bot.core.command import Action, Context, action
+from bot.core.command_words import Keywords
 from bot.core.errors import Choice, Forbidden, Judge, Refused, SteersmanError
 from bot.core.image import version_of
 from bot.core.ledger import ActionRecord
@@ -52,6 +53,14 @@ from bot.core.workload import Workload
     needs=CHANGE_PODS,
     examples=("undo myapp", "undo myapp to v1", "undo --mine", "undo deploy/myapp on prod", "undo sts/db -n data"),
     aliases=("rollback",),
+    synonyms=("revert", "roll back", "rollback", "go back", "take back", "unship", "undeploy", "back out"),
+    keywords=(
+        Keywords(
+            "{app} [--to={version}]",
+            ("undo revert reverse rollback restore downgrade", ("back", "roll take go put switch to")),
+            rank=50,
+        ),
+    ),
 )
 async def undo(ctx: Context, args: UndoArgs) -> Plan | Reply:
     """Find out what is to be taken back; the question where that is not clear has a button for each answer."""

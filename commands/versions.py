@@ -9,6 +9,7 @@ from bot.core.apps import apps_of, match
 from bot.core.args import AppRef, Arg, Args, Name
 from bot.core.cluster import Reader
 from bot.core.command import Context, query
+from bot.core.command_words import Keywords
 from bot.core.errors import Forbidden, NotFound, SteersmanError
 from bot.core.listing import counted, listing
 from bot.core.objects.limited_roles import note_limited_clusters
@@ -43,7 +44,32 @@ class _Seen:
     silent: bool = False
 
 
-@query("versions", needs=FIND, examples=("versions", "versions myapp"))
+@query(
+    "versions",
+    needs=FIND,
+    examples=("versions", "versions myapp"),
+    group="Explain",
+    synonyms=(
+        "version drift",
+        "compare versions",
+        "compare dev and prod",
+        "compare prod and dev",
+        "compare clusters",
+        "which version",
+        "what version",
+        "version",
+        "compare",
+        "what version is",
+        "which version is",
+    ),
+    keywords=(
+        Keywords(
+            "[{app}]",
+            ("version tag build differ difference different diff drift compare vs behind same sync",),
+            rank=880,
+        ),
+    ),
+)
 async def versions(ctx: Context, args: VersionsArgs) -> Reply:
     answers = await asyncio.gather(*(_look(reader) for reader in ctx.everywhere))
     found = {reader.cluster: answer for reader, answer in zip(ctx.everywhere, answers, strict=True)}

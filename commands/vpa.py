@@ -5,6 +5,7 @@ import math
 from bot.core.args import AppArgs
 from bot.core.autoscaling.vertical import Recommendation, VerticalAutoscaler, vertical_autoscalers
 from bot.core.command import Context, list_, query
+from bot.core.command_words import Keywords
 from bot.core.json_values import pick
 from bot.core.objects.quantity import quantity
 from bot.core.reply import Button, Buttons, Part, Reply, Table, Text, Tone
@@ -27,6 +28,7 @@ class VpaArgs(AppArgs):
     "vpa",
     needs=(*FIND, list_("verticalpodautoscalers.autoscaling.k8s.io")),
     examples=("vpa cart-web", "vpa sts/db in data"),
+    keywords=(Keywords("{app}", ("recommend recommendation rightsize oversize overprovision",), rank=940),),
 )
 async def vpa(ctx: Context, args: VpaArgs) -> Reply:
     workload = only(ctx.app, ctx.app.workloads, lambda label: f"vpa {label} {ctx.at()}")

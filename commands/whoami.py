@@ -4,6 +4,7 @@ from typing import assert_never
 
 from bot.core.args import Args
 from bot.core.command import Action, Context, query
+from bot.core.command_words import Keywords
 from bot.core.people import Identity, Impersonated, KubeconfigUser
 from bot.core.plan import Place
 from bot.core.reply import Note, Reply, Table, fields
@@ -13,7 +14,14 @@ class WhoamiArgs(Args):
     """Show who you are here, your roles, and your Kubernetes user on each cluster."""
 
 
-@query("whoami", examples=("whoami",), open_to_all=True)
+@query(
+    "whoami",
+    examples=("whoami",),
+    open_to_all=True,
+    group="Explain",
+    synonyms=("who am i", "my roles", "my rights", "my permissions"),
+    keywords=(Keywords("", ("role identity",), rank=1150),),
+)
 async def whoami(ctx: Context, args: WhoamiArgs) -> Reply:
     roles = "\n".join(f"{role}: {where}" for role, where in ctx.permissions.roles())
     facts = fields(

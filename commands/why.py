@@ -8,6 +8,7 @@ from typing import Annotated, ClassVar, Final
 
 from bot.core.args import AppArgs, AppRef, Arg
 from bot.core.command import Context, get, query
+from bot.core.command_words import TROUBLE_CUES, Keywords
 from bot.core.config_maps.config_map import config_map_ref
 from bot.core.config_maps.uses import config_maps_of
 from bot.core.health.alerting.explanation import explanation
@@ -84,6 +85,41 @@ class _Theirs:
     "why",
     needs=(*FIND, *REVISIONS, *PODS, get("configmaps")),
     examples=("why myapp", "why deploy/cart-web in shop", "why 3fa91c"),
+    group="Explain",
+    synonyms=(
+        "what is wrong",
+        "whats wrong",
+        "what's wrong",
+        "wrong with",
+        "why is",
+        "why does",
+        "why did",
+        "why are",
+        "what happened",
+        "what's up with",
+        "whats up with",
+        "diagnose",
+        "debug",
+        "troubleshoot",
+        "investigate",
+        "root cause",
+        "explain",
+        "who changed",
+        "who deployed",
+        "who broke",
+        "who touched",
+        "who restarted",
+        "who scaled",
+        "whats going on",
+        "what's going on",
+    ),
+    keywords=(
+        Keywords("{id}", ("why what explain alert",), rank=550),
+        Keywords(
+            "{app}", (("who when", "change deploy approve touch restart scale update release ship push"),), rank=890
+        ),
+        Keywords("{app}", TROUBLE_CUES, rank=1180),
+    ),
 )
 async def why(ctx: Context, args: WhyArgs) -> Reply:
     if ctx.incident is not None:

@@ -17,6 +17,7 @@ from bot.core.alerts.incident import Incident
 from bot.core.alerts.store import AlertsReader
 from bot.core.args import Arg, Args, Opt
 from bot.core.cluster import Reader, Right
+from bot.core.command_words import Keywords, Synonyms
 from bot.core.ledger import ActionRecord, LedgerReader, Record
 from bot.core.locks import HoldsReader
 from bot.core.people import Actor, Identity
@@ -172,8 +173,22 @@ class Context:
         return f"--cluster {self.place.cluster}{namespace}"
 
 
+@dataclass(frozen=True, slots=True, kw_only=True)
+class _Findable:
+    """How people find a command without knowing its name. Every kind of command has these fields."""
+
+    group: str = ""
+    """Its table in `help`. The default is "Look" for a query, "Ship" for an action and "Decide" for a decision."""
+    synonyms: tuple[str | Synonyms, ...] = ()
+    """Phrases of up to five words that stand for its name in a sentence: `roll back`."""
+    keywords: tuple[Keywords, ...] = ()
+    """Rules for sentences that cannot be read word by word. A change that they find is only offered as a button."""
+    fillers: tuple[str, ...] = ()
+    """Words that such a sentence may also have, because they say no more than the change itself."""
+
+
 @dataclass(frozen=True, slots=True)
-class Query:
+class Query(_Findable):
     """A command that only reads.
 
     `then` is the command to try if this one cannot parse its arguments: `digest daily 09:00`. With `open_to_all` every
@@ -191,7 +206,7 @@ class Query:
 
 
 @dataclass(frozen=True, slots=True)
-class Action:
+class Action(_Findable):
     """A command that changes something: it returns a Plan, the pipeline does the rest.
 
     `take_back` plans the undo of an action of this command, from the former values that were stored with it. Commands
@@ -231,7 +246,7 @@ class DecisionArgs(Args):
 
 
 @dataclass(frozen=True, slots=True)
-class Decision:
+class Decision(_Findable):
     """A command that decides on a waiting action; never itself confirmed or approved."""
 
     name: str
@@ -253,11 +268,28 @@ def query(
     aliases: Sequence[str] = (),
     then: str = "",
     open_to_all: bool = False,
+    group: str = "",
+    synonyms: Sequence[str | Synonyms] = (),
+    keywords: Sequence[Keywords] = (),
+    fillers: Sequence[str] = (),
 ) -> Callable[[Callable[[Context, A], Awaitable[Reply]]], Query]:
     """Declare a reading command. The args model is read from the handler's second annotation."""
 
     def declare(handler: Callable[[Context, A], Awaitable[Reply]]) -> Query:
-        return Query(name, _model(handler), tuple(needs), tuple(examples), tuple(aliases), handler, then, open_to_all)
+        return Query(
+            name,
+            _model(handler),
+            tuple(needs),
+            tuple(examples),
+            tuple(aliases),
+            handler,
+            then,
+            open_to_all,
+            group=group,
+            synonyms=tuple(synonyms),
+            keywords=tuple(keywords),
+            fillers=tuple(fillers),
+        )
 
     return declare
 
@@ -271,13 +303,29 @@ def action(
     aliases: Sequence[str] = (),
     take_back: TakeBack | None = None,
     optional: Sequence[Right] = (),
+    group: str = "",
+    synonyms: Sequence[str | Synonyms] = (),
+    keywords: Sequence[Keywords] = (),
+    fillers: Sequence[str] = (),
 ) -> Callable[[Callable[[Context, A], Awaitable[Plan | Reply]]], Action]:
     """Declare a changing command. A handler may answer with a Reply where it must ask back (a choice of versions)."""
 
     def declare(handler: Callable[[Context, A], Awaitable[Plan | Reply]]) -> Action:
         rights = (*needs, *optional)
         return Action(
-            name, _model(handler), rights, tuple(examples), tuple(aliases), risk, handler, take_back, tuple(optional)
+            name,
+            _model(handler),
+            rights,
+            tuple(examples),
+            tuple(aliases),
+            risk,
+            handler,
+            take_back,
+            tuple(optional),
+            group=group,
+            synonyms=tuple(synonyms),
+            keywords=tuple(keywords),
+            fillers=tuple(fillers),
         )
 
     return declare
