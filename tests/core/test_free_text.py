@@ -1,19 +1,21 @@
 """However a change is said, it is about the app and the place that were named, or it is a question."""
 
 import itertools
+from dataclasses import replace
 
 import pytest
 
 import commands
 from bot.core.args import AppRef, Where
 from bot.core.command import Action, CommandRegistry
-from bot.core.errors import Ambiguous, UsageError
+from bot.core.command_words import Keywords, Synonyms
 from bot.core.parsing.command_parser import CommandParser
-from bot.core.parsing.free_text.interpretation import FreeTextReader
+from bot.core.parsing.free_text.interpretation import FreeTextInterpreter
+from bot.core.parsing.free_text.results import Interpretation, Refuse, Run, Suggest, Unknown
 from bot.core.parsing.free_text.word_classifier import KnownNames
 
 GRAMMAR = CommandParser(CommandRegistry.of(commands))
-READER = FreeTextReader(GRAMMAR)
+INTERPRETER = FreeTextInterpreter(GRAMMAR)
 NAMES = KnownNames(
     clusters={"dev": ("dev",), "prod": ("prod",), "production": ("prod",), "live": ("eu", "us")},
     namespaces=frozenset({"shop", "payments"}),
@@ -28,13 +30,15 @@ BETWEEN = ("", "the", "app")
 PLACES = {"": "", "prod": "prod", "in production": "prod", "on the prod cluster": "prod", "in Prod please!": "prod"}
 
 
+def interpret(line: str, names: KnownNames = NAMES) -> Interpretation:
+    return INTERPRETER.interpret(GRAMMAR.words(line), names)
+
+
 def meant(line: str) -> tuple[str, str, str] | None:
     """The command, its app and its cluster; None for a question, a refusal, or where nothing was understood."""
-    try:
-        parsed = READER.meant(GRAMMAR.words(line), NAMES)
-    except (Ambiguous, UsageError):
+    if not isinstance(result := interpret(line), Run):
         return None
-    return parsed and (parsed.command.name, str(getattr(parsed.args, "app", "")), parsed.where.cluster)
+    return result.parsed.command.name, str(getattr(result.parsed.args, "app", "")), result.parsed.where.cluster
 
 
 @pytest.mark.parametrize("verb", VERBS)
@@ -71,24 +75,26 @@ def test_what_is_not_clear_changes_nothing(line: str) -> None:
     ],
 )
 def test_the_numbers_of_options_stay_theirs(typed: str, means: str) -> None:
-    found = READER.meant(GRAMMAR.words(typed), NAMES)
+    found = interpret(typed).parsed
 
-    assert found is not None
     assert found.args == GRAMMAR.parse(means).args
 
 
 def test_an_option_of_kubectl_that_is_not_served_is_named() -> None:
-    with pytest.raises(UsageError, match="has no option `--force`"):
-        READER.meant(GRAMMAR.words("kubectl delete pod myapp-1 --force"), NAMES)
+    result = interpret("kubectl delete pod myapp-1 --force")
+
+    assert isinstance(result, Refuse)
+    assert "has no option `--force`" in result.error.message
 
 
 def offered_changes(line: str) -> list[str]:
     """The changes on the buttons that answer a line. The line itself must not be one."""
-    try:
-        parsed = READER.meant(GRAMMAR.words(line), NAMES)
-    except Ambiguous as question:
-        return [one.line for one in question.choices if isinstance(GRAMMAR.parse(one.line).command, Action)]
-    assert parsed is None or not isinstance(parsed.command, Action)
+    result = interpret(line)
+    if isinstance(result, Suggest):
+        return [
+            choice.line for choice in result.error.choices if isinstance(GRAMMAR.parse(choice.line).command, Action)
+        ]
+    assert isinstance(result, Unknown) or not isinstance(result.parsed.command, Action)
     return []
 
 
@@ -114,33 +120,78 @@ def test_keywords_offer_no_change_that_leaves_a_part_of_the_sentence_out(line: s
 
 
 def test_a_command_of_kubectl_that_is_not_served_is_told_as_that() -> None:
-    with pytest.raises(UsageError, match="this command of kubectl"):
-        READER.meant(GRAMMAR.words("kubectl api-versions"), NAMES)
+    result = interpret("kubectl api-versions")
+
+    assert isinstance(result, Refuse)
+    assert "this command of kubectl" in result.error.message
 
 
 def test_no_kind_of_an_object_is_lost() -> None:
-    parsed = READER.meant(GRAMMAR.words("please delete the service myapp"), NAMES)
+    parsed = interpret("please delete the service myapp").parsed
 
-    assert parsed is not None
     assert parsed.line == "delete service/myapp"
 
 
 def test_an_emergency_is_never_about_an_app_that_was_not_named() -> None:
     known = KnownNames(apps=NAMES.apps, topic="myapp")
 
-    assert READER.meant(GRAMMAR.words("restart --break-glass fire"), known) is None
-    assert READER.meant(GRAMMAR.words("restart"), known).assumed
+    assert interpret("restart --break-glass fire", known) == Unknown()
+    assert interpret("restart", known).parsed.assumed
 
 
 def test_the_place_of_the_last_app_goes_with_it() -> None:
     known = KnownNames(apps=NAMES.apps, topic="cart", topic_at=("--cluster", "prod", "--namespace", "shop"))
 
-    parsed = READER.meant(GRAMMAR.words("restart"), known)
+    parsed = interpret("restart", known).parsed
 
-    assert parsed is not None
     assert (parsed.args.app, parsed.where) == (AppRef("cart"), Where("prod", "shop"))
     assert isinstance(parsed.command, Action)
 
 
 def test_a_paste_is_no_sentence() -> None:
-    assert READER.readings(GRAMMAR.words("restart foo " * 300), NAMES) == ()
+    assert interpret("restart foo " * 300) == Unknown()
+
+
+@pytest.mark.parametrize(
+    ("line", "kind", "reader", "rule"),
+    [
+        ("exec myapp", Refuse, "unsupported", ""),
+        ("restart myapp; restart cart", Suggest, "several commands", ""),
+        ("how do i restart", Run, "how to", ""),
+        ("pls revert myapp prod", Run, "phrases", "revert → undo"),
+        ("any exceptions in myapp", Run, "keywords", "logs {app} [--since={span}] [--tail={number}]"),
+        ("mute cart for an hour", Suggest, "keywords", "silence [{id}] {span} [--app={app}]"),
+        ("revert myapp prdo", Suggest, "lenient phrases", "revert → undo"),
+        ("cart 1.4.1", Suggest, "bare version", ""),
+        ("restrat myapp prod", Suggest, "mistyped command", "restart"),
+        ("restart myapp tomorrow", Refuse, "unclear change", "condition"),
+        ("reboot", Suggest, "missing app", ""),
+        ("kubectl api-versions", Refuse, "kubectl", ""),
+    ],
+)
+def test_a_result_names_its_reader_and_rule(line: str, kind: type, reader: str, rule: str) -> None:
+    result = interpret(line, replace(NAMES, here=("cart", "myapp")))
+
+    assert (type(result), result.reader, result.rule) == (kind, reader, rule)
+
+
+def test_a_new_command_is_found_by_the_words_that_it_declares() -> None:
+    warm = replace(
+        GRAMMAR.registry.find("rollout restart"),
+        name="warm",
+        aliases=(),
+        synonyms=("heat up", Synonyms(("bounce",), rank=1)),
+        keywords=(Keywords("{app}", (("cache", "fill prime"),)),),
+        fillers=("cold",),
+    )
+    parser = CommandParser(CommandRegistry([*GRAMMAR.registry, warm]))
+    interpreter = FreeTextInterpreter(parser)
+
+    synonym, shared, keywords = (
+        interpreter.interpret(parser.words(line), NAMES)
+        for line in ("heat up cart", "bounce cart", "prime the cold caches of cart")
+    )
+
+    assert synonym.parsed.line == "warm cart"
+    assert [choice.line for choice in shared.error.choices] == ["rollout restart cart", "warm cart"]
+    assert keywords.error.choices[0].line == "warm cart"

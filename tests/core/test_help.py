@@ -1,10 +1,12 @@
+from dataclasses import replace
+
 import pytest
 from rigs.grammar_commands import sample_registry
 
 import commands
-from bot.core.command import CommandRegistry, Query
+from bot.core.command import CommandRegistry
 from bot.core.parsing.command_parser import CommandParser
-from bot.core.parsing.help import EXPLAINING, command_help, overview
+from bot.core.parsing.help import command_help, overview
 from bot.core.parsing.usage import parameters, summary, usage
 from bot.core.reply import Code, Note, Reply, Table, Tone
 
@@ -38,11 +40,15 @@ class TestOverview:
             "deploy <app> [version]", "label <name> <labels…>", "rollout undo <app>", "scale <app> <replicas>"
         ]  # fmt: skip
         assert ("nodes", "List the nodes.") in tables["Look"].rows
-        assert ("help [command…]", "Explain.") in tables["Explain"].rows
 
-    def test_knows_only_explaining_queries_that_exist(self, real: CommandRegistry) -> None:
-        for name in EXPLAINING:
-            assert isinstance(real.find(name), Query), f"{name} is no query"
+    def test_a_command_declares_its_group_and_a_new_group_comes_last(self, sample: CommandRegistry) -> None:
+        groups = {"help": "Explain", "label": "Billing"}
+        registry = CommandRegistry([replace(command, group=groups.get(command.name, "")) for command in sample])
+
+        tables = {part.columns[0]: part for part in overview(registry).parts if isinstance(part, Table)}
+
+        assert list(tables) == ["Ship", "Look", "Explain", "Billing"]
+        assert tables["Explain"].rows == (("help [command…]", "Explain."),)
 
     def test_says_the_slash_command_as_it_is_called(self, sample: CommandRegistry) -> None:
         notes = [part.text for part in overview(sample, "/ops").parts if isinstance(part, Note)]

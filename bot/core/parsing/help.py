@@ -9,13 +9,9 @@ from bot.core.parsing.usage import Parameter, parameters, place_parameters, summ
 from bot.core.reply import Button, Buttons, Code, Note, Part, Reply, Table, Tone
 from bot.core.text.suggest import did_you_mean, listed, nearest
 
-EXPLAINING: Final = frozenset(
-    {"audit", "can", "hello", "help", "locks", "rollout history", "versions", "who-can", "whoami", "why"}
-)
-"""Queries about the bot, or about how it came to be; all others look at what runs now."""
-
 _WHAT: Final = "What it does"
 _GROUPS: Final = ("Ship", "Look", "Explain", "Decide")
+"""Queries in "Look" show what runs now; those in "Explain" are about the bot, or about how things came to be."""
 _FIRST: Final = (("What can I do here?", "hello"), ("What runs here?", "apps"), ("Is anything broken?", "digest"))
 """What people who ask for help want to know first."""
 _Row: TypeAlias = tuple[str, str]
@@ -24,7 +20,8 @@ _Row: TypeAlias = tuple[str, str]
 @lru_cache(maxsize=1)
 def overview(registry: CommandRegistry, prefix: str = "/k8s") -> Reply:
     """Every command with its summary, grouped by what people do."""
-    groups = {group: [command for command in registry if _group(command) == group] for group in _GROUPS}
+    names = dict.fromkeys([*_GROUPS, *map(_group, registry)])
+    groups = {group: [command for command in registry if _group(command) == group] for group in names}
     return Reply(
         "This is what I understand.",
         parts=(
@@ -96,11 +93,13 @@ def _brief(command: Command) -> str:
 
 
 def _group(command: Command) -> str:
+    if command.group:
+        return command.group
     match command:
         case Action():
             return "Ship"
         case Query():
-            return "Explain" if command.name in EXPLAINING else "Look"
+            return "Look"
         case Decision():
             return "Decide"
         case other:

@@ -5,7 +5,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 from hashlib import sha256
-from typing import Final
+from typing import Final, assert_never
 
 from bot.core.alerts.incident import INCIDENT_ID, Incident
 from bot.core.args import KIND_WORDS, AppRef, ClusterArgs, PlaceArgs
@@ -16,9 +16,10 @@ from bot.core.command import Action, CommandRegistry, Context, Decision, Decisio
 from bot.core.errors import NotFound, SteersmanError, UsageError
 from bot.core.health.digest.subscribed import whole
 from bot.core.parsing.command_parser import CommandParser, Parsed
-from bot.core.parsing.free_text.interpretation import FreeTextReader
-from bot.core.parsing.free_text.kubectl_options import spell_dry_run
+from bot.core.parsing.free_text.interpretation import FreeTextInterpreter
+from bot.core.parsing.free_text.kubectl_options import is_mistyped_option, spell_dry_run
 from bot.core.parsing.free_text.marks import drop_quotation_marks
+from bot.core.parsing.free_text.results import Refuse, Run, Suggest, Unknown
 from bot.core.parsing.free_text.word_classifier import KnownNames, is_change
 from bot.core.parsing.place_words import UnknownPlace
 from bot.core.people import Actor, Directory
@@ -69,7 +70,7 @@ class RequestInterpreter:
         within: timedelta,
     ) -> None:
         self.grammar = CommandParser(registry, prefix=prefix)
-        self.free_text = FreeTextReader(self.grammar)
+        self._free_text = FreeTextInterpreter(self.grammar)
         self._last_apps = LastApps()
         self._registry = registry
         self._policy = policy
@@ -109,7 +110,7 @@ class RequestInterpreter:
         try:
             parsed = self.grammar.parse(line)
         except UsageError as error:
-            if self.free_text.is_mistyped_option(self.grammar.words(line), error):
+            if is_mistyped_option(self.grammar.words(line), error):
                 raise
             again = self.grammar.parse_about(line, topic.name) if topic and topic.name else None
             return again or await self._read_freely(line, actor, request, topic, error)
@@ -120,19 +121,9 @@ class RequestInterpreter:
         if isinstance(parsed.args, DecisionArgs):
             return await self._waiting(parsed, parsed.args.id.lower())
         words, policy = self.grammar.words(line), self._policy()
-        if self.free_text.spoken(parsed, words, cluster_names(policy, policy.clusters_of(actor))):
-            names = await self._names(actor, request, topic)
-            found = self.free_text.readings(words, names, guess=False)
-            if len(found) != 1 or not found[0].sure:
-                return parsed
-            app = _app(found[0].parsed)  # `show cm config` is about no app called cm
-            is_object = (
-                parsed.command.name in ("get", "show") and isinstance(app, AppRef) and app.name not in names.apps
-            )
-            return parsed if is_object else found[0].parsed
-        if not (word := self.free_text.stray_word(parsed)):
-            return parsed
-        return self.free_text.without_stray(parsed, word, await self._names(actor, request, topic))
+        if self._free_text.may_be_free_text(parsed, words, cluster_names(policy, policy.clusters_of(actor))):
+            return await self._interpret_free_text(line, actor, request, topic, literal=parsed) or parsed
+        return parsed
 
     async def _waiting(self, parsed: Parsed, named: str) -> Parsed:
         """Handle a decision. If it names an app instead of an action, show the app's requests for review first."""
@@ -195,13 +186,34 @@ class RequestInterpreter:
         than: Parsed | None = None,
     ) -> Parsed:
         """Parse a line as free text. Raises `error` if there is no reading other `than` the one that failed."""
-        names = await self._names(actor, request, topic)
         # An error that offers something, or says which argument is wrong, is better than a guess.
         helpful = bool(error.choices) or (isinstance(error, UsageError) and bool(error.field and error.usage))
-        found = self.free_text.meant(self.grammar.words(line), names, guess=not helpful)
+        found = await self._interpret_free_text(line, actor, request, topic, guess=not helpful)
         if found is None or (than is not None and found.said == than.said):
             raise error
         return found
+
+    async def _interpret_free_text(
+        self,
+        line: str,
+        actor: Actor,
+        request: Request,
+        topic: Topic | None,
+        *,
+        guess: bool = True,
+        literal: Parsed | None = None,
+    ) -> Parsed | None:
+        """Return the command that free text means, or None. Raises a question with buttons, or a refusal."""
+        names = await self._names(actor, request, topic)
+        match self._free_text.interpret(self.grammar.words(line), names, guess=guess, literal=literal):
+            case Run(parsed):
+                return parsed
+            case Suggest(error) | Refuse(error):
+                raise error
+            case Unknown():
+                return None
+            case other:
+                assert_never(other)
 
     async def _names(self, actor: Actor, request: Request, topic: Topic | None) -> KnownNames:
         """Return the names that this person may use, and their default app: the thread's, else the last one."""

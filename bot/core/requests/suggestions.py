@@ -12,7 +12,7 @@ from bot.core.args import AppRef, Where
 from bot.core.command import Action, Context, Decision, DecisionArgs, Query
 from bot.core.errors import Ambiguous, Choice, NotFound, Refused, SteersmanError, UsageError
 from bot.core.parsing.command_parser import CommandParser, Parsed
-from bot.core.parsing.free_text.interpretation import Unsure
+from bot.core.parsing.free_text.results import Unsure
 from bot.core.parsing.place_words import UnknownPlace
 from bot.core.plan import ClusterWrite, Json
 from bot.core.resolving.corrections import with_corrections, with_hinted

@@ -1,7 +1,7 @@
-"""Lines as people say them, read with the names that are known: `pls revert myapp prod` → `undo myapp on prod`.
+"""The one entry point for free text, read with the known names: `pls revert myapp prod` → `undo myapp on prod`.
 
-This handles only lines that do not parse as a command. If any word is not understood, the bot asks before it runs
-anything.
+It gets lines that do not parse, lines whose app or place does not exist, and lines that parse but look like a sentence.
+If any word is not understood, the bot asks before it runs anything.
 """
 
 import re
@@ -10,196 +10,255 @@ from dataclasses import replace
 from itertools import pairwise
 from typing import Final
 
-from bot.core.args import Where
+from bot.core.args import AppRef, Where
 from bot.core.command import Query
 from bot.core.errors import Ambiguous, Choice, UsageError
 from bot.core.parsing.command_parser import CommandParser, Parsed
 from bot.core.parsing.free_text.filler_words import END, commands_of
-from bot.core.parsing.free_text.keywords import find_nearest_change, is_keyword, matches, offers
+from bot.core.parsing.free_text.keywords import find_nearest_change, matches, offers
 from bot.core.parsing.free_text.kubectl_options import with_our_options
 from bot.core.parsing.free_text.kubectl_words import translated, unserved, without_tool
-from bot.core.parsing.free_text.phrase_matcher import (
-    FILTERED,
-    LONGEST_PHRASE,
-    LONGEST_SENTENCE,
-    Reading,
-    WordReader,
-    tokens,
-)
+from bot.core.parsing.free_text.lexicon import Lexicon
+from bot.core.parsing.free_text.phrase_matcher import FILTERED, LONGEST_PHRASE, PhraseMatcher, tokens
+from bot.core.parsing.free_text.readers import LONGEST_SENTENCE, read_line
 from bot.core.parsing.free_text.refusals import explain_condition, explain_words
-from bot.core.parsing.free_text.vocabulary import ASIDE, CONDITIONS, POLITE, QUESTIONS
-from bot.core.parsing.free_text.word_classifier import (
-    KnownNames,
-    is_change,
-    is_name,
-    mistyped,
+from bot.core.parsing.free_text.results import (
+    Interpretation,
+    ReaderName,
+    Reading,
+    Refuse,
+    Run,
+    Suggest,
+    Unknown,
+    Unsure,
 )
+from bot.core.parsing.free_text.vocabulary import ASIDE, CONDITIONS, POLITE, QUESTIONS
+from bot.core.parsing.free_text.word_classifier import KnownNames, is_change, is_name, mistyped
 from bot.core.parsing.place_words import PREPOSITIONS, place_options
 from bot.core.text.tokenizer import Token
 
-_SPOKEN: Final = frozenset({"the", "me", "my", "i", "you", "we", "please", "pls"})  # no names, but words of a sentence
+_SENTENCE_WORDS: Final = frozenset({"the", "me", "my", "i", "you", "we", "please", "pls"})  # never names
 _ABOUT_APPS: Final = ("config", "logs", "pods", "status", "events", "history", "env")  # `show myapp logs`
 _SHORT: Final = 3  # words: a command and its name or place
 _MOST_CHOICES: Final = 8
 
 
-class Unsure(Ambiguous):
-    """A line was not fully understood; `choices` are its possible meanings."""
+class FreeTextInterpreter:
+    """Decides whether a line runs, is answered with buttons, is refused, or is not understood."""
 
-    def __init__(self, choices: Sequence[Choice]) -> None:
-        if len(choices) == 1:
-            super().__init__("I am not sure what you mean.", hint="Did you mean this?", choices=choices)
-        else:
-            super().__init__("This can mean several things.", hint="Which one do you mean?", choices=choices)
+    def __init__(self, parser: CommandParser) -> None:
+        self._parser = parser
+        self._lexicon = Lexicon(parser)
 
+    def interpret(
+        self, words: Sequence[Token], names: KnownNames, *, guess: bool = True, literal: Parsed | None = None
+    ) -> Interpretation:
+        """Interpret a line. The first step that has a result decides.
 
-class FreeTextReader:
-    """Decides whether a line runs, is answered with buttons, or is not understood."""
-
-    def __init__(self, grammar: CommandParser) -> None:
-        self._grammar = grammar
-        self._reader = WordReader(grammar)
-        self.readings = self._reader.readings
-
-    def meant(self, words: Sequence[Token], names: KnownNames, *, guess: bool = True) -> Parsed | None:
-        """The one command that the words mean, None where they mean none; without `guess`, every word must be known.
-
-        Raises Ambiguous where they may mean several, or where a word was not understood; UsageError for `exec` and
-        others that are never served, and for kubectl's lines with an option that is not known here.
+        Without `guess`, every word must be known. `literal` is the strict parser's command for a line that
+        `may_be_free_text`. Raises HelpWanted for `--help`, as the strict parser does.
         """
-        if answer := unserved(words):
-            raise self._refusal(answer, words, names)
-        if len(parts := commands_of(words)) > 1:
-            each = [reading for part in parts for reading in self.readings(part, names)[:1]]
-            raise Ambiguous("I take one command at a time.", choices=[_choice(reading.parsed) for reading in each])
-        found = self.readings(words, names, guess=guess)
-        if any(map(names.lacks, (one.parsed for one in found))) and self._is_sentence(words, names):
-            found = ()
-        if not any(reading.sure for reading in found):
-            found = self._with_matches(found, words, names, guess=guess)
-        self._refuse_change(words, names, found)
-        if not found and not names.topic and (choices := self._for_each_app(words, names, guess=guess)):
-            raise Ambiguous("Which app do you mean?", choices=choices)
-        if len(found) == 1 and found[0].sure:
-            return found[0].parsed
-        if not all(names.lacks(one.parsed) for one in found) or (found and not self._grammar.find(words)[0]):
-            raise Unsure([_choice(reading.parsed) for reading in found[:_MOST_CHOICES]])
-        command, rest = self._grammar.find(translated(with_our_options(words)))
-        if len(without_tool(words)) == len(words):
+        if literal is not None:
+            if (word := _find_stray_word(literal)) and not self._is_sentence(literal, words, names.clusters):
+                return self._read_stray_word(literal, word, names)
+            return self._reread_sentence(literal, words, names)
+        if result := self._refuse_unsupported(words, names) or self._split_commands(words, names):
+            return result
+        readings = self._collect_readings(words, names, guess=guess)
+        return (
+            self._refuse_unclear_change(words, names, readings)
+            or self._ask_for_app(words, names, readings, guess=guess)
+            or self._run_or_suggest(words, names, readings)
+            or self._parse_kubectl(words)
+            or Unknown()
+        )
+
+    def may_be_free_text(self, parsed: Parsed, words: Sequence[Token], clusters: Container[str]) -> bool:
+        """Return whether a line that parses may mean something else. This needs no names from the clusters."""
+        return self._is_sentence(parsed, words, clusters) or bool(_find_stray_word(parsed))
+
+    def _refuse_unsupported(self, words: Sequence[Token], names: KnownNames) -> Refuse | None:
+        """Refuse `exec` and its like, with the nearest alternative for the named app."""
+        if not (answer := unserved(words)):
             return None
-        if command is None:
-            raise UsageError("I do not have this command of kubectl.", choices=[Choice("List the commands", "help")])
-        return self._grammar.parse_as(command, rest)  # kubectl's line: the error says what is wrong with it
+        message, hint, line = answer
+        app_words = () if line.startswith("help ") else words  # help takes no app
+        parts = [part for word in app_words for part in re.split("[/:]", word.text.lower())]
+        target = next((part for part in parts if part in names.apps or names.pod_owner(part)), "")
+        choices = dict.fromkeys(
+            _make_choice(reading.parsed)
+            for name in (target, names.pod_owner(target) or target)
+            for reading in read_line(self._lexicon, tokens(f"{line} {name}"), names)[:1]
+        )
+        return Refuse(UsageError(message, hint=hint, choices=list(choices)), ReaderName.UNSUPPORTED)
 
-    def _refuse_change(self, words: Sequence[Token], names: KnownNames, found: Sequence[Reading]) -> None:
-        """Raise UsageError with the true reason, if a line asks for a change that no command makes as it is said."""
-        answers = [reading.parsed for reading in found if reading.sure or is_change(reading.parsed)]
-        if not all(map(names.lacks, answers)):
-            return
-        if len(words) > LONGEST_SENTENCE or not words or words[0].text.lower() in QUESTIONS - CONDITIONS:
-            return
-        change = self._reader.find_change(words, names)
-        command, _ = self._grammar.find(without_tool(words))
-        wanted = change.command if change else find_nearest_change(self._grammar, words, names)
-        if wanted is None or isinstance(command, Query):
-            return
-        queries = [_choice(reading.parsed) for reading in found[:_MOST_CHOICES] if reading.parsed not in answers]
-        error = explain_condition(wanted, words, names)
-        # `my deploy of myapp hangs` asks for no change, and a name that is not known has its own error.
-        if error is None and change and (change.leads or not queries) and not answers:
-            error = explain_words(self._grammar, change, words, names)
-        if error is not None:
-            error.choices = error.choices or (() if command else tuple(queries))
-            raise error
+    def _split_commands(self, words: Sequence[Token], names: KnownNames) -> Suggest | None:
+        """Offer each command of `a; b` as a button."""
+        if len(parts := commands_of(words)) <= 1:
+            return None
+        choices = [
+            _make_choice(reading.parsed) for part in parts for reading in read_line(self._lexicon, part, names)[:1]
+        ]
+        return Suggest(Ambiguous("I take one command at a time.", choices=choices), ReaderName.SEVERAL_COMMANDS)
 
-    def _for_each_app(self, words: Sequence[Token], names: KnownNames, *, guess: bool) -> list[Choice]:
-        """Return the line for each app of the channel's place, and for `status` the list of all."""
-        each = [self.readings(words, replace(names, topic=app), guess=guess) for app in names.here[:_MOST_CHOICES]]
-        found = [readings[0].parsed for readings in each if readings and not names.lacks(readings[0].parsed)]
-        if found and found[0].command.name == "rollout status":
-            return [Choice("All apps", f"apps{place_options(found[0].where)}"), *map(_choice, found)]
-        return list(map(_choice, found))
+    def _collect_readings(self, words: Sequence[Token], names: KnownNames, *, guess: bool) -> Sequence[Reading]:
+        """Ask the readers. If none is sure, correct the first word, or else add what the keywords suggest."""
+        readings = read_line(self._lexicon, words, names, guess=guess)
+        if any(names.lacks(reading.parsed) for reading in readings) and self._fits_keywords(words, names):
+            readings = ()
+        if any(reading.sure for reading in readings) or not 0 < len(words) <= LONGEST_SENTENCE:
+            return readings
+        corrected = self._correct_command(words, names, guess=guess)
+        if corrected is not None:
+            return corrected
+        return offers(self._lexicon, without_tool(words), names, readings, guess=guess)
 
-    def _is_sentence(self, words: Sequence[Token], names: KnownNames) -> bool:
+    def _fits_keywords(self, words: Sequence[Token], names: KnownNames) -> bool:
         """Return whether keywords explain a line better than taking an unknown word for a name does."""
-        command, _ = self._grammar.find(without_tool(words))
+        command, _ = self._parser.find(without_tool(words))
         if command and len(words) <= _SHORT:
             return False
-        return any(one.score > 1 and (one.whole or not command) for one in matches(self._grammar, words, names))
+        return any(match.score > 1 and (match.whole or not command) for match in matches(self._lexicon, words, names))
 
-    def _with_matches(
-        self, found: Sequence[Reading], words: Sequence[Token], names: KnownNames, *, guess: bool
-    ) -> tuple[Reading, ...]:
-        """Add what a corrected first word, or else the keywords, suggest."""
-        if len(words) > LONGEST_SENTENCE or not words:
-            return tuple(found)
-        command, _ = self._grammar.find(without_tool(words))
+    def _correct_command(self, words: Sequence[Token], names: KnownNames, *, guess: bool) -> list[Reading] | None:
+        """Read the line with a mistyped first word corrected. None leaves the line to the keywords."""
+        command, _ = self._parser.find(without_tool(words))
         first = words[0].text.lower()
-        known = command or is_name(words[0], names) or is_keyword(first) or first in ASIDE
-        if not known and (verb := mistyped(first, self._grammar.registry.names)):
-            corrected = self.readings((*tokens(verb), *words[1:]), names, guess=False)
-            if corrected or not guess:
-                return tuple(
-                    replace(reading, sure=False) for reading in corrected if guess or names.place(words[-1].text)
-                )
-        offered = offers(self._grammar, without_tool(words), names, [one.parsed for one in found], guess=guess)
-        return tuple(Reading(parsed, sure=False) for parsed in offered)
+        if command or is_name(words[0], names) or self._lexicon.is_keyword(first) or first in ASIDE:
+            return None
+        if not (name := mistyped(first, self._parser.registry.names)):
+            return None
+        readings = read_line(self._lexicon, (*tokens(name), *words[1:]), names, guess=False)
+        if guess and not readings:
+            return None
+        return [
+            Reading(reading.parsed, sure=False, reader=ReaderName.MISTYPED_COMMAND, rule=name)
+            for reading in readings
+            if guess or names.place(words[-1].text)
+        ]
 
-    def _refusal(self, answer: tuple[str, str, str], words: Sequence[Token], names: KnownNames) -> UsageError:
-        """Return the refusal of an unsupported command, with the nearest alternative for the named app."""
-        message, hint, line = answer
-        named = () if line.startswith("help ") else words  # help takes no app
-        said = [part for word in named for part in re.split("[/:]", word.text.lower())]
-        about = next((word for word in said if word in names.apps or names.pod_owner(word)), "")
-        found = [self.readings(tokens(f"{line} {name}"), names) for name in (about, names.pod_owner(about) or about)]
-        choices = dict.fromkeys(_choice(readings[0].parsed) for readings in found if readings)
-        return UsageError(message, hint=hint, choices=list(choices))
+    def _refuse_unclear_change(
+        self, words: Sequence[Token], names: KnownNames, readings: Sequence[Reading]
+    ) -> Refuse | None:
+        """Give the true reason, if a line asks for a change that no command makes as it is typed."""
+        answers = [reading.parsed for reading in readings if reading.sure or is_change(reading.parsed)]
+        if not all(map(names.lacks, answers)):
+            return None
+        if not 0 < len(words) <= LONGEST_SENTENCE or words[0].text.lower() in QUESTIONS - CONDITIONS:
+            return None
+        change = PhraseMatcher(self._lexicon).find_change(words, names)
+        typed_command, _ = self._parser.find(without_tool(words))
+        command = change.command if change else find_nearest_change(self._lexicon, words, names)
+        if command is None or isinstance(typed_command, Query):
+            return None
+        queries = [
+            _make_choice(reading.parsed) for reading in readings[:_MOST_CHOICES] if reading.parsed not in answers
+        ]
+        error, rule = explain_condition(command, words, names), "condition"
+        # `my deploy of myapp hangs` asks for no change, and a name that is not known has its own error.
+        if error is None and change and (change.leads or not queries) and not answers:
+            error, rule = explain_words(self._parser, change, words, names), "words"
+        if error is None:
+            return None
+        error.choices = error.choices or (() if typed_command else tuple(queries))
+        return Refuse(error, ReaderName.UNCLEAR_CHANGE, rule)
 
-    def spoken(self, parsed: Parsed, words: Sequence[Token], places: Container[str]) -> bool:
-        """Whether a line that a command takes is rather a sentence: `can you restart myapp`, `show the apps`.
+    def _ask_for_app(
+        self, words: Sequence[Token], names: KnownNames, readings: Sequence[Reading], *, guess: bool
+    ) -> Suggest | None:
+        """Offer the line for each app of the channel's place, and for `status` the list of all."""
+        if readings or names.topic:
+            return None
+        lines = [
+            reading.parsed
+            for app in names.here[:_MOST_CHOICES]
+            for reading in read_line(self._lexicon, words, replace(names, topic=app), guess=guess)[:1]
+            if not names.lacks(reading.parsed)
+        ]
+        if not lines:
+            return None
+        choices = list(map(_make_choice, lines))
+        if lines[0].command.name == "rollout status":
+            choices.insert(0, Choice("All apps", f"apps{place_options(lines[0].where)}"))
+        return Suggest(Ambiguous("Which app do you mean?", choices=choices), ReaderName.MISSING_APP)
+
+    def _run_or_suggest(
+        self, words: Sequence[Token], names: KnownNames, readings: Sequence[Reading]
+    ) -> Run | Suggest | None:
+        """Run the only reading if it is sure. Otherwise offer all of them."""
+        if not readings:
+            return None
+        best = readings[0]
+        if len(readings) == 1 and best.sure:
+            return Run(best.parsed, best.reader, best.rule)
+        if all(names.lacks(reading.parsed) for reading in readings) and self._parser.find(words)[0]:
+            return None  # the command's own error names the unknown app or place
+        return Suggest(
+            Unsure([_make_choice(reading.parsed) for reading in readings[:_MOST_CHOICES]]), best.reader, best.rule
+        )
+
+    def _parse_kubectl(self, words: Sequence[Token]) -> Run | Refuse | None:
+        """Parse a line that begins with `kubectl` strictly, so that the error says what is wrong with it."""
+        if len(without_tool(words)) == len(words):
+            return None
+        command, rest = self._parser.find(translated(with_our_options(words)))
+        if command is None:
+            choices = [Choice("List the commands", "help")]
+            return Refuse(UsageError("I do not have this command of kubectl.", choices=choices), ReaderName.KUBECTL)
+        try:
+            return Run(self._parser.parse_as(command, rest), ReaderName.KUBECTL)
+        except UsageError as error:
+            return Refuse(error, ReaderName.KUBECTL)
+
+    def _is_sentence(self, parsed: Parsed, words: Sequence[Token], clusters: Container[str]) -> bool:
+        """Return whether a line that parses is rather a sentence: `can you restart myapp`, `show the apps`.
 
         Commands that take any words take sentences too, and places without a preposition: `audit bob prod`.
         """
         end = next((at for at, word in enumerate(words) if word.quoted or word.text.startswith("-")), len(words))
-        said = [word.text.lower().rstrip(END) for word in words[:end]]
-        named = len(self._grammar.find(words)[1])
-        sizes = range(min(LONGEST_PHRASE, len(said)), len(words) - named, -1)
-        if _SPOKEN.intersection(said) or any(tuple(said[:size]) in self._reader.phrases for size in sizes):
+        texts = [word.text.lower().rstrip(END) for word in words[:end]]
+        name_length = len(words) - len(self._parser.find(words)[1])
+        sizes = range(min(LONGEST_PHRASE, len(texts)), name_length, -1)
+        if _SENTENCE_WORDS.intersection(texts) or any(tuple(texts[:size]) in self._lexicon.phrases for size in sizes):
             return True
-        if parsed.command.name in ("get", "show") and len(said) > 2 and said[2] in _ABOUT_APPS:
+        if parsed.command.name in ("get", "show") and len(texts) > 2 and texts[2] in _ABOUT_APPS:
             return True
-        loose = [word for before, word in pairwise(said) if before not in PREPOSITIONS]
-        wordy = parsed.command.name in FILTERED and any(is_keyword(word) or word in ASIDE for word in loose)
-        return wordy or (self._grammar.takes_words(parsed.command) and any(word in places for word in loose))
+        loose = [text for before, text in pairwise(texts) if before not in PREPOSITIONS]
+        if parsed.command.name in FILTERED and any(self._lexicon.is_keyword(text) or text in ASIDE for text in loose):
+            return True
+        return self._parser.takes_words(parsed.command) and any(text in clusters for text in loose)
 
-    def is_mistyped_option(self, words: Sequence[Token], error: UsageError) -> bool:
-        """Return whether the error corrects an option, and that option is none of kubectl's."""
-        corrects = bool(error.choices) and any(name.startswith("--") for name in error.suggestions)
-        return corrects and translated(with_our_options(words)) == tuple(words)
+    def _reread_sentence(self, literal: Parsed, words: Sequence[Token], names: KnownNames) -> Run | Unknown:
+        """Replace the literal command only by a single, sure reading."""
+        readings = read_line(self._lexicon, words, names, guess=False)
+        if len(readings) != 1 or not readings[0].sure:
+            return Unknown()
+        [reading] = readings
+        app = getattr(reading.parsed.args, "app", None)
+        if literal.command.name in ("get", "show") and isinstance(app, AppRef) and app.name not in names.apps:
+            return Unknown()  # `show cm config` is about no app called cm
+        return Run(reading.parsed, reading.reader, reading.rule)
 
-    def stray_word(self, parsed: Parsed) -> str:
-        """The version of a deploy where it looks like no version: `deploy myapp prod`, `deploy myapp pls`."""
-        version: object = getattr(parsed.args, "version", "")
-        return version if isinstance(version, str) and version.isalpha() else ""
-
-    def without_stray(self, parsed: Parsed, word: str, names: KnownNames) -> Parsed:
-        """The command without a polite word. Raises Ambiguous where the word is the name of a place, too."""
+    def _read_stray_word(self, literal: Parsed, word: str, names: KnownNames) -> Run | Suggest | Unknown:
+        """Drop a polite word that was taken for a version. Ask if the word is the name of a place, too."""
         text = word.lower()
         if text in POLITE:
-            return self._grammar.changed(parsed, version="")
+            return Run(self._parser.changed(literal, version=""), ReaderName.STRAY_WORD)
         places = [Where(cluster=cluster) for cluster in names.clusters.get(text, ())]
         places += [Where(namespace=text)] if text in names.namespaces else []
-        if parsed.where or not places:
-            return parsed
-        there = [self._grammar.changed(parsed, version="", where=place) for place in places]
-        raise Ambiguous(
-            f"Is `{word}` the place or the version?",
-            choices=[
-                *(Choice(f"Deploy to {one.where.cluster or one.where.namespace}…", one.said) for one in there),
-                Choice(f"The version {word}", parsed.said),
-            ],
-        )
+        if literal.where or not places:
+            return Unknown()
+        lines = [self._parser.changed(literal, version="", where=place) for place in places]
+        choices = [Choice(f"Deploy to {line.where.cluster or line.where.namespace}…", line.said) for line in lines]
+        choices.append(Choice(f"The version {word}", literal.said))
+        return Suggest(Ambiguous(f"Is `{word}` the place or the version?", choices=choices), ReaderName.STRAY_WORD)
 
 
-def _choice(parsed: Parsed) -> Choice:
+def _find_stray_word(parsed: Parsed) -> str:
+    """Return the version of a deploy if it looks like no version: `deploy myapp prod`, `deploy myapp pls`."""
+    version: object = getattr(parsed.args, "version", "")
+    return version if isinstance(version, str) and version.isalpha() else ""
+
+
+def _make_choice(parsed: Parsed) -> Choice:
     return Choice(parsed.said, parsed.said)

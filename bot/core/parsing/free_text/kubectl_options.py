@@ -4,7 +4,8 @@ import re
 from collections.abc import Sequence
 from typing import Final
 
-from bot.core.parsing.free_text.kubectl_words import without_tool
+from bot.core.errors import UsageError
+from bot.core.parsing.free_text.kubectl_words import translated, without_tool
 from bot.core.text.tokenizer import Token
 from bot.core.text.tokenizer import words as split_words
 
@@ -56,6 +57,12 @@ def with_our_options(words: Sequence[Token]) -> tuple[Token, ...]:
     if "set resources " in line:
         line = _resources(line)
     return (*map(Token, line.split()), *words[end:])
+
+
+def is_mistyped_option(words: Sequence[Token], error: UsageError) -> bool:
+    """Return whether the error corrects an option, and that option is none of kubectl's."""
+    corrects = bool(error.choices) and any(name.startswith("--") for name in error.suggestions)
+    return corrects and translated(with_our_options(words)) == tuple(words)
 
 
 def _resources(line: str) -> str:

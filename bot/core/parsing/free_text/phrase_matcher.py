@@ -3,20 +3,20 @@
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
-from functools import cached_property
 from itertools import islice, product
 from typing import Final, TypeAlias
 
 from bot.core.args import KIND_WORDS
 from bot.core.command import Action, Command, Query
 from bot.core.errors import HelpWanted, UsageError
-from bot.core.parsing.command_parser import CommandParser, Parsed
+from bot.core.parsing.command_parser import Parsed
 from bot.core.parsing.free_text.conditions import is_time
-from bot.core.parsing.free_text.filler_words import END, cleaned
-from bot.core.parsing.free_text.keywords import clear_match, is_keyword
+from bot.core.parsing.free_text.filler_words import cleaned
 from bot.core.parsing.free_text.kubectl_options import with_our_options
 from bot.core.parsing.free_text.kubectl_words import translated
-from bot.core.parsing.free_text.vocabulary import ASIDE, DEPLOYS, EARLIER, NOISE, OWN, SYNONYMS, WEAK
+from bot.core.parsing.free_text.lexicon import Lexicon
+from bot.core.parsing.free_text.results import ReaderName, Reading
+from bot.core.parsing.free_text.vocabulary import ASIDE, DEPLOYS, EARLIER, NOISE, OWN, WEAK
 from bot.core.parsing.free_text.word_classifier import (
     VALUE,
     KnownNames,
@@ -34,25 +34,12 @@ from bot.core.parsing.place_words import PREPOSITIONS
 from bot.core.text.tokenizer import Token
 
 _NUMBER: Final = re.compile(r"[0-9]+(\.[0-9]+)*")
-_AMOUNT: Final = re.compile(r"[0-9]+([mhd]|[MG]i?B?)|\w+=.*", re.IGNORECASE)
-_MAY_COUNT: Final = re.compile(r"\b(bump|put|pods?|replicas?|instances?|copies)\b")
-_STEP: Final = re.compile(r"\b(up|down) [0-9]+\b")
 _ARTICLES: Final = frozenset({"the", "a", "an", "me", "my", "our"})
-LONGEST_SENTENCE: Final = 40  # words; what is longer is a paste
 LONGEST_PHRASE: Final = 5
 _MOST_READINGS: Final = 32
 _HEALTH: Final = ("rollout status", "why")  # asked of a place, they mean its digest
 _PLACE_KINDS: Final = frozenset({"cluster", "namespace", "env", "environment"})
 FILTERED: Final = ("audit", "changes")  # they would take a whole sentence for names
-_HOW_TO: Final = re.compile(r"\bhow (?:to|(?:do|can) (?:i|we)) (.+)|^(?:what|how) does (.+) (?:do|mean|work)$")
-
-
-@dataclass(frozen=True, slots=True)
-class Reading:
-    """What a line may mean. `sure`: every word was understood, so it may run without asking."""
-
-    parsed: Parsed
-    sure: bool
 
 
 @dataclass(frozen=True, slots=True)
@@ -68,42 +55,34 @@ class NamedChange:
 _Found: TypeAlias = tuple[tuple[str, ...], Sequence[Token], Sequence[Token]]
 
 
-class WordReader:
+class PhraseMatcher:
     """Reads a line word by word, for the commands of one registry."""
 
-    def __init__(self, grammar: CommandParser) -> None:
-        self._grammar = grammar
+    def __init__(self, lexicon: Lexicon) -> None:
+        self._lexicon = lexicon
+        self._grammar = lexicon.parser
 
-    @cached_property
-    def phrases(self) -> dict[tuple[str, ...], tuple[tuple[str, ...], ...]]:
-        """The words that name a command, each with the lines that they may mean."""
-        grammar, registry = self._grammar, self._grammar.registry
-        phrases: dict[tuple[str, ...], tuple[tuple[str, ...], ...]] = {}
-        for phrase in dict.fromkeys([*registry.names, *SYNONYMS]):
-            meanings = (*(((phrase,),) if registry.find(phrase) else ()), *SYNONYMS.get(phrase, ()))
-            served = [tuple(line for line in lines if grammar.find(tokens(line))[0]) for lines in meanings]
-            if some := tuple(filter(None, served)):
-                phrases[tuple(phrase.split())] = some
-        return phrases
+    def match(self, words: Sequence[Token], names: KnownNames, *, lenient: bool) -> tuple[Reading, ...]:
+        """Return the readings of the first phrase that fits. Their rule is the phrase and its line: `revert → undo`."""
+        for lines, before, after in self._commands(words, names):
+            phrase = " ".join(word.text.lower() for word in words[len(before) : len(words) - len(after)])
+            readings = {
+                reading.parsed.said: replace(reading, rule=f"{phrase} → {line}" if phrase else line)
+                for line in lines
+                for reading in self.read_as(line, before, after, names, lenient=lenient)
+            }
+            if readings:
+                return tuple(readings.values())
+        return ()
 
-    def readings(self, words: Sequence[Token], names: KnownNames, *, guess: bool = True) -> tuple[Reading, ...]:
-        """What the line may mean: several readings where a word means several things, none where it means nothing."""
-        said = _translate(words, names)
-        if len(said) > LONGEST_SENTENCE:
-            return ()
-        if not (asked := _HOW_TO.search(" ".join(word.text.lower().rstrip(END) for word in words if not word.quoted))):
-            typed = " ".join(word.text.lower() for word in words if not word.quoted)
-            return tuple(each for one in self._readings(said, names, guess=guess) for each in self._doubted(one, typed))
-        if any(word.text.lower() in names.apps for word in said):  # to ask how to change it is not to change it
-            found = self._readings(said, names, guess=guess)
-            return tuple(replace(one, sure=one.sure and isinstance(one.parsed.command, Query)) for one in found)
-        lines, _, _ = next(self._commands(tokens(asked[1] or asked[2]), names), (("",), (), ()))
-        command, _ = self._grammar.find(tokens(lines[0]))
-        return (Reading(self._grammar.parse(f"help {command.name if command else ''}"), sure=True),)
+    def find_command(self, words: Sequence[Token], names: KnownNames) -> Command | None:
+        """Return the first command that the words name."""
+        lines, _, _ = next(self._commands(words, names), (("",), (), ()))
+        return self._grammar.find(tokens(lines[0]))[0]
 
     def find_change(self, words: Sequence[Token], names: KnownNames) -> NamedChange | None:
         """Return the first command that the line names with its words, if it is a change."""
-        lines, before, after = next(self._commands(_translate(words, names), names), (("",), (), ()))
+        lines, before, after = next(self._commands(normalize_words(words, names), names), (("",), (), ()))
         command, extra = self._grammar.find(tokens(lines[0]))
         if command is None or isinstance(command, Query):
             return None
@@ -112,46 +91,20 @@ class WordReader:
         loose = [word for word in with_kinds((*before, *behind), noise) if word.text.lower() not in noise]
         return NamedChange(command, tuple(loose), (*extra, *options), leads=not before)
 
-    def _doubted(self, reading: Reading, typed: str) -> tuple[Reading, ...]:
-        """Ask where a number can mean two things: `bump web to 5`, `scale web up 2`."""
-        parsed, unsure = reading.parsed, replace(reading, sure=False)
-        version = getattr(parsed.args, "version", "") or ""
-        if _AMOUNT.fullmatch(version) or (version.isdecimal() and _MAY_COUNT.search(typed)):
-            return (unsure,)
-        if parsed.command.name == "scale" and (step := _STEP.search(typed)):
-            relative = self._grammar.changed(parsed, more=step[1] == "up", fewer=step[1] == "down")
-            return (reading,) if relative.said == parsed.said else (Reading(relative, sure=False), unsure)
-        return (reading,)
-
-    def _readings(self, said: Sequence[Token], names: KnownNames, *, guess: bool) -> tuple[Reading, ...]:
-        for lenient in (False, True) if guess else (False,):
-            for lines, before, after in self._commands(said, names):
-                found = {
-                    reading.parsed.said: reading
-                    for line in lines
-                    for reading in self._read(line, before, after, names, lenient=lenient)
-                }
-                if found:
-                    return tuple(found.values())
-            if not lenient and (clear := clear_match(self._grammar, said, names)):
-                return (Reading(clear, sure=True),)
-        bare = self._read("deploy", (), said, names, lenient=False) if guess else ()  # `cart 1.4.1`
-        named = [one for one in bare if getattr(one.parsed.args, "version", "") and not names.lacks(one.parsed)]
-        return tuple(replace(one, sure=False) for one in named)
-
     def _commands(self, words: Sequence[Token], names: KnownNames) -> Iterator[_Found]:
         """Find the commands that the line may name, with the words before and after each. Vague verbs come last."""
         end = next((at for at, word in enumerate(words) if word.text.startswith("-") and not word.quoted), len(words))
         head = ["" if word.quoted else word.text.lower() for word in words[:end]]
+        phrases = self._lexicon.phrases
         weak: list[_Found] = []
         named = False
         at = 0
         while at < len(head):
             longest = min(LONGEST_PHRASE, len(head) - at)
-            length = next((size for size in range(longest, 0, -1) if tuple(head[at : at + size]) in self.phrases), 0)
+            length = next((size for size in range(longest, 0, -1) if tuple(head[at : at + size]) in phrases), 0)
             if length:
                 named = True
-                meanings = self.phrases[tuple(head[at : at + length])]
+                meanings = phrases[tuple(head[at : at + length])]
                 found = [(lines, words[:at], words[at + length :]) for lines in meanings]
                 if " ".join(head[at : at + length]) in WEAK:
                     weak += found
@@ -168,9 +121,11 @@ class WordReader:
         elif any(map(names.place, head)):
             yield ("apps",), (), words
 
-    def _read(
+    def read_as(
         self, line: str, before: Sequence[Token], after: Sequence[Token], names: KnownNames, *, lenient: bool
     ) -> Iterator[Reading]:
+        """Read the words before and after a phrase as the arguments of the command that `line` begins with."""
+        reader = ReaderName.LENIENT_PHRASES if lenient else ReaderName.PHRASES
         command, extra = self._grammar.find(tokens(line))
         if command is None:
             return
@@ -179,7 +134,8 @@ class WordReader:
         if command.name in _HEALTH and _names_only_place(loose, names):
             command = self._grammar.registry.find("digest") or command
         if "kind" in command.args.model_fields or issubclass(command.args, ObjectArgs):
-            yield from self._about_object(command, (*extra, *after), names) if not before else ()
+            if not before and (parsed := self._about_object(command, (*extra, *after), names)):
+                yield Reading(parsed, sure=True, reader=reader)
             return
         reads = isinstance(command, Query)
         known = self._noise(command) | PREPOSITIONS
@@ -204,7 +160,7 @@ class WordReader:
                     parsed = self._grammar.parse_as(command, (*said, *options))
                 except (UsageError, HelpWanted):
                     continue
-                yield Reading(replace(parsed, assumed=assumed), sure)
+                yield Reading(replace(parsed, assumed=assumed), sure, reader)
                 break
 
     def _noise(self, command: Command) -> frozenset[str]:
@@ -213,7 +169,7 @@ class WordReader:
             return NOISE | {"nodes"}  # in `can i deploy` and `audit yesterday` the other words say something
         return NOISE | (ASIDE if isinstance(command, Query) else EARLIER if command.name == "undo" else frozenset())
 
-    def _about_object(self, command: Command, words: Sequence[Token], names: KnownNames) -> Iterator[Reading]:
+    def _about_object(self, command: Command, words: Sequence[Token], names: KnownNames) -> Parsed | None:
         """Commands for objects of any kind take their words as they are: `delete service web` is about no app."""
         said = [word for word in words if word.quoted or word.text.lower() not in _ARTICLES]
         match [word.text.lower() for word in said]:
@@ -224,9 +180,9 @@ class WordReader:
             case [*_, _, place] if len(names.clusters.get(place, ())) == 1:
                 said[-1:] = tokens(f"--cluster {names.clusters[place][0]}")
         try:
-            yield Reading(self._grammar.parse_as(command, said), sure=True)
+            return self._grammar.parse_as(command, said)
         except (UsageError, HelpWanted):
-            return
+            return None
 
     def _without_options(self, command: Command, words: Sequence[Token]) -> tuple[list[Token], list[Token]]:
         """Separate the options, each with its value, from the other words."""
@@ -284,7 +240,7 @@ class WordReader:
                 near = names.nearest(text)
                 meant = known_meanings(near, names, command) if near else (WordMeaning(),) if drops else ()
                 yield tuple(replace(one, sure=False) for one in meant)
-            elif is_keyword(text) and (preposition or has_app_slot(command)):
+            elif self._lexicon.is_keyword(text) and (preposition or has_app_slot(command)):
                 yield ()  # `is prod frozen` is about no app called frozen
             elif preposition:
                 yield (WordMeaning(option=(preposition, word.text)),)
@@ -292,7 +248,8 @@ class WordReader:
                 yield (WordMeaning(app=word.text) if has_app_slot(command) else WordMeaning(value=word.text),)
 
 
-def _translate(words: Sequence[Token], names: KnownNames) -> tuple[Token, ...]:
+def normalize_words(words: Sequence[Token], names: KnownNames) -> tuple[Token, ...]:
+    """Drop politeness, join names of two words, and translate the words of kubectl."""
     return translated(with_our_options(with_whole_names(cleaned(words), names)))
 
 

@@ -1,6 +1,5 @@
-"""The words that people use beside the commands' own names, and the command that each of them means."""
+"""The words of a sentence that belong to no command. Synonyms and keywords are declared with their commands."""
 
-from collections.abc import Mapping
 from typing import Final
 
 
@@ -82,81 +81,3 @@ WEAK: Final = _phrases(
     how's, hows"""
 )
 """Verbs that mean little when another command follows: `show me the logs of myapp`."""
-
-_MEANT: Final = """
-undo: revert, roll back, rollback, go back, take back, unship, undeploy, back out
-deploy: update, upgrade, release, roll out, push, install, bump, put
-rollout restart: reboot, bounce, recycle, redeploy, reload, kick
-scale: scale up, scale down, scale out, scale in, resize
-scale: replicas, copies
-scale --more: add
-scale --fewer: remove
-rollout pause: pause
-rollout pause | lock: hold
-rollout resume: resume, unpause, continue
-scale 0 | rollout pause: stop, shut down, turn off, halt
-rollout resume | rollout restart | scale 1: start, turn on
-rollout restart | scale 0: kill
-env set: set env, set an environment variable, set a variable
-resources: set resources
-config set: set config
-why: what is wrong, whats wrong, what's wrong, wrong with, why is, why does, why did, why are, what happened
-why: what's up with, whats up with, diagnose, debug, troubleshoot, investigate, root cause, explain
-why: who changed, who deployed, who broke, who touched, who restarted, who scaled, whats going on, what's going on
-rollout status: is, are, did, has, how is, hows, how's, how are, health, check, check if, check whether, state
-locks: show active freezes, show active locks
-logs: get logs, get log, log, tail, output, stdout, errors, error log, error logs
-rollout history: previous deployments, previous releases, past deployments, deploy history, deployment history
-rollout history: revisions, past versions, previous versions, old versions
-app: where is, open
-config diff: compare config, compare settings, compare configuration
-versions: version drift, compare versions, compare dev and prod, compare prod and dev, compare clusters
-versions: which version, what version, version, compare, what version is, which version is
-images: which image, what image, image
-top: usage, memory, cpu, ram, load, metrics
-pods: containers, instances, pod, po, which pods
-hpa: replicas, autoscaler, how many replicas, how many pods
-env get: variables, env vars, environment variables, envs
-config get: settings, configuration, configmap
-events: event
-events --warnings: warnings, warning events
-audit: audit log, audit logs, audit trail
-get resourcequotas: show resource quotas
-digest: whats broken, what is broken, what's broken, anything broken, broken, everything ok, all ok, everything fine
-digest: any problems, any issues, problems, issues, whats down, what is down, what's down, overview, summary, report
-digest: unhealthy apps, broken apps, failing apps
-digest: status of the cluster, how is the cluster, is the cluster healthy, how is everything, how are we doing
-alerts: incidents, incident, outage, alarms, whats firing, firing
-digest: whats failing, what is failing, what's failing, what is wrong, whats wrong, what's wrong, unhealthy
-get ns: namespaces, which namespaces
-get svc: services
-apps: what is deployed, whats deployed, what's deployed
-apps: applications, what is running, what's running, whats running, deployments, list
-changes: what changed, whats changed, what's changed, whats new, recent changes
-nodes: machines, node, cluster-info
-can: what can i do, what am i allowed to do
-can: can i, am i allowed to, may i, can-i
-who-can: who can, who may, who is allowed to, who has rights to, who has permission to
-whoami: who am i, my roles, my rights, my permissions
-approvals: do i need to approve, show request, show approval
-approvals: approve, deny, pending approvals, waiting approvals, what waits for me, requests, pending
-pods: pending pods, restarts
-check: production ready, ready for production
-top nodes: how full are the nodes
-logs --previous: crashed logs, crash logs, previous logs, prev logs
-locks: who locked, freezes
-help: list commands, show commands, commands, what can you do, what do you do, man, halp
-"""
-
-
-def _synonyms(text: str) -> dict[str, tuple[tuple[str, ...], ...]]:
-    found: dict[str, tuple[tuple[str, ...], ...]] = {}
-    for row in text.strip().splitlines():
-        lines, _, phrases = row.partition(": ")
-        for phrase in _phrases(phrases):
-            found[phrase] = (*found.get(phrase, ()), tuple(lines.split(" | ")))
-    return found
-
-
-SYNONYMS: Final[Mapping[str, tuple[tuple[str, ...], ...]]] = _synonyms(_MEANT)
-"""Each phrase with the commands that it may mean: the first that fits, and of those in one row the person chooses."""
