@@ -10,7 +10,7 @@ from pathlib import Path
 
 import click
 
-from bot.cli.process import importing, script_input
+from bot.cli.process import get_script_input, pause_gc_for_imports
 from bot.core.errors import SteersmanError
 
 
@@ -26,20 +26,20 @@ class _Steersman(click.Group):
             code = 130
         except Exception as error:
             debug = ctx.params["debug"]
-            as_json = ctx.invoked_subcommand == "run" and _logs_json()
+            as_json = ctx.invoked_subcommand == "run" and _is_json_logging()
             if not as_json and (debug or isinstance(error, click.ClickException)):
                 raise
-            code, message, hint = _told(error)
+            code, message, hint = _describe_error(error)
             if as_json:
-                from bot.app import log_end
+                from bot.app import log_exit
 
-                log_end(message, hint, error if debug else None)
+                log_exit(message, hint, error if debug else None)
             else:
                 click.echo(f"{message}\n{hint}".rstrip(), err=True)
         ctx.exit(code)
 
 
-def _told(error: Exception) -> tuple[int, str, str]:
+def _describe_error(error: Exception) -> tuple[int, str, str]:
     """Return the exit code, what happened, and what to do next."""
     match error:
         case SteersmanError():
@@ -50,19 +50,19 @@ def _told(error: Exception) -> tuple[int, str, str]:
             return 1, f"This is a bug in Steersman ({type(error).__name__}); with --debug it shows where.", ""
 
 
-def _logs_json() -> bool:
-    from bot.settings import logs_json
+def _is_json_logging() -> bool:
+    from bot.settings import is_json_logging
 
-    return logs_json()
+    return is_json_logging()
 
 
-def _show_version(ctx: click.Context, _option: click.Parameter, asked: bool) -> None:
-    if asked:
-        click.echo(_version())
+def _show_version(ctx: click.Context, _option: click.Parameter, requested: bool) -> None:
+    if requested:
+        click.echo(_format_version())
         ctx.exit()
 
 
-def _version() -> str:
+def _format_version() -> str:
     from importlib import metadata
 
     return f"steersman {metadata.version('steersman')}"
@@ -93,15 +93,15 @@ def demo(policy: Path | None, kubeconfig: Path | None) -> int:
 
     It needs no Slack, no cluster and no token. Lines on standard input are run as a script, and answered in plain text.
     """
-    with importing():
+    with pause_gc_for_imports():
         from bot.cli.chat import run_demo
         from bot.settings import read_settings
 
     if policy is not None:
         from bot.cli.demo_policy import run_trial
 
-        return run_trial(read_settings(), policy, script_input(), kubeconfig)
-    return run_demo(read_settings(), script_input(), kubeconfig)
+        return run_trial(read_settings(), policy, get_script_input(), kubeconfig)
+    return run_demo(read_settings(), get_script_input(), kubeconfig)
 
 
 @cli.command()
@@ -118,14 +118,14 @@ def console(context: str | None, kubeconfig: Path | None, namespace: str | None,
 
     Every write shows its change and asks first, unless --yes. Lines on standard input are run as a script.
     """
-    with importing():
+    with pause_gc_for_imports():
         from bot.cli.chat import run_console
         from bot.settings import read_settings
 
     settings = read_settings()
     if kubeconfig is not None:
         settings = settings.model_copy(update={"kubeconfig": kubeconfig})
-    return run_console(settings, context, namespace, yes, script_input())
+    return run_console(settings, context, namespace, yes, get_script_input())
 
 
 @cli.group()
@@ -137,9 +137,9 @@ def policy() -> None:
 @click.argument("file", type=_FILE)
 def check(file: Path) -> None:
     """Validate the policy in FILE, and list its errors by line (exit code 2)."""
-    from bot.cli.policy import check
+    from bot.cli.policy import check_policy_file
 
-    click.echo(check(file))
+    click.echo(check_policy_file(file))
 
 
 _POLICY = click.option(
@@ -160,18 +160,18 @@ _POLICY = click.option(
 def explain(file: Path, person: str, channel: str, line: str) -> None:
     """Explain the policy's decision on LINE: the rule, the identity it would run as, and who else may run it."""
     from bot.cli.policy import show_explanation
-    from bot.core.policy.explain import Asked
+    from bot.core.policy.explain import ExplainInput
     from bot.settings import read_settings
 
-    show_explanation(file, Asked(person, line, channel), read_settings().command)
+    show_explanation(file, ExplainInput(person, line, channel), read_settings().command)
 
 
 @policy.command()
 def schema() -> None:
     """Print the JSON schema of the policy's file, for editors."""
-    from bot.cli.policy import schema
+    from bot.cli.policy import render_schema
 
-    click.echo(schema(), nl=False)
+    click.echo(render_schema(), nl=False)
 
 
 @cli.command()
@@ -206,9 +206,9 @@ def rbac(
             raise click.UsageError("--report and --audit are two questions: ask one.")
         settings = read_settings()
         return run_audit(settings, context) if audit else run_report(settings, file, account, context)
-    from bot.cli.rbac import rights
+    from bot.cli.rbac import render_rights
 
-    click.echo(rights(file, cluster, mode, account, constrained=constrained), nl=False)
+    click.echo(render_rights(file, cluster, mode, account, constrained=constrained), nl=False)
     return 0
 
 
@@ -221,7 +221,7 @@ def run(file: Path) -> int:
     """
     from functools import partial
 
-    with importing():
+    with pause_gc_for_imports():
         from bot.settings import read_settings
 
         settings = read_settings()  # a wrong one is reported without waiting for the other imports
@@ -264,10 +264,10 @@ def doctor(file: Path) -> int:
 @click.option("--address", metavar="URL", default="", help="Where Slack reaches the bot, if not by Socket Mode.")
 def manifest(url: bool, address: str) -> None:
     """Print the manifest that makes the app in Slack: api.slack.com/apps, Create New App, From a manifest."""
-    from bot.cli.manifest import slack_manifest
+    from bot.cli.manifest import render_slack_manifest
     from bot.settings import read_settings
 
-    click.echo(slack_manifest(read_settings().command, address, link=url), nl=False)
+    click.echo(render_slack_manifest(read_settings().command, address, link=url), nl=False)
 
 
 @cli.group()
@@ -306,9 +306,9 @@ def export(since: str, until: str) -> None:
 @click.argument("file", type=click.Path(dir_okay=False, path_type=Path))
 def key(new: bool, file: Path) -> None:
     """Print a key's public half, for `verify --public-key`; with --new make the key."""
-    from bot.cli.audit import key
+    from bot.cli.audit import read_or_create_key
 
-    click.echo(key(file, new=new), nl=False)
+    click.echo(read_or_create_key(file, new=new), nl=False)
 
 
 @cli.command()
@@ -338,7 +338,7 @@ def restore(file: Path) -> None:
 @cli.command()
 def version() -> None:
     """Print the version."""
-    click.echo(_version())
+    click.echo(_format_version())
 
 
 def main() -> None:

@@ -8,25 +8,25 @@ from typing import Final
 import structlog
 
 from bot.app import report_bug
-from bot.core.alerts.timing import Timing
+from bot.core.alerts.timing import AlertTiming
 from bot.core.clock import Clock
-from bot.core.cluster import Reach
+from bot.core.cluster import NamespaceScope
 from bot.core.command import CommandRegistry
 from bot.core.errors import SteersmanError, StoreUnavailable
 from bot.core.health.alerting.access import ChannelCheck, RouteAccess
-from bot.core.health.alerting.declared import declare
+from bot.core.health.alerting.declared import sync_policy_routes
 from bot.core.health.alerting.observer import AlertObserver
 from bot.core.health.alerting.writer import AlertWriter
 from bot.core.people import Directory, Identity
 from bot.core.policy.engine import Policy
-from bot.core.policy.rules import THE_OBSERVER
-from bot.core.schedules.leases import run_as_only_one
+from bot.core.policy.rules import OBSERVER_IDENTITY
+from bot.core.schedules.leases import run_as_leader
 from bot.kube.clusters import KubeClusters
-from bot.schedule.wakeups import Job, repeating
-from bot.store.database import Event
+from bot.schedule.wakeups import Job, run_periodically
+from bot.store.database import CommitEvent
 from bot.store.engine import Store
 
-_DECLARED_EVERY: Final = timedelta(minutes=1)
+_ROUTE_SYNC_INTERVAL: Final = timedelta(minutes=1)
 
 
 async def watch_for_alerts(
@@ -38,25 +38,25 @@ async def watch_for_alerts(
     clock: Clock,
     *,
     lease: timedelta,
-    said: Callable[[], None],
-    objection: ChannelCheck,
-    notice: Callable[[Event], None] = lambda _: None,
-    observer: Identity = THE_OBSERVER,
-    timing: Timing | None = None,
+    wake_outbox: Callable[[], None],
+    check_channel: ChannelCheck,
+    record_event: Callable[[CommitEvent], None] = lambda _: None,
+    observer: Identity = OBSERVER_IDENTITY,
+    timing: AlertTiming | None = None,
 ) -> None:
     """Check the clusters until cancelled, unless another replica does, and put alert messages into the outbox.
 
-    `said` is called when messages wait there, and `notice` when something fails; `observer` is the identity that reads
+    `wake_outbox` is called when messages wait there, and `record_event` when something fails; `observer` is the identity that reads
     the clusters.
     """
-    access = RouteAccess(policy, directory, clusters, registry, objection, observer)
-    writer = AlertWriter(store.ledger, lambda group: policy().mention(group, "please look at this."))
+    access = RouteAccess(policy, directory, clusters, registry, check_channel, observer)
+    writer = AlertWriter(store.ledger, lambda group: policy().build_group_mention(group, "please look at this."))
 
-    def failed(what: str, error: Exception) -> None:
-        notice(Event("alert", "failed", {"about": what}))
-        _log(what, error)
+    def report_failure(subject: str, error: Exception) -> None:
+        record_event(CommitEvent("alert", "failed", {"about": subject}))
+        _log_alert_error(subject, error)
 
-    watching = AlertObserver(
+    alert_observer = AlertObserver(
         clusters=clusters,
         alerts=store.alerts,
         ledger=store.ledger,
@@ -64,26 +64,26 @@ async def watch_for_alerts(
         access=access,
         writer=writer,
         clock=clock,
-        said=said,
-        report=failed,
-        follow=lambda cluster: clusters.pod_watch(cluster, observer, Reach(("*",))),
-        timing=timing or Timing(),
+        wake_outbox=wake_outbox,
+        report_error=report_failure,
+        follow_pods=lambda cluster: clusters.create_pod_watch(cluster, observer, NamespaceScope(("*",))),
+        timing=timing or AlertTiming(),
     )
 
-    async def declared() -> None:
+    async def sync_routes() -> None:
         with suppress(StoreUnavailable):
-            await declare(policy(), store.alerts, clock.now())
+            await sync_policy_routes(policy(), store.alerts, clock.now())
 
     async def run() -> None:
-        await declared()
-        async with repeating([Job("alerts of the policy", _DECLARED_EVERY, declared)], report_bug):
-            await watching.run()
+        await sync_routes()
+        async with run_periodically([Job("alerts of the policy", _ROUTE_SYNC_INTERVAL, sync_routes)], report_bug):
+            await alert_observer.run()
 
-    await run_as_only_one(store.leases, "alerts", lease, clock, run)
+    await run_as_leader(store.leases, "alerts", lease, clock, run)
 
 
-def _log(what: str, error: Exception) -> None:
+def _log_alert_error(subject: str, error: Exception) -> None:
     if isinstance(error, SteersmanError):
-        structlog.get_logger().warning("trouble with alerts", about=what, why=error.message, cure=error.hint)
+        structlog.get_logger().warning("trouble with alerts", about=subject, why=error.message, cure=error.hint)
     else:
-        report_bug(what, error)
+        report_bug(subject, error)

@@ -26,16 +26,16 @@ from bot.core.masking import hidden
 from bot.core.people import Directory
 from bot.core.plan import Place
 from bot.core.policy.engine import Policy
-from bot.core.requests.pipeline import Limits, Pipeline
-from bot.core.rollouts.watcher import Limits as FollowLimits
+from bot.core.requests.pipeline import Pipeline, PipelineLimits
+from bot.core.rollouts.watcher import FollowLimits
 from bot.core.services import WritableServices
-from bot.kube.clusters import KubeClusters, Options, connect
-from bot.kube.credentials import Source
-from bot.kube.kubeconfig import contexts
+from bot.kube.clusters import ConnectionOptions, KubeClusters, connect
+from bot.kube.credentials import ClusterSource
+from bot.kube.kubeconfig import list_contexts
 from bot.kube.transport import AT_ONCE
-from bot.policyfile.load import load
-from bot.policyfile.problem import BadPolicy, Problem
-from bot.rbac.selfaudit import ask_again, named_namespaces, refuse_overprivileged
+from bot.policyfile.load import load_policy
+from bot.policyfile.problem import BadPolicy, PolicyProblem
+from bot.rbac.selfaudit import list_named_namespaces, recheck_blocked, refuse_overprivileged
 from bot.settings import LogFormat, Settings
 
 # Letters and digits that are not mistaken for one another when read aloud at night.
@@ -53,24 +53,24 @@ class SystemClock:
 
 
 @asynccontextmanager
-async def clusters_on(
-    settings: Settings, sources: Mapping[str, Source], guarded: Policy | None, *, at_once: int = AT_ONCE
+async def connect_clusters(
+    settings: Settings, sources: Mapping[str, ClusterSource], guard_policy: Policy | None, *, concurrency: int = AT_ONCE
 ) -> AsyncIterator[KubeClusters]:
     """Open these clusters. If none can be opened, raise the first one's error.
 
-    With a policy (`guarded`), ask each cluster first whether the bot's own login may do too much, and raise Forbidden
+    With a policy (`guard_policy`), ask each cluster first whether the bot's own login may do too much, and raise Forbidden
     then; one that cannot be asked is barred until it answers.
     """
     async with AsyncExitStack() as stack:
-        clusters = await open_clusters(settings, sources, at_once=at_once)
+        clusters = await open_clusters(settings, sources, concurrency=concurrency)
         stack.push_async_callback(clusters.close)
-        if guarded is not None:
-            await stack.enter_async_context(_guarded(settings, clusters, guarded))
+        if guard_policy is not None:
+            await stack.enter_async_context(_guard_privileges(settings, clusters, guard_policy))
         yield clusters
 
 
 @asynccontextmanager
-async def pipeline_with(
+async def build_pipeline(
     settings: Settings,
     registry: CommandRegistry,
     clusters: KubeClusters,
@@ -90,7 +90,7 @@ async def pipeline_with(
         new_audit_id=new_uid,
         report=report_bug,
         prefix=settings.command,
-        limits=Limits(follow=FollowLimits(total=timedelta(seconds=settings.follow_limit_seconds))),
+        limits=PipelineLimits(follow=FollowLimits(total=timedelta(seconds=settings.follow_limit_seconds))),
     )
     try:
         yield pipeline
@@ -98,17 +98,19 @@ async def pipeline_with(
         await pipeline.close()
 
 
-async def open_clusters(settings: Settings, sources: Mapping[str, Source], *, at_once: int = AT_ONCE) -> KubeClusters:
+async def open_clusters(
+    settings: Settings, sources: Mapping[str, ClusterSource], *, concurrency: int = AT_ONCE
+) -> KubeClusters:
     """Open these clusters; the caller must close them. If none can be opened, raise the first one's error."""
     clusters = await connect(
         sources,
-        Options(
+        ConnectionOptions(
             clock=SystemClock(),
             random=random.random,
             agent=f"steersman/{metadata.version('steersman')}",
             manager=settings.field_manager,
             deadline=settings.request_timeout_seconds,
-            at_once=at_once,
+            at_once=concurrency,
         ),
     )
     if len(clusters.failures) == len(sources):
@@ -118,38 +120,49 @@ async def open_clusters(settings: Settings, sources: Mapping[str, Source], *, at
 
 
 @asynccontextmanager
-async def _guarded(settings: Settings, clusters: KubeClusters, policy: Policy) -> AsyncIterator[None]:
+async def _guard_privileges(settings: Settings, clusters: KubeClusters, policy: Policy) -> AsyncIterator[None]:
     log = structlog.get_logger()
 
-    def told(cluster: str, error: SteersmanError) -> None:
+    def log_failure(cluster: str, error: SteersmanError) -> None:
         log.warning(
             "the check of the bot's own permissions failed", cluster=cluster, why=error.message, cure=error.hint
         )
 
-    clock, namespaces = SystemClock(), named_namespaces(policy)
-    barred = await refuse_overprivileged(clusters, namespaces, allowed=settings.allow_overprivileged, told=told)
-    async with beside(lambda: ask_again(clusters, barred, namespaces, clock=clock, told=told)):
+    clock, namespaces = SystemClock(), list_named_namespaces(policy)
+    blocked_clusters = await refuse_overprivileged(
+        clusters, namespaces, allowed=settings.allow_overprivileged, on_finding=log_failure
+    )
+    async with run_in_background(
+        lambda: recheck_blocked(clusters, blocked_clusters, namespaces, clock=clock, on_finding=log_failure)
+    ):
         yield
 
 
-def kubeconfig_path(settings: Settings) -> str:
+def find_kubeconfig(settings: Settings) -> str:
     """The kubeconfig that is meant, found as kubectl finds it."""
     return str(settings.kubeconfig or os.environ.get("KUBECONFIG") or Path("~/.kube/config").expanduser())
 
 
-def context_place(path: str, context: str | None) -> Place:
+def find_context_place(path: str, context: str | None) -> Place:
     """The cluster (called as its context) and the namespace of a context, else of the kubeconfig's current one.
 
     Raises NotFound where neither is there.
     """
-    chosen = next((one for one in contexts(path) if one.name == context or (context is None and one.current)), None)
+    chosen = next(
+        (
+            kube_context
+            for kube_context in list_contexts(path)
+            if kube_context.name == context or (context is None and kube_context.current)
+        ),
+        None,
+    )
     if chosen is None and context is None:
         raise NotFound("The kubeconfig has no current context.", hint="Name one with --context.")
     return Place(chosen.name if chosen else str(context), (chosen.namespace if chosen else "") or "default")
 
 
 @asynccontextmanager
-async def beside(run: Callable[[], Awaitable[None]]) -> AsyncIterator[None]:
+async def run_in_background(run: Callable[[], Awaitable[None]]) -> AsyncIterator[None]:
     """Run a background task until the block exits."""
     task = asyncio.ensure_future(run())
     try:
@@ -171,8 +184,8 @@ def read_policy(path: Path, registry: CommandRegistry) -> Policy:
     try:
         raw = path.read_bytes()
     except OSError as error:
-        raise BadPolicy([Problem(0, f"{path} cannot be read: {error.strerror}")]) from error
-    return load(raw, registry)
+        raise BadPolicy([PolicyProblem(0, f"{path} cannot be read: {error.strerror}")]) from error
+    return load_policy(raw, registry)
 
 
 def new_id() -> str:
@@ -199,7 +212,7 @@ def log_to_stderr(settings: Settings) -> None:
         structlog.processors.add_log_level,
         structlog.processors.TimeStamper(fmt="iso"),
         structlog.processors.format_exc_info,
-        _without_secrets,
+        _redact_log_event,
         structlog.processors.JSONRenderer()
         if settings.log_format is LogFormat.JSON
         else structlog.dev.ConsoleRenderer(colors=False),
@@ -215,19 +228,19 @@ def log_to_stderr(settings: Settings) -> None:
     logging.basicConfig(level=max(level, logging.WARNING), handlers=[handler])
 
 
-def log_end(message: str, hint: str, bug: Exception | None) -> None:
+def log_exit(message: str, hint: str, bug: Exception | None) -> None:
     """Log as JSON why the bot ended, also where the log has not been set up yet."""
     log_to_stderr(Settings.model_construct(log_format=LogFormat.JSON))
     structlog.get_logger().critical(message, cure=hint, exc_info=bug)
 
 
-def spoken(settings: Settings, say: Callable[[str], None]) -> Callable[[str], None]:
-    """Wrap `say` so that each line becomes a JSON object if the log format is JSON."""
+def wrap_json_printer(settings: Settings, print_line: Callable[[str], None]) -> Callable[[str], None]:
+    """Wrap `print_line` so that each line becomes a JSON object if the log format is JSON."""
     if settings.log_format is not LogFormat.JSON:
-        return say
-    return lambda line: say(json.dumps({"event": line.strip(), "level": "info"}, ensure_ascii=False))
+        return print_line
+    return lambda line: print_line(json.dumps({"event": line.strip(), "level": "info"}, ensure_ascii=False))
 
 
-def _without_secrets(_logger: object, _method: str, event: EventDict) -> EventDict:
+def _redact_log_event(_logger: object, _method: str, event: EventDict) -> EventDict:
     """Redact anything that looks like a secret from a log line, including tracebacks."""
     return {key: hidden(value) if isinstance(value, str) else value for key, value in event.items()}

@@ -12,26 +12,26 @@ from bot.core.clock import Clock
 from bot.core.cluster import Clusters
 from bot.core.command import CommandRegistry
 from bot.core.errors import SteersmanError, StoreUnavailable
-from bot.core.health.digest.declared import declare
+from bot.core.health.digest.declared import sync_policy_digests
 from bot.core.health.digest.posting import ChannelCheck as ChannelCheck
 from bot.core.health.digest.posting import DigestRenderer
 from bot.core.health.digest.sampler import Sampler
 from bot.core.people import Directory, Identity
 from bot.core.policy.engine import Policy
-from bot.core.policy.rules import THE_OBSERVER
-from bot.core.samples import SAMPLED_EVERY
-from bot.core.schedules.leases import run_as_only_one
-from bot.core.schedules.posting import Outcome, SlotPoster
+from bot.core.policy.rules import OBSERVER_IDENTITY
+from bot.core.samples import SAMPLE_INTERVAL
+from bot.core.schedules.leases import run_as_leader
+from bot.core.schedules.posting import SlotOutcome, SlotPoster
 from bot.core.schedules.subscriptions import Slot
-from bot.schedule.wakeups import Job, repeating
-from bot.store.database import Event
+from bot.schedule.wakeups import Job, run_periodically
+from bot.store.database import CommitEvent
 from bot.store.engine import Store
 
 
 class Digests:
     """Posts the digests that are due, and samples the clusters.
 
-    `said` is called when messages wait in the outbox, and `notice` for each digest that was posted, paused or failed;
+    `wake_outbox` is called when messages wait in the outbox, and `record_event` for each digest that was posted, paused or failed;
     `observer` is the identity that reads the clusters.
     """
 
@@ -44,10 +44,10 @@ class Digests:
         policy: Callable[[], Policy],
         clock: Clock,
         *,
-        said: Callable[[], None],
-        objection: ChannelCheck,
-        notice: Callable[[Event], None] = lambda _: None,
-        observer: Identity = THE_OBSERVER,
+        wake_outbox: Callable[[], None],
+        check_channel: ChannelCheck,
+        record_event: Callable[[CommitEvent], None] = lambda _: None,
+        observer: Identity = OBSERVER_IDENTITY,
     ) -> None:
         self._store = store
         self._policy = policy
@@ -58,52 +58,61 @@ class Digests:
             clusters=clusters,
             samples=store.samples,
             ledger=store.ledger,
-            holds=store.holds,
+            locks=store.locks,
             alerts=store.alerts,
             registry=registry,
             clock=clock,
-            objection=objection,
+            check_channel=check_channel,
             observer=observer,
-            log=_not_posted,
+            log=_log_skipped_digest,
         )
 
-        def ended(slot: Slot, outcome: Outcome) -> None:
-            notice(Event("digest", outcome, {"id": slot.subscription.id, "channel": slot.subscription.channel}))
+        def record_outcome(slot: Slot, outcome: SlotOutcome) -> None:
+            record_event(
+                CommitEvent("digest", outcome, {"id": slot.subscription.id, "channel": slot.subscription.channel})
+            )
 
-        self._poster = SlotPoster(store.subscriptions, renderer, clock, said=said, report=_failed, ended=ended)
-        self._sampler = Sampler(clusters, store.samples, store.ledger, clock, _not_sampled)
+        self._poster = SlotPoster(
+            store.subscriptions,
+            renderer,
+            clock,
+            wake_outbox=wake_outbox,
+            report=_log_post_failure,
+            on_outcome=record_outcome,
+        )
+        self._sampler = Sampler(clusters, store.samples, store.ledger, clock, _log_sample_failure)
 
     async def post_due(self) -> None:
         """Post what is due now, by the schedules of the chat and of the policy in force."""
         with suppress(StoreUnavailable):
-            await declare(self._policy(), self._store.subscriptions, self._clock.now())
+            await sync_policy_digests(self._policy(), self._store.subscriptions, self._clock.now())
         await self._poster.post_due()
 
-    async def sample(self, lease: timedelta) -> None:
+    async def sample_forever(self, lease: timedelta) -> None:
         """Take samples for ever, as long as no other replica does."""
 
-        async def repeat() -> None:
-            async with repeating([Job("samples", SAMPLED_EVERY, self._sampler.sample_all)], report_bug):
+        async def sample_periodically() -> None:
+            async with run_periodically([Job("samples", SAMPLE_INTERVAL, self._sampler.sample_all)], report_bug):
                 await asyncio.Event().wait()
 
-        await run_as_only_one(self._store.leases, "samples", lease, self._clock, repeat)
+        await run_as_leader(self._store.leases, "samples", lease, self._clock, sample_periodically)
 
 
-async def no_objection(channel: str) -> str:
+async def allow_all_channels(channel: str) -> str:
     """Allow digests in every channel: for front ends without external users."""
     return ""
 
 
-def _failed(slot: str, error: Exception) -> None:
+def _log_post_failure(slot: str, error: Exception) -> None:
     if isinstance(error, SteersmanError | TimeoutError):
         structlog.get_logger().warning("digest cannot be posted now", slot=slot, why=str(error))
     else:
         report_bug(slot, error)
 
 
-def _not_posted(subscription: str, why: str) -> None:
-    structlog.get_logger().warning("digest of the policy is not posted", subscription=subscription, why=why)
+def _log_skipped_digest(subscription: str, reason: str) -> None:
+    structlog.get_logger().warning("digest of the policy is not posted", subscription=subscription, why=reason)
 
 
-def _not_sampled(cluster: str, error: SteersmanError) -> None:
+def _log_sample_failure(cluster: str, error: SteersmanError) -> None:
     structlog.get_logger().warning("no samples of this cluster", cluster=cluster, why=error.message, cure=error.hint)

@@ -8,43 +8,49 @@ from dotenv.parser import Binding, parse_stream
 
 from bot.core.errors import UsageError
 
-_SHAPE = "Write NAME=value, and close each quote on the line where it opens."
+_SYNTAX_HINT = "Write NAME=value, and close each quote on the line where it opens."
 
 
-def check(path: Path, prefix: str) -> None:
+def check_env_file(path: Path, prefix: str) -> None:
     """Raise UsageError for a file that cannot be read, and for a line with `prefix` that sets nothing.
 
     Lines for other programs are ignored. So is a folder named `.env`, which is usually a virtual environment.
     """
-    for line, binding in _bindings(path):
-        ours = prefix in binding.original.string.upper()
+    for line, binding in _read_bindings(path):
+        has_prefix = prefix in binding.original.string.upper()
         # A quote that stays open takes the following lines, and the settings in them.
         _, *swallowed = binding.original.string.strip().splitlines() or [""]
-        if ours and binding.error:
-            raise UsageError(f"Line {line} of {path.absolute()} cannot be read: a quote is not closed.", hint=_SHAPE)
-        if any(re.match(rf"\s*(export\s+)?{prefix}\w+\s*=", one, re.IGNORECASE) for one in swallowed):
-            raise UsageError(f"The quote in line {line} of {path.absolute()} is not closed.", hint=_SHAPE)
-        if ours and binding.key and binding.value is None:
-            raise UsageError(f"Line {line} of {path.absolute()} has no `=`.", hint=_SHAPE)
+        if has_prefix and binding.error:
+            raise UsageError(
+                f"Line {line} of {path.absolute()} cannot be read: a quote is not closed.", hint=_SYNTAX_HINT
+            )
+        if any(
+            re.match(rf"\s*(export\s+)?{prefix}\w+\s*=", swallowed_line, re.IGNORECASE) for swallowed_line in swallowed
+        ):
+            raise UsageError(f"The quote in line {line} of {path.absolute()} is not closed.", hint=_SYNTAX_HINT)
+        if has_prefix and binding.key and binding.value is None:
+            raise UsageError(f"Line {line} of {path.absolute()} has no `=`.", hint=_SYNTAX_HINT)
 
 
-def line_of(path: Path, name: str) -> int | None:
+def find_line(path: Path, name: str) -> int | None:
     """Return the number of the last line that sets a name, which is the one in effect."""
-    lines = [line for line, binding in _bindings(path) if binding.key and binding.key.upper() == name.upper()]
+    lines = [line for line, binding in _read_bindings(path) if binding.key and binding.key.upper() == name.upper()]
     return lines[-1] if lines else None
 
 
-def value_of(path: Path, name: str) -> str:
+def read_value(path: Path, name: str) -> str:
     """Return a name's value in the file, or "". Lines that cannot be parsed are skipped."""
     try:
         text = path.read_text(encoding="utf-8", errors="replace")
     except OSError:
         return ""
-    values = [one.value for one in parse_stream(StringIO(text)) if one.key and one.key.upper() == name.upper()]
+    values = [
+        binding.value for binding in parse_stream(StringIO(text)) if binding.key and binding.key.upper() == name.upper()
+    ]
     return (values[-1] if values else "") or ""
 
 
-def _bindings(path: Path) -> list[tuple[int, Binding]]:
+def _read_bindings(path: Path) -> list[tuple[int, Binding]]:
     """Each binding with its line."""
     try:
         raw = path.read_bytes()
@@ -56,12 +62,12 @@ def _bindings(path: Path) -> list[tuple[int, Binding]]:
             hint="Correct its owner and rights, or start Steersman in another folder.",
         ) from error
     text = raw.decode(errors="replace")
-    if broken := re.search("[\0\N{REPLACEMENT CHARACTER}]", text):
-        line = text.count("\n", 0, broken.start()) + 1
+    if invalid_char := re.search("[\0\N{REPLACEMENT CHARACTER}]", text):
+        line = text.count("\n", 0, invalid_char.start()) + 1
         raise UsageError(f"Line {line} of {path.absolute()} is not UTF-8 text.", hint="Save the file as UTF-8.")
-    found = []
+    bindings = []
     for binding in parse_stream(StringIO(text)):
         original = binding.original.string
         blank = original[: len(original) - len(original.lstrip())]
-        found.append((binding.original.line + blank.count("\n"), binding))
-    return found
+        bindings.append((binding.original.line + blank.count("\n"), binding))
+    return bindings

@@ -7,17 +7,17 @@ from typing import Final
 
 import structlog
 
-from bot.core.cluster import Reach, Right
+from bot.core.cluster import NamespaceScope, Right
 from bot.core.errors import SteersmanError, StoreUnavailable, TimedOut
 from bot.core.people import KubeconfigUser
 from bot.kube.clusters import KubeClusters
-from bot.store.database import Event
+from bot.store.database import CommitEvent
 from bot.store.engine import Store
-from bot.store.pulse import Waiting
+from bot.store.pulse import Backlog
 
-_WITHIN: Final = 4.0  # seconds for one cluster
+_CLUSTER_TIMEOUT_SECONDS: Final = 4.0  # seconds for one cluster
 _DATABASE: Final = "the database"
-_ASKED: Final = Right("get", "", "namespaces")
+_PROBE_RIGHT: Final = Right("get", "", "namespaces")
 
 
 @dataclass(slots=True)
@@ -29,24 +29,24 @@ class Monitor:
     """
 
     failing: dict[str, str] = field(default_factory=dict)
-    waiting: Waiting = field(default_factory=Waiting)
+    backlog: Backlog = field(default_factory=Backlog)
     clusters: tuple[str, ...] = ()
     events: Counter[tuple[str, str]] = field(default_factory=Counter)
 
-    def notice(self, event: Event) -> None:
+    def record_event(self, event: CommitEvent) -> None:
         """Count what was committed, and write it to the log: one line for each action."""
         self.events[event.kind, event.result] += 1
-        structlog.get_logger().info(event.kind, result=event.result, **event.about)
+        structlog.get_logger().info(event.kind, result=event.result, **event.details)
 
-    def begin(self, clusters: KubeClusters) -> None:
+    def register_clusters(self, clusters: KubeClusters) -> None:
         """Note the clusters that are barred at the start, so that a replica that serves none is never ready."""
         self.clusters = clusters.names
         for name in clusters.names:
-            self._tell(name, clusters.barred(name))
+            self._record_health(name, clusters.get_block_reason(name))
 
-    async def look(self, store: Store, clusters: KubeClusters) -> None:
+    async def poll(self, store: Store, clusters: KubeClusters) -> None:
         """Look at the database and at all clusters at once."""
-        await asyncio.gather(self._look_at_store(store), *(self._look_at(clusters, name) for name in clusters.names))
+        await asyncio.gather(self._poll_store(store), *(self._poll_cluster(clusters, name) for name in clusters.names))
 
     @property
     def unreachable(self) -> tuple[str, ...]:
@@ -58,37 +58,39 @@ class Monitor:
         """Whether the database can be written."""
         return _DATABASE not in self.failing
 
-    async def writes(self) -> bool:
+    async def can_write(self) -> bool:
         """`writable`, as a probe asks for it."""
         return self.writable
 
-    async def reaches(self) -> bool:
+    async def can_reach_cluster(self) -> bool:
         """Return whether at least one cluster answers, or none is configured."""
         return not self.clusters or len(self.unreachable) < len(self.clusters)
 
-    async def _look_at_store(self, store: Store) -> None:
+    async def _poll_store(self, store: Store) -> None:
         try:
-            self.waiting = await store.pulse()
-            self._tell(_DATABASE, None)
+            self.backlog = await store.check_health()
+            self._record_health(_DATABASE, None)
         except StoreUnavailable as error:
-            self._tell(_DATABASE, error)
+            self._record_health(_DATABASE, error)
 
-    async def _look_at(self, clusters: KubeClusters, name: str) -> None:
+    async def _poll_cluster(self, clusters: KubeClusters, name: str) -> None:
         try:
-            async with asyncio.timeout(_WITHIN):
-                await clusters.reader(name, KubeconfigUser(), Reach(("*",))).can(_ASKED, "")
-            self._tell(name, clusters.barred(name))
+            async with asyncio.timeout(_CLUSTER_TIMEOUT_SECONDS):
+                await clusters.get_reader(name, KubeconfigUser(), NamespaceScope(("*",))).review_access(
+                    _PROBE_RIGHT, ""
+                )
+            self._record_health(name, clusters.get_block_reason(name))
         except SteersmanError as error:
-            self._tell(name, error)
+            self._record_health(name, error)
         except TimeoutError:
-            self._tell(name, TimedOut(f"{name} did not answer within {_WITHIN:g} seconds."))
+            self._record_health(name, TimedOut(f"{name} did not answer within {_CLUSTER_TIMEOUT_SECONDS:g} seconds."))
 
-    def _tell(self, what: str, error: SteersmanError | None) -> None:
+    def _record_health(self, component: str, error: SteersmanError | None) -> None:
         """Log a failure or a recovery once, when the state changes."""
         log = structlog.get_logger()
         if error is None:
-            if self.failing.pop(what, ""):
-                log.warning("works again", what=what)
-        elif what not in self.failing:
-            self.failing[what] = error.message
-            log.error("does not work", what=what, why=error.message, cure=error.hint)
+            if self.failing.pop(component, ""):
+                log.warning("works again", what=component)
+        elif component not in self.failing:
+            self.failing[component] = error.message
+            log.error("does not work", what=component, why=error.message, cure=error.hint)

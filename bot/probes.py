@@ -15,66 +15,68 @@ from prometheus_client import CONTENT_TYPE_LATEST, CollectorRegistry, generate_l
 
 from bot.core.errors import Unavailable
 
-_WITHIN: Final = 2.0  # seconds for all checks
-_LAST_ANSWERS: Final = 1.0
+_CHECK_TIMEOUT_SECONDS: Final = 2.0  # seconds for all checks
+_SHUTDOWN_SECONDS: Final = 1.0
 _ALIVE: Final = "alive\n"
 
 
 @dataclass(slots=True)
 class Readiness:
-    """Whether the bot can serve. A non-empty `hindered` is a reason why it cannot, and overrides the checks.
+    """Whether the bot can serve. A non-empty `not_ready_reason` is a reason why it cannot, and overrides the checks.
 
-    `lacking` names what is unreachable without making the bot unready.
+    `list_unreachable` names what is unreachable without making the bot unready.
     """
 
-    hindered: str = "starting"
+    not_ready_reason: str = "starting"
     checks: Mapping[str, Callable[[], Awaitable[bool]]] = field(default_factory=dict)
-    lacking: Callable[[], Sequence[str]] = tuple
+    list_unreachable: Callable[[], Sequence[str]] = tuple
 
-    async def missing(self) -> tuple[str, ...]:
+    async def list_failures(self) -> tuple[str, ...]:
         """Return the reasons why the bot is not ready."""
-        if self.hindered:
-            return (self.hindered,)
+        if self.not_ready_reason:
+            return (self.not_ready_reason,)
         try:
-            async with asyncio.timeout(_WITHIN):
-                held = await asyncio.gather(*(check() for check in self.checks.values()))
+            async with asyncio.timeout(_CHECK_TIMEOUT_SECONDS):
+                results = await asyncio.gather(*(check() for check in self.checks.values()))
         except TimeoutError:
             return ("no answer in time",)
-        return tuple(name for name, holds in zip(self.checks, held, strict=True) if not holds)
+        return tuple(name for name, passed in zip(self.checks, results, strict=True) if not passed)
 
 
-async def answers(host: str, port: int) -> bool:
+async def is_bot_listening(host: str, port: int) -> bool:
     """Return whether a Steersman serves its probes there."""
     local = "127.0.0.1" if host in ("", "0.0.0.0") else host  # noqa: S104 - to connect to, not to listen on
     try:
         async with (
-            aiohttp.ClientSession(timeout=aiohttp.ClientTimeout(total=_WITHIN)) as session,
-            session.get(f"http://{local}:{port}/healthz") as answer,
+            aiohttp.ClientSession(timeout=aiohttp.ClientTimeout(total=_CHECK_TIMEOUT_SECONDS)) as session,
+            session.get(f"http://{local}:{port}/healthz") as response,
         ):
-            return await answer.text() == _ALIVE
+            return await response.text() == _ALIVE
     except (aiohttp.ClientError, TimeoutError, ValueError):
         return False
 
 
 @asynccontextmanager
-async def probes(host: str, port: int, readiness: Readiness, registry: CollectorRegistry) -> AsyncIterator[str]:
+async def serve_probes(host: str, port: int, readiness: Readiness, registry: CollectorRegistry) -> AsyncIterator[str]:
     """Serve the probes during the block, and yield their address. Raises Unavailable if the port cannot be bound."""
 
-    async def healthz(_request: web.Request) -> web.Response:
+    async def handle_healthz(_request: web.Request) -> web.Response:
         return web.Response(text=_ALIVE)  # a responsive event loop counts as healthy
 
-    async def readyz(_request: web.Request) -> web.Response:
-        if missing := await readiness.missing():
-            return web.Response(text=f"not ready: {', '.join(missing)}\n", status=503)
-        lacking = ", ".join(readiness.lacking())
-        return web.Response(text=f"ready, but not reachable: {lacking}\n" if lacking else "ready\n")
+    async def handle_readyz(_request: web.Request) -> web.Response:
+        if failures := await readiness.list_failures():
+            return web.Response(text=f"not ready: {', '.join(failures)}\n", status=503)
+        unreachable = ", ".join(readiness.list_unreachable())
+        return web.Response(text=f"ready, but not reachable: {unreachable}\n" if unreachable else "ready\n")
 
-    async def metrics(_request: web.Request) -> web.Response:
+    async def handle_metrics(_request: web.Request) -> web.Response:
         return web.Response(body=generate_latest(registry), headers={"Content-Type": CONTENT_TYPE_LATEST})
 
     app = web.Application()
-    app.add_routes([web.get("/healthz", healthz), web.get("/readyz", readyz), web.get("/metrics", metrics)])
-    runner = web.AppRunner(app, access_log=None, shutdown_timeout=_LAST_ANSWERS)
+    app.add_routes(
+        [web.get("/healthz", handle_healthz), web.get("/readyz", handle_readyz), web.get("/metrics", handle_metrics)]
+    )
+    runner = web.AppRunner(app, access_log=None, shutdown_timeout=_SHUTDOWN_SECONDS)
     await runner.setup()
     try:
         try:
@@ -84,7 +86,7 @@ async def probes(host: str, port: int, readiness: Readiness, registry: Collector
                 f"Port {port} of {host} cannot be listened on: {error.strerror}.",
                 hint="Another program may be using it; set STEERSMAN_HEALTH_PORT to another port.",
             ) from error
-        at = runner.addresses[0]
-        yield f"http://{at[0]}:{at[1]}"
+        address = runner.addresses[0]
+        yield f"http://{address[0]}:{address[1]}"
     finally:
         await runner.cleanup()

@@ -21,7 +21,7 @@ from bot.core.errors import UsageError
 PREFIX = "STEERSMAN_"
 ENV_FILE = Path(".env")
 # Read by the test suite (`make soak`); the processes that a test starts inherit it.
-_NAMES_OF_OTHERS = frozenset({"STEERSMAN_SOAK"})
+_IGNORED_NAMES = frozenset({"STEERSMAN_SOAK"})
 
 
 # For a Service called steersman Kubernetes sets these in every pod beside it, as Docker's links once did
@@ -31,7 +31,7 @@ _SERVICE_LINK: Final = re.compile(
 )
 _SERVICE_ADDRESS: Final = re.compile(r"(tcp|udp|sctp)://")
 
-_Mounted: TypeAlias = Annotated[Path | None, AfterValidator(lambda path: path and path.expanduser())]
+_SecretFile: TypeAlias = Annotated[Path | None, AfterValidator(lambda path: path and path.expanduser())]
 
 
 class LogLevel(StrEnum):
@@ -55,7 +55,9 @@ class _Environment(EnvSettingsSource):
     """The environment, without the variables of Services."""
 
     def _load_env_vars(self) -> Mapping[str, str | None]:
-        return {name: value for name, value in super()._load_env_vars().items() if not _of_a_service(name, value)}
+        return {
+            name: value for name, value in super()._load_env_vars().items() if not _is_service_variable(name, value)
+        }
 
 
 class Settings(BaseSettings):
@@ -143,16 +145,18 @@ class Settings(BaseSettings):
     slack_bot_token: Annotated[
         SecretStr | None, Field(description="xoxb-…: the app's page, OAuth & Permissions, Bot User OAuth Token")
     ] = None
-    slack_bot_token_file: _Mounted = Field(None, description="A file that holds it, in place of the setting above")
+    slack_bot_token_file: _SecretFile = Field(None, description="A file that holds it, in place of the setting above")
     slack_app_token: Annotated[
         SecretStr | None,
         Field(description="xapp-…, with socket: Basic Information, App-Level Tokens, with the scope connections:write"),
     ] = None
-    slack_app_token_file: _Mounted = Field(None, description="A file that holds it, in place of the setting above")
+    slack_app_token_file: _SecretFile = Field(None, description="A file that holds it, in place of the setting above")
     slack_signing_secret: Annotated[
         SecretStr | None, Field(description="With http: the app's page, Basic Information, Signing Secret")
     ] = None
-    slack_signing_secret_file: _Mounted = Field(None, description="A file that holds it, in place of the setting above")
+    slack_signing_secret_file: _SecretFile = Field(
+        None, description="A file that holds it, in place of the setting above"
+    )
     slack_sockets: Annotated[
         int, Field(ge=2, le=5, description="Sockets of each process; Slack gives an app ten in all")
     ] = 2
@@ -189,80 +193,84 @@ def read_settings() -> Settings:
     Raises UsageError for an invalid value, an unknown `STEERSMAN_` name or an unreadable `.env`. A silent fallback to
     the default would go unnoticed until it caused an incident.
     """
-    env_file.check(ENV_FILE, PREFIX)
+    env_file.check_env_file(ENV_FILE, PREFIX)
     for name, value in sorted(os.environ.items()):
-        if name.upper().startswith(PREFIX) and name.upper() not in _NAMES_OF_OTHERS and not _of_a_service(name, value):
+        if (
+            name.upper().startswith(PREFIX)
+            and name.upper() not in _IGNORED_NAMES
+            and not _is_service_variable(name, value)
+        ):
             _refuse_unknown(name)
     try:
         return Settings()
     except ValidationError as error:
-        mistake = error.errors(include_url=False)[0]
-        place = str(mistake["loc"][0])
-        if mistake["type"] == "extra_forbidden":
-            _refuse_unknown(place)
-        name = f"{PREFIX}{place.upper()}"
+        first_error = error.errors(include_url=False)[0]
+        field_name = str(first_error["loc"][0])
+        if first_error["type"] == "extra_forbidden":
+            _refuse_unknown(field_name)
+        name = f"{PREFIX}{field_name.upper()}"
         raise UsageError(
-            f"{name} is {mistake['input']!r} {_source(name)}: {mistake['msg']}",
-            hint=f"{Settings.model_fields[place].description} (.env.example has them all)",
+            f"{name} is {first_error['input']!r} {_describe_source(name)}: {first_error['msg']}",
+            hint=f"{Settings.model_fields[field_name].description} (.env.example has them all)",
         ) from error
 
 
-def logs_json() -> bool:
+def is_json_logging() -> bool:
     """Whether the log is to be JSON, for errors that end the start before all settings were read."""
     name = f"{PREFIX}LOG_FORMAT"
-    given = [value for known, value in os.environ.items() if known.upper() == name and value]
-    return (given[0] if given else env_file.value_of(ENV_FILE, name)).lower() == LogFormat.JSON
+    values = [value for env_name, value in os.environ.items() if env_name.upper() == name and value]
+    return (values[0] if values else env_file.read_value(ENV_FILE, name)).lower() == LogFormat.JSON
 
 
-def looked_in() -> str:
+def describe_searched_places() -> str:
     """Where a setting that is not set was looked for."""
     state = "" if ENV_FILE.is_file() else ", which does not exist"
     return f"I looked in the environment and in {ENV_FILE.absolute()}{state}."
 
 
-def _source(name: str) -> str:
+def _describe_source(name: str) -> str:
     """Where a setting's value came from."""
-    if any(known.upper() == name and value for known, value in os.environ.items()):
+    if any(env_name.upper() == name and value for env_name, value in os.environ.items()):
         return "in the environment"
-    return f"in line {env_file.line_of(ENV_FILE, name)} of {ENV_FILE.absolute()}"
+    return f"in line {env_file.find_line(ENV_FILE, name)} of {ENV_FILE.absolute()}"
 
 
-def _of_a_service(name: str, value: str | None) -> bool:
+def _is_service_variable(name: str, value: str | None) -> bool:
     """Whether Kubernetes set a variable for a Service: `STEERSMAN_PORT=tcp://10.0.0.7:8080`, and those beside it."""
     name = name.upper()
     address = name.startswith(PREFIX) and name.endswith("_PORT") and _SERVICE_ADDRESS.match(value or "")
     return bool(address or _SERVICE_LINK.fullmatch(name))
 
 
-def secret(settings: Settings, name: str) -> str:
+def read_secret(settings: Settings, name: str) -> str:
     """Return a secret from its setting or from the file that `<name>_file` names; "" if neither is set.
 
     Raises UsageError if both are set, or if the file cannot be read.
     """
-    said: SecretStr | None = getattr(settings, name)
+    value: SecretStr | None = getattr(settings, name)
     file: Path | None = getattr(settings, f"{name}_file")
     if file is None:
-        return said.get_secret_value().strip() if said else ""
+        return value.get_secret_value().strip() if value else ""
     variable = f"{PREFIX}{name.upper()}"
-    if said is not None:
+    if value is not None:
         raise UsageError(f"{variable} and {variable}_FILE are both set.", hint="Keep one of the two.")
     try:
         return file.read_text().strip()
     except (OSError, UnicodeDecodeError) as error:
-        why = error.strerror if isinstance(error, OSError) else "it is not text"
+        reason = error.strerror if isinstance(error, OSError) else "it is not text"
         raise UsageError(
-            f"{variable}_FILE names {file}, which cannot be read: {why}.", hint="Mount it, or set the token itself."
+            f"{variable}_FILE names {file}, which cannot be read: {reason}.", hint="Mount it, or set the token itself."
         ) from error
 
 
 def _refuse_unknown(name: str) -> None:
     fields = list(Settings.model_fields)
-    wanted = name.lower().removeprefix(PREFIX.lower())
-    if wanted in fields:
+    setting = name.lower().removeprefix(PREFIX.lower())
+    if setting in fields:
         return
-    near = difflib.get_close_matches(wanted, fields, n=1) or fields
-    names = ", ".join(PREFIX + field.upper() for field in near)
+    similar = difflib.get_close_matches(setting, fields, n=1) or fields
+    names = ", ".join(PREFIX + field.upper() for field in similar)
     raise UsageError(
-        f"There is no setting {PREFIX}{wanted.upper()}",
-        hint=f"Did you mean {names}?" if near is not fields else f"There are {names}",
+        f"There is no setting {PREFIX}{setting.upper()}",
+        hint=f"Did you mean {names}?" if similar is not fields else f"There are {names}",
     )

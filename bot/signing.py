@@ -15,11 +15,11 @@ from cryptography.hazmat.primitives.serialization import (
     load_pem_public_key,
 )
 
-from bot.core.audit.checkpoints import Sign, Trusts
+from bot.core.audit.checkpoints import SignatureCheck, SignStatement
 from bot.core.errors import UsageError
 
 
-def new_key(path: Path) -> str:
+def create_key(path: Path) -> str:
     """Make a key in a new file that only its owner reads; returns the public one (PEM).
 
     Raises UsageError where the file exists (a key is never overwritten) or cannot be made.
@@ -37,30 +37,30 @@ def new_key(path: Path) -> str:
         ) from None
     except OSError as error:
         raise UsageError(f"{path} cannot be written: {error.strerror}.") from error
-    return _pem(key.public_key())
+    return _encode_pem(key.public_key())
 
 
-def public_key(path: Path) -> str:
+def read_public_key(path: Path) -> str:
     """The public key (PEM) of a key's file. Raises UsageError."""
-    return _pem(_private(path).public_key())
+    return _encode_pem(_load_private_key(path).public_key())
 
 
-def signer(path: Path) -> Sign:
+def load_signer(path: Path) -> SignStatement:
     """Return a function that signs with the key in this file. Raises UsageError."""
-    key = _private(path)
+    key = _load_private_key(path)
     return lambda statement: key.sign(statement).hex()
 
 
-def signature_checker(paths: Sequence[Path]) -> Trusts:
+def load_signature_checker(paths: Sequence[Path]) -> SignatureCheck:
     """Return a function that verifies signatures against any of these public keys, so that keys can be rotated.
 
     Raises UsageError.
     """
-    keys = [_public(path) for path in paths]
-    return lambda statement, signature: any(_signed(key, statement, signature) for key in keys)
+    keys = [_load_public_key(path) for path in paths]
+    return lambda statement, signature: any(_is_signed_by(key, statement, signature) for key in keys)
 
 
-def _signed(key: Ed25519PublicKey, statement: bytes, signature: str) -> bool:
+def _is_signed_by(key: Ed25519PublicKey, statement: bytes, signature: str) -> bool:
     try:
         key.verify(bytes.fromhex(signature), statement)
     except (InvalidSignature, ValueError):
@@ -68,8 +68,8 @@ def _signed(key: Ed25519PublicKey, statement: bytes, signature: str) -> bool:
     return True
 
 
-def _private(path: Path) -> Ed25519PrivateKey:
-    pem = _read(path)
+def _load_private_key(path: Path) -> Ed25519PrivateKey:
+    pem = _read_key_file(path)
     try:
         key = load_pem_private_key(pem, password=None)
     except TypeError:
@@ -84,8 +84,8 @@ def _private(path: Path) -> Ed25519PrivateKey:
     return key
 
 
-def _public(path: Path) -> Ed25519PublicKey:
-    pem = _read(path)
+def _load_public_key(path: Path) -> Ed25519PublicKey:
+    pem = _read_key_file(path)
     try:
         key = load_pem_public_key(pem)
     except (ValueError, UnsupportedAlgorithm):
@@ -98,12 +98,12 @@ def _public(path: Path) -> Ed25519PublicKey:
     return key
 
 
-def _read(path: Path) -> bytes:
+def _read_key_file(path: Path) -> bytes:
     try:
         return path.read_bytes()
     except OSError as error:
         raise UsageError(f"The key {path} cannot be read: {error.strerror}.") from error
 
 
-def _pem(key: Ed25519PublicKey) -> str:
+def _encode_pem(key: Ed25519PublicKey) -> str:
     return key.public_bytes(Encoding.PEM, PublicFormat.SubjectPublicKeyInfo).decode()

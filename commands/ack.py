@@ -3,7 +3,7 @@
 from typing import Annotated, ClassVar
 
 from bot.core.alerts.incident import Incident
-from bot.core.alerts.settings import Acknowledgement, drop, put
+from bot.core.alerts.settings import Acknowledgement, build_delete_write, build_put_write
 from bot.core.args import AppRef, Arg, ChangeArgs, Opt, PlaceArgs
 from bot.core.command import Context, action
 from bot.core.command_words import Keywords
@@ -41,49 +41,59 @@ class AckArgs(ChangeArgs, PlaceArgs):
     ),
 )
 async def ack(ctx: Context, args: AckArgs) -> Plan:
-    incidents = await open_incidents(ctx)
-    names = " and ".join(one.about.label for one in incidents)
-    known = {one.id: one for one in await ctx.alerts.settings() if isinstance(one, Acknowledgement)}
-    before = [known[one.id] for one in incidents if one.id in known]
+    incidents = await find_open_incidents(ctx)
+    names = " and ".join(incident.subject.label for incident in incidents)
+    acknowledgements = {one.id: one for one in await ctx.alerts.list_settings() if isinstance(one, Acknowledgement)}
+    before = [acknowledgements[incident.id] for incident in incidents if incident.id in acknowledgements]
     if args.off:
         return Plan(
             summary=f"Leave the alert of {names} to others" if before else f"No one takes care of {names}",
-            steps=tuple(drop(one) for one in before),
+            steps=tuple(build_delete_write(acknowledgement) for acknowledgement in before),
             risk=Risk.LOW,
-            notes=_whose(ctx, before),
+            notes=_note_previous_owners(ctx, before),
             done=f"No one takes care of {names} now",
             undo=f"ack {args.app} {ctx.at()}",
         )
-    new = [one for one in incidents if one.id not in known or known[one.id].owner.id != ctx.actor.id]
+    new = [
+        incident
+        for incident in incidents
+        if incident.id not in acknowledgements or acknowledgements[incident.id].owner.id != ctx.actor.id
+    ]
     return Plan(
         summary=f"Take care of {names}" if new else f"You take care of {names} already",
         steps=tuple(
-            put(Acknowledgement(one.id, one.about.place, ctx.actor, ctx.now), known.get(one.id)) for one in new
+            build_put_write(
+                Acknowledgement(incident.id, incident.subject.place, ctx.actor, ctx.now),
+                acknowledgements.get(incident.id),
+            )
+            for incident in new
         ),
         risk=Risk.LOW,
-        notes=_whose(ctx, before),
+        notes=_note_previous_owners(ctx, before),
         done=f"You take care of {names}",
         undo=f"ack {args.app} --off {ctx.at()}",
     )
 
 
-async def open_incidents(ctx: Context) -> tuple[Incident, ...]:
+async def find_open_incidents(ctx: Context) -> tuple[Incident, ...]:
     """Return the incident that a line names, or those of its app. Raises NotFound where none of them is open."""
     if ctx.incident is not None:
         if ctx.incident.resolved is not None:
-            raise NotFound(f"{ctx.incident.about.label} has recovered: this alert is over.")
+            raise NotFound(f"{ctx.incident.subject.label} has recovered: this alert is over.")
         return (ctx.incident,)
     labels = {workload.label for workload in ctx.app.workloads}
-    found = tuple(
-        one
-        for one in (await ctx.alerts.state(ctx.place.cluster)).incidents
-        if one.resolved is None and one.about.place == ctx.place and one.about.label in labels
+    incidents = tuple(
+        incident
+        for incident in (await ctx.alerts.get_state(ctx.place.cluster)).incidents
+        if incident.resolved is None and incident.subject.place == ctx.place and incident.subject.label in labels
     )
-    if not found:
+    if not incidents:
         raise NotFound(f"{ctx.app.name} has no open alert in {ctx.place}.", hint="`alerts` lists those that are open.")
-    return found
+    return incidents
 
 
-def _whose(ctx: Context, before: list[Acknowledgement]) -> tuple[Note, ...]:
-    others = sorted({f"@{one.owner.name}" for one in before if one.owner.id != ctx.actor.id})
+def _note_previous_owners(ctx: Context, before: list[Acknowledgement]) -> tuple[Note, ...]:
+    others = sorted(
+        {f"@{acknowledgement.owner.name}" for acknowledgement in before if acknowledgement.owner.id != ctx.actor.id}
+    )
     return (Note(f"{' and '.join(others)} took care of it until now."),) if others else ()

@@ -5,25 +5,34 @@ from dataclasses import replace
 from typing import Annotated, ClassVar, Final, Literal
 
 from bot.core.alerts.incident import UNREACHABLE, AlertState, Incident
-from bot.core.alerts.settings import Acknowledgement, Route, Setting, Silence, concerned, drop, put, setting_id
+from bot.core.alerts.settings import (
+    Acknowledgement,
+    AlertRoute,
+    Setting,
+    Silence,
+    build_delete_write,
+    build_put_write,
+    build_setting_id,
+    list_visible_subjects,
+)
 from bot.core.args import Arg, ChangeArgs, Opt, WidePlaceArgs
 from bot.core.command import Context, action, list_, query
 from bot.core.command_words import Keywords
 from bot.core.errors import Choice, Forbidden, NotFound, Refused, UsageError
 from bot.core.health.alerting.readable import check_all_readable
-from bot.core.listing import counted, listing
-from bot.core.lock_messages import at
+from bot.core.listing import listing, pluralize
+from bot.core.lock_messages import format_lock_place
 from bot.core.objects.lookup import NOT_EVERYTHING
 from bot.core.plan import Place, Plan, Risk
 from bot.core.reply import Button, Buttons, Note, Part, Reply, Tone
 from bot.core.severity import Severity
-from bot.core.text.calendar import format_time, zone_named
-from bot.core.text.durations import age
-from bot.core.text.suggest import did_you_mean, nearest
-from commands.silence import unsilence_line
+from bot.core.text.calendar import format_time, parse_zone
+from bot.core.text.durations import format_age
+from bot.core.text.suggest import find_nearest, format_did_you_mean
+from commands.silence import build_unsilence_line
 
 _UTC: Final = "UTC"
-_MOST_BUTTONS: Final = 3
+_MAX_BUTTONS: Final = 3
 _ONLY_READABLE: Final = Note(f"{NOT_EVERYTHING} These are the alerts of the namespaces that you may read.", Tone.WARN)
 
 
@@ -33,7 +42,7 @@ class AlertsArgs(WidePlaceArgs):
     cluster_is_whole: ClassVar[bool] = True
 
 
-class HereArgs(ChangeArgs, WidePlaceArgs):
+class AlertsHereArgs(ChangeArgs, WidePlaceArgs):
     """Post alerts to this channel: one message for each problem, edited until it is over."""
 
     cluster_is_whole: ClassVar[bool] = True
@@ -44,7 +53,7 @@ class HereArgs(ChangeArgs, WidePlaceArgs):
     mention: Annotated[str, Opt(help="a group of the policy that critical alerts notify", metavar="group")] = ""
 
 
-class OffArgs(ChangeArgs, WidePlaceArgs):
+class AlertsOffArgs(ChangeArgs, WidePlaceArgs):
     """Post no more alerts to this channel."""
 
     cluster_is_whole: ClassVar[bool] = True
@@ -59,35 +68,51 @@ class OffArgs(ChangeArgs, WidePlaceArgs):
     keywords=(Keywords("", ("alert alarm firing incident page outage",), rank=1130),),
 )
 async def alerts(ctx: Context, args: AlertsArgs) -> Reply:
-    state, settings = await ctx.alerts.state(ctx.place.cluster), await ctx.alerts.settings()
-    places = await _readable(ctx, state, settings)
-    found = [one for one in state.incidents if one.resolved is None and concerned(one, places)]
-    found.sort(key=lambda one: (-one.severity, one.since, one.id))
-    cares = {one.id: one for one in settings if isinstance(one, Acknowledgement)}
-    silences = [one for one in settings if isinstance(one, Silence)]
-    rows = [_row(ctx, one, places, cares.get(one.id), silences) for one in found]
-    quiet = [one for one in silences if _inside(one.place, places)]
-    free = [one for one in found if one.id not in cares and _inside(one.about.place, places)][:_MOST_BUTTONS]
+    state, settings = await ctx.alerts.get_state(ctx.place.cluster), await ctx.alerts.list_settings()
+    places = await _list_readable_places(ctx, state, settings)
+    incidents = [
+        incident
+        for incident in state.incidents
+        if incident.resolved is None and list_visible_subjects(incident, places)
+    ]
+    incidents.sort(key=lambda incident: (-incident.severity, incident.since, incident.id))
+    acknowledgements = {setting.id: setting for setting in settings if isinstance(setting, Acknowledgement)}
+    silences = [setting for setting in settings if isinstance(setting, Silence)]
+    rows = [_build_row(ctx, incident, places, acknowledgements.get(incident.id), silences) for incident in incidents]
+    visible_silences = [silence for silence in silences if _is_inside(silence.place, places)]
+    unacknowledged = [
+        incident
+        for incident in incidents
+        if incident.id not in acknowledgements and _is_inside(incident.subject.place, places)
+    ][:_MAX_BUTTONS]
     buttons = (
-        *(Button(f"Acknowledge {one.about.label}", f"ack {one.id} --cluster {state.cluster}") for one in free),
-        *(Button(f"Unsilence {one.label or one.place}", unsilence_line(one)) for one in quiet[:_MOST_BUTTONS]),
+        *(
+            Button(f"Acknowledge {incident.subject.label}", f"ack {incident.id} --cluster {state.cluster}")
+            for incident in unacknowledged
+        ),
+        *(
+            Button(f"Unsilence {silence.label or silence.place}", build_unsilence_line(silence))
+            for silence in visible_silences[:_MAX_BUTTONS]
+        ),
     )
     parts: tuple[Part, ...] = (
-        *(Note(one.main.sentence, Tone.WARN) for one in found if one.main.rule == UNREACHABLE),
+        *(Note(incident.main.sentence, Tone.WARN) for incident in incidents if incident.main.rule == UNREACHABLE),
         *(listing(("Id", "What", "Problem", "Since", "State"), rows, "Name a namespace to see fewer.") if rows else ()),
-        *(_silent(ctx, one) for one in quiet),
-        *_subscribed(ctx, settings),
+        *(_describe_silence(ctx, silence) for silence in visible_silences),
+        *_describe_subscriptions(ctx, settings),
         *(() if ctx.place in places else (_ONLY_READABLE,)),
         *((Buttons(buttons),) if buttons else ()),
     )
-    if state.begun is None:
+    if state.first_observed is None:
         return Reply(f"I have not looked at {state.cluster} for alerts yet.", parts=parts, place=str(ctx.place))
-    worst = max((one.severity for one in found), default=None)
-    critical = sum(one.severity is Severity.CRITICAL for one in found)
+    worst = max((incident.severity for incident in incidents), default=None)
+    critical = sum(incident.severity is Severity.CRITICAL for incident in incidents)
     headline = (
-        f"{counted(len(found), 'open alert')} in {ctx.place}" if found else f"There is no open alert in {ctx.place}"
+        f"{pluralize(len(incidents), 'open alert')} in {ctx.place}"
+        if incidents
+        else f"There is no open alert in {ctx.place}"
     )
-    tone = Tone.BAD if worst is Severity.CRITICAL else Tone.WARN if found else Tone.GOOD
+    tone = Tone.BAD if worst is Severity.CRITICAL else Tone.WARN if incidents else Tone.GOOD
     return Reply(f"{headline}{f', {critical} critical' if critical else ''}.", tone, parts, str(ctx.place))
 
 
@@ -117,30 +142,39 @@ async def alerts(ctx: Context, args: AlertsArgs) -> Reply:
     ),
     fillers=("ping",),
 )
-async def here(ctx: Context, args: HereArgs) -> Plan:
+async def here(ctx: Context, args: AlertsHereArgs) -> Plan:
     """The requester must be able to read the whole place, because the channel sees it with their rights."""
     await check_all_readable(ctx, ctx.place)
     if args.mention and args.mention not in ctx.permissions.groups:
-        near = did_you_mean(nearest(args.mention, ctx.permissions.groups))
+        near = format_did_you_mean(find_nearest(args.mention, ctx.permissions.groups))
         raise UsageError(f"The policy has no group `{args.mention}`. {near}".strip(), field="mention")
-    name = setting_id("alerts", ctx.channel, str(ctx.place))
-    known = next((one for one in _routes(await ctx.alerts.settings(), ctx.channel) if one.id == name), None)
-    least = Severity[args.least.upper()]
-    if known and (known.least, known.mention, known.paused) == (least, args.mention, ""):
-        return Plan(f"This channel gets {_what(known)} already", (), Risk.LOW)
-    new = Route(name, ctx.place, ctx.actor, ctx.now, ctx.channel, least, args.mention)
-    if known:
-        new = replace(known, owner=ctx.actor, least=least, mention=args.mention, paused="")
-    state = await ctx.alerts.state(ctx.place.cluster)
-    now_open = [one for one in state.incidents if one.resolved is None and new.wants(one)]
-    notes = (Note(f"{counted(len(now_open), 'alert')} of it {'is' if len(now_open) == 1 else 'are'} open now."),)
+    name = build_setting_id("alerts", ctx.channel, str(ctx.place))
+    current = next(
+        (
+            alert_route
+            for alert_route in _list_channel_routes(await ctx.alerts.list_settings(), ctx.channel)
+            if alert_route.id == name
+        ),
+        None,
+    )
+    min_severity = Severity[args.least.upper()]
+    if current and (current.min_severity, current.mention, current.paused) == (min_severity, args.mention, ""):
+        return Plan(f"This channel gets {_describe_route(current)} already", (), Risk.LOW)
+    new = AlertRoute(name, ctx.place, ctx.actor, ctx.now, ctx.channel, min_severity, args.mention)
+    if current:
+        new = replace(current, owner=ctx.actor, min_severity=min_severity, mention=args.mention, paused="")
+    state = await ctx.alerts.get_state(ctx.place.cluster)
+    now_open = [incident for incident in state.incidents if incident.resolved is None and new.matches(incident)]
+    notes = (Note(f"{pluralize(len(now_open), 'alert')} of it {'is' if len(now_open) == 1 else 'are'} open now."),)
     return Plan(
-        summary=f"Post {_what(new)} to this channel",
-        steps=(put(new, known),),
+        summary=f"Post {_describe_route(new)} to this channel",
+        steps=(build_put_write(new, current),),
         risk=Risk.LOW,
         notes=notes if now_open else (),
-        done=f"This channel gets {_what(new)}",
-        undo=_line(known) if known and not known.paused else f"alerts off{at(new.place)}",
+        done=f"This channel gets {_describe_route(new)}",
+        undo=_build_route_line(current)
+        if current and not current.paused
+        else f"alerts off{format_lock_place(new.place)}",
     )
 
 
@@ -152,32 +186,36 @@ async def here(ctx: Context, args: HereArgs) -> Plan:
     keywords=(Keywords("", (("alert notification", "off disable stop unsubscribe"),), rank=630),),
     fillers=("post",),
 )
-async def off(ctx: Context, args: OffArgs) -> Plan:
-    known = _routes(await ctx.alerts.settings(), ctx.channel)
-    one = next((one for one in known if one.place == ctx.place and not one.declared), None)
-    if one is None:
-        if any(one.place == ctx.place for one in known):
+async def off(ctx: Context, args: AlertsOffArgs) -> Plan:
+    routes = _list_channel_routes(await ctx.alerts.list_settings(), ctx.channel)
+    route = next((route for route in routes if route.place == ctx.place and not route.declared), None)
+    if route is None:
+        if any(route.place == ctx.place for route in routes):
             raise Refused(
                 "These alerts are declared in the policy's file and cannot be changed here.",
                 hint=f"An owner of the policy can change them there, under `channels`, `{ctx.channel}`.",
             )
-        choices = [Choice(str(one.place), f"alerts off{at(one.place)}") for one in known if not one.declared]
+        choices = [
+            Choice(str(route.place), f"alerts off{format_lock_place(route.place)}")
+            for route in routes
+            if not route.declared
+        ]
         if choices:
             message = f"This channel gets no alerts of {ctx.place}."
             raise NotFound(message, hint="It gets others: which do you mean?", choices=choices)
         return Plan(f"This channel gets no alerts of {ctx.place}", (), Risk.LOW)
-    whose = () if one.owner.id == ctx.actor.id else (Note(f"They were set up by @{one.owner.name}."),)
+    owner_notes = () if route.owner.id == ctx.actor.id else (Note(f"They were set up by @{route.owner.name}."),)
     return Plan(
-        summary=f"Post no more alerts of {one.place} to this channel",
-        steps=(drop(one),),
+        summary=f"Post no more alerts of {route.place} to this channel",
+        steps=(build_delete_write(route),),
         risk=Risk.LOW,
-        notes=whose,
-        done=f"This channel gets no more alerts of {one.place}",
-        undo=_line(one),
+        notes=owner_notes,
+        done=f"This channel gets no more alerts of {route.place}",
+        undo=_build_route_line(route),
     )
 
 
-async def _readable(ctx: Context, state: AlertState, settings: Sequence[Setting]) -> Sequence[Place]:
+async def _list_readable_places(ctx: Context, state: AlertState, settings: Sequence[Setting]) -> Sequence[Place]:
     """Return the places whose alerts this person may read. Raises Forbidden if a named place is not among them.
 
     Where all namespaces are asked for, those that may be read are enough.
@@ -189,12 +227,17 @@ async def _readable(ctx: Context, state: AlertState, settings: Sequence[Setting]
             raise
     else:
         return [ctx.place]
-    named = {about.place for one in state.incidents for about in (one.about, *one.affects) if about.place.namespace}
-    named |= {
+    candidates = {
+        subject.place
+        for incident in state.incidents
+        for subject in (incident.subject, *incident.affects)
+        if subject.place.namespace
+    }
+    candidates |= {
         setting.place for setting in settings if setting.place.cluster == state.cluster and setting.place.namespace
     }
     places = []
-    for place in sorted(named):
+    for place in sorted(candidates):
         try:
             await check_all_readable(ctx, place)
         except Forbidden:
@@ -203,58 +246,68 @@ async def _readable(ctx: Context, state: AlertState, settings: Sequence[Setting]
     return places
 
 
-def _row(
+def _build_row(
     ctx: Context,
     incident: Incident,
     places: Sequence[Place],
-    care: Acknowledgement | None,
+    acknowledgement: Acknowledgement | None,
     silences: Sequence[Silence],
 ) -> tuple[str, ...]:
-    about = concerned(incident, places)[0]
-    what = about.label if ctx.place.namespace or not about.place.namespace else f"{about.place.namespace} {about.label}"
-    silence = next((one for one in silences if one.covers(incident.about, ctx.now)), None)
+    subject = list_visible_subjects(incident, places)[0]
+    label = (
+        subject.label
+        if ctx.place.namespace or not subject.place.namespace
+        else f"{subject.place.namespace} {subject.label}"
+    )
+    silence = next((silence for silence in silences if silence.covers(incident.subject, ctx.now)), None)
     states = [incident.severity.name.lower()]
-    if care:
-        states.append(f"acknowledged by @{care.owner.name}")
+    if acknowledgement:
+        states.append(f"acknowledged by @{acknowledgement.owner.name}")
     if silence:
-        states.append(f"silent until {format_time(silence.until, zone_named(ctx.zone or _UTC), ctx.now)}")
-    return (incident.id, what, incident.main.title, age(incident.since, ctx.now), ", ".join(states))
+        states.append(f"silent until {format_time(silence.until, parse_zone(ctx.zone or _UTC), ctx.now)}")
+    return (incident.id, label, incident.main.title, format_age(incident.since, ctx.now), ", ".join(states))
 
 
-def _inside(place: Place, places: Sequence[Place]) -> bool:
+def _is_inside(place: Place, places: Sequence[Place]) -> bool:
     return any(place.cluster == one.cluster and one.namespace in ("", place.namespace) for one in places)
 
 
-def _silent(ctx: Context, one: Silence) -> Note:
-    until = format_time(one.until, zone_named(ctx.zone or _UTC), ctx.now)
-    reason = f": {one.reason}" if one.reason else ""
-    return Note(f"{one.label or f'All of {one.place}'} is silent until {until} by @{one.owner.name}{reason}")
+def _describe_silence(ctx: Context, silence: Silence) -> Note:
+    until = format_time(silence.until, parse_zone(ctx.zone or _UTC), ctx.now)
+    reason = f": {silence.reason}" if silence.reason else ""
+    return Note(
+        f"{silence.label or f'All of {silence.place}'} is silent until {until} by @{silence.owner.name}{reason}"
+    )
 
 
-def _subscribed(ctx: Context, settings: Sequence[Setting]) -> Iterator[Note]:
+def _describe_subscriptions(ctx: Context, settings: Sequence[Setting]) -> Iterator[Note]:
     """Say what this channel is told, as far as it is about this cluster."""
-    routes = [one for one in _routes(settings, ctx.channel) if one.place.cluster == ctx.place.cluster]
-    for one in routes:
-        if one.paused:
-            yield Note(f"This channel gets {_what(one)} no more: {one.paused}", Tone.WARN)
-    if told := [_what(one) for one in routes if not one.paused]:
-        yield Note(f"This channel gets {' and '.join(told)}.")
+    routes = [
+        alert_route
+        for alert_route in _list_channel_routes(settings, ctx.channel)
+        if alert_route.place.cluster == ctx.place.cluster
+    ]
+    for route in routes:
+        if route.paused:
+            yield Note(f"This channel gets {_describe_route(route)} no more: {route.paused}", Tone.WARN)
+    if descriptions := [_describe_route(route) for route in routes if not route.paused]:
+        yield Note(f"This channel gets {' and '.join(descriptions)}.")
     elif not routes:
         yield Note(f"`{ctx.prefix} alerts here` posts new ones to this channel.")
 
 
-def _routes(settings: Sequence[Setting], channel: str) -> list[Route]:
-    return [one for one in settings if isinstance(one, Route) and one.channel == channel]
+def _list_channel_routes(settings: Sequence[Setting], channel: str) -> list[AlertRoute]:
+    return [setting for setting in settings if isinstance(setting, AlertRoute) and setting.channel == channel]
 
 
-def _what(route: Route) -> str:
+def _describe_route(route: AlertRoute) -> str:
     """`critical alerts of dev/shop`, `alerts of prod`."""
-    kind = "critical alerts" if route.least is Severity.CRITICAL else "alerts"
+    kind = "critical alerts" if route.min_severity is Severity.CRITICAL else "alerts"
     notified = f", critical ones with a mention of {route.mention}" if route.mention else ""
     return f"{kind} of {route.place}{notified}"
 
 
-def _line(route: Route) -> str:
+def _build_route_line(route: AlertRoute) -> str:
     """Return the line that sets a route up again."""
     mention = f" --mention {route.mention}" if route.mention else ""
-    return f"alerts here {route.least.name.lower()}{mention}{at(route.place)}"
+    return f"alerts here {route.min_severity.name.lower()}{mention}{format_lock_place(route.place)}"

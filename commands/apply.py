@@ -7,8 +7,8 @@ from bot.core.args import ChangeArgs, Opt, PlaceArgs
 from bot.core.command import Context, action, create, delete_, get, list_, patch
 from bot.core.command_words import Keywords
 from bot.core.errors import NotFound, UsageError
-from bot.core.manifests.apply import offer_rest, plan_apply
-from bot.core.manifests.kinds import APPLIED
+from bot.core.manifests.apply import plan_apply, propose_partial_apply
+from bot.core.manifests.kinds import APPLIED_KINDS
 from bot.core.manifests.reader import read_contents
 from bot.core.manifests.undo import plan_undo
 from bot.core.plan import Plan, Risk
@@ -41,29 +41,31 @@ class ApplyArgs(ChangeArgs, PlaceArgs):
     risk=Risk.CHANGE,
     needs=(
         *FOLLOW,
-        *(verb(kind.full_name) for kind in APPLIED for verb in (get, create, patch, delete_)),
+        *(verb(kind.full_name) for kind in APPLIED_KINDS for verb in (get, create, patch, delete_)),
         list_("horizontalpodautoscalers.autoscaling"),
     ),
     examples=("apply", "apply to prod", "apply -f myapp.yaml -n shop"),
-    take_back=plan_undo,
+    plan_undo=plan_undo,
     keywords=(Keywords("", (("yaml manifest", "apply deploy upload paste"),), rank=100),),
 )
 async def apply(ctx: Context, args: ApplyArgs) -> Plan | Reply:
     flags = f"{' --force-conflicts' * args.force_conflicts}{' --skip-unsupported' * args.skip_unsupported}"
     if args.undo:
-        return await plan_undo(ctx, await ctx.ledger.action(args.undo), args.only.lower(), delete=args.delete)
+        return await plan_undo(ctx, await ctx.ledger.get_action(args.undo), args.only.lower(), delete=args.delete)
     if args.only or args.delete:
         raise UsageError("`--only` and `--delete` work only with `--undo`.", hint="`delete` deletes one object.")
     if not args.draft:
         line = f"apply{flags} {ctx.at()}"
         form = Button("Enter YAML", line, Style.PRIMARY, form=MANIFESTS_FORM, draft=NO_MANIFESTS)
-        how = Text("Use the form, or mention me with `apply` and attach the file. In the console: `apply -f FILE`.")
-        return Reply("Send the YAML to apply.", Tone.WAIT, (how, Buttons((form,))))
-    stored = await ctx.ledger.button(args.draft)
+        instructions = Text(
+            "Use the form, or mention me with `apply` and attach the file. In the console: `apply -f FILE`."
+        )
+        return Reply("Send the YAML to apply.", Tone.WAIT, (instructions, Buttons((form,))))
+    stored = await ctx.ledger.get_button(args.draft)
     if stored.draft is None or stored.only != ctx.actor.id:
         raise NotFound("Only the person who sent this YAML can apply it.", hint=f"Send it with `{ctx.prefix} apply`.")
     contents = await asyncio.to_thread(read_contents, stored.draft.text)
     line = f"apply --draft {args.draft}{flags} {ctx.at()}"
     if contents.skipped and not args.skip_unsupported:
-        return offer_rest(contents, f"{line} --skip-unsupported")
+        return propose_partial_apply(contents, f"{line} --skip-unsupported")
     return await plan_apply(ctx, contents, line, force=args.force_conflicts)

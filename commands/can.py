@@ -5,18 +5,25 @@ from typing import Annotated
 
 from bot.core.args import Arg, WidePlaceArgs
 from bot.core.cluster import Right
-from bot.core.command import Command, Context, Decision, Ruling, list_, query
+from bot.core.command import Command, Context, Decision, Permission, list_, query
 from bot.core.command_words import Keywords
 from bot.core.errors import NotFound
-from bot.core.locks import HoldKind
+from bot.core.locks import LockKind
 from bot.core.plan import Place
 from bot.core.reply import Note, Part, Reply, Table, Tone
-from bot.core.rights import find_granted_place, for_whom, list_guard_reads, named_needs, refused, writes_to_cluster
+from bot.core.rights import (
+    describe_who_may_decide,
+    find_denied_rights,
+    find_granted_place,
+    list_guard_reads,
+    list_required_rights,
+    writes_to_cluster,
+)
 from bot.core.rollouts.lock_notes import describe_locks, list_active_locks
-from bot.core.text.suggest import did_you_mean, nearest
+from bot.core.text.suggest import find_nearest, format_did_you_mean
 
-_MOST_RIGHTS = 3
-_LOOKING = frozenset({"get", "list", "watch"})
+_MAX_RIGHTS = 3
+_READ_VERBS = frozenset({"get", "list", "watch"})
 
 
 class CanArgs(WidePlaceArgs):
@@ -39,37 +46,49 @@ class CanArgs(WidePlaceArgs):
 async def can(ctx: Context, args: CanArgs) -> Reply:
     if args.command:
         command, rest = _find_command(ctx, args.command)
-        ruling = _find_ruling(ctx, command, rest[0].rpartition("/")[2] if rest else "")
-        reply = _one(ctx, command, ruling, await refused(ctx.reader, named_needs(command), ctx.place.namespace))
+        permission = _find_permission(ctx, command, rest[0].rpartition("/")[2] if rest else "")
+        reply = _answer_for_command(
+            ctx,
+            command,
+            permission,
+            await find_denied_rights(ctx.reader, list_required_rights(command), ctx.place.namespace),
+        )
         if reply.tone is Tone.GOOD and writes_to_cluster(command):
             reply = await _add_locks(ctx, reply, command, rest[0] if rest else "")
-        return reply.plus(Note(ruling.caveat)) if ruling.caveat and reply.tone is not Tone.BAD else reply
-    asked = [command for command in ctx.registry if named_needs(command)]
-    closed = await refused(ctx.reader, (right for each in asked for right in named_needs(each)), ctx.place.namespace)
-    rulings = [(command, _find_ruling(ctx, command)) for command in asked]
-    rows = [(command.name, *_words(ruling, _missing(command, closed))) for command, ruling in rulings]
-    free = sum(ruling.allowed and not _missing(command, closed) for command, ruling in rulings)
+        return reply.plus(Note(permission.caveat)) if permission.caveat and reply.tone is not Tone.BAD else reply
+    commands = [command for command in ctx.registry if list_required_rights(command)]
+    refused_rights = await find_denied_rights(
+        ctx.reader, (right for each in commands for right in list_required_rights(each)), ctx.place.namespace
+    )
+    permissions = [(command, _find_permission(ctx, command)) for command in commands]
+    rows = [
+        (command.name, *_format_answers(permission, _list_missing_rights(command, refused_rights)))
+        for command, permission in permissions
+    ]
+    allowed_count = sum(
+        permission.allowed and not _list_missing_rights(command, refused_rights) for command, permission in permissions
+    )
     note = Note("Both must allow a command. `can deploy` says more, `who-can deploy` who else may.")
     locks = describe_locks(ctx, await list_active_locks(ctx, ctx.place))
     parts: tuple[Part, ...] = (Table(("Command", "Policy", "Cluster"), tuple(rows)), *locks, note)
-    return Reply(f"You may run {free} of {len(asked)} commands in {ctx.place}.", parts=parts)
+    return Reply(f"You may run {allowed_count} of {len(commands)} commands in {ctx.place}.", parts=parts)
 
 
-def _find_ruling(ctx: Context, command: Command, app: str = "") -> Ruling:
-    return ctx.permissions.ruling(command, find_granted_place(command, ctx.place), app)
+def _find_permission(ctx: Context, command: Command, app: str = "") -> Permission:
+    return ctx.permissions.permission_for(command, find_granted_place(command, ctx.place), app)
 
 
 async def _add_locks(ctx: Context, reply: Reply, command: Command, word: str) -> Reply:
     """Name what stops a permitted change now. `word` follows the command in the question, and may be an app."""
     place = ctx.place if list_guard_reads(command) else Place(ctx.place.cluster, "")  # a cordon concerns no app
-    holds = await list_active_locks(ctx, place)
-    holds = [hold for hold in holds if hold.kind is HoldKind.FREEZE or hold.owner.id != ctx.actor.id]
-    notes = describe_locks(ctx, holds)
-    if any(not hold.name or word.rpartition("/")[2] in (hold.name, *hold.workloads) for hold in holds):
+    locks = await list_active_locks(ctx, place)
+    locks = [lock for lock in locks if lock.kind is LockKind.FREEZE or lock.owner.id != ctx.actor.id]
+    notes = describe_locks(ctx, locks)
+    if any(not lock.name or word.rpartition("/")[2] in (lock.name, *lock.workloads) for lock in locks):
         headline = f"Not now: you may `{command.name}` in {ctx.place}, but a lock or freeze stops it."
         return Reply(headline, Tone.WARN, (*notes, *reply.parts))
     shared = Note("An app's lock also stops changes of what that app uses: `--dry-run` tells.")
-    return reply.plus(*notes, shared) if holds else reply
+    return reply.plus(*notes, shared) if locks else reply
 
 
 def _find_command(ctx: Context, words: Sequence[str]) -> tuple[Command, Sequence[str]]:
@@ -78,46 +97,49 @@ def _find_command(ctx: Context, words: Sequence[str]) -> tuple[Command, Sequence
     for name in names:
         if command := ctx.registry.find(name):
             return command, words[len(name.split()) :]
-    in_family = any(known.startswith(f"{names[1]} ") for known in ctx.registry.names)
-    name = names[0] if in_family else names[1]
-    near = nearest(name, ctx.registry.names)
-    raise NotFound(f"There is no command `{name}`.", hint=did_you_mean(near) or "`help` lists them.")
+    is_group = any(command_name.startswith(f"{names[1]} ") for command_name in ctx.registry.names)
+    name = names[0] if is_group else names[1]
+    near = find_nearest(name, ctx.registry.names)
+    raise NotFound(f"There is no command `{name}`.", hint=format_did_you_mean(near) or "`help` lists them.")
 
 
-def _one(ctx: Context, command: Command, ruling: Ruling, closed: Collection[Right]) -> Reply:
-    what = f"`{command.name}` in {ctx.place}"
+def _answer_for_command(
+    ctx: Context, command: Command, permission: Permission, refused_rights: Collection[Right]
+) -> Reply:
+    subject = f"`{command.name}` in {ctx.place}"
     if isinstance(command, Decision):
-        return Reply(for_whom(command))
-    missing = _missing(command, closed)
-    needs = f"It refuses {_rights(missing)}."
-    if ruling.allowed and not missing:
-        parts: tuple[Part, ...] = (Note(f"It runs {ruling.words}."),) if ruling.words else ()
-        return Reply(f"Yes, you may {what}.", Tone.GOOD, parts)
-    if ruling.allowed:
+        return Reply(describe_who_may_decide(command))
+    missing = _list_missing_rights(command, refused_rights)
+    needs = f"It refuses {_format_rights(missing)}."
+    if permission.allowed and not missing:
+        parts: tuple[Part, ...] = (Note(f"It runs {permission.words}."),) if permission.words else ()
+        return Reply(f"Yes, you may {subject}.", Tone.GOOD, parts)
+    if permission.allowed:
         hint = Note(
             "An administrator can give the cluster the rights that the policy needs: `steersman rbac` prints them."
         )
-        return Reply(f"No: the policy lets you {what}, the cluster does not.", Tone.BAD, (Note(needs), hint))
+        return Reply(f"No: the policy lets you {subject}, the cluster does not.", Tone.BAD, (Note(needs), hint))
     cluster = f"The cluster would refuse as well. {needs}" if missing else "The cluster itself would let you."
-    plain = ruling.words.startswith((f"You may not `{command.name}` ", "You may not see "))
-    why = ruling.way_out if plain else f"{ruling.words} {ruling.way_out}"
-    return Reply(f"No: the policy does not let you {what}.", Tone.BAD, (Note(why), Note(cluster)))
+    plain = permission.words.startswith((f"You may not `{command.name}` ", "You may not see "))
+    explanation = permission.hint if plain else f"{permission.words} {permission.hint}"
+    return Reply(f"No: the policy does not let you {subject}.", Tone.BAD, (Note(explanation), Note(cluster)))
 
 
-def _words(ruling: Ruling, missing: Collection[Right]) -> tuple[str, str]:
+def _format_answers(permission: Permission, missing: Collection[Right]) -> tuple[str, str]:
     """Return the policy's answer and the cluster's."""
-    policy = (ruling.words or "yes") if ruling.allowed else "no"
-    return policy, f"no: {_rights(missing)}" if missing else "yes"
+    policy = (permission.words or "yes") if permission.allowed else "no"
+    return policy, f"no: {_format_rights(missing)}" if missing else "yes"
 
 
-def _missing(command: Command, closed: Collection[Right]) -> list[Right]:
+def _list_missing_rights(command: Command, refused_rights: Collection[Right]) -> list[Right]:
     """What is missing, the rights to change something first: they tell the most."""
     return sorted(
-        (right for right in named_needs(command) if right in closed), key=lambda right: right.verb in _LOOKING
+        (right for right in list_required_rights(command) if right in refused_rights),
+        key=lambda right: right.verb in _READ_VERBS,
     )
 
 
-def _rights(rights: Collection[Right]) -> str:
-    first = ", ".join(str(right) for right in list(rights)[:_MOST_RIGHTS])
-    more = len(rights) - _MOST_RIGHTS
+def _format_rights(rights: Collection[Right]) -> str:
+    first = ", ".join(str(right) for right in list(rights)[:_MAX_RIGHTS])
+    more = len(rights) - _MAX_RIGHTS
     return f"{first} and {more} more" if more > 0 else first

@@ -5,24 +5,29 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import Annotated
 
-from bot.core.alerts.settings import Route
+from bot.core.alerts.settings import AlertRoute
 from bot.core.args import AppRef, Arg, Opt, PlaceArgs
 from bot.core.command import Context, query
 from bot.core.command_words import Keywords
-from bot.core.health.checks.fixes import fixable
-from bot.core.health.checks.history import last_other
-from bot.core.health.checks.inventory import Inventory, Objects
-from bot.core.health.checks.reading import READ, read_inventories
-from bot.core.health.checks.report import all_findings, details, single, summary
-from bot.core.health.checks.score import CHECKS, Assessment, assess, known_check
-from bot.core.health.checks.values import QUESTIONS
+from bot.core.health.checks.fixes import find_fixable
+from bot.core.health.checks.history import find_last_different_score
+from bot.core.health.checks.inventory import Inventory, ObjectLists
+from bot.core.health.checks.reading import INVENTORY_RIGHTS, read_inventories
+from bot.core.health.checks.report import (
+    export_findings_csv,
+    render_finding_details,
+    render_score_summary,
+    render_single_check,
+)
+from bot.core.health.checks.score import CHECKS, CheckAssessment, get_check, run_checks
+from bot.core.health.checks.values import FIX_VALUES
 from bot.core.reply import Button, Buttons, Reply
 from bot.core.rights import FIND
 from bot.core.samples import DAY, Score
-from bot.core.text.durations import age
+from bot.core.text.durations import format_age
 
-_MOST_BUTTONS = 3
-_COMPARED = 7 * DAY
+_MAX_BUTTONS = 3
+_COMPARISON_WINDOW = 7 * DAY
 
 
 class CheckArgs(PlaceArgs):
@@ -36,7 +41,7 @@ class CheckArgs(PlaceArgs):
 
 @query(
     "check",
-    needs=(*FIND, *READ),
+    needs=(*FIND, *INVENTORY_RIGHTS),
     examples=("check", "check myapp", "check --only memory-request", "check in shop on prod --csv"),
     aliases=("score",),
     synonyms=("production ready", "ready for production"),
@@ -56,53 +61,61 @@ class CheckArgs(PlaceArgs):
     ),
 )
 async def check(ctx: Context, args: CheckArgs) -> Reply:
-    checks = (known_check(args.only),) if args.only else CHECKS
-    found = await inventory_here(ctx)
-    if not found.applications:
+    checks = (get_check(args.only),) if args.only else CHECKS
+    inventory = await read_namespace_inventory(ctx)
+    if not inventory.applications:
         return Reply(f"There is no workload in {ctx.place} to check.", place=str(ctx.place))
-    labels = [one.label for one in ctx.app.workloads] if ctx.target else []
-    assessment = await asyncio.to_thread(assess, found, checks, labels)
-    reply, buttons = await _reply(ctx, args, assessment), tuple(_buttons(ctx, args, found, assessment))
+    labels = [workload.label for workload in ctx.app.workloads] if ctx.target else []
+    assessment = await asyncio.to_thread(run_checks, inventory, checks, labels)
+    reply, buttons = await _build_reply(ctx, args, assessment), tuple(_build_buttons(ctx, args, inventory, assessment))
     return replace(reply.plus(Buttons(buttons)) if buttons and not args.csv else reply, place=str(ctx.place))
 
 
-async def inventory_here(ctx: Context) -> Inventory:
+async def read_namespace_inventory(ctx: Context) -> Inventory:
     """Read the whole namespace, also for one app: it may share a disruption budget with others."""
     place = ctx.place
-    listed = (*await ctx.reader.workloads.list(place.namespace), *(ctx.target.workloads if ctx.target else ()))
-    if not listed:
-        return Inventory((), Objects({}), ctx.now)
-    found = await read_inventories(ctx.reader, list({one.label: one for one in listed}.values()), ctx.now)
-    routes = [one.place for one in await ctx.alerts.settings() if isinstance(one, Route) and not one.paused]
-    return replace(found[place.namespace], alerted=place in routes or replace(place, namespace="") in routes)
+    workloads = (*await ctx.reader.workloads.list(place.namespace), *(ctx.target.workloads if ctx.target else ()))
+    if not workloads:
+        return Inventory((), ObjectLists({}), ctx.now)
+    inventories = await read_inventories(
+        ctx.reader, list({workload.label: workload for workload in workloads}.values()), ctx.now
+    )
+    routes = [one.place for one in await ctx.alerts.list_settings() if isinstance(one, AlertRoute) and not one.paused]
+    return replace(inventories[place.namespace], alerted=place in routes or replace(place, namespace="") in routes)
 
 
-async def _reply(ctx: Context, args: CheckArgs, assessment: Assessment) -> Reply:
-    what = str(args.app or ctx.place)
+async def _build_reply(ctx: Context, args: CheckArgs, assessment: CheckAssessment) -> Reply:
+    subject = str(args.app or ctx.place)
     if args.csv:
-        return summary(assessment, what, all_findings(assessment))
+        return render_score_summary(assessment, subject, export_findings_csv(assessment))
     if args.only and assessment.findings:
-        return single(assessment.findings[0], what)
-    hours = await ctx.samples.hours(ctx.place.cluster, ctx.now - _COMPARED)
-    then, before = last_other(hours, Score(ctx.place.namespace, str(args.app or ""), assessment.points)) or (
+        return render_single_check(assessment.findings[0], subject)
+    hours = await ctx.samples.list_hours(ctx.place.cluster, ctx.now - _COMPARISON_WINDOW)
+    then, before = find_last_different_score(
+        hours, Score(ctx.place.namespace, str(args.app or ""), assessment.points)
+    ) or (
         ctx.now,
         (),
     )
-    parts = details(assessment.findings) if args.details else ()
-    return summary(assessment, what, *parts, before=before, ago=age(then, ctx.now))
+    parts = render_finding_details(assessment.findings) if args.details else ()
+    return render_score_summary(assessment, subject, *parts, before=before, ago=format_age(then, ctx.now))
 
 
-def _buttons(ctx: Context, args: CheckArgs, found: Inventory, assessment: Assessment) -> Iterator[Button]:
-    failed = [one.check for one in assessment.findings if one.failed]
+def _build_buttons(
+    ctx: Context, args: CheckArgs, inventory: Inventory, assessment: CheckAssessment
+) -> Iterator[Button]:
+    failed = [finding.check for finding in assessment.findings if finding.failed]
     fix = f"check fix {args.app}" if args.app else "check fix"
-    if able := fixable(assessment, found.by_label):
-        label, said = ("Fix it", f"{fix} {args.only}") if args.only else (f"Fix {len(able)} of them", fix)
-        yield Button(label, f"{said} {ctx.at()}")
+    if fixable_checks := find_fixable(assessment, inventory.by_label):
+        label, line = ("Fix it", f"{fix} {args.only}") if args.only else (f"Fix {len(fixable_checks)} of them", fix)
+        yield Button(label, f"{line} {ctx.at()}")
     if args.app and failed and not (args.details or args.only):
         yield Button("Details", f"check {args.app} --details {ctx.at()}")
     if args.app or args.only:
-        asked = [one.id for one in failed if one.id in QUESTIONS]
-        yield from (Button(f"Set the {QUESTIONS[one].what}", f"{fix} {one} {ctx.at()}") for one in asked)
+        needing_value = [check.id for check in failed if check.id in FIX_VALUES]
+        yield from (Button(f"Set the {FIX_VALUES[one].name}", f"{fix} {one} {ctx.at()}") for one in needing_value)
     elif failed:
-        yield from (Button(f"Show {one.id}", f"check --only {one.id} {ctx.at()}") for one in failed[:_MOST_BUTTONS])
+        yield from (
+            Button(f"Show {check.id}", f"check --only {check.id} {ctx.at()}") for check in failed[:_MAX_BUTTONS]
+        )
         yield Button("All as a file", f"check --csv {ctx.at()}")

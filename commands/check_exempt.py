@@ -6,11 +6,11 @@ from bot.core.args import AppArgs, Arg, ChangeArgs, Day, Opt
 from bot.core.command import Context, action, get, patch
 from bot.core.command_words import Keywords
 from bot.core.errors import NotFound, UsageError
-from bot.core.health.checks.exemptions import Exemption, annotation, exemptions
-from bot.core.health.checks.score import known_check
-from bot.core.plan import ClusterWrite, PatchType, Plan, Risk, Verb, same
+from bot.core.health.checks.exemptions import Exemption, build_exemption_key, parse_exemptions
+from bot.core.health.checks.score import get_check
+from bot.core.plan import ClusterWrite, PatchType, Plan, Risk, Verb, expect_unchanged
 from bot.core.rights import FIND
-from bot.core.rollouts.deploy_targets import only
+from bot.core.rollouts.deploy_targets import choose_workload
 from bot.core.text.tokenizer import quote
 from bot.core.workload import WORKLOAD_RESOURCES, Workload
 
@@ -40,21 +40,21 @@ class CheckUnexemptArgs(ChangeArgs, AppArgs):
 )
 async def check_exempt(ctx: Context, args: CheckExemptArgs) -> Plan:
     """The undo brings back an exemption that this one replaces."""
-    check, today = known_check(args.check).id, ctx.now.date()
+    check, today = get_check(args.check).id, ctx.now.date()
     if args.until < today:
         raise UsageError(f"{args.until} is over.", hint="Say a day that is still to come.", field="until")
-    said = f"{check} --until {args.until} --reason {quote(args.reason)}"
-    workload = only(ctx.app, ctx.app.workloads, lambda label: f"check exempt {label} {said} {ctx.at()}")
-    wanted, now = Exemption(args.until, args.reason), exemptions(workload.annotations).get(check)
-    if wanted == now:
+    options = f"{check} --until {args.until} --reason {quote(args.reason)}"
+    workload = choose_workload(ctx.app, ctx.app.workloads, lambda label: f"check exempt {label} {options} {ctx.at()}")
+    exemption, current = Exemption(args.until, args.reason), parse_exemptions(workload.annotations).get(check)
+    if exemption == current:
         return Plan(f"{workload.label} is exempt from {check} until {args.until} already", (), Risk.CHANGE)
     undo = f"check unexempt {workload.label} {check} {ctx.at()}"
-    if now is not None and now.until >= today and now.reason:
-        former = f"{check} --until {now.until} --reason {quote(now.reason)}"
-        undo = f"check exempt {workload.label} {former} {ctx.at()}"
+    if current is not None and current.until >= today and current.reason:
+        previous_options = f"{check} --until {current.until} --reason {quote(current.reason)}"
+        undo = f"check exempt {workload.label} {previous_options} {ctx.at()}"
     return Plan(
         summary=f"Exempt {workload.label} from {check} until {args.until}",
-        steps=(_write(workload, check, str(wanted)),),
+        steps=(_build_annotation_write(workload, check, str(exemption)),),
         risk=Risk.CHANGE,
         done=f"{check} of {workload.label} does not count until {args.until}",
         undo=undo,
@@ -69,23 +69,25 @@ async def check_exempt(ctx: Context, args: CheckExemptArgs) -> Plan:
     keywords=(Keywords("{app} {name}", ("unexempt", ("exemption exception", "remove revoke drop end")), rank=720),),
 )
 async def check_unexempt(ctx: Context, args: CheckUnexemptArgs) -> Plan:
-    check = known_check(args.check).id
-    workload = only(ctx.app, ctx.app.workloads, lambda label: f"check unexempt {label} {check} {ctx.at()}")
-    now = exemptions(workload.annotations).get(check)
-    if now is None:
+    check = get_check(args.check).id
+    workload = choose_workload(ctx.app, ctx.app.workloads, lambda label: f"check unexempt {label} {check} {ctx.at()}")
+    current = parse_exemptions(workload.annotations).get(check)
+    if current is None:
         raise NotFound(f"{workload.label} is not exempt from {check}.", hint=f"`check {workload.label}` lists what is.")
-    again = f"{check} --until {now.until} --reason {quote(now.reason)}"
+    options = f"{check} --until {current.until} --reason {quote(current.reason)}"
     return Plan(
         summary=f"Let {check} of {workload.label} count again",
-        steps=(_write(workload, check, None),),
+        steps=(_build_annotation_write(workload, check, None),),
         risk=Risk.CHANGE,
         done=f"{check} of {workload.label} counts again",
-        undo=f"check exempt {workload.label} {again} {ctx.at()}" if now.until >= ctx.now.date() and now.reason else "",
+        undo=f"check exempt {workload.label} {options} {ctx.at()}"
+        if current.until >= ctx.now.date() and current.reason
+        else "",
     )
 
 
-def _write(workload: Workload, check: str, value: str | None) -> ClusterWrite:
-    key = annotation(check)
-    expects = same(workload.uid, workload.manifest, f'metadata.annotations."{key}"')
+def _build_annotation_write(workload: Workload, check: str, value: str | None) -> ClusterWrite:
+    key = build_exemption_key(check)
+    expects = expect_unchanged(workload.uid, workload.manifest, f'metadata.annotations."{key}"')
     body = {"metadata": {"annotations": {key: value}}}
     return ClusterWrite(workload.ref, Verb.PATCH, body, PatchType.MERGE, expects)

@@ -6,20 +6,20 @@ from typing import Annotated, Final
 from bot.core.args import Arg
 from bot.core.command import Context, get, list_, query
 from bot.core.command_words import Keywords
-from bot.core.config_maps.config_map import ConfigMap, Setting, settings
+from bot.core.config_maps.config_map import ConfigMap, Setting, find_settings
 from bot.core.config_maps.secret_properties import redact_setting
-from bot.core.config_maps.uses import config_uses
-from bot.core.masking import hidden_value
-from bot.core.objects.describe.config import contents
+from bot.core.config_maps.uses import list_config_uses
+from bot.core.masking import redact_value
+from bot.core.objects.describe.config import preview_contents
 from bot.core.reply import Button, Buttons, Code, Fields, Note, Part, Reply, Table
 from bot.core.rights import FIND
 from bot.core.rollouts.config_change import explain_settings
-from bot.core.rollouts.config_lookup import ConfigArgs, config_maps_meant, unknown_setting
-from bot.core.text.suggest import listed
+from bot.core.rollouts.config_lookup import ConfigArgs, report_unknown_setting, resolve_config_maps
+from bot.core.text.suggest import join_names
 from bot.core.text.tokenizer import quote
 
-_LONGEST: Final = 6_000
-_MOST_BUTTONS: Final = 4
+_MAX_CHARACTERS: Final = 6_000
+_MAX_BUTTONS: Final = 4
 
 
 class ConfigGetArgs(ConfigArgs):
@@ -42,68 +42,72 @@ class ConfigGetArgs(ConfigArgs):
     ),
 )
 async def config_get(ctx: Context, args: ConfigGetArgs) -> Reply:
-    wanted = f" {quote(args.name)}" if args.name else ""
-    found = await config_maps_meant(ctx, args.app, lambda name: f"config get {name}{wanted} {ctx.at()}")
+    name_argument = f" {quote(args.name)}" if args.name else ""
+    config_maps = await resolve_config_maps(ctx, args.app, lambda name: f"config get {name}{name_argument} {ctx.at()}")
     if args.name is None:
-        return _all(ctx, args, found)
-    values = await asyncio.to_thread(_values, found, args.name)
+        return _render_config_maps(ctx, args, config_maps)
+    values = await asyncio.to_thread(_find_redacted_values, config_maps, args.name)
     if not values:
-        raise await asyncio.to_thread(unknown_setting, ctx, found, args.name, f"config get {args.app} {{}} {ctx.at()}")
+        raise await asyncio.to_thread(
+            report_unknown_setting, ctx, config_maps, args.name, f"config get {args.app} {{}} {ctx.at()}"
+        )
     [(first, value), *more] = values
     notes = await explain_settings(ctx, [setting for setting, _ in values])
     if more:
-        rows = tuple((setting.where, value) for setting, value in values)
+        rows = tuple((setting.location, value) for setting, value in values)
         return Reply(f"`{args.name}` is set in {len(rows)} places.", parts=(Table(("Where", "Value"), rows), *notes))
     if "\n" in value:
-        cut = f"The first {_LONGEST:,} of {len(value):,} characters." if len(value) > _LONGEST else ""
-        return Reply(f"{first.key} of {first.config_map.name}:", parts=(Code(value[:_LONGEST], cut=cut), *notes))
-    shown = f"`{value}`" if value else "empty"
-    return Reply(f"`{first.key}` is {shown} in {first.where}.", parts=notes)
+        cut = f"The first {_MAX_CHARACTERS:,} of {len(value):,} characters." if len(value) > _MAX_CHARACTERS else ""
+        return Reply(f"{first.key} of {first.config_map.name}:", parts=(Code(value[:_MAX_CHARACTERS], cut=cut), *notes))
+    value_text = f"`{value}`" if value else "empty"
+    return Reply(f"`{first.key}` is {value_text} in {first.location}.", parts=notes)
 
 
-def _values(found: tuple[ConfigMap, ...], name: str) -> list[tuple[Setting, str]]:
+def _find_redacted_values(config_maps: tuple[ConfigMap, ...], name: str) -> list[tuple[Setting, str]]:
     """Return the settings that a name means, with their redacted values; those that are not there are left out."""
     return [
         (setting, redact_setting(setting, value))
-        for setting in settings(found, name)
+        for setting in find_settings(config_maps, name)
         if (value := setting.value) is not None
     ]
 
 
-def _all(ctx: Context, args: ConfigGetArgs, found: tuple[ConfigMap, ...]) -> Reply:
+def _render_config_maps(ctx: Context, args: ConfigGetArgs, config_maps: tuple[ConfigMap, ...]) -> Reply:
     parts: list[Part] = []
-    for one in found:
+    for one in config_maps:
         plain = {key: text for key, text in one.data.items() if "\n" not in text}
-        if len(found) > 1:
+        if len(config_maps) > 1:
             parts.append(Fields((("ConfigMap", one.name),)))
         if plain:
-            rows = tuple((key, hidden_value(key, text)) for key, text in plain.items())
+            rows = tuple((key, redact_value(key, text)) for key, text in plain.items())
             parts.append(Table(("Key", "Value"), rows))
-        codes = list(contents({key: text for key, text in one.data.items() if key not in plain}))
+        codes = list(preview_contents({key: text for key, text in one.data.items() if key not in plain}))
         parts += codes
         titles = {code.title for code in codes if isinstance(code, Code)}
         if left_out := [key for key in one.data if key not in plain and key not in titles]:
-            parts.append(Note(f"Not shown, for lack of room: {listed(left_out)}. Name one to see it."))
+            parts.append(Note(f"Not shown, for lack of room: {join_names(left_out)}. Name one to see it."))
         if one.immutable:
             parts.append(Note(f"{one.name} is immutable."))
         if binary := one.binary:
-            parts.append(Note(f"Binary, and not shown: {listed(binary)}."))
-    readers = _readers(ctx, found)
+            parts.append(Note(f"Binary, and not shown: {join_names(binary)}."))
+    readers = _describe_readers(ctx, config_maps)
     change = Note(f"Change a setting: `{ctx.prefix} config set {args.app} name=value`.")
     cut = {part.title for part in parts if isinstance(part, Code) and part.cut}
-    files = [(one, file) for one in found for file in one.data if file in cut][:_MOST_BUTTONS]
-    buttons = tuple(Button(file, f"config get {one.name} {file} {ctx.at()}") for one, file in files)
-    names = listed([one.name for one in found])
-    headline = f"ConfigMap {names}:" if any(one.data or one.binary for one in found) else f"{names} holds no keys."
+    files = [(one, file) for one in config_maps for file in one.data if file in cut][:_MAX_BUTTONS]
+    buttons = tuple(Button(file, f"config get {config_map.name} {file} {ctx.at()}") for config_map, file in files)
+    names = join_names([one.name for one in config_maps])
+    headline = (
+        f"ConfigMap {names}:" if any(one.data or one.binary for one in config_maps) else f"{names} holds no keys."
+    )
     return Reply(headline, parts=(*parts, *readers, change, *((Buttons(buttons),) if buttons else ())))
 
 
-def _readers(ctx: Context, found: tuple[ConfigMap, ...]) -> tuple[Part, ...]:
+def _describe_readers(ctx: Context, config_maps: tuple[ConfigMap, ...]) -> tuple[Part, ...]:
     """Say which workloads of this app read them, and how."""
-    names = {one.name for one in found}
+    names = {one.name for one in config_maps}
     lines = [
-        f"{workload.label} ({' and '.join(ways)})"
+        f"{workload.label} ({' and '.join(usages)})"
         for workload in (ctx.target.workloads if ctx.target else ())
-        if (ways := dict.fromkeys(use.how for use in config_uses(workload) if use.config_map in names))
+        if (usages := dict.fromkeys(use.method for use in list_config_uses(workload) if use.config_map in names))
     ]
     return (Fields((("Read by", ", ".join(lines)),)),) if lines else ()

@@ -7,19 +7,19 @@ from typing import Annotated, Final
 from bot.core.args import Arg, ChangeArgs, Name, Opt
 from bot.core.command import Context, action, create, get, list_, patch
 from bot.core.command_words import Keywords
-from bot.core.config_maps.config_map import ConfigMap, settings
+from bot.core.config_maps.config_map import ConfigMap, find_settings
 from bot.core.errors import Ambiguous, Choice, Refused
 from bot.core.plan import Plan, Risk
 from bot.core.reply import Reply
 from bot.core.rights import CHANGE_PODS
-from bot.core.rollouts.config_assignments import assigned, described, read_pair, removed
-from bot.core.rollouts.config_change import NewText, change_config, explain_settings, take_back
-from bot.core.rollouts.config_copy import copy_config, free_name
-from bot.core.rollouts.config_edit import new_text, read_draft
-from bot.core.rollouts.config_lookup import ConfigArgs, config_maps_meant
+from bot.core.rollouts.config_assignments import apply_assignments, describe_assignments, read_pair, remove_settings
+from bot.core.rollouts.config_change import NewText, explain_settings, plan_config_change, plan_config_undo
+from bot.core.rollouts.config_copy import find_free_name, plan_config_copy
+from bot.core.rollouts.config_edit import read_draft, resolve_draft
+from bot.core.rollouts.config_lookup import ConfigArgs, resolve_config_maps
 from bot.core.text.tokenizer import quote
 
-_CHANGES: Final = (
+_NEEDS: Final = (
     *CHANGE_PODS,
     get("configmaps"),
     list_("configmaps"),
@@ -56,96 +56,108 @@ class ConfigCopyArgs(ChangeArgs, ConfigArgs):
 @action(
     "config set",
     risk=Risk.CHANGE,
-    needs=_CHANGES,
+    needs=_NEEDS,
     examples=("config set myapp feature.beta-api=true", "config set myapp-config LOG_LEVEL=debug --no-restart"),
-    take_back=take_back,
+    plan_undo=plan_config_undo,
     synonyms=("set config",),
     keywords=(Keywords("{app} {setting}", ("set change add update config",), rank=240),),
 )
 async def config_set(ctx: Context, args: ConfigSetArgs) -> Plan:
     """Write each value where its name is; a question with buttons where that is not clear."""
 
-    def line(words: Sequence[str], app: str = str(args.app)) -> str:
-        return _line(ctx, f"set {app}", words, no_restart=args.no_restart)
+    def build_line(words: Sequence[str], app: str = str(args.app)) -> str:
+        return _build_line(ctx, f"set {app}", words, no_restart=args.no_restart)
 
     for word in args.values:  # a secret is refused before anything is read
         read_pair(word)
-    found = await config_maps_meant(ctx, args.app, lambda name: line(args.values, name))
-    texts = await _assign_values(ctx, found, args.values, line)
-    said = described(args.values)
+    config_maps = await resolve_config_maps(ctx, args.app, lambda name: build_line(args.values, name))
+    texts = await _assign_values(ctx, config_maps, args.values, build_line)
+    description = describe_assignments(args.values)
     if not texts:
         present = [
-            setting for word in args.values for setting in await asyncio.to_thread(settings, found, read_pair(word)[0])
+            setting
+            for word in args.values
+            for setting in await asyncio.to_thread(find_settings, config_maps, read_pair(word)[0])
         ]
         notes = await explain_settings(ctx, present)
         subject = f"The configuration of {args.app}" if notes else args.app
-        return Plan(f"{subject} already has {said}", (), Risk.CHANGE, notes=notes)
+        return Plan(f"{subject} already has {description}", (), Risk.CHANGE, notes=notes)
     for text in texts:
         if text.config_map.immutable:
-            raise await _immutable(ctx, text.config_map, args.values)
-    return await change_config(
-        ctx, texts, f"Set {said} in {_where(texts)}", f"with {said}", restart=not args.no_restart
+            raise await _build_immutable_refusal(ctx, text.config_map, args.values)
+    return await plan_config_change(
+        ctx,
+        texts,
+        f"Set {description} in {_join_config_map_names(texts)}",
+        f"with {description}",
+        restart=not args.no_restart,
     )
 
 
 @action(
     "config unset",
     risk=Risk.CHANGE,
-    needs=_CHANGES,
+    needs=_NEEDS,
     examples=("config unset myapp feature.beta-api",),
-    take_back=take_back,
+    plan_undo=plan_config_undo,
     keywords=(Keywords("{app} {property}", ("remove unset delete drop",), rank=250),),
 )
 async def config_unset(ctx: Context, args: ConfigUnsetArgs) -> Plan:
-    def line(words: Sequence[str], app: str = str(args.app)) -> str:
-        return _line(ctx, f"unset {app}", words, no_restart=args.no_restart)
+    def build_line(words: Sequence[str], app: str = str(args.app)) -> str:
+        return _build_line(ctx, f"unset {app}", words, no_restart=args.no_restart)
 
-    found = await config_maps_meant(ctx, args.app, lambda name: line(args.names, name))
-    texts = await asyncio.to_thread(removed, found, args.names, line)
+    config_maps = await resolve_config_maps(ctx, args.app, lambda name: build_line(args.names, name))
+    texts = await asyncio.to_thread(remove_settings, config_maps, args.names, build_line)
     names = ", ".join(args.names)
-    return await change_config(
-        ctx, texts, f"Remove {names} from {_where(texts)}", f"without {names}", restart=not args.no_restart
+    return await plan_config_change(
+        ctx,
+        texts,
+        f"Remove {names} from {_join_config_map_names(texts)}",
+        f"without {names}",
+        restart=not args.no_restart,
     )
 
 
 @action(
     "config copy",
     risk=Risk.CHANGE,
-    needs=(*_CHANGES, create("configmaps")),
+    needs=(*_NEEDS, create("configmaps")),
     examples=("config copy myapp-config myapp-config-2 feature.beta-api=true",),
 )
 async def config_copy(ctx: Context, args: ConfigCopyArgs) -> Plan | Reply:
     """The way to change an immutable ConfigMap, as Kubernetes means it: a new one, and new pods that read it."""
 
-    def line(words: Sequence[str], app: str = str(args.app)) -> str:
-        return _line(ctx, f"copy {app} {args.name}", words, no_restart=False)
+    def build_line(words: Sequence[str], app: str = str(args.app)) -> str:
+        return _build_line(ctx, f"copy {app} {args.name}", words, no_restart=False)
 
     for word in args.values:
         read_pair(word)
-    found = await config_maps_meant(ctx, args.app, lambda name: line(args.values, name))
-    if len(found) > 1:
-        choices = [Choice(one.name, line(args.values, one.name)) for one in found]
+    config_maps = await resolve_config_maps(ctx, args.app, lambda name: build_line(args.values, name))
+    if len(config_maps) > 1:
+        choices = [Choice(one.name, build_line(args.values, one.name)) for one in config_maps]
         raise Ambiguous(f"{args.app} reads several ConfigMaps.", hint="Which one do you want to copy?", choices=choices)
     if args.draft:
         draft = await read_draft(ctx, args.draft)
-        edited = await new_text(found[0], draft, f"config copy {found[0].name} {args.name} {ctx.at()}")
+        edited = await resolve_draft(config_maps[0], draft, f"config copy {config_maps[0].name} {args.name} {ctx.at()}")
         if isinstance(edited, Reply):
             return edited
-        return await copy_config(ctx, found[0], args.name, (edited,) if edited else (), f"the edited {draft.name}")
-    texts = await _assign_values(ctx, found, args.values, line)
-    return await copy_config(ctx, found[0], args.name, texts, described(args.values))
+        return await plan_config_copy(
+            ctx, config_maps[0], args.name, (edited,) if edited else (), f"the edited {draft.name}"
+        )
+    texts = await _assign_values(ctx, config_maps, args.values, build_line)
+    return await plan_config_copy(ctx, config_maps[0], args.name, texts, describe_assignments(args.values))
 
 
 async def _assign_values(
-    ctx: Context, found: Sequence[ConfigMap], words: Sequence[str], line: Callable[[Sequence[str]], str]
+    ctx: Context, config_maps: Sequence[ConfigMap], words: Sequence[str], build_line: Callable[[Sequence[str]], str]
 ) -> tuple[NewText, ...]:
     workloads = ctx.target.workloads if ctx.target else ()
-    return await asyncio.to_thread(assigned, found, words, line, workloads, ctx.at())
+    return await asyncio.to_thread(apply_assignments, config_maps, words, build_line, workloads, ctx.at())
 
 
-async def _immutable(ctx: Context, config_map: ConfigMap, words: Sequence[str]) -> Refused:
-    name = await free_name(ctx, config_map.name)
-    copy = _line(ctx, f"copy {config_map.name} {name}", words, no_restart=False)
+async def _build_immutable_refusal(ctx: Context, config_map: ConfigMap, words: Sequence[str]) -> Refused:
+    name = await find_free_name(ctx, config_map.name)
+    copy = _build_line(ctx, f"copy {config_map.name} {name}", words, no_restart=False)
     return Refused(
         f"{config_map.name} is immutable: Kubernetes does not allow changes to it.",
         hint="A copy under a new name can have the new settings, and its workloads are pointed to it.",
@@ -153,10 +165,10 @@ async def _immutable(ctx: Context, config_map: ConfigMap, words: Sequence[str]) 
     )
 
 
-def _where(texts: Sequence[NewText]) -> str:
+def _join_config_map_names(texts: Sequence[NewText]) -> str:
     return " and ".join(dict.fromkeys(text.config_map.name for text in texts))
 
 
-def _line(ctx: Context, command: str, words: Sequence[str], *, no_restart: bool) -> str:
-    said = "".join(f" {quote(word)}" for word in words)
-    return f"config {command}{said}{' --no-restart' if no_restart else ''} {ctx.at()}"
+def _build_line(ctx: Context, command: str, words: Sequence[str], *, no_restart: bool) -> str:
+    arguments = "".join(f" {quote(word)}" for word in words)
+    return f"config {command}{arguments}{' --no-restart' if no_restart else ''} {ctx.at()}"

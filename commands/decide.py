@@ -3,7 +3,7 @@
 And `review` of a change made with break-glass.
 """
 
-from bot.core.command import Decision, DecisionArgs, Verdict
+from bot.core.command import Decision, DecisionArgs, DecisionKind
 from bot.core.command_words import Keywords
 
 
@@ -31,14 +31,14 @@ confirm = Decision(
     "confirm",
     ConfirmArgs,
     ("confirm 7k2m4q",),
-    Verdict.CONFIRM,
+    DecisionKind.CONFIRM,
     keywords=(Keywords("{id}", ("confirm yes", ("go", "ahead")), rank=500),),
 )
 cancel = Decision(
     "cancel",
     CancelArgs,
     ("cancel 7k2m4q",),
-    Verdict.CANCEL,
+    DecisionKind.CANCEL,
     keywords=(Keywords("{id}", ("cancel withdraw abort drop",), rank=510),),
     fillers=("request",),
 )
@@ -46,7 +46,7 @@ approve = Decision(
     "approve",
     ApproveArgs,
     ("approve 7k2m4q",),
-    Verdict.APPROVE,
+    DecisionKind.APPROVE,
     keywords=(
         Keywords("{id}", ("approve lgtm ok accept", ("ship", "it"), ("look", "good"), ("sign", "off")), rank=480),
     ),
@@ -56,7 +56,7 @@ deny = Decision(
     "deny",
     DenyArgs,
     ("deny 7k2m4q --reason 'not on a Friday'",),
-    Verdict.DENY,
+    DecisionKind.DENY,
     keywords=(Keywords("{id} [--reason={rest}]", ("deny reject decline refuse veto",), rank=490),),
     fillers=("request",),
 )
@@ -64,7 +64,7 @@ review = Decision(
     "review",
     ReviewArgs,
     ("review 7k2m4q", "review 7k2m4q --reason 'was needed'"),
-    Verdict.REVIEW,
+    DecisionKind.REVIEW,
     keywords=(Keywords("{id}", ("review",), rank=520),),
     fillers=("mark",),
 )

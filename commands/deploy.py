@@ -8,32 +8,32 @@ from bot.core.args import AppArgs, Arg, ChangeArgs, Label, Opt
 from bot.core.command import Context, action
 from bot.core.command_words import Keywords
 from bot.core.errors import Forbidden, UsageError
-from bot.core.health.checks.dangers import new_dangers
-from bot.core.image import Image, by_digest, is_short_digest, version_beside, version_of
+from bot.core.health.checks.dangers import find_new_dangers
+from bot.core.image import Image, find_by_digest, format_relative_version, format_version, is_short_digest
 from bot.core.json_values import Json
-from bot.core.ledger import last_fate
-from bot.core.plan import ClusterWrite, Followed, Plan, Risk
+from bot.core.ledger import find_last_revision_record
+from bot.core.plan import ClusterWrite, FollowTarget, Plan, Risk
 from bot.core.reply import Button, Buttons, Note, Part, Reply, Table, Tone
 from bot.core.rights import CHANGE_PODS
 from bot.core.rollouts import change_warnings
-from bot.core.rollouts.app_state import Health, health
+from bot.core.rollouts.app_state import WorkloadHealth, assess_workload
 from bot.core.rollouts.deploy_targets import (
     DeployTarget,
     DeployTargets,
     LineFor,
-    containers_for,
-    obvious,
-    repository_of,
+    choose_deploy_targets,
+    find_default_container,
+    parse_repository,
 )
 from bot.core.rollouts.idle_workloads import describe_success
 from bot.core.rollouts.known_images import find_images_elsewhere
-from bot.core.rollouts.status import status
-from bot.core.rollouts.undo_target import fate_words
-from bot.core.text.suggest import listed
-from bot.core.text.tokenizer import quote, short
+from bot.core.rollouts.status import compute_rollout_status
+from bot.core.rollouts.undo_target import describe_revision_outcome
+from bot.core.text.suggest import join_names
+from bot.core.text.tokenizer import quote, shorten
 from bot.core.workload import Workload, patch_workload
 
-_MOST_OFFERED: Final = 8
+_MAX_OFFERED: Final = 8
 
 
 class DeployArgs(ChangeArgs, AppArgs):
@@ -67,39 +67,43 @@ class DeployArgs(ChangeArgs, AppArgs):
     ),
 )
 async def deploy(ctx: Context, args: DeployArgs) -> Plan | Reply:
-    aims = containers_for(ctx.app, args.container or "", _line_for(ctx, args), args.version)
+    targets = choose_deploy_targets(ctx.app, args.container or "", _make_line_builder(ctx, args), args.version)
     if not args.version:
-        return await _offer(ctx, args, aims.selected[0])
-    asked = await _whole_digest(ctx, args, aims.selected[0]) if is_short_digest(args.version) else args.version
-    wanted = [(aim, _image(asked, aim)) for aim in aims.selected]
-    moving = [(aim, image) for aim, image in wanted if str(image) != aim.container.image]
-    version = _titled(wanted[0][1], wanted[0][0], ctx.app.name, aims.skipped)
-    if former := await _former_repository(ctx, wanted[0][0], wanted[0][1]):
-        version = str(wanted[0][1])
-    if not moving:
-        return _no_change(ctx, args, [aim.workload for aim in aims.selected], version)
+        return await _offer_versions(ctx, args, targets.selected[0])
+    requested_version = (
+        await _expand_short_digest(ctx, args, targets.selected[0]) if is_short_digest(args.version) else args.version
+    )
+    target_images = [(target, _resolve_image(requested_version, target)) for target in targets.selected]
+    changing = [(target, image) for target, image in target_images if str(image) != target.container.image]
+    version = _format_version_title(target_images[0][1], target_images[0][0], ctx.app.name, targets.skipped)
+    if repository_notes := await _warn_of_repository_change(ctx, target_images[0][0], target_images[0][1]):
+        version = str(target_images[0][1])
+    if not changing:
+        return _reply_no_change(ctx, args, [target.workload for target in targets.selected], version)
     return Plan(
         summary=f"Deploy {args.app} {version}",
-        steps=tuple(_step(aim, image, args.reason) for aim, image in moving),
+        steps=tuple(_build_image_write(target, image, args.reason) for target, image in changing),
         risk=Risk.CHANGE,
-        follow=tuple(Followed(aim.workload.ref, version) for aim, _ in moving),
+        follow=tuple(FollowTarget(target.workload.ref, version) for target, _ in changing),
         notes=(
-            *former,
-            *dict.fromkeys(note for aim, image in moving for note in _notes(ctx, aim, image)),
-            *_left(aims, args),
+            *repository_notes,
+            *dict.fromkeys(note for target, image in changing for note in _list_warnings(ctx, target, image)),
+            *_note_skipped_workloads(targets, args),
         ),
         done=describe_success(
-            f"{args.app} {version} rolled out", f"{args.app} is set to {version}", (aim.workload for aim, _ in moving)
+            f"{args.app} {version} rolled out",
+            f"{args.app} is set to {version}",
+            (target.workload for target, _ in changing),
         ),
-        undo=f"undo {args.app} --from {quote(_spoken(wanted[0][1], wanted[0][0]))} {ctx.at()}",
+        undo=f"undo {args.app} --from {quote(_format_version_label(target_images[0][1], target_images[0][0]))} {ctx.at()}",
     )
 
 
-def _no_change(ctx: Context, args: DeployArgs, workloads: Sequence[Workload], version: str) -> Reply:
+def _reply_no_change(ctx: Context, args: DeployArgs, workloads: Sequence[Workload], version: str) -> Reply:
     """Reply that the version is already set. Offer a restart if it runs, and the status otherwise."""
-    stands = [status(workload) for workload in workloads]
-    notes = tuple(Note(now.message, Tone.WARN) for now in stands if not now.rolled_out)
-    if any(health(workload) in (Health.ROLLING, Health.STUCK) for workload in workloads):
+    statuses = [compute_rollout_status(workload) for workload in workloads]
+    notes = tuple(Note(rollout.message, Tone.WARN) for rollout in statuses if not rollout.rolled_out)
+    if any(assess_workload(workload) in (WorkloadHealth.ROLLING, WorkloadHealth.STUCK) for workload in workloads):
         headline = f"{args.app} is already set to {version}; its rollout has not finished. Nothing was changed."
         button = Button("Status", f"status {args.app} {ctx.at()}")
     else:
@@ -108,16 +112,21 @@ def _no_change(ctx: Context, args: DeployArgs, workloads: Sequence[Workload], ve
     return Reply(headline, Tone.PLAIN, (*notes, Buttons((button,))), str(ctx.place))
 
 
-async def _whole_digest(ctx: Context, args: DeployArgs, aim: DeployTarget) -> str:
+async def _expand_short_digest(ctx: Context, args: DeployArgs, target: DeployTarget) -> str:
     """The image that a short digest means, among those that are known here. Raises UsageError."""
     (elsewhere, _), revisions = await asyncio.gather(
-        find_images_elsewhere(ctx, aim), ctx.reader.workloads.revisions(aim.workload)
+        find_images_elsewhere(ctx, target), ctx.reader.workloads.list_revisions(target.workload)
     )
-    past = [one.image for revision in revisions for one in revision.containers if one.name == aim.container.name]
-    found = by_digest(args.version, [*past, *(image for _, image in elsewhere)])
-    if len(found) == 1:
-        return found[0]
-    how_many = f"{len(found)} known images have" if found else "No known image has"
+    past_images = [
+        container.image
+        for revision in revisions
+        for container in revision.containers
+        if container.name == target.container.name
+    ]
+    matches = find_by_digest(args.version, [*past_images, *(image for _, image in elsewhere)])
+    if len(matches) == 1:
+        return matches[0]
+    how_many = f"{len(matches)} known images have" if matches else "No known image has"
     raise UsageError(
         f"{how_many} a digest that begins with `{args.version}`.",
         hint="Give the whole digest: `sha256:` and 64 digits.",
@@ -125,148 +134,166 @@ async def _whole_digest(ctx: Context, args: DeployArgs, aim: DeployTarget) -> st
     )
 
 
-async def _former_repository(ctx: Context, aim: DeployTarget, image: Image) -> tuple[Note, ...]:
+async def _warn_of_repository_change(ctx: Context, target: DeployTarget, image: Image) -> tuple[Note, ...]:
     """Warn where a tag is taken from a repository that the app has run for a short time only, perhaps by mistake."""
-    named = {ctx.app.name, aim.workload.name, aim.container.name}
-    if image.repository != repository_of(aim.container) or image.repository.rpartition("/")[2] in named:
+    names = {ctx.app.name, target.workload.name, target.container.name}
+    if image.repository != parse_repository(target.container) or image.repository.rpartition("/")[2] in names:
         return ()
     try:
-        revisions = await ctx.reader.workloads.revisions(aim.workload)
+        revisions = await ctx.reader.workloads.list_revisions(target.workload)
     except Forbidden:  # then nothing is known of the past
         return ()
-    past = [one for revision in revisions for one in revision.containers if one.name == aim.container.name]
-    others = [one.image for one in past if repository_of(one) != image.repository]
+    past_containers = [
+        container
+        for revision in revisions
+        for container in revision.containers
+        if container.name == target.container.name
+    ]
+    others = [container.image for container in past_containers if parse_repository(container) != image.repository]
     if not others:
         return ()
     return (Note(f"The repository is `{image.repository}` now. Before, {ctx.app.name} ran `{others[-1]}`.", Tone.WARN),)
 
 
-def _line_for(ctx: Context, args: DeployArgs) -> LineFor:
-    def line(app: str, container: str) -> str:
+def _make_line_builder(ctx: Context, args: DeployArgs) -> LineFor:
+    def build_line(app: str, container: str) -> str:
         version = f" {quote(args.version)}" if args.version else ""
         chosen = f" --container {container}" if container else ""
         return f"deploy {app}{version}{chosen} {ctx.at()}"
 
-    return line
+    return build_line
 
 
-def _image(version: str, aim: DeployTarget) -> Image:
+def _resolve_image(version: str, target: DeployTarget) -> Image:
     try:
-        return Image.resolve(version, aim.container.image)
+        return Image.resolve(version, target.container.image)
     except ValueError as error:
         raise UsageError(
-            f"`{short(version)}` {error}.",
-            hint=f"{aim.workload.label} runs `{aim.container.image}`. Say a tag such as `v2`, or a full image.",
+            f"`{shorten(version)}` {error}.",
+            hint=f"{target.workload.label} runs `{target.container.image}`. Say a tag such as `v2`, or a full image.",
             field="version",
         ) from error
 
 
-def _spoken(image: Image, aim: DeployTarget) -> str:
-    return version_beside(str(image), aim.container.image)
+def _format_version_label(image: Image, target: DeployTarget) -> str:
+    return format_relative_version(str(image), target.container.image)
 
 
-def _titled(image: Image, aim: DeployTarget, app: str, left: Iterable[Workload]) -> str:
+def _format_version_title(image: Image, target: DeployTarget, app: str, skipped: Iterable[Workload]) -> str:
     """Return the version, prefixed with its container if that is not the default one."""
-    expected = aim.container == obvious(aim.workload, app) and app not in [workload.name for workload in left]
-    return _spoken(image, aim) if expected else f"{aim.container.name} {_spoken(image, aim)}"
+    expected = target.container == find_default_container(target.workload, app) and app not in [
+        workload.name for workload in skipped
+    ]
+    return (
+        _format_version_label(image, target)
+        if expected
+        else f"{target.container.name} {_format_version_label(image, target)}"
+    )
 
 
-def _step(aim: DeployTarget, image: Image, reason: str) -> ClusterWrite:
+def _build_image_write(target: DeployTarget, image: Image, reason: str) -> ClusterWrite:
     """`kubectl set image`: a strategic patch by the container's name, which was looked up in both lists.
 
     A name that is in neither would append a container. The reason goes where `kubectl annotate` puts a change cause;
     the controllers copy it to the new revision.
     """
-    workload = aim.workload
+    workload = target.workload
     body: Json = {
-        "spec": {"template": {"spec": {aim.list_name: [{"name": aim.container.name, "image": str(image)}]}}},
+        "spec": {"template": {"spec": {target.list_name: [{"name": target.container.name, "image": str(image)}]}}},
         **({"metadata": {"annotations": {"kubernetes.io/change-cause": reason}}} if reason else {}),
     }
-    return patch_workload(workload, body, aim.path)
+    return patch_workload(workload, body, target.path)
 
 
-def _notes(ctx: Context, aim: DeployTarget, image: Image) -> Iterable[Note]:
-    yield from change_warnings.held(aim.workload, ctx.prefix)
-    yield from change_warnings.warn_of_no_history(aim.workload)
-    yield from change_warnings.deployed(aim.container.image, image)
+def _list_warnings(ctx: Context, target: DeployTarget, image: Image) -> Iterable[Note]:
+    yield from change_warnings.warn_of_held_rollout(target.workload, ctx.prefix)
+    yield from change_warnings.warn_of_no_history(target.workload)
+    yield from change_warnings.warn_of_image(target.container.image, image)
     if ctx.production:
-        yield from new_dangers(aim, str(image), ctx.now)
-    twins = [
+        yield from find_new_dangers(target, str(image), ctx.now)
+    same_image_containers = [
         container.name
-        for container in aim.workload.containers
-        if container is not aim.container and container.image == aim.container.image
+        for container in target.workload.containers
+        if container is not target.container and container.image == target.container.image
     ]
-    if twins:
-        again = f"`--container {twins[0]}`"
-        yield Note(f"{aim.workload.label} runs this image in {listed(twins)} too, which stays: {again} changes it.")
+    if same_image_containers:
+        option = f"`--container {same_image_containers[0]}`"
+        yield Note(
+            f"{target.workload.label} runs this image in {join_names(same_image_containers)} too, which stays: {option} changes it."
+        )
 
 
-def _left(aims: DeployTargets, args: DeployArgs) -> tuple[Note, ...]:
-    if not aims.skipped:
+def _note_skipped_workloads(targets: DeployTargets, args: DeployArgs) -> tuple[Note, ...]:
+    if not targets.skipped:
         return ()
-    why = f"without a container `{args.container}` of this image" if args.container else "running other images"
-    named = [one.label if health(one).fine else f"{one.label} (it is {health(one).word})" for one in aims.skipped]
-    return (Note(f"Left alone, {why}: {', '.join(named)}."),)
+    reason = f"without a container `{args.container}` of this image" if args.container else "running other images"
+    labels = [
+        workload.label
+        if assess_workload(workload).is_ok
+        else f"{workload.label} (it is {assess_workload(workload).label})"
+        for workload in targets.skipped
+    ]
+    return (Note(f"Left alone, {reason}: {', '.join(labels)}."),)
 
 
-async def _offer(ctx: Context, args: DeployArgs, aim: DeployTarget) -> Reply:
+async def _offer_versions(ctx: Context, args: DeployArgs, target: DeployTarget) -> Reply:
     """The versions that are known: what the other clusters run, and the revisions of this workload.
 
     One that failed here when it ran last, and runs nowhere else, is listed but not offered.
     """
-    (elsewhere, silent), revisions, fates = await asyncio.gather(
-        find_images_elsewhere(ctx, aim),
-        ctx.reader.workloads.revisions(aim.workload),
-        ctx.ledger.fates(aim.workload.uid),
+    (elsewhere, read_errors), revisions, outcomes = await asyncio.gather(
+        find_images_elsewhere(ctx, target),
+        ctx.reader.workloads.list_revisions(target.workload),
+        ctx.ledger.list_revision_records(target.workload.uid),
     )
-    known: dict[str, list[str]] = {}
-    bad: set[str] = set()
+    sources_by_image: dict[str, list[str]] = {}
+    failed_images: set[str] = set()
     for place, image in elsewhere:
-        known.setdefault(image, []).append(f"runs in {place}")
+        sources_by_image.setdefault(image, []).append(f"runs in {place}")
     for revision in sorted(revisions, key=lambda revision: revision.number, reverse=True):
-        container = next((c for c in revision.containers if c.name == aim.container.name), None)
+        container = next((c for c in revision.containers if c.name == target.container.name), None)
         if container is not None:
-            fate = last_fate(fates, revision.name)
-            became = f", {fate_words(fate, ctx.now)}" if fate else ""
-            if fate and not fate.fate.good and container.image not in known:
-                bad.add(container.image)
-            known.setdefault(container.image, []).append(f"revision {revision.number}{became}")
-    known.pop(aim.container.image, None)
-    runs = f"{args.app} runs {version_of(aim.container.image)}"
-    notes = tuple(Note(message, Tone.WARN) for message in silent)
-    if not known:
-        say = Note(f"No other version is known here. Say one: `{ctx.prefix} deploy {args.app} v2`.")
-        return Reply(f"Which version? {runs}.", Tone.WAIT, (*notes, say), str(ctx.place))
-    offered = list(known.items())[:_MOST_OFFERED]
+            record = find_last_revision_record(outcomes, revision.name)
+            outcome_text = f", {describe_revision_outcome(record, ctx.now)}" if record else ""
+            if record and not record.outcome.is_good and container.image not in sources_by_image:
+                failed_images.add(container.image)
+            sources_by_image.setdefault(container.image, []).append(f"revision {revision.number}{outcome_text}")
+    sources_by_image.pop(target.container.image, None)
+    runs = f"{args.app} runs {format_version(target.container.image)}"
+    notes = tuple(Note(message, Tone.WARN) for message in read_errors)
+    if not sources_by_image:
+        hint = Note(f"No other version is known here. Say one: `{ctx.prefix} deploy {args.app} v2`.")
+        return Reply(f"Which version? {runs}.", Tone.WAIT, (*notes, hint), str(ctx.place))
+    offered = list(sources_by_image.items())[:_MAX_OFFERED]
     table = Table(
         ("Version", "Known from"),
-        tuple((_label(image, aim), "; ".join(sources)) for image, sources in offered),
-        total=len(known),
+        tuple((_format_image_label(image, target), "; ".join(sources)) for image, sources in offered),
+        total=len(sources_by_image),
     )
     buttons = Buttons(
         tuple(
-            Button(f"Deploy {_label(image, aim)}", _offered_line(ctx, args, image, aim))
+            Button(f"Deploy {_format_image_label(image, target)}", _build_offered_line(ctx, args, image, target))
             for image, _ in offered
-            if image not in bad
+            if image not in failed_images
         )
     )
     parts: tuple[Part, ...] = (table, *notes, *((buttons,) if buttons.items else ()))
     return Reply(f"Which version? {runs}.", Tone.WAIT, parts, str(ctx.place))
 
 
-def _label(image: str, aim: DeployTarget) -> str:
+def _format_image_label(image: str, target: DeployTarget) -> str:
     try:
-        return _spoken(Image.parse(image), aim)
+        return _format_version_label(Image.parse(image), target)
     except ValueError:
         return image
 
 
-def _offered_line(ctx: Context, args: DeployArgs, image: str, aim: DeployTarget) -> str:
+def _build_offered_line(ctx: Context, args: DeployArgs, image: str, target: DeployTarget) -> str:
     """The whole image where its version alone would mean another one: a digest, another repository, no tag."""
-    word = _label(image, aim)
+    word = _format_image_label(image, target)
     try:
-        resolved = str(Image.resolve(word, aim.container.image))
+        resolved = str(Image.resolve(word, target.container.image))
     except ValueError:
         resolved = ""
     chosen = args.model_copy(update={"version": word if resolved == image else image})
-    return _line_for(ctx, chosen)(str(args.app), args.container or "")
+    return _make_line_builder(ctx, chosen)(str(args.app), args.container or "")

@@ -8,23 +8,29 @@ from typing import Annotated, Final
 from bot.core.args import Arg, Args, Opt
 from bot.core.command import Context, query
 from bot.core.command_words import TROUBLE_CUES, Keywords, Synonyms
-from bot.core.health.digest.arguments import DigestApp, ScopeArgs, reader_at, scope_of_line
-from bot.core.health.digest.findings import Findings, findings
-from bot.core.health.digest.message import Digest, digest_message
-from bot.core.health.digest.report import DAY, WEEK, Sources, gather
+from bot.core.health.digest.arguments import DigestApp, ScopeArgs, get_reader_for, resolve_digest_scope
+from bot.core.health.digest.findings import PlaceSummary, summarize_report
+from bot.core.health.digest.message import Digest, render_digest
+from bot.core.health.digest.report import DAY, WEEK, ReportSources, gather_report
 from bot.core.health.digest.scope import DigestScope
-from bot.core.health.digest.subscribed import digests_of, is_declared, is_digest, scope_of, whole
-from bot.core.health.reading import SEEN
-from bot.core.listing import counted, listing
-from bot.core.lock_messages import at
+from bot.core.health.digest.subscribed import (
+    decode_scope,
+    is_declared,
+    is_digest,
+    list_channel_digests,
+    to_policy_place,
+)
+from bot.core.health.reading import SNAPSHOT_RIGHTS
+from bot.core.listing import listing, pluralize
+from bot.core.lock_messages import format_lock_place
 from bot.core.objects.lookup import NOT_EVERYTHING
 from bot.core.plan import Place
 from bot.core.reply import Button, Buttons, Note, Reply, Tone
 from bot.core.schedules.subscriptions import Subscription
-from bot.core.text.calendar import format_time, zone_named
+from bot.core.text.calendar import format_time, parse_zone
 
 _UTC: Final = "UTC"
-_MOST_BUTTONS: Final = 3
+_MAX_BUTTONS: Final = 3
 
 
 class DigestArgs(ScopeArgs):
@@ -41,7 +47,7 @@ class DigestsArgs(Args):
 
 @query(
     "digest",
-    needs=SEEN,
+    needs=SNAPSHOT_RIGHTS,
     examples=("digest", "digest on prod -A", "digest myapp", "digest on dev and prod"),
     aliases=("health", "cluster status"),
     then="digest schedule",
@@ -85,13 +91,13 @@ class DigestsArgs(Args):
 )
 async def digest(ctx: Context, args: DigestArgs) -> Reply:
     """Read the cluster as the person who asks."""
-    scope = await scope_of_line(ctx, args, args.app)
-    shown = await digest_now(ctx, scope, ctx.now - (WEEK if args.week else DAY))
-    if shown.details is None:
-        return shown.main
+    scope = await resolve_digest_scope(ctx, args, args.app)
+    rendered = await build_digest(ctx, scope, ctx.now - (WEEK if args.week else DAY))
+    if rendered.details is None:
+        return rendered.main
     if args.details:
-        return shown.details
-    return shown.main.plus(Buttons((Button("Details", f"{scope.line}{' --week' if args.week else ''} --details"),)))
+        return rendered.details
+    return rendered.main.plus(Buttons((Button("Details", f"{scope.line}{' --week' if args.week else ''} --details"),)))
 
 
 @query(
@@ -101,54 +107,81 @@ async def digest(ctx: Context, args: DigestArgs) -> Reply:
     keywords=(Keywords("", (("digest report summary", "schedule next list which when"),), rank=700),),
 )
 async def digests(ctx: Context, args: DigestsArgs) -> Reply:
-    standing = [one for one in await ctx.subscriptions.standing() if _may(ctx, "digest", one)]
-    here = digests_of(standing, ctx.channel)
-    others = [one for one in standing if is_digest(one) and one.channel != ctx.channel and one.owner.id == ctx.actor.id]
-    if not here and not others:
+    subscriptions = [
+        subscription for subscription in await ctx.subscriptions.list_active() if _can_run(ctx, "digest", subscription)
+    ]
+    channel_digests = list_channel_digests(subscriptions, ctx.channel)
+    others = [
+        subscription
+        for subscription in subscriptions
+        if is_digest(subscription) and subscription.channel != ctx.channel and subscription.owner.id == ctx.actor.id
+    ]
+    if not channel_digests and not others:
         hint = Note("`digest weekdays 9:00` posts one to this channel every working day.")
         return Reply("This channel gets no digests.", parts=(hint,), place="digests")
-    rows = [(*_row(ctx, one), "here" if one in here else one.channel) for one in (*here, *others)]
+    rows = [
+        (*_build_row(ctx, subscription), "here" if subscription in channel_digests else subscription.channel)
+        for subscription in (*channel_digests, *others)
+    ]
     columns = ("Id", "About", "Comes", "Next", "Owner", "Channel")
-    mine = [one for one in here if not is_declared(one) and _may(ctx, "digest pause", one)][:_MOST_BUTTONS]
+    manageable = [
+        subscription
+        for subscription in channel_digests
+        if not is_declared(subscription) and _can_run(ctx, "digest pause", subscription)
+    ][:_MAX_BUTTONS]
     buttons = tuple(
-        Button(f"{_next_step(ctx, one)}: {scope_of(one)}", line_for(_next_step(ctx, one), one)) for one in mine
+        Button(
+            f"{_get_toggle_verb(ctx, subscription)}: {decode_scope(subscription)}",
+            build_digest_line(_get_toggle_verb(ctx, subscription), subscription),
+        )
+        for subscription in manageable
     )
     parts = (*listing(columns, rows, "The others are in other channels."), *((Buttons(buttons),) if buttons else ()))
-    return Reply(f"This channel gets {counted(len(here), 'digest')}.", parts=parts, place="digests")
+    return Reply(f"This channel gets {pluralize(len(channel_digests), 'digest')}.", parts=parts, place="digests")
 
 
-async def digest_now(ctx: Context, scope: DigestScope, since: datetime) -> Digest:
+async def build_digest(ctx: Context, scope: DigestScope, since: datetime) -> Digest:
     """Return the digest of the time since then as the person who asks may see it."""
 
-    async def read(place: Place) -> Findings:
-        sources = Sources(reader_at(ctx, place), ctx.samples, ctx.ledger, ctx.locks, ctx.alerts, ctx.channel)
-        report = await gather(sources, place, since, ctx.now, scope.app)
-        found = findings(report, zone_named(ctx.zone or _UTC), cure="Your roles do not give them.")
-        if place == ctx.place or ctx.permissions.ruling(digest, whole(place)).allowed:
-            return found  # the pipeline marks a part of the request's own place
+    async def summarize_place(place: Place) -> PlaceSummary:
+        sources = ReportSources(get_reader_for(ctx, place), ctx.samples, ctx.ledger, ctx.locks, ctx.alerts, ctx.channel)
+        report = await gather_report(sources, place, since, ctx.now, scope.app)
+        summary = summarize_report(report, parse_zone(ctx.zone or _UTC), hint="Your roles do not give them.")
+        if place == ctx.place or ctx.permissions.permission_for(digest, to_policy_place(place)).allowed:
+            return summary  # the pipeline marks a part of the request's own place
         note = Note(f"{NOT_EVERYTHING} Your roles cover only some namespaces of {place}.", Tone.WARN)
-        return replace(found, tone=Tone.PLAIN if found.tone is Tone.GOOD else found.tone, notes=(*found.notes, note))
+        return replace(
+            summary, tone=Tone.PLAIN if summary.tone is Tone.GOOD else summary.tone, notes=(*summary.notes, note)
+        )
 
-    return digest_message(await asyncio.gather(*map(read, scope.places)))
+    return render_digest(await asyncio.gather(*map(summarize_place, scope.places)))
 
 
-def _may(ctx: Context, name: str, one: Subscription) -> bool:
+def _can_run(ctx: Context, name: str, subscription: Subscription) -> bool:
     """Return whether this person may run a command in a digest's scope. Digests they may not read are hidden."""
     command = ctx.registry.find(name)
-    return command is not None and all(ctx.permissions.ruling(command, place).allowed for place in scope_of(one).places)
+    return command is not None and all(
+        ctx.permissions.permission_for(command, place).allowed for place in decode_scope(subscription).places
+    )
 
 
-def _next_step(ctx: Context, one: Subscription) -> str:
-    return "Resume" if one.paused(ctx.now) else "Pause"
+def _get_toggle_verb(ctx: Context, subscription: Subscription) -> str:
+    return "Resume" if subscription.get_active_pause(ctx.now) else "Pause"
 
 
-def _row(ctx: Context, one: Subscription) -> tuple[str, ...]:
-    pause, later = one.paused(ctx.now), one.next(ctx.now)
-    coming = format_time(later, zone_named(one.schedule.zone)) if later else "paused"
-    owner = "policy.yaml" if is_declared(one) else f"@{one.owner.name}"
-    return (one.id, str(scope_of(one)), one.schedule.words, f"{coming} (paused)" if pause and later else coming, owner)
+def _build_row(ctx: Context, subscription: Subscription) -> tuple[str, ...]:
+    pause, next_time = subscription.get_active_pause(ctx.now), subscription.find_next_slot(ctx.now)
+    next_text = format_time(next_time, parse_zone(subscription.schedule.zone)) if next_time else "paused"
+    owner = "policy.yaml" if is_declared(subscription) else f"@{subscription.owner.name}"
+    return (
+        subscription.id,
+        str(decode_scope(subscription)),
+        subscription.schedule.description,
+        f"{next_text} (paused)" if pause and next_time else next_text,
+        owner,
+    )
 
 
-def line_for(verb: str, one: Subscription) -> str:
+def build_digest_line(verb: str, subscription: Subscription) -> str:
     """Return the line that pauses, resumes or stops a digest."""
-    return f"digest {verb.lower()} --id {one.id}{at(one.place)}"
+    return f"digest {verb.lower()} --id {subscription.id}{format_lock_place(subscription.place)}"

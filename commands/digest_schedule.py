@@ -7,33 +7,39 @@ from typing import Annotated, Final
 from bot.core.args import Arg, ChangeArgs, Duration, Opt, WidePlaceArgs
 from bot.core.command import Context, action, list_
 from bot.core.command_words import Keywords
-from bot.core.errors import Choice, Forbidden, Judge, NotFound, Refused
-from bot.core.health.digest.arguments import TimedScopeArgs, reader_at, scope_of_line
+from bot.core.errors import Choice, Forbidden, NotFound, Refused, RefusedBy
+from bot.core.health.digest.arguments import TimedScopeArgs, get_reader_for, resolve_digest_scope
 from bot.core.health.digest.subscribed import (
     check_readable,
-    digests_of,
+    compute_period_start,
+    decode_scope,
+    encode_scope,
     is_declared,
     is_digest,
-    scope_of,
-    since_last,
-    stored,
-    whole,
+    list_channel_digests,
+    to_policy_place,
 )
-from bot.core.health.reading import SEEN
+from bot.core.health.reading import SNAPSHOT_RIGHTS
 from bot.core.plan import Absent, Place, Plan, Risk
 from bot.core.reply import Bullets, Note, Reply
 from bot.core.schedules.schedule import Schedule
-from bot.core.schedules.subscriptions import Pause, Subscription, drop, put, subscription_id
+from bot.core.schedules.subscriptions import (
+    Pause,
+    Subscription,
+    build_delete_write,
+    build_put_write,
+    make_subscription_id,
+)
 from bot.core.schedules.typed import parse_schedule
-from bot.core.text.calendar import format_time, zone_named
-from commands.digest import digest_now, line_for
+from bot.core.text.calendar import format_time, parse_zone
+from commands.digest import build_digest, build_digest_line
 
 _UTC: Final = "UTC"
-_LONGEST: Final = timedelta(days=365)
-_MOST_BUTTONS: Final = 3
+_MAX_PAUSE: Final = timedelta(days=365)
+_MAX_BUTTONS: Final = 3
 
 
-class ScheduleArgs(ChangeArgs, TimedScopeArgs):
+class DigestScheduleArgs(ChangeArgs, TimedScopeArgs):
     """Post a digest to this channel on a schedule."""
 
 
@@ -43,24 +49,24 @@ class OneDigestArgs(ChangeArgs, WidePlaceArgs):
     id: Annotated[str, Opt(help="which, where this channel has several: `digests` shows the ids")] = ""
 
 
-class PauseArgs(OneDigestArgs):
+class DigestPauseArgs(OneDigestArgs):
     """Pause a digest of this channel, for a time or until it is resumed."""
 
     length: Annotated[Duration | None, Arg(help="for how long", metavar="3d")] = None
 
 
-class ResumeArgs(OneDigestArgs):
+class DigestResumeArgs(OneDigestArgs):
     """Resume a paused digest."""
 
 
-class StopArgs(OneDigestArgs):
+class DigestStopArgs(OneDigestArgs):
     """Stop a digest of this channel."""
 
 
 @action(
     "digest schedule",
     risk=Risk.LOW,
-    needs=(list_("namespaces"), *SEEN),
+    needs=(list_("namespaces"), *SNAPSHOT_RIGHTS),
     examples=(
         "digest daily 09:00",
         "digest weekdays 8:30 Europe/Berlin",
@@ -75,29 +81,33 @@ class StopArgs(OneDigestArgs):
     ),
     fillers=("health",),
 )
-async def schedule(ctx: Context, args: ScheduleArgs) -> Plan:
+async def schedule(ctx: Context, args: DigestScheduleArgs) -> Plan:
     """The requester must be able to read the whole scope, because the channel sees it with their rights."""
     when = parse_schedule(" ".join(args.when), ctx.zone or _UTC)
-    scope = await scope_of_line(ctx, args, args.app)
+    scope = await resolve_digest_scope(ctx, args, args.app)
     for place in scope.places:
-        await _check_right(ctx, place)
-    name = subscription_id(ctx.channel, stored(scope))
-    standing = {one.id: one for one in await ctx.subscriptions.standing()}
-    known = standing.get(name)
-    if known and known.schedule == when and known.pause is None:
-        return Plan(f"The digest of {scope} comes {when.words} already", (), Risk.LOW)
-    new = Subscription(name, ctx.channel, ctx.actor, ctx.place, stored(scope), when, created=ctx.now, since=ctx.now)
-    if known:
-        new = replace(known, owner=ctx.actor, schedule=when, pause=None)
-    now = await digest_now(ctx, scope, since_last(new, ctx.now))
-    coming = format_time(when.next(ctx.now), zone_named(when.zone))
+        await _check_read_access(ctx, place)
+    name = make_subscription_id(ctx.channel, encode_scope(scope))
+    subscriptions = {subscription.id: subscription for subscription in await ctx.subscriptions.list_active()}
+    existing = subscriptions.get(name)
+    if existing and existing.schedule == when and existing.pause is None:
+        return Plan(f"The digest of {scope} comes {when.description} already", (), Risk.LOW)
+    new = Subscription(
+        name, ctx.channel, ctx.actor, ctx.place, encode_scope(scope), when, created=ctx.now, since=ctx.now
+    )
+    if existing:
+        new = replace(existing, owner=ctx.actor, schedule=when, pause=None)
+    preview = await build_digest(ctx, scope, compute_period_start(new, ctx.now))
+    next_text = format_time(when.find_next_slot(ctx.now), parse_zone(when.zone))
     return Plan(
-        summary=f"Post a digest of {scope} to this channel, {when.words}",
-        steps=(put(new, known.expects if known else Absent()),),
+        summary=f"Post a digest of {scope} to this channel, {when.description}",
+        steps=(build_put_write(new, existing.precondition if existing else Absent()),),
         risk=Risk.LOW,
-        notes=(*_zone_notes(ctx, args, when), Note(f"Now it would say: {_words(now.main)}")),
-        done=f"The digest of {scope} comes {when.words}; next {coming}",
-        undo=line_for("Stop", new) if known is None else f"digest schedule {known.schedule.typed}{scope.options}",
+        notes=(*_explain_time_zone(ctx, args, when), Note(f"Now it would say: {_format_digest_preview(preview.main)}")),
+        done=f"The digest of {scope} comes {when.description}; next {next_text}",
+        undo=build_digest_line("Stop", new)
+        if existing is None
+        else f"digest schedule {existing.schedule.command_text}{scope.options}",
     )
 
 
@@ -108,19 +118,23 @@ async def schedule(ctx: Context, args: ScheduleArgs) -> Plan:
     examples=("digest pause 3d", "digest pause"),
     keywords=(Keywords("[{span}]", (("digest report summary", "pause skip snooze mute"),), rank=670),),
 )
-async def pause(ctx: Context, args: PauseArgs) -> Plan:
-    one = await _chosen(ctx, args, "pause")
-    until = ctx.now + min(args.length, _LONGEST) if args.length else None
-    paused = replace(one, pause=Pause(until, args.reason))
-    later = paused.next(ctx.now)
-    comes = f"; next {format_time(later, zone_named(one.schedule.zone))}" if later else " until it is resumed"
+async def pause(ctx: Context, args: DigestPauseArgs) -> Plan:
+    subscription = await _select_subscription(ctx, args, "pause")
+    until = ctx.now + min(args.length, _MAX_PAUSE) if args.length else None
+    paused = replace(subscription, pause=Pause(until, args.reason))
+    next_time = paused.find_next_slot(ctx.now)
+    next_text = (
+        f"; next {format_time(next_time, parse_zone(subscription.schedule.zone))}"
+        if next_time
+        else " until it is resumed"
+    )
     return Plan(
-        summary=f"Pause the digest of {scope_of(one)}",
-        steps=(put(paused, one.expects),),
+        summary=f"Pause the digest of {decode_scope(subscription)}",
+        steps=(build_put_write(paused, subscription.precondition),),
         risk=Risk.LOW,
-        notes=_whose(ctx, one),
-        done=f"The digest of {scope_of(one)} is paused{comes}",
-        undo=line_for("Resume", one),
+        notes=_note_other_owner(ctx, subscription),
+        done=f"The digest of {decode_scope(subscription)} is paused{next_text}",
+        undo=build_digest_line("Resume", subscription),
     )
 
 
@@ -131,19 +145,19 @@ async def pause(ctx: Context, args: PauseArgs) -> Plan:
     examples=("digest resume",),
     keywords=(Keywords("", (("digest report summary", "resume unpause restart"),), rank=680),),
 )
-async def resume(ctx: Context, args: ResumeArgs) -> Plan:
+async def resume(ctx: Context, args: DigestResumeArgs) -> Plan:
     """Slots that were missed meanwhile are not posted."""
-    one = await _chosen(ctx, args, "resume")
-    if one.paused(ctx.now) is None:
-        return Plan(f"The digest of {scope_of(one)} is not paused", (), Risk.LOW)
-    coming = format_time(one.schedule.next(ctx.now), zone_named(one.schedule.zone))
+    subscription = await _select_subscription(ctx, args, "resume")
+    if subscription.get_active_pause(ctx.now) is None:
+        return Plan(f"The digest of {decode_scope(subscription)} is not paused", (), Risk.LOW)
+    next_text = format_time(subscription.schedule.find_next_slot(ctx.now), parse_zone(subscription.schedule.zone))
     return Plan(
-        summary=f"Resume the digest of {scope_of(one)}",
-        steps=(put(replace(one, pause=None), one.expects),),
+        summary=f"Resume the digest of {decode_scope(subscription)}",
+        steps=(build_put_write(replace(subscription, pause=None), subscription.precondition),),
         risk=Risk.LOW,
-        notes=_whose(ctx, one),
-        done=f"The digest of {scope_of(one)} comes again; next {coming}",
-        undo=line_for("Pause", one),
+        notes=_note_other_owner(ctx, subscription),
+        done=f"The digest of {decode_scope(subscription)} comes again; next {next_text}",
+        undo=build_digest_line("Pause", subscription),
     )
 
 
@@ -155,62 +169,71 @@ async def resume(ctx: Context, args: ResumeArgs) -> Plan:
     keywords=(Keywords("", (("digest report summary", "stop off disable cancel unsubscribe"),), rank=660),),
     fillers=("daily", "weekly"),
 )
-async def stop(ctx: Context, args: StopArgs) -> Plan:
-    one = await _chosen(ctx, args, "stop")
+async def stop(ctx: Context, args: DigestStopArgs) -> Plan:
+    subscription = await _select_subscription(ctx, args, "stop")
     return Plan(
-        summary=f"Stop the digest of {scope_of(one)}",
-        steps=(drop(one),),
+        summary=f"Stop the digest of {decode_scope(subscription)}",
+        steps=(build_delete_write(subscription),),
         risk=Risk.LOW,
-        notes=_whose(ctx, one),
-        done=f"The digest of {scope_of(one)} is stopped",
-        undo=f"digest schedule {one.schedule.typed}{scope_of(one).options}" if one.channel == ctx.channel else "",
+        notes=_note_other_owner(ctx, subscription),
+        done=f"The digest of {decode_scope(subscription)} is stopped",
+        undo=f"digest schedule {subscription.schedule.command_text}{decode_scope(subscription).options}"
+        if subscription.channel == ctx.channel
+        else "",
     )
 
 
-async def _check_right(ctx: Context, place: Place) -> None:
+async def _check_read_access(ctx: Context, place: Place) -> None:
     """Raise Forbidden where this person may not read all that the digest would tell."""
     command = ctx.registry.find("digest")
-    if command is None or not ctx.permissions.ruling(command, whole(place)).allowed:
+    if command is None or not ctx.permissions.permission_for(command, to_policy_place(place)).allowed:
         hint = "" if place.namespace else "Name a namespace: `in shop`."
-        why = f"A digest covers all of {place}, and the policy lets you read only a part of it."
-        raise Forbidden(why, judge=Judge.POLICY, hint=hint, at=(place.cluster, place.namespace))
-    await check_readable(reader_at(ctx, place), place)
+        message = f"A digest covers all of {place}, and the policy lets you read only a part of it."
+        raise Forbidden(message, refused_by=RefusedBy.POLICY, hint=hint, at=(place.cluster, place.namespace))
+    await check_readable(get_reader_for(ctx, place), place)
 
 
-async def _chosen(ctx: Context, args: OneDigestArgs, verb: str) -> Subscription:
+async def _select_subscription(ctx: Context, args: OneDigestArgs, verb: str) -> Subscription:
     """Return the digest that is meant: by its id, else that of this place, else the only one of the channel.
 
     Raises NotFound with lines that name one, Refused for one that the chat cannot change.
     """
-    standing = await ctx.subscriptions.standing()
-    known = digests_of(standing, ctx.channel)
+    subscriptions = await ctx.subscriptions.list_active()
+    candidates = list_channel_digests(subscriptions, ctx.channel)
     if args.id:
-        known = tuple(one for one in standing if is_digest(one) and one.id == args.id and _sees(ctx, one))
-    here = [one for one in known if one.place == ctx.place]
-    if not known:
+        candidates = tuple(
+            candidate
+            for candidate in subscriptions
+            if is_digest(candidate) and candidate.id == args.id and _is_visible(ctx, candidate)
+        )
+    at_place = [candidate for candidate in candidates if candidate.place == ctx.place]
+    if not candidates:
         raise NotFound("This channel gets no such digest.", hint="`digests` lists those that it gets.")
-    if len(here) != 1:
-        why = f"There {'are several digests' if here else 'is no digest'} of {ctx.place} here."
-        choices = [Choice(str(scope_of(one)), line_for(verb, one)) for one in here or known]
-        raise NotFound(why, hint="Which one do you mean?", choices=choices)
-    (found,) = here
-    if is_declared(found):
+    if len(at_place) != 1:
+        message = f"There {'are several digests' if at_place else 'is no digest'} of {ctx.place} here."
+        choices = [
+            Choice(str(decode_scope(candidate)), build_digest_line(verb, candidate))
+            for candidate in at_place or candidates
+        ]
+        raise NotFound(message, hint="Which one do you mean?", choices=choices)
+    (subscription,) = at_place
+    if is_declared(subscription):
         raise Refused(
             "This digest is declared in the policy's file and cannot be changed here.",
-            hint=f"An owner of the policy can change it there, under `channels`, `{found.channel}`.",
+            hint=f"An owner of the policy can change it there, under `channels`, `{subscription.channel}`.",
         )
-    return found
+    return subscription
 
 
-def _sees(ctx: Context, one: Subscription) -> bool:
-    return one.channel == ctx.channel or one.owner.id == ctx.actor.id
+def _is_visible(ctx: Context, subscription: Subscription) -> bool:
+    return subscription.channel == ctx.channel or subscription.owner.id == ctx.actor.id
 
 
-def _whose(ctx: Context, one: Subscription) -> tuple[Note, ...]:
-    return () if one.owner.id == ctx.actor.id else (Note(f"It was set up by @{one.owner.name}."),)
+def _note_other_owner(ctx: Context, subscription: Subscription) -> tuple[Note, ...]:
+    return () if subscription.owner.id == ctx.actor.id else (Note(f"It was set up by @{subscription.owner.name}."),)
 
 
-def _zone_notes(ctx: Context, args: ScheduleArgs, when: Schedule) -> tuple[Note, ...]:
+def _explain_time_zone(ctx: Context, args: DigestScheduleArgs, when: Schedule) -> tuple[Note, ...]:
     """Say which time zone applies if the line named none."""
     if when == parse_schedule(" ".join(args.when), "Etc/GMT+12"):
         return ()
@@ -219,7 +242,7 @@ def _zone_notes(ctx: Context, args: ScheduleArgs, when: Schedule) -> tuple[Note,
     return (Note("The time is UTC, as I do not know your zone. Add one after the time: `Europe/Berlin`."),)
 
 
-def _words(reply: Reply) -> str:
+def _format_digest_preview(reply: Reply) -> str:
     """Return a digest as a few lines."""
     lists = [f"{part.title.rstrip('.')}: {'; '.join(part.lines)}" for part in reply.parts if isinstance(part, Bullets)]
     return "\n".join([reply.headline, *lists])

@@ -10,20 +10,20 @@ from bot.core.command import Context, action, get, query
 from bot.core.command_words import Keywords
 from bot.core.config_maps.environment import find_providers
 from bot.core.errors import Choice, Refused, UsageError
-from bot.core.json_values import Json, items, pick
-from bot.core.masking import hidden_value, holds_secret
+from bot.core.json_values import Json, get_items, get_path
+from bot.core.masking import contains_secret, redact_value
 from bot.core.plan import Plan, Risk
 from bot.core.reply import Note, Reply, Table
 from bot.core.rights import CHANGE_PODS, FIND
 from bot.core.rollouts.config_reach import read_known_keys
-from bot.core.rollouts.container_change import container_meant
+from bot.core.rollouts.container_change import resolve_container
 from bot.core.rollouts.deploy_targets import DeployTarget
-from bot.core.rollouts.env_change import change_variables, find_setters, is_set, name_container, read_container
-from bot.core.text.suggest import did_you_mean, listed, nearest
-from bot.core.text.tokenizer import quote, short
+from bot.core.rollouts.env_change import find_setters, is_set, name_container, plan_env_change, read_container
+from bot.core.text.suggest import find_nearest, format_did_you_mean, join_names
+from bot.core.text.tokenizer import quote, shorten
 
 _NAME: Final = re.compile(r"[A-Za-z_][A-Za-z0-9_.-]*", re.ASCII)
-_CHANGES: Final = (*CHANGE_PODS, get("configmaps"))
+_NEEDS: Final = (*CHANGE_PODS, get("configmaps"))
 _SOURCES: Final = (
     ("configMapKeyRef", "ConfigMap"),
     ("secretKeyRef", "Secret"),
@@ -62,14 +62,16 @@ class EnvUnsetArgs(ChangeArgs, AppArgs):
     keywords=(Keywords("{app}", ("env var variable",), rank=990),),
 )
 async def env_get(ctx: Context, args: EnvGetArgs) -> Reply:
-    target = _meant(ctx, "get", args.container, ())
-    rows = [_row(one) for one in _variables(target)]
+    target = _select_container(ctx, "get", args.container, ())
+    rows = [_build_row(one) for one in _list_variables(target)]
     last = {name: index for index, (name, _) in enumerate(rows)}
     rows = [
         (name, value if last[name] == index else f"{value} (set again below)")
         for index, (name, value) in enumerate(rows)
     ]
-    rows += [(f"{pick(one, 'prefix') or ''}*", _source_of_all(one)) for one in _variables(target, "envFrom")]
+    rows += [
+        (f"{get_path(one, 'prefix') or ''}*", _describe_env_from(one)) for one in _list_variables(target, "envFrom")
+    ]
     name = target.container.name
     if not rows:
         return Reply(f"{name} sets no environment variables.", place=str(ctx.place))
@@ -83,33 +85,33 @@ async def env_get(ctx: Context, args: EnvGetArgs) -> Reply:
 @action(
     "env set",
     risk=Risk.CHANGE,
-    needs=_CHANGES,
+    needs=_NEEDS,
     examples=("env set myapp LOG_LEVEL=debug", "env set myapp LOG_LEVEL=info CACHE=on --reason 'too much log'"),
     synonyms=("set env", "set an environment variable", "set a variable"),
     keywords=(Keywords("{app} {variable}", ("set change add update env variable",), rank=220),),
     fillers=("var",),
 )
 async def env_set(ctx: Context, args: EnvSetArgs) -> Plan:
-    wanted = dict(_pair(word) for word in args.variables)
-    target = _meant(ctx, "set", args.container, args.variables)
-    changed = {name: value for name, value in wanted.items() if not is_set(target, name, value)}
+    values = dict(_parse_assignment(word) for word in args.variables)
+    target = _select_container(ctx, "set", args.container, args.variables)
+    changed = {name: value for name, value in values.items() if not is_set(target, name, value)}
     if not changed:
         subject = name_container(target, str(args.app))
-        return Plan(f"{subject} already has these values of {listed(list(wanted))}", (), Risk.CHANGE)
-    return await change_variables(ctx, target, changed, str(args.app))
+        return Plan(f"{subject} already has these values of {join_names(list(values))}", (), Risk.CHANGE)
+    return await plan_env_change(ctx, target, changed, str(args.app))
 
 
 @action(
     "env unset",
     risk=Risk.CHANGE,
-    needs=_CHANGES,
+    needs=_NEEDS,
     examples=("env unset myapp LOG_LEVEL",),
     keywords=(Keywords("{app} {key}", ("remove unset delete drop",), rank=230),),
     fillers=("var", "variable"),
 )
 async def env_unset(ctx: Context, args: EnvUnsetArgs) -> Plan:
-    target = _meant(ctx, "unset", args.container, args.names)
-    present = [str(one.get("name")) for one in _variables(target)]
+    target = _select_container(ctx, "unset", args.container, args.names)
+    present = [str(one.get("name")) for one in _list_variables(target)]
     if missing := [name for name in args.names if name not in present]:
         container = read_container(target)
         provider, unread = find_providers(container, missing[0], await read_known_keys(ctx, [container], {}))
@@ -118,34 +120,38 @@ async def env_unset(ctx: Context, args: EnvUnsetArgs) -> Plan:
             line = f"{ctx.prefix} config get {provider.name} {ctx.at()}"
             hint = f"It comes from {provider} through `envFrom`. `{line}` shows it."
         elif setters:
-            hint = f"Another container sets it: {listed(setters)}."
+            hint = f"Another container sets it: {join_names(setters)}."
         else:
             elsewhere = f"It may come from {' or '.join(map(str, unread))} through `envFrom`." if unread else ""
-            hint = did_you_mean(nearest(missing[0], present)) or elsewhere or "`env get` lists its variables."
+            hint = (
+                format_did_you_mean(find_nearest(missing[0], present)) or elsewhere or "`env get` lists its variables."
+            )
         label = target.workload.label
         raise Refused(
-            f"{name_container(target, label)} sets no variable {listed(missing)}.",
+            f"{name_container(target, label)} sets no variable {join_names(missing)}.",
             hint=hint,
-            choices=[Choice(setter, _write_line(ctx, "unset", args.names, label, setter)) for setter in setters],
+            choices=[Choice(setter, _build_line(ctx, "unset", args.names, label, setter)) for setter in setters],
         )
-    return await change_variables(ctx, target, dict.fromkeys(args.names), str(args.app))
+    return await plan_env_change(ctx, target, dict.fromkeys(args.names), str(args.app))
 
 
-def _meant(ctx: Context, verb: str, container: str | None, words: Sequence[str]) -> DeployTarget:
-    return container_meant(ctx, container or "", partial(_write_line, ctx, verb, words))
+def _select_container(ctx: Context, verb: str, container: str | None, words: Sequence[str]) -> DeployTarget:
+    return resolve_container(ctx, container or "", partial(_build_line, ctx, verb, words))
 
 
-def _write_line(ctx: Context, verb: str, words: Sequence[str], label: str, container: str) -> str:
-    said = "".join(f" {quote(word)}" for word in words)
-    return f"env {verb} {label}{said}{f' --container {container}' if container else ''} {ctx.at()}"
+def _build_line(ctx: Context, verb: str, words: Sequence[str], label: str, container: str) -> str:
+    arguments = "".join(f" {quote(word)}" for word in words)
+    return f"env {verb} {label}{arguments}{f' --container {container}' if container else ''} {ctx.at()}"
 
 
-def _pair(word: str) -> tuple[str, str]:
+def _parse_assignment(word: str) -> tuple[str, str]:
     """Read `NAME=value`. Raises UsageError, also for what belongs into a Secret."""
     name, equals, value = word.partition("=")
     if not equals or not _NAME.fullmatch(name):
-        raise UsageError(f"`{short(word)}` sets no variable.", hint="Write it as `LOG_LEVEL=debug`.", field="variables")
-    if holds_secret(name, value):
+        raise UsageError(
+            f"`{shorten(word)}` sets no variable.", hint="Write it as `LOG_LEVEL=debug`.", field="variables"
+        )
+    if contains_secret(name, value):
         raise Refused(
             f"{name} looks like a secret, and a command line is no place for one.",
             hint="Keep it in a Secret. If you have typed a real one here, replace it: others may have read it.",
@@ -153,22 +159,25 @@ def _pair(word: str) -> tuple[str, str]:
     return name, value
 
 
-def _variables(target: DeployTarget, field: str = "env") -> tuple[Json, ...]:
-    return items(read_container(target), field)
+def _list_variables(target: DeployTarget, field: str = "env") -> tuple[Json, ...]:
+    return get_items(read_container(target), field)
 
 
-def _row(variable: Json) -> tuple[str, str]:
+def _build_row(variable: Json) -> tuple[str, str]:
     name = str(variable.get("name"))
     for key, kind in _SOURCES:
-        if source := pick(variable, f"valueFrom.{key}"):
-            where = (
-                pick(source, "name") or pick(source, "fieldPath") or pick(source, "resource") or pick(source, "path")
+        if source := get_path(variable, f"valueFrom.{key}"):
+            source_name = (
+                get_path(source, "name")
+                or get_path(source, "fieldPath")
+                or get_path(source, "resource")
+                or get_path(source, "path")
             )
-            part = f", key {pick(source, 'key')}" if pick(source, "key") else ""
-            return name, f"from {kind} {where}{part}"
-    return name, hidden_value(name, str(variable.get("value") or ""))
+            part = f", key {get_path(source, 'key')}" if get_path(source, "key") else ""
+            return name, f"from {kind} {source_name}{part}"
+    return name, redact_value(name, str(variable.get("value") or ""))
 
 
-def _source_of_all(source: Json) -> str:
+def _describe_env_from(source: Json) -> str:
     kind, key = ("ConfigMap", "configMapRef") if "configMapRef" in source else ("Secret", "secretRef")
-    return f"all keys of {kind} {pick(source, f'{key}.name')}"
+    return f"all keys of {kind} {get_path(source, f'{key}.name')}"

@@ -7,7 +7,7 @@ from bot.core.command import Action, Context, query
 from bot.core.plan import Place
 from bot.core.reply import Button, Buttons, Note, Reply, Tone, fields
 
-_CHANGE: Final = "deploy"  # who may deploy may nearly always do the rest
+_SAMPLE_COMMAND: Final = "deploy"  # who may deploy may nearly always do the rest
 
 
 class HelloArgs(Args):
@@ -21,23 +21,25 @@ async def hello(ctx: Context, args: HelloArgs) -> Reply:
     if not clusters:
         note = Note("You may not see any cluster yet. The owner of the policy can give you a role.", Tone.WARN)
         return Reply(greeting, parts=(note, Buttons((Button("Who am I here?", "whoami"), Button("Commands", "help")))))
-    facts = fields((("You may look at", ", ".join(clusters)), ("You may change", _changes(ctx, clusters))))
-    there = f", and `in {clusters[-1]}` for another place" if len(clusters) > 1 else ""
-    how = Note(f"Say what you want: `status`, `logs`, `restart` or `undo` with the name of an app{there}.")
-    at = f" {ctx.at()}" if ctx.place.namespace else ""
+    detail_fields = fields(
+        (("You may look at", ", ".join(clusters)), ("You may change", _describe_deploy_rights(ctx, clusters)))
+    )
+    place_hint = f", and `in {clusters[-1]}` for another place" if len(clusters) > 1 else ""
+    usage_note = Note(f"Say what you want: `status`, `logs`, `restart` or `undo` with the name of an app{place_hint}.")
+    place_options = f" {ctx.at()}" if ctx.place.namespace else ""
     buttons = (
-        Button("What runs here?", f"apps{at}"),
-        Button("Is anything broken?", f"digest{at}"),
+        Button("What runs here?", f"apps{place_options}"),
+        Button("Is anything broken?", f"digest{place_options}"),
         Button("All commands", "help"),
     )
-    return Reply(greeting, parts=(facts, how, Buttons(buttons)))
+    return Reply(greeting, parts=(detail_fields, usage_note, Buttons(buttons)))
 
 
-def _changes(ctx: Context, clusters: list[str]) -> str:
+def _describe_deploy_rights(ctx: Context, clusters: list[str]) -> str:
     """Describe where the person may deploy: `dev, and prod once @bob agrees`."""
-    deploy = ctx.registry.find(_CHANGE)
+    deploy = ctx.registry.find(_SAMPLE_COMMAND)
     if not isinstance(deploy, Action):
         return ""
-    rulings = [(cluster, ctx.permissions.ruling(deploy, Place(cluster, ""))) for cluster in clusters]
-    terms = [(cluster, ruling.words.partition(";")[0]) for cluster, ruling in rulings if ruling.allowed]
+    permissions = [(cluster, ctx.permissions.permission_for(deploy, Place(cluster, ""))) for cluster in clusters]
+    terms = [(cluster, permission.words.partition(";")[0]) for cluster, permission in permissions if permission.allowed]
     return ", ".join(f"{cluster} ({term})" if term else cluster for cluster, term in terms) or "nothing"

@@ -5,7 +5,7 @@ from typing import Annotated
 from bot.core.args import Arg, Args
 from bot.core.command import Context, query
 from bot.core.command_words import Keywords
-from bot.core.parsing.help import command_help, overview
+from bot.core.parsing.help import build_command_help, build_overview
 from bot.core.reply import Reply
 
 
@@ -29,5 +29,5 @@ class HelpArgs(Args):
 )
 async def explain(ctx: Context, args: HelpArgs) -> Reply:
     if not args.command:
-        return overview(ctx.registry, ctx.prefix)
-    return command_help(ctx.registry, " ".join(args.command), ctx.prefix)
+        return build_overview(ctx.registry, ctx.prefix)
+    return build_command_help(ctx.registry, " ".join(args.command), ctx.prefix)

@@ -8,17 +8,17 @@ from bot.core.args import AppArgs, Opt
 from bot.core.command import Context, query
 from bot.core.command_words import Keywords
 from bot.core.errors import NotFound
-from bot.core.image import version_of
-from bot.core.ledger import ActionRecord, RevisionFate, last_fate
-from bot.core.masking import masked_object
-from bot.core.objects.diff import yaml_lines
-from bot.core.objects.revisions import current, template
+from bot.core.image import format_version
+from bot.core.ledger import ActionRecord, RevisionRecord, find_last_revision_record
+from bot.core.masking import redact_object
+from bot.core.objects.diff import render_yaml_lines
+from bot.core.objects.revisions import extract_template, find_current_revision
 from bot.core.reply import Button, Buttons, Code, Part, Reply, Style, Table, Text, fields
 from bot.core.rights import FIND, REVISIONS
-from bot.core.rollouts.app_state import versions
-from bot.core.rollouts.deploy_targets import only
-from bot.core.rollouts.undo_target import fate_words
-from bot.core.text.durations import age, ago
+from bot.core.rollouts.app_state import list_app_versions
+from bot.core.rollouts.deploy_targets import choose_workload
+from bot.core.rollouts.undo_target import describe_revision_outcome
+from bot.core.text.durations import format_age, format_ago
 from bot.core.text.tokenizer import quote
 from bot.core.workload import Revision, Workload
 
@@ -52,93 +52,115 @@ class HistoryArgs(AppArgs):
 )
 async def history(ctx: Context, args: HistoryArgs) -> Reply:
     if args.revision is not None:
-        return await _one(ctx, args, args.revision)
-    tables = await asyncio.gather(*(_table(ctx, workload) for workload in ctx.app.workloads))
+        return await _show_revision(ctx, args, args.revision)
+    tables = await asyncio.gather(*(_build_history_table(ctx, workload) for workload in ctx.app.workloads))
     if not any(isinstance(part, Table) for parts in tables for part in parts):
         return Reply(f"{args.app}: no rollout history found.", place=str(ctx.place))
-    ask = f"Put {args.app} in {ctx.place} back to the version before?"
-    runs = versions(ctx.app)
-    only_from = f" --from {quote(runs[0])}" if len(runs) == 1 else ""
-    undo = Buttons((Button("Undo", f"undo {args.app}{only_from} {ctx.at()}", ask=ask),))
+    question = f"Put {args.app} in {ctx.place} back to the version before?"
+    running_versions = list_app_versions(ctx.app)
+    only_from = f" --from {quote(running_versions[0])}" if len(running_versions) == 1 else ""
+    undo = Buttons((Button("Undo", f"undo {args.app}{only_from} {ctx.at()}", ask=question),))
     return Reply(
         f"Revisions of {args.app}.", parts=(*(part for parts in tables for part in parts), undo), place=str(ctx.place)
     )
 
 
-async def _table(ctx: Context, workload: Workload) -> tuple[Part, ...]:
-    revisions, past = await asyncio.gather(ctx.reader.workloads.revisions(workload), _past(ctx, workload))
-    alone = len(ctx.app.workloads) == 1
+async def _build_history_table(ctx: Context, workload: Workload) -> tuple[Part, ...]:
+    revisions, revision_history = await asyncio.gather(
+        ctx.reader.workloads.list_revisions(workload), _read_history(ctx, workload)
+    )
+    single_workload = len(ctx.app.workloads) == 1
     if not revisions:
-        return () if alone else (Text(f"{workload.label}: no rollout history found."),)
-    now = current(workload, revisions)
+        return () if single_workload else (Text(f"{workload.label}: no rollout history found."),)
+    current_revision = find_current_revision(workload, revisions)
     rows = tuple(
         (
             str(revision.number),
-            _versions(revision),
+            _format_versions(revision),
             revision.change_cause or "<none>",
-            age(revision.created, ctx.now),
-            _became(ctx, revision, past, stands=revision == now),
+            format_age(revision.created, ctx.now),
+            _describe_outcome(ctx, revision, revision_history, is_current=revision == current_revision),
         )
         for revision in revisions
     )
     table = Table(("Revision", "Version", "Change cause", "Age", "What became of it"), rows)
-    return (table,) if alone else (Text(workload.label), table)
+    return (table,) if single_workload else (Text(workload.label), table)
 
 
-async def _one(ctx: Context, args: HistoryArgs, number: int) -> Reply:
+async def _show_revision(ctx: Context, args: HistoryArgs, number: int) -> Reply:
     """One revision, as `kubectl rollout history --revision` shows its pod template."""
-    workload = only(ctx.app, ctx.app.workloads, lambda label: f"rollout history {label} --revision {number} {ctx.at()}")
-    revisions, past = await asyncio.gather(ctx.reader.workloads.revisions(workload), _past(ctx, workload))
+    workload = choose_workload(
+        ctx.app, ctx.app.workloads, lambda label: f"rollout history {label} --revision {number} {ctx.at()}"
+    )
+    revisions, revision_history = await asyncio.gather(
+        ctx.reader.workloads.list_revisions(workload), _read_history(ctx, workload)
+    )
     revision = next((revision for revision in revisions if revision.number == number), None)
     if revision is None:
-        known = ", ".join(str(revision.number) for revision in revisions)
+        numbers = ", ".join(str(revision.number) for revision in revisions)
         raise NotFound(
             f"{workload.label}: unable to find the specified revision {number}.",
-            hint=f"The history holds {known}." if known else "The history is empty.",
+            hint=f"The history holds {numbers}." if numbers else "The history is empty.",
         )
-    now = current(workload, revisions)
-    facts = fields(
+    current_revision = find_current_revision(workload, revisions)
+    detail_fields = fields(
         (
-            ("Version", _versions(revision)),
+            ("Version", _format_versions(revision)),
             ("Change cause", revision.change_cause),
-            ("Created", ago(revision.created, ctx.now)),
-            ("What became of it", _became(ctx, revision, past, stands=revision == now)),
+            ("Created", format_ago(revision.created, ctx.now)),
+            (
+                "What became of it",
+                _describe_outcome(ctx, revision, revision_history, is_current=revision == current_revision),
+            ),
             ("Kept as", revision.name),
         )
     )
-    code = Code("\n".join(yaml_lines(masked_object(template(workload.kind, revision)))), title="Pod template")
-    back = Button(
+    code = Code(
+        "\n".join(render_yaml_lines(redact_object(extract_template(workload.kind, revision)))), title="Pod template"
+    )
+    undo_button = Button(
         f"Undo to {number}",
         f"rollout undo {workload.label} --to {number} {ctx.at()}",
         Style.DANGER,
         ask=f"Put {args.app} back to revision {number}?",
     )
-    buttons = () if revision == now else (Buttons((back,)),)
-    return Reply(f"Revision {number} of {args.app}.", parts=(facts, code, *buttons), place=str(ctx.place))
+    buttons = () if revision == current_revision else (Buttons((undo_button,)),)
+    return Reply(f"Revision {number} of {args.app}.", parts=(detail_fields, code, *buttons), place=str(ctx.place))
 
 
-def _versions(revision: Revision) -> str:
+def _format_versions(revision: Revision) -> str:
     """The version, with the containers' names where there are several."""
     regular = [container for container in revision.containers if not container.init]
     if len(regular) == 1:
-        return version_of(regular[0].image)
-    return ", ".join(f"{container.name} {version_of(container.image)}" for container in regular)
+        return format_version(regular[0].image)
+    return ", ".join(f"{container.name} {format_version(container.image)}" for container in regular)
 
 
 @dataclass(frozen=True, slots=True)
-class _Past:
+class _RevisionHistory:
     """What is known of a workload's revisions: what became of each, and our actions on it."""
 
-    fates: tuple[RevisionFate, ...]
+    outcomes: tuple[RevisionRecord, ...]
     actions: tuple[ActionRecord, ...]
 
 
-async def _past(ctx: Context, workload: Workload) -> _Past:
-    return _Past(*await asyncio.gather(ctx.ledger.fates(workload.uid), ctx.ledger.changes(workload.ref)))
+async def _read_history(ctx: Context, workload: Workload) -> _RevisionHistory:
+    return _RevisionHistory(
+        *await asyncio.gather(ctx.ledger.list_revision_records(workload.uid), ctx.ledger.list_changes(workload.ref))
+    )
 
 
-def _became(ctx: Context, revision: Revision, past: _Past, *, stands: bool) -> str:
-    fate = last_fate(past.fates, revision.name)
-    undos = [one for one in past.actions if one.wrote and one.takes_back and revision.name in one.takes_back.left]
-    undone = "" if stands or not undos else f"rolled back by @{undos[-1].actor.name}"
-    return ", ".join(filter(None, ("current" if stands else "", fate_words(fate, ctx.now) if fate else "", undone)))
+def _describe_outcome(ctx: Context, revision: Revision, revision_history: _RevisionHistory, *, is_current: bool) -> str:
+    record = find_last_revision_record(revision_history.outcomes, revision.name)
+    undos = [
+        action
+        for action in revision_history.actions
+        if action.wrote and action.undoes and revision.name in action.undoes.left
+    ]
+    undone = "" if is_current or not undos else f"rolled back by @{undos[-1].actor.name}"
+    return ", ".join(
+        filter(
+            None,
+            ("current" if is_current else "", describe_revision_outcome(record, ctx.now) if record else "", undone),
+        )
+    )

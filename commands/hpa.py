@@ -3,18 +3,18 @@
 import math
 
 from bot.core.args import AppArgs
-from bot.core.autoscaling.horizontal import autoscaler_ref, in_words
-from bot.core.autoscaling.reasons import reason
+from bot.core.autoscaling.horizontal import build_autoscaler_ref, describe_spec
+from bot.core.autoscaling.reasons import explain_replicas
 from bot.core.command import Context, get, list_, query
 from bot.core.command_words import Keywords, Synonyms
-from bot.core.json_values import mapping, number
-from bot.core.listing import counted
-from bot.core.objects.describe.autoscaler import measured, measures
+from bot.core.json_values import get_int, get_mapping
+from bot.core.listing import pluralize
+from bot.core.objects.describe.autoscaler import build_metrics_table, read_metrics
 from bot.core.reply import Button, Buttons, Reply, Text, Tone, fields
 from bot.core.rights import FIND
-from bot.core.rollouts.deploy_targets import scalable
+from bot.core.rollouts.deploy_targets import choose_scalable_workload
 
-_MORE = 1.5
+_RAISE_FACTOR = 1.5
 
 
 class HpaArgs(AppArgs):
@@ -29,24 +29,28 @@ class HpaArgs(AppArgs):
     keywords=(Keywords("{app}", ("autoscale autoscaler hpa scale replica max",), rank=980),),
 )
 async def hpa(ctx: Context, args: HpaArgs) -> Reply:
-    workload = scalable(ctx.app, lambda label: f"hpa {label} {ctx.at()}")
-    scaler = await ctx.reader.workloads.autoscaler(workload)
-    has = f"{workload.label} has {counted(workload.replicas, 'replica')}"
+    workload = choose_scalable_workload(ctx.app, lambda label: f"hpa {label} {ctx.at()}")
+    scaler = await ctx.reader.workloads.find_autoscaler(workload)
+    replicas_text = f"{workload.label} has {pluralize(workload.replicas, 'replica')}"
     if scaler is None:
-        most = max(2 * workload.replicas, 2)
-        add = f"`{ctx.prefix} autoscale {workload.label} --min {max(workload.replicas, 1)} --max {most} --cpu 80`"
-        return Reply(f"{has}: no autoscaler changes that.", parts=(Text(f"Add one: {add}."),), place=str(ctx.place))
-    manifest = await ctx.reader.objects.get(autoscaler_ref(workload.place, scaler.name))
-    why = reason(manifest, workload.replicas, ctx.now)
-    most = number(manifest, "spec.maxReplicas")
-    higher = math.ceil(most * _MORE)
-    raised = f"autoscale {workload.label} --max {higher} {ctx.at()}"
-    more = (Button(f"Allow up to {higher}", raised),) if why.at_maximum else ()
+        max_replicas = max(2 * workload.replicas, 2)
+        add = (
+            f"`{ctx.prefix} autoscale {workload.label} --min {max(workload.replicas, 1)} --max {max_replicas} --cpu 80`"
+        )
+        return Reply(
+            f"{replicas_text}: no autoscaler changes that.", parts=(Text(f"Add one: {add}."),), place=str(ctx.place)
+        )
+    manifest = await ctx.reader.objects.get(build_autoscaler_ref(workload.place, scaler.name))
+    explanation = explain_replicas(manifest, workload.replicas, ctx.now)
+    max_replicas = get_int(manifest, "spec.maxReplicas")
+    higher = math.ceil(max_replicas * _RAISE_FACTOR)
+    raise_line = f"autoscale {workload.label} --max {higher} {ctx.at()}"
+    more = (Button(f"Allow up to {higher}", raise_line),) if explanation.at_maximum else ()
     show = Button("Details", f"show hpa/{scaler.name} {ctx.at()}")
     parts = (
-        *measured(measures(manifest)),
-        fields([("Set to", in_words(mapping(manifest, "spec")))]),
+        *build_metrics_table(read_metrics(manifest)),
+        fields([("Set to", describe_spec(get_mapping(manifest, "spec")))]),
         Buttons((*more, show)),
     )
-    tone = Tone.BAD if why.trouble else Tone.WARN if why.at_maximum else Tone.PLAIN
-    return Reply(f"{has}. {why.sentence}", tone, parts, str(ctx.place))
+    tone = Tone.BAD if explanation.failing else Tone.WARN if explanation.at_maximum else Tone.PLAIN
+    return Reply(f"{replicas_text}. {explanation.sentence}", tone, parts, str(ctx.place))

@@ -7,8 +7,8 @@ from bot.core.command import Context, action
 from bot.core.command_words import Keywords
 from bot.core.plan import Plan, Risk
 from bot.core.rights import CHANGE_PODS
-from bot.core.rollouts.container_change import change_container, container_meant
-from bot.core.rollouts.running_image import running_image
+from bot.core.rollouts.container_change import plan_container_change, resolve_container
+from bot.core.rollouts.running_image import read_running_image
 
 
 class ImagePinArgs(ChangeArgs, AppArgs):
@@ -27,14 +27,14 @@ class ImagePinArgs(ChangeArgs, AppArgs):
 async def image_pin(ctx: Context, args: ImagePinArgs) -> Plan:
     """Keep the tag for people to read, and add the digest that counts."""
 
-    def line(label: str, name: str) -> str:
+    def build_line(label: str, name: str) -> str:
         return f"image pin {label}{f' --container {name}' if name else ''} {ctx.at()}"
 
-    target = container_meant(ctx, args.container or "", line)
+    target = resolve_container(ctx, args.container or "", build_line)
     container = target.container
     if "@" in container.image:
         return Plan(f"{args.app} is pinned already: {container.image}", (), Risk.CHANGE)
-    pinned = await running_image(ctx.reader, target.workload, container)
-    return change_container(
+    pinned = await read_running_image(ctx.reader, target.workload, container)
+    return plan_container_change(
         ctx, target, {"image": str(pinned)}, f"Pin {args.app} to {pinned}", f"{args.app} is pinned to {pinned}"
     )

@@ -9,28 +9,36 @@ from bot.core.args import AppRef, Arg, ChangeArgs, Duration, Opt, PlaceArgs
 from bot.core.command import Context, action, list_
 from bot.core.command_words import Keywords, Synonyms
 from bot.core.errors import Choice, NotFound, Refused, UsageError
-from bot.core.lock_messages import at, lifting_line, lock_refusal
-from bot.core.locks import ChangeLock, HoldKind, Waiting, drop, lock_id, put, sentence
-from bot.core.parsing.usage import line
+from bot.core.lock_messages import build_lock_refusal, format_lift_command, format_lock_place
+from bot.core.locks import (
+    ChangeLock,
+    LockKind,
+    QueueEntry,
+    build_delete_write,
+    build_put_write,
+    describe_lock,
+    make_lock_id,
+)
+from bot.core.parsing.usage import format_line
 from bot.core.people import Actor
 from bot.core.plan import Absent, Plan, Risk
 from bot.core.reply import Button, Buttons, Mention, Note, Reply, Text, Tone
 from bot.core.rights import FIND
 from bot.core.rollouts.lock_notes import describe_locks
 from bot.core.rollouts.lock_overlaps import (
+    describe_remaining_locks,
     find_overlaps,
     list_names,
     read_names,
     select_active,
-    select_rivals,
-    tell_staying,
+    select_foreign_locks,
 )
-from bot.core.text.calendar import format_time, lasting, zone_named
-from bot.core.text.suggest import did_you_mean, nearest
+from bot.core.text.calendar import format_duration, format_time, parse_zone
+from bot.core.text.suggest import find_nearest, format_did_you_mean
 from bot.core.text.tokenizer import quote
 
-_USUALLY: Final = timedelta(hours=1)
-_LONGEST: Final = timedelta(days=7)
+_DEFAULT_DURATION: Final = timedelta(hours=1)
+_MAX_DURATION: Final = timedelta(days=7)
 
 
 class LockArgs(ChangeArgs, PlaceArgs):
@@ -47,7 +55,7 @@ class LockArgs(ChangeArgs, PlaceArgs):
 
     @property
     def length(self) -> timedelta:
-        return self.for_ or _USUALLY
+        return self.for_ or _DEFAULT_DURATION
 
 
 class UnlockArgs(ChangeArgs, PlaceArgs):
@@ -73,28 +81,34 @@ class UnlockArgs(ChangeArgs, PlaceArgs):
 )
 async def lock(ctx: Context, args: LockArgs) -> Plan | Reply:
     """Take it, prolong it, or wait for it."""
-    if args.length > _LONGEST:
+    if args.length > _MAX_DURATION:
         raise UsageError("A lock lasts 7d at most.", hint="To extend it, lock again later.", field="for_")
     name = args.app.name if args.app else ""
-    holds = await ctx.locks.standing((ctx.place.cluster,))
-    there = _lock_of(ctx, name, holds)
+    locks = await ctx.locks.list_active((ctx.place.cluster,))
+    existing = _find_lock(ctx, name, locks)
     if args.restore:
-        return _restore_lock(ctx, args, there)
-    if there is not None and there.owner.id == ctx.actor.id:
-        return _prolonged(ctx, args, there)
-    if there is not None and not args.queue:
-        raise lock_refusal(ctx, [there], ctx.now)
-    if there is not None and (place := _place_in(there, ctx.actor)):
-        return Plan(f"You wait for {there.what} already, as number {place} of {len(there.queue)}", (), Risk.LOW)
-    overlapping = find_overlaps(ctx, holds, list_names(name, ctx.target.workloads if ctx.target else ()))
-    rivals = [hold for hold in select_rivals(overlapping, ctx.actor, name) if there is None or not hold.name]
-    if rivals:  # overlapping locks would block both owners
-        refusal = lock_refusal(ctx, rivals, ctx.now)
-        waits = " `--queue` waits only for a lock of the same name." if args.queue else ""
-        raise Refused(refusal.message, hint=f"{refusal.hint}{waits}", choices=refusal.choices)
+        return _restore_lock(ctx, args, existing)
+    if existing is not None and existing.owner.id == ctx.actor.id:
+        return _plan_extension(ctx, args, existing)
+    if existing is not None and not args.queue:
+        raise build_lock_refusal(ctx, [existing], ctx.now)
+    if existing is not None and (position := _find_queue_position(existing, ctx.actor)):
+        return Plan(
+            f"You wait for {existing.subject} already, as number {position} of {len(existing.queue)}", (), Risk.LOW
+        )
+    overlapping = find_overlaps(ctx, locks, list_names(name, ctx.target.workloads if ctx.target else ()))
+    conflicting = [
+        change_lock
+        for change_lock in select_foreign_locks(overlapping, ctx.actor, name)
+        if existing is None or not change_lock.name
+    ]
+    if conflicting:  # overlapping locks would block both owners
+        refusal = build_lock_refusal(ctx, conflicting, ctx.now)
+        queue_hint = " `--queue` waits only for a lock of the same name." if args.queue else ""
+        raise Refused(refusal.message, hint=f"{refusal.hint}{queue_hint}", choices=refusal.choices)
     if not args.reason:
-        return _asks_why(ctx, args)
-    return _taken(ctx, args, name, overlapping) if there is None else _queued(ctx, args, there)
+        return _ask_for_reason(ctx, args)
+    return _plan_new_lock(ctx, args, name, overlapping) if existing is None else _plan_join_queue(ctx, args, existing)
 
 
 @action(
@@ -116,50 +130,62 @@ async def lock(ctx: Context, args: LockArgs) -> Plan | Reply:
 async def unlock(ctx: Context, args: UnlockArgs) -> Plan:
     """Return the plan. To take another person's lock away is dangerous, and the plan says whose it is."""
     name = args.name.name if args.name else ""
-    holds = await ctx.locks.standing()
-    hold = _lock_of(ctx, name, holds)
-    names = await read_names(ctx, args.name, holds)
-    if hold is None:
-        return _not_locked(ctx, name, holds, select_active(ctx, find_overlaps(ctx, holds, names)))
+    locks = await ctx.locks.list_active()
+    change_lock = _find_lock(ctx, name, locks)
+    names = await read_names(ctx, args.name, locks)
+    if change_lock is None:
+        return _plan_not_locked(ctx, name, locks, select_active(ctx, find_overlaps(ctx, locks, names)))
     if args.queue:
-        return _left(ctx, hold)
-    mine = hold.owner.id == ctx.actor.id
-    risk = Risk.LOW if mine else Risk.DANGER
-    whose = () if mine else (Note(f"This is not yours: {sentence(hold, ctx.now)}.", Tone.WARN),)
-    overlapping = find_overlaps(ctx, holds, (*names, *hold.workloads))
-    staying = select_active(ctx, [other for other in overlapping if other.id != hold.id])
-    notes = (*whose, *describe_locks(ctx, staying))
+        return _plan_leave_queue(ctx, change_lock)
+    is_owner = change_lock.owner.id == ctx.actor.id
+    risk = Risk.LOW if is_owner else Risk.DANGER
+    notes_on_owner = (
+        () if is_owner else (Note(f"This is not yours: {describe_lock(change_lock, ctx.now)}.", Tone.WARN),)
+    )
+    overlapping = find_overlaps(ctx, locks, (*names, *change_lock.workloads))
+    remaining = select_active(ctx, [other for other in overlapping if other.id != change_lock.id])
+    notes = (*notes_on_owner, *describe_locks(ctx, remaining))
     if args.to:
-        person = _person(ctx, hold, args.to)
-        if person.id != hold.owner.id and (rivals := select_rivals(staying, person, name)):
-            raise lock_refusal(ctx, rivals, ctx.now)
-        return _handed(ctx, hold, person, risk, notes)
-    after = hold.handed_on(ctx.now)
+        person = _resolve_person(ctx, change_lock, args.to)
+        if person.id != change_lock.owner.id and (conflicting := select_foreign_locks(remaining, person, name)):
+            raise build_lock_refusal(ctx, conflicting, ctx.now)
+        return _plan_handover(ctx, change_lock, person, risk, notes)
+    after = change_lock.pass_to_next(ctx.now)
     if after is None:
-        done = f"The lock of {hold.what} is released, but {tell_staying(staying)}" if staying else ""
-        return Plan(f"Unlock {hold.what}", (drop(hold),), risk, notes=notes, done=done or f"{hold.what} is free")
-    length = lasting(after.until - after.since)
+        done = (
+            f"The lock of {change_lock.subject} is released, but {describe_remaining_locks(remaining)}"
+            if remaining
+            else ""
+        )
+        return Plan(
+            f"Unlock {change_lock.subject}",
+            (build_delete_write(change_lock),),
+            risk,
+            notes=notes,
+            done=done or f"{change_lock.subject} is free",
+        )
+    length = format_duration(after.until - after.since)
     return Plan(
-        summary=f"Unlock {hold.what}, for @{after.owner.name} who is next",
-        steps=(put(after, hold.expects, from_now=True),),
+        summary=f"Unlock {change_lock.subject}, for @{after.owner.name} who is next",
+        steps=(build_put_write(after, change_lock.precondition, from_now=True),),
         risk=risk,
         notes=notes,
-        done=f"{hold.what} is @{after.owner.name}'s now, for {length}",
-        told=(Mention((after.owner,), (), f"you are next: {hold.what} is yours for {length}."),),
+        done=f"{change_lock.subject} is @{after.owner.name}'s now, for {length}",
+        mentions=(Mention((after.owner,), (), f"you are next: {change_lock.subject} is yours for {length}."),),
     )
 
 
-def _lock_of(ctx: Context, name: str, holds: tuple[ChangeLock, ...]) -> ChangeLock | None:
+def _find_lock(ctx: Context, name: str, locks: tuple[ChangeLock, ...]) -> ChangeLock | None:
     return next(
-        (one for one in holds if one.kind is HoldKind.LOCK and (one.place, one.name) == (ctx.place, name)), None
+        (lock for lock in locks if lock.kind is LockKind.LOCK and (lock.place, lock.name) == (ctx.place, name)), None
     )
 
 
-def _taken(ctx: Context, args: LockArgs, name: str, overlapping: Sequence[ChangeLock]) -> Plan:
+def _plan_new_lock(ctx: Context, args: LockArgs, name: str, overlapping: Sequence[ChangeLock]) -> Plan:
     workloads = ctx.target.workloads if ctx.target else ()
-    hold = ChangeLock(
-        id=lock_id(ctx.place, name),
-        kind=HoldKind.LOCK,
+    change_lock = ChangeLock(
+        id=make_lock_id(ctx.place, name),
+        kind=LockKind.LOCK,
         place=ctx.place,
         name=name,
         owner=ctx.actor,
@@ -169,172 +195,183 @@ def _taken(ctx: Context, args: LockArgs, name: str, overlapping: Sequence[Change
         workloads=tuple(workload.name for workload in workloads),
     )
     return Plan(
-        summary=f"Lock {hold.what} for {lasting(args.length)}",
-        steps=(put(hold, Absent(), from_now=True),),
-        risk=_risk(name),
+        summary=f"Lock {change_lock.subject} for {format_duration(args.length)}",
+        steps=(build_put_write(change_lock, Absent(), from_now=True),),
+        risk=_rate_risk(name),
         notes=describe_locks(ctx, [other for other in overlapping if other.owner.id != ctx.actor.id]),
-        done=f"{hold.what} is yours until {_until(ctx, hold)}: others cannot change it through me",
-        undo=lifting_line(hold),
+        done=f"{change_lock.subject} is yours until {_format_lock_end(ctx, change_lock)}: others cannot change it through me",
+        undo=format_lift_command(change_lock),
     )
 
 
-def _risk(name: str) -> Risk:
+def _rate_risk(name: str) -> Risk:
     """Return the risk of taking or queueing for a lock. A namespace lock blocks many people."""
     return Risk.LOW if name else Risk.CHANGE
 
 
-def _prolonged(ctx: Context, args: LockArgs, hold: ChangeLock) -> Plan:
+def _plan_extension(ctx: Context, args: LockArgs, change_lock: ChangeLock) -> Plan:
     """Plan a new end or reason. Without `--for` the lock never gets shorter."""
-    changed = replace(hold, reason=args.reason or hold.reason)
-    if args.for_ or hold.until < ctx.now + args.length:
+    changed = replace(change_lock, reason=args.reason or change_lock.reason)
+    if args.for_ or change_lock.until < ctx.now + args.length:
         changed = replace(changed, since=ctx.now, until=ctx.now + args.length)
-        summary = f"Keep the lock of {hold.what} for {lasting(args.length)} from now"
-    elif changed != hold:
-        summary = f"Change the reason for the lock of {hold.what}"
+        summary = f"Keep the lock of {change_lock.subject} for {format_duration(args.length)} from now"
+    elif changed != change_lock:
+        summary = f"Change the reason for the lock of {change_lock.subject}"
     else:
-        return Plan(f"{hold.what} is yours until {_until(ctx, hold)} already", (), Risk.LOW)
-    former = f"--restore {_count_changes(hold) + 1}/{hold.until.isoformat()} --reason {quote(hold.reason)}"
-    undo = " ".join(filter(None, ("lock", hold.name and quote(hold.name), former))) + at(hold.place)
-    return replace(_plan_change(ctx, hold, changed, summary), undo=undo)
+        return Plan(f"{change_lock.subject} is yours until {_format_lock_end(ctx, change_lock)} already", (), Risk.LOW)
+    restore_options = f"--restore {_count_changes(change_lock) + 1}/{change_lock.until.isoformat()} --reason {quote(change_lock.reason)}"
+    undo = " ".join(
+        filter(None, ("lock", change_lock.name and quote(change_lock.name), restore_options))
+    ) + format_lock_place(change_lock.place)
+    return replace(_plan_change(ctx, change_lock, changed, summary), undo=undo)
 
 
-def _restore_lock(ctx: Context, args: LockArgs, hold: ChangeLock | None) -> Plan:
+def _restore_lock(ctx: Context, args: LockArgs, change_lock: ChangeLock | None) -> Plan:
     """Plan the undo of an extension. Raises Refused if the lock was changed since, or its former end has passed."""
     count, _, end = args.restore.partition("/")
     try:
         until = datetime.fromisoformat(end)
     except ValueError:
         until = None
-    if until is None or until.tzinfo is None or until > ctx.now + _LONGEST:
+    if until is None or until.tzinfo is None or until > ctx.now + _MAX_DURATION:
         raise UsageError("`--restore` is set by Undo buttons.", hint="Use `--for` to set an end.", field="restore")
-    if hold is None or hold.owner.id != ctx.actor.id or count != str(_count_changes(hold)):
-        why = "the lock is not yours, or was changed since" if hold else "the lock has ended"
-        raise Refused(f"This cannot be undone: {why}.", hint="Nothing was changed. `locks` shows the current state.")
-    former = replace(hold, reason=args.reason or hold.reason, until=until)
+    if change_lock is None or change_lock.owner.id != ctx.actor.id or count != str(_count_changes(change_lock)):
+        reason = "the lock is not yours, or was changed since" if change_lock else "the lock has ended"
+        raise Refused(f"This cannot be undone: {reason}.", hint="Nothing was changed. `locks` shows the current state.")
+    restored = replace(change_lock, reason=args.reason or change_lock.reason, until=until)
     if until <= ctx.now:
-        release = [Choice("Unlock", lifting_line(hold))]
+        release = [Choice("Unlock", format_lift_command(change_lock))]
         raise Refused("The former end of the lock has passed.", hint="Nothing was changed.", choices=release)
-    return _plan_change(ctx, hold, former, f"Undo the last change of the lock of {hold.what}")
+    return _plan_change(ctx, change_lock, restored, f"Undo the last change of the lock of {change_lock.subject}")
 
 
-def _count_changes(hold: ChangeLock) -> int:
+def _count_changes(change_lock: ChangeLock) -> int:
     """Return a number that grows with every write to a lock, except when a person joins its queue."""
-    return hold.version - len(hold.queue)
+    return change_lock.version - len(change_lock.queue)
 
 
-def _plan_change(ctx: Context, hold: ChangeLock, changed: ChangeLock, summary: str) -> Plan:
+def _plan_change(ctx: Context, change_lock: ChangeLock, changed: ChangeLock, summary: str) -> Plan:
     """Plan an owner's change of their lock. Those who wait are told if its end moves."""
-    waiters = tuple(waiter.actor for waiter in hold.queue) if changed.until != hold.until else ()
-    moved = f"your turn moves: @{hold.owner.name} keeps {hold.what} until {_until(ctx, changed)}."
+    waiters = tuple(waiter.actor for waiter in change_lock.queue) if changed.until != change_lock.until else ()
+    message = f"your turn moves: @{change_lock.owner.name} keeps {change_lock.subject} until {_format_lock_end(ctx, changed)}."
     return Plan(
         summary=summary,
-        steps=(put(changed, hold.expects, from_now=changed.since != hold.since),),
-        risk=_risk(hold.name),
-        notes=(Note(f"@{hold.queue[0].actor.name} waits for it."),) if hold.queue else (),
-        done=f"{hold.what} is yours until {_until(ctx, changed)}",
-        told=(Mention(waiters, (), moved),) if waiters else (),
+        steps=(build_put_write(changed, change_lock.precondition, from_now=changed.since != change_lock.since),),
+        risk=_rate_risk(change_lock.name),
+        notes=(Note(f"@{change_lock.queue[0].actor.name} waits for it."),) if change_lock.queue else (),
+        done=f"{change_lock.subject} is yours until {_format_lock_end(ctx, changed)}",
+        mentions=(Mention(waiters, (), message),) if waiters else (),
     )
 
 
-def _queued(ctx: Context, args: LockArgs, hold: ChangeLock) -> Plan:
-    waits = replace(hold, queue=(*hold.queue, Waiting(ctx.actor, args.reason, args.length)))
-    before = (hold.queue[-1].actor if hold.queue else hold.owner).name
-    start = format_time(hold.ends or hold.until, zone_named(hold.zone), ctx.now)
+def _plan_join_queue(ctx: Context, args: LockArgs, change_lock: ChangeLock) -> Plan:
+    updated = replace(change_lock, queue=(*change_lock.queue, QueueEntry(ctx.actor, args.reason, args.length)))
+    before = (change_lock.queue[-1].actor if change_lock.queue else change_lock.owner).name
+    start = format_time(change_lock.queue_ends_at or change_lock.until, parse_zone(change_lock.zone), ctx.now)
     return Plan(
-        summary=f"Wait for {hold.what} behind @{before}",
-        steps=(put(waits, hold.expects),),
-        risk=_risk(hold.name),
-        notes=(Note(f"{sentence(hold, ctx.now)}."),),
+        summary=f"Wait for {change_lock.subject} behind @{before}",
+        steps=(build_put_write(updated, change_lock.precondition),),
+        risk=_rate_risk(change_lock.name),
+        notes=(Note(f"{describe_lock(change_lock, ctx.now)}."),),
         done=(
-            f"You are in the queue: {hold.what} is yours for {lasting(args.length)}, "
+            f"You are in the queue: {change_lock.subject} is yours for {format_duration(args.length)}, "
             f"from {start} unless it is released earlier or extended"
         ),
-        undo=f"{lifting_line(hold)} --queue",
+        undo=f"{format_lift_command(change_lock)} --queue",
     )
 
 
-def _left(ctx: Context, hold: ChangeLock) -> Plan:
-    if not _place_in(hold, ctx.actor):
-        return Plan(f"You do not wait for {hold.what}", (), Risk.LOW)
-    fewer = replace(hold, queue=_without(hold, ctx.actor))
+def _plan_leave_queue(ctx: Context, change_lock: ChangeLock) -> Plan:
+    if not _find_queue_position(change_lock, ctx.actor):
+        return Plan(f"You do not wait for {change_lock.subject}", (), Risk.LOW)
+    updated = replace(change_lock, queue=_remove_from_queue(change_lock, ctx.actor))
     return Plan(
-        summary=f"Leave the queue for {hold.what}",
-        steps=(put(fewer, hold.expects),),
+        summary=f"Leave the queue for {change_lock.subject}",
+        steps=(build_put_write(updated, change_lock.precondition),),
         risk=Risk.LOW,
-        done=f"You no longer wait for {hold.what}",
+        done=f"You no longer wait for {change_lock.subject}",
     )
 
 
-def _handed(ctx: Context, hold: ChangeLock, person: Actor, risk: Risk, whose: tuple[Note, ...]) -> Plan:
-    if person.id == hold.owner.id:
-        return Plan(f"{hold.what} is @{person.name}'s already", (), Risk.LOW)
-    theirs = replace(hold, owner=person, queue=_without(hold, person))
-    until = _until(ctx, theirs)
+def _plan_handover(
+    ctx: Context, change_lock: ChangeLock, person: Actor, risk: Risk, notes_on_owner: tuple[Note, ...]
+) -> Plan:
+    if person.id == change_lock.owner.id:
+        return Plan(f"{change_lock.subject} is @{person.name}'s already", (), Risk.LOW)
+    transferred = replace(change_lock, owner=person, queue=_remove_from_queue(change_lock, person))
+    until = _format_lock_end(ctx, transferred)
     return Plan(
-        summary=f"Hand {hold.what} over to @{person.name}",
-        steps=(put(theirs, hold.expects),),
+        summary=f"Hand {change_lock.subject} over to @{person.name}",
+        steps=(build_put_write(transferred, change_lock.precondition),),
         risk=risk,
-        notes=whose,
-        done=f"{hold.what} is @{person.name}'s now, until {until}",
-        told=(Mention((person,), (), f"{hold.what} is yours now, until {until}: {hold.reason}"),),
+        notes=notes_on_owner,
+        done=f"{change_lock.subject} is @{person.name}'s now, until {until}",
+        mentions=(Mention((person,), (), f"{change_lock.subject} is yours now, until {until}: {change_lock.reason}"),),
     )
 
 
-def _person(ctx: Context, hold: ChangeLock, said: str) -> Actor:
+def _resolve_person(ctx: Context, change_lock: ChangeLock, typed_name: str) -> Actor:
     """Return a person who waits for the lock, or may lock there by the policy. Raises NotFound."""
     command = ctx.registry.find("lock")
     holders = ctx.permissions.holders(command, ctx.place) if command else ()
-    known = (*(one.actor for one in hold.queue), *(Actor(holder.id, holder.name) for holder in holders))
-    word = said.removeprefix("@").lower()
-    for person in known:
+    candidates = (
+        *(queue_entry.actor for queue_entry in change_lock.queue),
+        *(Actor(holder.id, holder.name) for holder in holders),
+    )
+    word = typed_name.removeprefix("@").lower()
+    for person in candidates:
         if word in (person.name.lower(), person.id.lower()):
             return person
-    near = nearest(word, [person.name for person in known])
-    raise NotFound(f"No person called `{said}` may lock in {ctx.place}.", hint=did_you_mean(near))
+    near = find_nearest(word, [person.name for person in candidates])
+    raise NotFound(f"No person called `{typed_name}` may lock in {ctx.place}.", hint=format_did_you_mean(near))
 
 
-def _not_locked(ctx: Context, name: str, holds: tuple[ChangeLock, ...], staying: Sequence[ChangeLock]) -> Plan:
+def _plan_not_locked(ctx: Context, name: str, locks: tuple[ChangeLock, ...], remaining: Sequence[ChangeLock]) -> Plan:
     """Nothing to do, unless it is locked at another place. Raises NotFound with the places."""
     command = ctx.registry.find("unlock")
     elsewhere = [
-        hold
-        for hold in holds
-        if hold.kind is HoldKind.LOCK
+        change_lock
+        for change_lock in locks
+        if change_lock.kind is LockKind.LOCK
         and name
-        and hold.name == name
+        and change_lock.name == name
         and command
-        and hold.place.cluster in (cluster for cluster, _ in ctx.identities)
-        and ctx.permissions.ruling(command, hold.place).allowed
+        and change_lock.place.cluster in (cluster for cluster, _ in ctx.identities)
+        and ctx.permissions.permission_for(command, change_lock.place).allowed
     ]
-    what = f"{name} in {ctx.place}" if name else str(ctx.place)
-    state = f"{what} has no lock of its own, but {tell_staying(staying)}" if staying else f"{what} is not locked"
+    subject = f"{name} in {ctx.place}" if name else str(ctx.place)
+    state = (
+        f"{subject} has no lock of its own, but {describe_remaining_locks(remaining)}"
+        if remaining
+        else f"{subject} is not locked"
+    )
     if not elsewhere:
-        return Plan(state, (), Risk.LOW, notes=describe_locks(ctx, staying))
-    places = [Choice(str(hold.place), lifting_line(hold)) for hold in elsewhere]
+        return Plan(state, (), Risk.LOW, notes=describe_locks(ctx, remaining))
+    places = [Choice(str(change_lock.place), format_lift_command(change_lock)) for change_lock in elsewhere]
     raise NotFound(f"{state}.", hint="It is elsewhere: which one do you mean?", choices=places)
 
 
-def _asks_why(ctx: Context, args: LockArgs) -> Reply:
-    again = line(lock, args, ctx.registry.names) + at(ctx.place)
+def _ask_for_reason(ctx: Context, args: LockArgs) -> Reply:
+    retry_line = format_line(lock, args, ctx.registry.names) + format_lock_place(ctx.place)
     return Reply(
         "Why? People who are stopped by the lock will read it.",
         Tone.WAIT,
         (
-            Text(f"Add the reason: {again} --reason 'database migration'"),
-            Buttons((Button("Say why", again, form="reason", only=ctx.actor.id),)),
+            Text(f"Add the reason: {retry_line} --reason 'database migration'"),
+            Buttons((Button("Say why", retry_line, form="reason", only=ctx.actor.id),)),
         ),
     )
 
 
-def _place_in(hold: ChangeLock, actor: Actor) -> int:
+def _find_queue_position(change_lock: ChangeLock, actor: Actor) -> int:
     """Return a person's number in the queue, 0 if they do not wait."""
-    ids = [one.actor.id for one in hold.queue]
+    ids = [queue_entry.actor.id for queue_entry in change_lock.queue]
     return ids.index(actor.id) + 1 if actor.id in ids else 0
 
 
-def _without(hold: ChangeLock, actor: Actor) -> tuple[Waiting, ...]:
-    return tuple(one for one in hold.queue if one.actor.id != actor.id)
+def _remove_from_queue(change_lock: ChangeLock, actor: Actor) -> tuple[QueueEntry, ...]:
+    return tuple(queue_entry for queue_entry in change_lock.queue if queue_entry.actor.id != actor.id)
 
 
-def _until(ctx: Context, hold: ChangeLock) -> str:
-    return format_time(hold.until, zone_named(hold.zone), ctx.now)
+def _format_lock_end(ctx: Context, change_lock: ChangeLock) -> str:
+    return format_time(change_lock.until, parse_zone(change_lock.zone), ctx.now)

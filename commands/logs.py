@@ -8,22 +8,22 @@ from bot.core.args import AppRef, Arg, Duration, Label, Opt, PlaceArgs
 from bot.core.command import Context, get, list_, query
 from bot.core.command_words import Keywords, Synonyms
 from bot.core.errors import Ambiguous, Choice, NotFound, Refused
-from bot.core.listing import counted
+from bot.core.listing import pluralize
 from bot.core.masking import hidden
-from bot.core.objects.jobs import pods_of
-from bot.core.objects.log_lines import newest_lines
+from bot.core.objects.jobs import list_job_pods
+from bot.core.objects.log_lines import keep_newest_lines
 from bot.core.parsing.object_args import PodRef
 from bot.core.pod import ContainerState, LogRequest, Pod
 from bot.core.reply import Button, Buttons, Code, Note, Part, Reply, Text, Tone
 from bot.core.rights import FIND
-from bot.core.text.durations import span
-from bot.core.text.suggest import did_you_mean, listed, nearest
+from bot.core.text.durations import format_rounded_duration
+from bot.core.text.suggest import find_nearest, format_did_you_mean, join_names
 from bot.core.text.tokenizer import quote
 
-_SHOWN_BYTES = 8_500  # as JSON; a Slack message has 12,000 for these, the headline and the buttons
-_MOST_LINES = 1000
-_MOST_PODS = 3
-_ENDED = frozenset({"Failed", "Succeeded"})
+_MAX_BYTES = 8_500  # as JSON; a Slack message has 12,000 for these, the headline and the buttons
+_MAX_LINES = 1000
+_MAX_PODS = 3
+_FINAL_PHASES = frozenset({"Failed", "Succeeded"})
 
 
 class LogsArgs(PlaceArgs):
@@ -33,7 +33,7 @@ class LogsArgs(PlaceArgs):
     container: Annotated[Label | None, Opt("-c", help="which container, where there are several")] = None
     previous: Annotated[bool, Opt("-p", help="of the run before the last restart")] = False
     since: Annotated[Duration | None, Opt(help="not older than this", metavar="10m")] = None
-    tail: Annotated[int, Opt(help="how many lines, 1 to 1000", metavar="n", ge=1, le=_MOST_LINES)] = 50
+    tail: Annotated[int, Opt(help="how many lines, 1 to 1000", metavar="n", ge=1, le=_MAX_LINES)] = 50
 
 
 @query(
@@ -62,13 +62,13 @@ class LogsArgs(PlaceArgs):
     ),
 )
 async def logs(ctx: Context, args: LogsArgs) -> Reply:
-    pods = await _pods(ctx, args)
+    pods = await _list_pods(ctx, args)
     if not pods:
         return Reply(f"`{args.app}` has no pods, so there is nothing to read.", place=str(ctx.place))
     pod = pods[0]
-    container = _container(ctx, args, pod)
-    if silence := _silence(args, pod, container):
-        return Reply(silence, Tone.WARN, _buttons(ctx, args, pods, container), str(ctx.place))
+    container = _select_container(ctx, args, pod)
+    if no_log_reason := _explain_missing_log(args, pod, container):
+        return Reply(no_log_reason, Tone.WARN, _build_buttons(ctx, args, pods, container), str(ctx.place))
     request = LogRequest(
         pod.name,
         container.name,
@@ -77,26 +77,28 @@ async def logs(ctx: Context, args: LogsArgs) -> Reply:
         since=int(args.since.total_seconds()) or 1 if args.since else None,
     )
     try:
-        log = await ctx.reader.pods.logs(pod.namespace, request)
+        log = await ctx.reader.pods.read_logs(pod.namespace, request)
     except (NotFound, Refused) as error:
         # It restarted, or ended, since its status was read.
-        why = f"Pod {pod.name} ended: {(pod.message or pod.reason).rstrip(' .')}. " if pod.reason else ""
-        return Reply(f"{why}{error.message}", Tone.WARN, _buttons(ctx, args, pods, container), str(ctx.place))
-    buttons = _buttons(ctx, args, pods, container)
+        reason = f"Pod {pod.name} ended: {(pod.message or pod.reason).rstrip(' .')}. " if pod.reason else ""
+        return Reply(f"{reason}{error.message}", Tone.WARN, _build_buttons(ctx, args, pods, container), str(ctx.place))
+    buttons = _build_buttons(ctx, args, pods, container)
     if not log.strip():
         return Reply(
-            f"{_first(_what(pod, container))} wrote nothing{_within(args)}.", parts=buttons, place=str(ctx.place)
+            f"{_capitalize_first(_format_source(pod, container))} wrote nothing{_format_since(args)}.",
+            parts=buttons,
+            place=str(ctx.place),
         )
     log = log.rstrip("\n")
     redacted = hidden(log)
-    shown = _fit_message(redacted)
-    count = shown.count("\n") + 1
-    code = Code(shown, cut=_explain_cut(args, count, redacted.count("\n") + 1))
+    log_text = _fit_message(redacted)
+    count = log_text.count("\n") + 1
+    code = Code(log_text, cut=_explain_cut(args, count, redacted.count("\n") + 1))
     notes = (Note("Values that look like secrets are hidden."),) if redacted != log else ()
-    return Reply(_headline(args, count, pod, container), parts=(code, *notes, *buttons), place=str(ctx.place))
+    return Reply(_build_headline(args, count, pod, container), parts=(code, *notes, *buttons), place=str(ctx.place))
 
 
-async def _pods(ctx: Context, args: LogsArgs) -> list[Pod]:
+async def _list_pods(ctx: Context, args: LogsArgs) -> list[Pod]:
     """The pods that are meant, the most telling first: not ready before ready, newest before older.
 
     Last come those that are being deleted and those that have ended, because they were evicted for example.
@@ -104,17 +106,17 @@ async def _pods(ctx: Context, args: LogsArgs) -> list[Pod]:
     if isinstance(args.app, PodRef):
         if args.app.kind == "pod":
             return [await ctx.reader.pods.get(ctx.place.namespace, args.app.name)]
-        return list(reversed(await pods_of(ctx.reader, ctx.place.namespace, args.app.name)))
+        return list(reversed(await list_job_pods(ctx.reader, ctx.place.namespace, args.app.name)))
     workloads = ctx.app.workloads
     lists = await asyncio.gather(
         *(ctx.reader.pods.list(workload.place.namespace, workload.selector) for workload in workloads)
     )
-    found = {pod.uid: pod for pods in lists for pod in pods}
-    newest = sorted(found.values(), key=lambda pod: pod.created, reverse=True)
-    return sorted(newest, key=lambda pod: (pod.phase in _ENDED, pod.deleting, pod.ready))
+    pods_by_uid = {pod.uid: pod for pods in lists for pod in pods}
+    newest = sorted(pods_by_uid.values(), key=lambda pod: pod.created, reverse=True)
+    return sorted(newest, key=lambda pod: (pod.phase in _FINAL_PHASES, pod.deleting, pod.ready))
 
 
-def _container(ctx: Context, args: LogsArgs, pod: Pod) -> ContainerState:
+def _select_container(ctx: Context, args: LogsArgs, pod: Pod) -> ContainerState:
     """The container named; else the only one, the pod's default as in kubectl, the app's name; else the person chooses.
 
     An init container that keeps the others from starting goes before them all.
@@ -123,31 +125,31 @@ def _container(ctx: Context, args: LogsArgs, pod: Pod) -> ContainerState:
     if args.container:
         if args.container in states:
             return states[args.container]
-        near = nearest(args.container, states)
+        near = find_nearest(args.container, states)
         raise NotFound(
             f"Pod {pod.name} has no container `{args.container}`.",
-            hint=did_you_mean(near) or f"It has {listed(list(states))}.",
-            choices=[Choice(name, _line(ctx, args, str(args.app), name)) for name in near or states],
+            hint=format_did_you_mean(near) or f"It has {join_names(list(states))}.",
+            choices=[Choice(name, _build_line(ctx, args, str(args.app), name)) for name in near or states],
         )
     regular = [state for state in pod.containers if not state.init]
     if not regular:
         raise NotFound(f"No container of pod {pod.name} has started yet.", hint=f"`show pod/{pod.name}` tells why.")
-    if starting := _still_initialising(pod):
+    if starting := _find_blocking_init_container(pod):
         return starting
     if len(regular) == 1:
         return regular[0]
     if state := states.get(pod.default_container):
         return state
-    if ctx.target and (alike := [state for state in regular if state.name == ctx.target.name]):
-        return alike[0]
+    if ctx.target and (same_name := [state for state in regular if state.name == ctx.target.name]):
+        return same_name[0]
     raise Ambiguous(
-        f"Pod {pod.name} has several containers: {listed([state.name for state in regular])}.",
+        f"Pod {pod.name} has several containers: {join_names([state.name for state in regular])}.",
         hint="Whose log?",
-        choices=[Choice(state.name, _line(ctx, args, str(args.app), state.name)) for state in regular],
+        choices=[Choice(state.name, _build_line(ctx, args, str(args.app), state.name)) for state in regular],
     )
 
 
-def _still_initialising(pod: Pod) -> ContainerState | None:
+def _find_blocking_init_container(pod: Pod) -> ContainerState | None:
     """The init container that the others wait for: their own logs are empty until it is done."""
     waits = all(
         state.waiting and state.waiting.reason == "PodInitializing" for state in pod.containers if not state.init
@@ -156,56 +158,62 @@ def _still_initialising(pod: Pod) -> ContainerState | None:
     return next(unfinished, None) if waits else None
 
 
-def _silence(args: LogsArgs, pod: Pod, container: ContainerState) -> str:
+def _explain_missing_log(args: LogsArgs, pod: Pod, container: ContainerState) -> str:
     """Why there cannot be a log; empty where there may be one."""
-    what = _first(_what(pod, container))
+    source = _capitalize_first(_format_source(pod, container))
     if pod.unschedulable or not pod.node:
         gates = ", ".join(pod.scheduling_gates)
-        why = pod.unschedulable or (f"it is held back by {gates}" if gates else "no node has been chosen")
-        return f"{what} runs nowhere yet: {why}"
-    if args.previous and container.last is None and not container.restarts:
-        return f"{what} has not restarted, so there is no previous log."
+        reason = pod.unschedulable or (f"it is held back by {gates}" if gates else "no node has been chosen")
+        return f"{source} runs nowhere yet: {reason}"
+    if args.previous and container.last_termination is None and not container.restarts:
+        return f"{source} has not restarted, so there is no previous log."
     waiting = container.waiting
-    if waiting and container.last is None and not args.previous:
+    if waiting and container.last_termination is None and not args.previous:
         message = f" ({waiting.message})" if waiting.message else ""
-        return f"{what} has not started: {waiting.reason}{message}. There is no log yet."
+        return f"{source} has not started: {waiting.reason}{message}. There is no log yet."
     return ""
 
 
-def _headline(args: LogsArgs, count: int, pod: Pod, container: ContainerState) -> str:
+def _build_headline(args: LogsArgs, count: int, pod: Pod, container: ContainerState) -> str:
     state = "ready" if container.ready else "not ready"
-    restarts = f", {counted(container.restarts, 'restart')}" if container.restarts else ""
+    restarts = f", {pluralize(container.restarts, 'restart')}" if container.restarts else ""
     run = " before its last restart" if args.previous else ""
-    return f"{counted(count, 'line')} of {_what(pod, container)}{run}{_within(args)} ({state}{restarts})."
+    return (
+        f"{pluralize(count, 'line')} of {_format_source(pod, container)}{run}{_format_since(args)} ({state}{restarts})."
+    )
 
 
 def _fit_message(log: str) -> str:
     """Return the newest lines that a Slack message holds uncut, so that their count is true wherever it is read."""
-    characters = _SHOWN_BYTES
-    while len(json.dumps(kept := newest_lines(log, characters), ensure_ascii=False).encode()) > _SHOWN_BYTES:
+    characters = _MAX_BYTES
+    while len(json.dumps(tail := keep_newest_lines(log, characters), ensure_ascii=False).encode()) > _MAX_BYTES:
         characters -= characters // 20
-    return kept.removesuffix("\n")
+    return tail.removesuffix("\n")
 
 
-def _explain_cut(args: LogsArgs, shown: int, read: int) -> str:
-    if shown < read:
+def _explain_cut(args: LogsArgs, shown_count: int, read_count: int) -> str:
+    if shown_count < read_count:
         return "Older lines are left out: a message holds no more."
-    return "`--tail` asks for more lines." if args.tail <= shown < _MOST_LINES else ""
+    return "`--tail` asks for more lines." if args.tail <= shown_count < _MAX_LINES else ""
 
 
-def _buttons(ctx: Context, args: LogsArgs, pods: list[Pod], container: ContainerState) -> tuple[Part, ...]:
-    items = [Button("Refresh", _line(ctx, args, str(args.app), args.container))]
+def _build_buttons(ctx: Context, args: LogsArgs, pods: list[Pod], container: ContainerState) -> tuple[Part, ...]:
+    items = [Button("Refresh", _build_line(ctx, args, str(args.app), args.container))]
     if container.restarts and not args.previous:
-        items.append(Button("Previous run", f"{_line(ctx, args, f'pod/{pods[0].name}', container.name)} --previous"))
-    items += [Button(pod.name, _line(ctx, args, f"pod/{pod.name}", args.container)) for pod in pods[1:_MOST_PODS]]
-    more = len(pods) - _MOST_PODS
+        items.append(
+            Button("Previous run", f"{_build_line(ctx, args, f'pod/{pods[0].name}', container.name)} --previous")
+        )
+    items += [Button(pod.name, _build_line(ctx, args, f"pod/{pod.name}", args.container)) for pod in pods[1:_MAX_PODS]]
+    more = len(pods) - _MAX_PODS
     others = (
-        f"There {'is' if more == 1 else 'are'} {counted(more, 'more pod')}: see `pods {args.app}`." if more > 0 else ""
+        f"There {'is' if more == 1 else 'are'} {pluralize(more, 'more pod')}: see `pods {args.app}`."
+        if more > 0
+        else ""
     )
     return (*((Text(others),) if others else ()), Buttons(tuple(items)))
 
 
-def _line(ctx: Context, args: LogsArgs, target: str, container: str | None) -> str:
+def _build_line(ctx: Context, args: LogsArgs, target: str, container: str | None) -> str:
     """The same command again, for another pod or container."""
     chosen = f" -c {quote(container)}" if container else ""
     since = f" --since {int(args.since.total_seconds())}s" if args.since else ""
@@ -213,14 +221,14 @@ def _line(ctx: Context, args: LogsArgs, target: str, container: str | None) -> s
     return f"logs {target}{chosen}{previous}{since} --tail {args.tail} {ctx.at()}"
 
 
-def _what(pod: Pod, container: ContainerState) -> str:
+def _format_source(pod: Pod, container: ContainerState) -> str:
     return f"`{container.name}` in pod {pod.name}" if len(pod.containers) > 1 else f"pod {pod.name}"
 
 
-def _first(words: str) -> str:
+def _capitalize_first(words: str) -> str:
     """Capitalise the text for the start of a sentence."""
     return words[:1].upper() + words[1:]
 
 
-def _within(args: LogsArgs) -> str:
-    return f" in the last {span(args.since)}" if args.since else ""
+def _format_since(args: LogsArgs) -> str:
+    return f" in the last {format_rounded_duration(args.since)}" if args.since else ""

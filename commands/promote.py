@@ -9,15 +9,20 @@ from bot.core.args import AppArgs, ChangeArgs, Label, Opt
 from bot.core.command import Context, action
 from bot.core.command_words import Keywords
 from bot.core.errors import Ambiguous, Choice, NotFound, Refused
-from bot.core.image import version_beside
+from bot.core.image import format_relative_version
 from bot.core.plan import Place, Plan, Risk
 from bot.core.reply import Note, Reply, Tone
-from bot.core.resolving.source_place import other_place
+from bot.core.resolving.source_place import resolve_source_place
 from bot.core.rights import CHANGE_PODS
-from bot.core.rollouts.app_state import Health, health
-from bot.core.rollouts.deploy_targets import DeployTarget, containers_for, obvious, repository_of
-from bot.core.rollouts.running_image import running_image
-from bot.core.text.suggest import listed
+from bot.core.rollouts.app_state import WorkloadHealth, assess_workload
+from bot.core.rollouts.deploy_targets import (
+    DeployTarget,
+    choose_deploy_targets,
+    find_default_container,
+    parse_repository,
+)
+from bot.core.rollouts.running_image import read_running_image
+from bot.core.text.suggest import join_names
 from bot.core.workload import Workload
 from commands.deploy import DeployArgs, deploy
 
@@ -46,39 +51,41 @@ class PromoteArgs(ChangeArgs, AppArgs):
 async def promote(ctx: Context, args: PromoteArgs) -> Plan | Reply:
     """Plan the `deploy` of what runs there; its gates apply."""
 
-    def line(app: str, container: str) -> str:
+    def build_line(app: str, container: str) -> str:
         chosen = f" --container {container}" if container else ""
         return f"promote {app} --from {args.from_}{chosen} {ctx.at()}"
 
-    place, reader = other_place(ctx, args.from_, "status")
+    place, reader = resolve_source_place(ctx, args.from_, "status")
     if place == ctx.place:
         raise Refused(f"{args.app} is in {place} already.", hint="Say where to bring it: `to prod`.")
-    targets = containers_for(ctx.app, args.container or "", line).selected
+    targets = choose_deploy_targets(ctx.app, args.container or "", build_line).selected
     workloads = {workload.label: workload for workload in await reader.workloads.list(place.namespace)}
     sources = _find_sources(targets, workloads, place)
-    images = await asyncio.gather(*(running_image(reader, source.workload, source.container) for source in sources))
+    images = await asyncio.gather(
+        *(read_running_image(reader, source.workload, source.container) for source in sources)
+    )
     if len({image.digest for image in images}) > 1:
         labels = [source.workload.label for source in sources]
         raise Ambiguous(
-            f"{listed(labels)} run different images in {place}.",
+            f"{join_names(labels)} run different images in {place}.",
             hint="Promote one at a time.",
-            choices=[Choice(label, line(label, args.container or "")) for label in labels],
+            choices=[Choice(label, build_line(label, args.container or "")) for label in labels],
         )
     source, target = sources[0].container, targets[0].container
-    image = replace(images[0], repository=repository_of(target))
+    image = replace(images[0], repository=parse_repository(target))
     deploy_args = DeployArgs(app=args.app, version=str(image), container=args.container)
     plan = await deploy.plan(ctx, deploy_args.model_copy(update={"reason": args.reason}))
     differences = _note_other_containers(targets, workloads, place)
     if isinstance(plan, Reply):
         return replace(plan, parts=(*differences, *plan.parts))
-    version = version_beside(source.image, target.image)
-    if target != obvious(targets[0].workload, ctx.app.name):
+    version = format_relative_version(source.image, target.image)
+    if target != find_default_container(targets[0].workload, ctx.app.name):
         version = f"{target.name} {version}"
-    sides = Note(f"{place} runs {source.image}, {ctx.place} runs {target.image}.")
+    comparison = Note(f"{place} runs {source.image}, {ctx.place} runs {target.image}.")
     elsewhere = f"It comes from another repository there: `{image.repository}` must hold the same image."
     notes = (Note(elsewhere, Tone.WARN),) if images[0].repository != image.repository else ()
     summary = f"Promote {args.app} {version} from {place} to {ctx.place}"
-    return replace(plan, summary=summary, notes=(sides, *notes, *differences, *plan.notes))
+    return replace(plan, summary=summary, notes=(comparison, *notes, *differences, *plan.notes))
 
 
 def _find_sources(
@@ -89,22 +96,24 @@ def _find_sources(
         DeployTarget(workload, container)
         for target in targets
         if (workload := workloads.get(target.workload.label))
-        and (container := workload.container(target.container.name))
+        and (container := workload.find_container(target.container.name))
     ]
     label = targets[0].workload.label
     if not sources and label in workloads:
-        names = listed([container.name for container in workloads[label].containers])
+        names = join_names([container.name for container in workloads[label].containers])
         raise NotFound(f"{label} has no container `{targets[0].container.name}` in {place}.", hint=f"It has {names}.")
     if not sources:
         raise NotFound(
             f"{label} does not run in {place}.", hint=f"`apps -n {place.namespace} on {place.cluster}` lists."
         )
     # A worker that is scaled to zero there does not speak against what the rest of the app runs.
-    sources = [source for source in sources if health(source.workload) is not Health.STOPPED] or sources
+    sources = [
+        source for source in sources if assess_workload(source.workload) is not WorkloadHealth.STOPPED
+    ] or sources
     for source in sources:
-        if (state := health(source.workload)) is not Health.UP:
+        if (state := assess_workload(source.workload)) is not WorkloadHealth.UP:
             raise Refused(
-                f"{source.workload.label} is {state.word} in {place}: only what runs well is promoted.",
+                f"{source.workload.label} is {state.label} in {place}: only what runs well is promoted.",
                 hint="Nothing was changed.",
             )
     return sources
@@ -124,6 +133,6 @@ def _note_other_containers(
         if (workload := workloads.get(target.workload.label))
         for container in target.workload.containers
         if container != target.container
-        and (source := workload.container(container.name))
+        and (source := workload.find_container(container.name))
         and source.image not in (container.image, container.image.partition("@")[0])
     ]

@@ -8,26 +8,31 @@ from bot.core.args import AppArgs, ChangeArgs, Opt
 from bot.core.command import Context, action, get, patch
 from bot.core.command_words import Keywords, Synonyms
 from bot.core.errors import Choice, NotFound, Refused
-from bot.core.json_values import Json, pick
-from bot.core.ledger import last_fate
-from bot.core.objects.revisions import RESTARTED_AT, current, matches
-from bot.core.plan import Followed, Plan, Risk
+from bot.core.json_values import Json, get_path
+from bot.core.ledger import find_last_revision_record
+from bot.core.objects.revisions import RESTARTED_AT, find_current_revision, has_same_template
+from bot.core.plan import FollowTarget, Plan, Risk
 from bot.core.reply import Note, Tone
 from bot.core.rights import CHANGE_PODS, FIND, FOLLOW
 from bot.core.rollouts import change_warnings
-from bot.core.rollouts.deploy_targets import only
+from bot.core.rollouts.deploy_targets import choose_workload
 from bot.core.rollouts.exact_undo import check_unchanged
 from bot.core.rollouts.idle_workloads import describe_success
-from bot.core.rollouts.rollback import no_history, not_paused, restore, wait_until_observed
-from bot.core.rollouts.status import status
+from bot.core.rollouts.rollback import (
+    build_rollback_write,
+    describe_missing_history,
+    refuse_if_paused,
+    wait_until_observed,
+)
+from bot.core.rollouts.status import compute_rollout_status
 from bot.core.rollouts.undo_args import ExactUndos
-from bot.core.rollouts.undo_target import previous
-from bot.core.rollouts.undo_workloads import current_outcomes, workload_history
-from bot.core.rollouts.version_undo import WayBack, taken_back, version_title
-from bot.core.workload import Kind, Revision, Workload, patch_workload
+from bot.core.rollouts.undo_target import find_previous_revision
+from bot.core.rollouts.undo_workloads import list_current_outcomes, read_workload_history
+from bot.core.rollouts.version_undo import RollbackTarget, build_undo_info, name_target_version
+from bot.core.workload import Revision, Workload, WorkloadKind, patch_workload
 
-_STAMP: Final = f'spec.template.metadata.annotations."{RESTARTED_AT}"'
-_PAUSABLE: Final = tuple(kind.full_name for kind in Kind if kind.pausable)
+_RESTARTED_AT_PATH: Final = f'spec.template.metadata.annotations."{RESTARTED_AT}"'
+_PAUSABLE: Final = tuple(kind.full_name for kind in WorkloadKind if kind.pausable)
 
 
 class RolloutUndoArgs(ChangeArgs, AppArgs):
@@ -43,11 +48,11 @@ class RestartArgs(ChangeArgs, AppArgs):
     """Replace every pod, a few at a time."""
 
 
-class PauseArgs(ChangeArgs, AppArgs):
+class RolloutPauseArgs(ChangeArgs, AppArgs):
     """Hold a Deployment's rollouts: changes wait until it is resumed."""
 
 
-class ResumeArgs(ChangeArgs, AppArgs):
+class RolloutResumeArgs(ChangeArgs, AppArgs):
     """Let a paused Deployment roll out again."""
 
 
@@ -60,38 +65,40 @@ class ResumeArgs(ChangeArgs, AppArgs):
 )
 async def rollout_undo(ctx: Context, args: RolloutUndoArgs) -> Plan:
     """Choose as kubectl does: the given revision, else the second highest, whatever became of it."""
-    wanted = f" --to {args.to_revision}" if args.to_revision else ""
+    revision_option = f" --to {args.to_revision}" if args.to_revision else ""
 
-    def line(app: str) -> str:
-        return f"rollout undo {app}{wanted} {ctx.at()}"
+    def build_line(app: str) -> str:
+        return f"rollout undo {app}{revision_option} {ctx.at()}"
 
-    workload = await wait_until_observed(ctx.reader, only(ctx.app, ctx.app.workloads, line), line(str(args.app)))
+    workload = await wait_until_observed(
+        ctx.reader, choose_workload(ctx.app, ctx.app.workloads, build_line), build_line(str(args.app))
+    )
     check_unchanged(str(args.app), args.exactly, [workload], ctx.at())
-    history = await workload_history(ctx, workload)
-    target = _target(workload, history.revisions, args.to_revision)
-    not_paused(workload, f"rollout resume {workload.label} {ctx.at()}")
-    if matches(workload, target):
+    history = await read_workload_history(ctx, workload)
+    target = _select_revision(workload, history.revisions, args.to_revision)
+    refuse_if_paused(workload, f"rollout resume {workload.label} {ctx.at()}")
+    if has_same_template(workload, target):
         return Plan(
             f"{args.app}: skipped rollback (current template already matches revision {target.number})",
             (),
             Risk.CHANGE,
         )
-    way = WayBack(history, target)
-    version, stands = version_title(way), current(workload, history.revisions)
-    fate = last_fate(current_outcomes(history), target.name)
-    bad = fate is not None and not fate.fate.good
+    rollback = RollbackTarget(history, target)
+    version, current_revision = name_target_version(rollback), find_current_revision(workload, history.revisions)
+    record = find_last_revision_record(list_current_outcomes(history), target.name)
+    failed_before = record is not None and not record.outcome.is_good
     return Plan(
         summary=f"Undo {args.app} to {version}",
-        steps=(restore(workload, target),),
+        steps=(build_rollback_write(workload, target),),
         risk=Risk.CHANGE,
-        follow=(Followed(workload.ref, version),),
+        follow=(FollowTarget(workload.ref, version),),
         notes=(
-            *((Note(f"Revision {target.number} did not work when it ran last.", Tone.WARN),) if bad else ()),
-            *change_warnings.undone(workload, target, ctx.prefix),
+            *((Note(f"Revision {target.number} did not work when it ran last.", Tone.WARN),) if failed_before else ()),
+            *change_warnings.warn_of_undo(workload, target, ctx.prefix),
         ),
         done=describe_success(f"{args.app} runs {version} again", f"{args.app} is set back to {version}", [workload]),
-        undo=f"rollout undo {workload.label} --to {stands.number} {ctx.at()}" if stands else "",
-        takes_back=taken_back([way], restores=False),
+        undo=f"rollout undo {workload.label} --to {current_revision.number} {ctx.at()}" if current_revision else "",
+        undoes=build_undo_info([rollback], restores=False),
     )
 
 
@@ -118,24 +125,27 @@ async def restart(ctx: Context, args: RestartArgs) -> Plan:
     """Stamp every pod template with the time, as `kubectl rollout restart` does, in UTC."""
     now = ctx.now.astimezone(UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
 
-    def refusal(workload: Workload) -> str:
+    def explain_refusal(workload: Workload) -> str:
         if workload.paused:
             return "can't restart paused deployment (run rollout resume first)"
-        if pick(workload.manifest, _STAMP) == now:
+        if get_path(workload.manifest, _RESTARTED_AT_PATH) == now:
             return (
                 "if restart has already been triggered within the past second, please wait before attempting to "
                 "trigger another"
             )
         return ""
 
-    accepted, notes = _accepted(ctx, refusal, cure="rollout resume")
+    accepted, notes = _split_refused_workloads(ctx, explain_refusal, fix_command="rollout resume")
     body: Json = {"spec": {"template": {"metadata": {"annotations": {RESTARTED_AT: now}}}}}
     return Plan(
         summary=f"Restart {args.app}",
-        steps=tuple(patch_workload(workload, body, "spec.paused", _STAMP) for workload in accepted),
+        steps=tuple(patch_workload(workload, body, "spec.paused", _RESTARTED_AT_PATH) for workload in accepted),
         risk=Risk.CHANGE,
-        follow=tuple(Followed(workload.ref) for workload in accepted),
-        notes=(*notes, *(note for workload in accepted for note in change_warnings.held(workload, ctx.prefix))),
+        follow=tuple(FollowTarget(workload.ref) for workload in accepted),
+        notes=(
+            *notes,
+            *(note for workload in accepted for note in change_warnings.warn_of_held_rollout(workload, ctx.prefix)),
+        ),
         done=describe_success(f"{args.app} restarted", f"The restart of {args.app} is saved", accepted),
     )
 
@@ -150,13 +160,13 @@ async def restart(ctx: Context, args: RestartArgs) -> Plan:
         Keywords("{app}", ("pause", ("halt stop hold abort cancel", "rollout deploy deployment release")), rank=200),
     ),
 )
-async def pause(ctx: Context, args: PauseArgs) -> Plan:
-    def refusal(workload: Workload) -> str:
+async def pause(ctx: Context, args: RolloutPauseArgs) -> Plan:
+    def explain_refusal(workload: Workload) -> str:
         if not workload.kind.pausable:
             return "pausing is not supported"
         return "is already paused" if workload.paused else ""
 
-    accepted, notes = _accepted(ctx, refusal, cure="rollout resume")
+    accepted, notes = _split_refused_workloads(ctx, explain_refusal, fix_command="rollout resume")
     return Plan(
         summary=f"Pause {args.app}",
         steps=tuple(patch_workload(workload, {"spec": {"paused": True}}, "spec.paused") for workload in accepted),
@@ -175,13 +185,13 @@ async def pause(ctx: Context, args: PauseArgs) -> Plan:
     synonyms=("resume", "unpause", "continue", "start", "turn on"),
     keywords=(Keywords("{app}", ("resume unpause continue",), rank=210),),
 )
-async def resume(ctx: Context, args: ResumeArgs) -> Plan:
-    def refusal(workload: Workload) -> str:
+async def resume(ctx: Context, args: RolloutResumeArgs) -> Plan:
+    def explain_refusal(workload: Workload) -> str:
         if not workload.kind.pausable:
             return "resuming is not supported"
         return "" if workload.paused else "is not paused"
 
-    accepted, notes = _accepted(ctx, refusal, cure="")
+    accepted, notes = _split_refused_workloads(ctx, explain_refusal, fix_command="")
     # kubectl's patch: `paused: false` is the default and is left out, so the two-way diff removes the field.
     return Plan(
         summary=f"Resume {args.app}",
@@ -191,52 +201,52 @@ async def resume(ctx: Context, args: ResumeArgs) -> Plan:
             for workload in accepted
         ),
         risk=Risk.CHANGE,
-        follow=tuple(Followed(workload.ref) for workload in accepted),
+        follow=tuple(FollowTarget(workload.ref) for workload in accepted),
         notes=notes,
         done=describe_success(f"{args.app} is resumed and rolled out", f"{args.app} is resumed", accepted),
-        undo=_unresume(ctx, args, accepted),
+        undo=_build_resume_undo_line(ctx, args, accepted),
     )
 
 
-def _unresume(ctx: Context, args: ResumeArgs, resumed: tuple[Workload, ...]) -> str:
+def _build_resume_undo_line(ctx: Context, args: RolloutResumeArgs, resumed: tuple[Workload, ...]) -> str:
     """Return the undo line for a resume: roll back the version that it releases, or pause again if there is none."""
-    waited = any(not status(workload).rolled_out for workload in resumed)
+    waited = any(not compute_rollout_status(workload).rolled_out for workload in resumed)
     return f"{'undo' if waited else 'rollout pause'} {args.app} {ctx.at()}"
 
 
-def _target(workload: Workload, revisions: tuple[Revision, ...], number: int) -> Revision:
+def _select_revision(workload: Workload, revisions: tuple[Revision, ...], number: int) -> Revision:
     """Raises kubectl's refusals."""
     if number:
-        found = next((revision for revision in revisions if revision.number == number), None)
-        if found is None:
-            known = ", ".join(str(revision.number) for revision in revisions)
+        requested = next((revision for revision in revisions if revision.number == number), None)
+        if requested is None:
+            numbers = ", ".join(str(revision.number) for revision in revisions)
             raise NotFound(
                 f"{workload.label}: unable to find specified revision {number} in history.",
-                hint=f"The history holds {known}." if known else "The history is empty.",
+                hint=f"The history holds {numbers}." if numbers else "The history is empty.",
             )
-        return found
-    target = previous(revisions)
+        return requested
+    target = find_previous_revision(revisions)
     if target is None:
-        raise Refused(f"{workload.label}: {no_history(workload)}.", hint="Nothing was changed.")
+        raise Refused(f"{workload.label}: {describe_missing_history(workload)}.", hint="Nothing was changed.")
     return target
 
 
-def _accepted(
-    ctx: Context, refusal: Callable[[Workload], str], *, cure: str
+def _split_refused_workloads(
+    ctx: Context, explain_refusal: Callable[[Workload], str], *, fix_command: str
 ) -> tuple[tuple[Workload, ...], tuple[Note, ...]]:
     """The workloads that may be changed, and a note for each that may not, in kubectl's words.
 
-    As with kubectl, one refusal does not stop the others. Where none is left it is raised; `cure` is the command that
+    As with kubectl, one refusal does not stop the others. Where none is left it is raised; `fix_command` is the command that
     would help, where the reason is that the Deployment is paused.
     """
-    refusals = [(workload, refusal(workload)) for workload in ctx.app.workloads]
-    accepted = tuple(workload for workload, why in refusals if not why)
-    sentences = [f'{workload.kind.full_name} "{workload.name}" {why}' for workload, why in refusals if why]
+    refusals = [(workload, explain_refusal(workload)) for workload in ctx.app.workloads]
+    accepted = tuple(workload for workload, reason in refusals if not reason)
+    sentences = [f'{workload.kind.full_name} "{workload.name}" {reason}' for workload, reason in refusals if reason]
     if not accepted:
         paused = [workload.label for workload, _ in refusals if workload.paused]
         raise Refused(
             f"{'; '.join(sentences)}.",
             hint="Nothing was changed.",
-            choices=[Choice(f"Resume {label}", f"{cure} {label} {ctx.at()}") for label in paused if cure],
+            choices=[Choice(f"Resume {label}", f"{fix_command} {label} {ctx.at()}") for label in paused if fix_command],
         )
     return accepted, tuple(Note(f"Left alone: {sentence}.", Tone.WARN) for sentence in sentences)

@@ -8,26 +8,26 @@ from bot.core.args import AppArgs, Arg, ChangeArgs, Opt
 from bot.core.command import Context, action, get, list_, patch
 from bot.core.command_words import Keywords, Synonyms
 from bot.core.errors import Choice, Forbidden, Refused
-from bot.core.json_values import Json, number
+from bot.core.json_values import Json, get_int
 from bot.core.ledger import ActionRecord
-from bot.core.listing import counted
+from bot.core.listing import pluralize
 from bot.core.plan import (
     ClusterWrite,
     FieldChange,
-    Followed,
+    FollowTarget,
     ObjectChange,
     ObjectRef,
     PatchType,
     Plan,
     Risk,
     Verb,
-    same,
+    expect_unchanged,
 )
 from bot.core.reply import Note, Tone
 from bot.core.rights import FOLLOW
 from bot.core.rollouts import change_warnings
-from bot.core.rollouts.deploy_targets import scalable
-from bot.core.workload import Autoscaler, Kind, Workload
+from bot.core.rollouts.deploy_targets import choose_scalable_workload
+from bot.core.workload import Autoscaler, Workload, WorkloadKind
 
 
 class ScaleArgs(ChangeArgs, AppArgs):
@@ -41,23 +41,25 @@ class ScaleArgs(ChangeArgs, AppArgs):
     fewer: Annotated[bool, Opt(help="remove this many")] = False
 
 
-async def _take_back(ctx: Context, change: ActionRecord) -> Plan:
+async def _plan_undo(ctx: Context, change: ActionRecord) -> Plan:
     """Plan the undo of a scaling (or of its undo): restore the previous number of replicas."""
-    [written] = change.former
-    [replicas] = written.fields
-    found = [one for one in ctx.app.workloads if one.ref == replace(written.ref, subresource="")]
-    if not found or not isinstance(replicas.before, int):
-        raise Refused(f"{written.ref} is no longer a part of {ctx.app.name}.", hint="Nothing was changed.")
-    workload, before, after = found[0], replicas.before, replicas.after
-    manifest, scaler = await _read(ctx, workload)
-    what = f"@{change.actor.name}'s {'undo' if change.takes_back else 'scale'} from {before} to {after}"
-    if (now := _wanted(manifest)) != after:
+    [object_change] = change.previous_values
+    [replicas] = object_change.fields
+    workloads = [
+        workload for workload in ctx.app.workloads if workload.ref == replace(object_change.ref, subresource="")
+    ]
+    if not workloads or not isinstance(replicas.before, int):
+        raise Refused(f"{object_change.ref} is no longer a part of {ctx.app.name}.", hint="Nothing was changed.")
+    workload, before, after = workloads[0], replicas.before, replicas.after
+    manifest, scaler = await _read_scale(ctx, workload)
+    change_label = f"@{change.actor.name}'s {'undo' if change.undoes else 'scale'} from {before} to {after}"
+    if (current_replicas := _get_replicas(manifest)) != after:
         raise Refused(
-            f"{workload.label} was scaled again since {what}: it has {counted(now, 'replica')} now.",
+            f"{workload.label} was scaled again since {change_label}: it has {pluralize(current_replicas, 'replica')} now.",
             hint="Nothing was changed.",
         )
-    plan = _plan(ctx, workload, workload.name, before, manifest, scaler)
-    return replace(plan, summary=f"Undo {what}", done=f"{plan.done} again")
+    plan = _build_plan(ctx, workload, workload.name, before, manifest, scaler)
+    return replace(plan, summary=f"Undo {change_label}", done=f"{plan.done} again")
 
 
 @action(
@@ -65,11 +67,11 @@ async def _take_back(ctx: Context, change: ActionRecord) -> Plan:
     risk=Risk.CHANGE,
     needs=(
         *FOLLOW,
-        *(verb(f"{kind.full_name}/scale") for kind in Kind if kind.scalable for verb in (get, patch)),
+        *(verb(f"{kind.full_name}/scale") for kind in WorkloadKind if kind.scalable for verb in (get, patch)),
         list_("horizontalpodautoscalers.autoscaling"),
     ),
     examples=("scale myapp 5", "scale deploy/myapp 10 --current 3 -n shop", "scale sts/db 3"),
-    take_back=_take_back,
+    plan_undo=_plan_undo,
     synonyms=(
         "scale up",
         "scale down",
@@ -95,90 +97,101 @@ async def _take_back(ctx: Context, change: ActionRecord) -> Plan:
 )
 async def scale(ctx: Context, args: ScaleArgs) -> Plan:
     step = " --more" if args.more else " --fewer" if args.fewer else ""
-    workload = scalable(ctx.app, lambda label: f"{_line(ctx, label, args.replicas, args.current)}{step}")
-    manifest, scaler = await _read(ctx, workload)
-    now = _wanted(manifest)
+    workload = choose_scalable_workload(
+        ctx.app, lambda label: f"{_build_line(ctx, label, args.replicas, args.current)}{step}"
+    )
+    manifest, scaler = await _read_scale(ctx, workload)
+    current_replicas = _get_replicas(manifest)
     if args.more or args.fewer:
-        wanted = max(0, now + (args.replicas if args.more else -args.replicas))
-        args = args.model_copy(update={"replicas": wanted, "more": False, "fewer": False})
-    if args.current is not None and args.current != now:
+        new_replicas = max(0, current_replicas + (args.replicas if args.more else -args.replicas))
+        args = args.model_copy(update={"replicas": new_replicas, "more": False, "fewer": False})
+    if args.current is not None and args.current != current_replicas:
         raise Refused(
-            f"Expected replicas to be {args.current}, was {now}.",
+            f"Expected replicas to be {args.current}, was {current_replicas}.",
             hint="Nothing was changed.",
-            choices=[Choice(f"Scale from {now} to {args.replicas}", _line(ctx, workload.label, args.replicas, now))],
+            choices=[
+                Choice(
+                    f"Scale from {current_replicas} to {args.replicas}",
+                    _build_line(ctx, workload.label, args.replicas, current_replicas),
+                )
+            ],
         )
-    name = _name(ctx, args, workload)
-    if now == args.replicas:
-        return Plan(f"{name} already has {counted(now, 'replica')}", (), Risk.CHANGE)
-    return _plan(ctx, workload, name, args.replicas, manifest, scaler)
+    name = _format_name(ctx, args, workload)
+    if current_replicas == args.replicas:
+        return Plan(f"{name} already has {pluralize(current_replicas, 'replica')}", (), Risk.CHANGE)
+    return _build_plan(ctx, workload, name, args.replicas, manifest, scaler)
 
 
-def _plan(
+def _build_plan(
     ctx: Context, workload: Workload, name: str, replicas: int, manifest: Json, scaler: Autoscaler | Note | None
 ) -> Plan:
     """Plan the change from the number of replicas in `manifest`, the workload's Scale."""
-    now, target = _wanted(manifest), _scale_of(workload)
+    current_replicas, target = _get_replicas(manifest), _build_scale_ref(workload)
     match scaler:
         case Note():
             notes: tuple[Note, ...] = (scaler,)
         case None:
             notes = ()
         case _:
-            notes = change_warnings.autoscaled(workload, scaler, replicas, now)
-    danger = replicas == 0 or (replicas < now and change_warnings.deletes_volumes(workload))
+            notes = change_warnings.warn_of_autoscaler(workload, scaler, replicas, current_replicas)
+    danger = replicas == 0 or (replicas < current_replicas and change_warnings.deletes_volumes(workload))
     return Plan(
-        summary=f"Scale {name} from {now} to {replicas}",
+        summary=f"Scale {name} from {current_replicas} to {replicas}",
         steps=(
             ClusterWrite(
                 target,
                 Verb.PATCH,
                 {"spec": {"replicas": replicas}},
                 PatchType.MERGE,
-                same(workload.uid, {"spec": {"replicas": now}}, "spec.replicas"),
+                expect_unchanged(workload.uid, {"spec": {"replicas": current_replicas}}, "spec.replicas"),
             ),
         ),
         risk=Risk.DANGER if danger else Risk.CHANGE,
-        follow=(Followed(workload.ref),),
-        notes=(*change_warnings.scaled_down(workload, replicas, now), *notes, *change_warnings.owned(workload)),
-        done=_done(name, replicas, scaler),
-        former=(ObjectChange(target, (FieldChange("spec.replicas", now, replicas),)),),
+        follow=(FollowTarget(workload.ref),),
+        notes=(
+            *change_warnings.warn_of_scale_down(workload, replicas, current_replicas),
+            *notes,
+            *change_warnings.warn_if_managed(workload),
+        ),
+        done=_describe_result(name, replicas, scaler),
+        previous_values=(ObjectChange(target, (FieldChange("spec.replicas", current_replicas, replicas),)),),
     )
 
 
-async def _read(ctx: Context, workload: Workload) -> tuple[Json, Autoscaler | Note | None]:
+async def _read_scale(ctx: Context, workload: Workload) -> tuple[Json, Autoscaler | Note | None]:
     """Read the Scale itself, as kubectl does, and the autoscaler."""
-    return await asyncio.gather(ctx.reader.objects.get(_scale_of(workload)), _autoscaler(ctx, workload))
+    return await asyncio.gather(ctx.reader.objects.get(_build_scale_ref(workload)), _read_autoscaler(ctx, workload))
 
 
-def _scale_of(workload: Workload) -> ObjectRef:
+def _build_scale_ref(workload: Workload) -> ObjectRef:
     return workload.kind.ref(workload.place, workload.name, "scale")
 
 
-def _wanted(manifest: Json) -> int:
+def _get_replicas(manifest: Json) -> int:
     """The replicas of a Scale. The API leaves a 0 out of it, and the executor reads it back in."""
-    return number(manifest, "spec.replicas")
+    return get_int(manifest, "spec.replicas")
 
 
-def _done(name: str, replicas: int, scaler: Autoscaler | Note | None) -> str:
+def _describe_result(name: str, replicas: int, scaler: Autoscaler | Note | None) -> str:
     """What is true after the write, also where an autoscaler takes it back."""
     if isinstance(scaler, Autoscaler) and replicas and not scaler.minimum <= replicas <= scaler.maximum:
         bound = scaler.minimum if replicas < scaler.minimum else scaler.maximum
         return f"{name} was scaled to {replicas}, and its autoscaler sets it back to {bound}"
-    return f"{name} has {counted(replicas, 'replica')}"
+    return f"{name} has {pluralize(replicas, 'replica')}"
 
 
-async def _autoscaler(ctx: Context, workload: Workload) -> Autoscaler | Note | None:
+async def _read_autoscaler(ctx: Context, workload: Workload) -> Autoscaler | Note | None:
     try:
-        return await ctx.reader.workloads.autoscaler(workload)
+        return await ctx.reader.workloads.find_autoscaler(workload)
     except Forbidden:
         return Note("You may not see autoscalers here: whether one owns the replicas is not known.", Tone.WARN)
 
 
-def _name(ctx: Context, args: ScaleArgs, workload: Workload) -> str:
+def _format_name(ctx: Context, args: ScaleArgs, workload: Workload) -> str:
     """Return the name as typed, if it means only one workload."""
     return str(args.app) if len(ctx.app.workloads) == 1 else workload.label
 
 
-def _line(ctx: Context, label: str, replicas: int, current: int | None = None) -> str:
+def _build_line(ctx: Context, label: str, replicas: int, current: int | None = None) -> str:
     expected = "" if current is None else f" --current {current}"
     return f"scale {label} {replicas}{expected} {ctx.at()}"

@@ -2,43 +2,28 @@
 
 from typing import Annotated, Final
 
-from bot.core.apps import app_names
+from bot.core.apps import list_app_aliases
 from bot.core.args import Arg, ChangeArgs, DataKey, Opt, PlaceArgs
 from bot.core.command import Context, action, create, get, patch, query
 from bot.core.command_words import Keywords
-from bot.core.config_maps.environment import Source
-from bot.core.config_maps.former import data_path
-from bot.core.config_maps.reach import find_reaches
-from bot.core.config_maps.uses import config_uses
+from bot.core.config_maps.environment import ConfigSource
+from bot.core.config_maps.former import build_data_path
+from bot.core.config_maps.reach import find_deliveries
+from bot.core.config_maps.uses import list_config_uses
 from bot.core.errors import Choice, NotFound, Refused
-from bot.core.json_values import Json, mapping, text, words
-from bot.core.listing import counted, listing
-from bot.core.masking import copies
-from bot.core.objects.diff import bare
-from bot.core.objects.managed_fields import OURSELVES, tool
+from bot.core.json_values import Json, get_mapping, get_strings, get_text
+from bot.core.listing import listing, pluralize
+from bot.core.masking import is_object_copy
+from bot.core.objects.diff import build_empty_object
+from bot.core.objects.managed_fields import OWN_FIELD_MANAGER, name_tool
 from bot.core.objects.secret_keys import SECRETS, SecretKeys, read_secret_keys
 from bot.core.parsing.kind_words import SecretName
-from bot.core.plan import (
-    ACTION_ID,
-    Absent,
-    ClusterWrite,
-    ObjectRef,
-    PatchType,
-    Plan,
-    Risk,
-    Verb,
-    same,
-)
+from bot.core.plan import ACTION_ID, Absent, ClusterWrite, ObjectRef, PatchType, Plan, Risk, Verb, expect_unchanged
 from bot.core.reply import Note, Reply, Tone
 from bot.core.rights import CHANGE_PODS, FIND
 from bot.core.rollouts.config_change import add_restarts
-from bot.core.rollouts.config_readers import (
-    list_readers,
-    missed_keys,
-    to_restart,
-    warn_of_deletion,
-)
-from bot.core.text.suggest import did_you_mean, nearest
+from bot.core.rollouts.config_readers import list_readers, select_for_restart, warn_of_deletion, warn_of_removed_keys
+from bot.core.text.suggest import find_nearest, format_did_you_mean
 
 _PLACEHOLDER: Final = "e30="
 """The value in the dry run: `{}` in base64, because Secrets for registries must hold JSON."""
@@ -71,13 +56,13 @@ class SecretUnsetArgs(SecretSetArgs):
     keywords=(Keywords("{name}", ("key secret",), rank=290),),
 )
 async def secret_keys(ctx: Context, args: SecretKeysArgs) -> Reply:
-    ref = _ref(ctx, args)
-    secret = await _existing(ctx, ref)
-    rows = [(key, ", ".join(map(tool, words(managers)))) for key, managers in secret.keys.items()]
+    ref = _build_secret_ref(ctx, args)
+    secret = await _read_existing_secret(ctx, ref)
+    rows = [(key, ", ".join(map(name_tool, get_strings(managers)))) for key, managers in secret.keys.items()]
     table = listing(("Key", "Set by"), rows, "") if rows else ()
-    unsure = Note(f"Its metadata names {counted(len(rows), 'key')}, so the list is not exact.", Tone.WARN)
-    headline = f"{ref} ({secret.type}) has {counted(secret.count, 'key')}."
-    return Reply(headline, parts=table if len(rows) == secret.count else (*table, unsure))
+    inexact_note = Note(f"Its metadata names {pluralize(len(rows), 'key')}, so the list is not exact.", Tone.WARN)
+    headline = f"{ref} ({secret.type}) has {pluralize(secret.count, 'key')}."
+    return Reply(headline, parts=table if len(rows) == secret.count else (*table, inexact_note))
 
 
 @action(
@@ -88,23 +73,23 @@ async def secret_keys(ctx: Context, args: SecretKeysArgs) -> Reply:
     keywords=(Keywords("{name} {key}", ("set change update rotate add replace new",), rank=270),),
 )
 async def secret_set(ctx: Context, args: SecretSetArgs) -> Plan:
-    ref = _ref(ctx, args)
-    undo = _line(ctx, "unset", args, f" --change {ACTION_ID}")
+    ref = _build_secret_ref(ctx, args)
+    undo = _build_line(ctx, "unset", args, f" --change {ACTION_ID}")
     try:
         secret = await read_secret_keys(ctx.reader, ref)
     except NotFound:
-        body: Json = {**bare(ref), "type": "Opaque", "data": {args.key: _PLACEHOLDER}}
+        body: Json = {**build_empty_object(ref), "type": "Opaque", "data": {args.key: _PLACEHOLDER}}
         write = ClusterWrite(ref, Verb.CREATE, body, None, Absent())
         notes = [Note(f"{ref} is new in {ctx.place}.", Tone.WARN)]
     else:
-        write, notes = _patch(ref, secret, args.key, _PLACEHOLDER), _other_writers(secret)
+        write, notes = _build_patch(ref, secret, args.key, _PLACEHOLDER), _warn_of_copied_values(secret)
         notes += warn_of_deletion(ref, secret.manifest)
         if secret.may_have(args.key):
             notes.append(Note(f"This overwrites `{args.key}`. The old value is not kept: Undo asks for it.", Tone.WARN))
-            undo = _line(ctx, "set", args)
+            undo = _build_line(ctx, "set", args)
     summary, done = f"Set {args.key} in {ref}", f"{args.key} is set in {ref}"
     plan = Plan(summary, (write,), Risk.CHANGE, notes=tuple(notes), done=done, undo=undo, secret_key=args.key)
-    return await _with_readers(ctx, args, plan)
+    return await _add_reader_restarts(ctx, args, plan)
 
 
 @action(
@@ -115,71 +100,75 @@ async def secret_set(ctx: Context, args: SecretSetArgs) -> Plan:
     keywords=(Keywords("{name} {key}", ("remove unset delete drop",), rank=280),),
 )
 async def secret_unset(ctx: Context, args: SecretUnsetArgs) -> Plan:
-    ref = _ref(ctx, args)
-    secret = await _existing(ctx, ref)
+    ref = _build_secret_ref(ctx, args)
+    secret = await _read_existing_secret(ctx, ref)
     if not secret.may_have(args.key):
-        near = nearest(args.key, secret.keys)
-        choices = [Choice(key, _line(ctx, "unset", args.model_copy(update={"key": key}))) for key in near]
-        raise NotFound(f"{ref} has no key `{args.key}`.", hint=did_you_mean(near), choices=choices)
-    if args.change and await _set_again(ctx, ref, secret, args):
-        anyway = Choice("Remove it anyway", _line(ctx, "unset", args))
+        near = find_nearest(args.key, secret.keys)
+        choices = [Choice(key, _build_line(ctx, "unset", args.model_copy(update={"key": key}))) for key in near]
+        raise NotFound(f"{ref} has no key `{args.key}`.", hint=format_did_you_mean(near), choices=choices)
+    if args.change and await _was_set_again(ctx, ref, secret, args):
+        anyway = Choice("Remove it anyway", _build_line(ctx, "unset", args))
         raise Refused(f"`{args.key}` was set again since.", hint="Nothing was changed.", choices=[anyway])
     plan = Plan(
         summary=f"Remove {args.key} from {ref}",
-        steps=(_patch(ref, secret, args.key, None),),
+        steps=(_build_patch(ref, secret, args.key, None),),
         risk=Risk.CHANGE if args.change else Risk.DANGER,
-        notes=(Note("The value is not kept: Undo asks for it.", Tone.WARN), *_other_writers(secret)),
+        notes=(Note("The value is not kept: Undo asks for it.", Tone.WARN), *_warn_of_copied_values(secret)),
         done=f"{args.key} is removed from {ref}",
-        undo=_line(ctx, "set", args),
+        undo=_build_line(ctx, "set", args),
     )
-    return await _with_readers(ctx, args, plan)
+    return await _add_reader_restarts(ctx, args, plan)
 
 
-async def _with_readers(ctx: Context, args: SecretSetArgs, plan: Plan) -> Plan:
+async def _add_reader_restarts(ctx: Context, args: SecretSetArgs, plan: Plan) -> Plan:
     """Add the restart of the workloads that read the key."""
     workloads = await ctx.reader.workloads.list(ctx.place.namespace)
-    reaches = find_reaches(workloads, [(Source("secret", args.name), args.key)], {})
-    missed = () if plan.secret_key else missed_keys(list_readers(reaches, declared=True), [args.key])
-    restarted = [] if args.no_restart or missed else to_restart(list_readers(reaches))
-    return add_restarts(ctx, plan, reaches, restarted, [args.key], missed)
+    usages = find_deliveries(workloads, [(ConfigSource("secret", args.name), args.key)], {})
+    missed = () if plan.secret_key else warn_of_removed_keys(list_readers(usages, declared=True), [args.key])
+    restarted = [] if args.no_restart or missed else select_for_restart(list_readers(usages))
+    return add_restarts(ctx, plan, usages, restarted, [args.key], missed)
 
 
-async def _existing(ctx: Context, ref: ObjectRef) -> SecretKeys:
+async def _read_existing_secret(ctx: Context, ref: ObjectRef) -> SecretKeys:
     """Raises NotFound, with the Secrets that workloads name: the right to list all of them is not needed."""
     try:
         return await read_secret_keys(ctx.reader, ref)
     except NotFound:
         workloads = await ctx.reader.workloads.list(ref.namespace)
-    used = [(one, use.config_map) for one in workloads for use in config_uses(one, "secret")]
-    of_app = {name for one, name in used if ref.name in app_names(one)} - {ref.name}
-    near = sorted(of_app) or nearest(ref.name, {name for _, name in used} - {ref.name})
+    used = [(workload, use.config_map) for workload in workloads for use in list_config_uses(workload, "secret")]
+    of_app = {name for workload, name in used if ref.name in list_app_aliases(workload)} - {ref.name}
+    near = sorted(of_app) or find_nearest(ref.name, {name for _, name in used} - {ref.name})
     raise NotFound(
         f"There is no Secret `{ref.name}` in {ctx.place}.",
-        hint=did_you_mean(near) or "`secret set` creates one.",
+        hint=format_did_you_mean(near) or "`secret set` creates one.",
         choices=[Choice(f"Keys of {name}", f"secret keys {name} {ctx.at()}") for name in near],
     )
 
 
-async def _set_again(ctx: Context, ref: ObjectRef, secret: SecretKeys, args: SecretUnsetArgs) -> bool:
+async def _was_set_again(ctx: Context, ref: ObjectRef, secret: SecretKeys, args: SecretUnsetArgs) -> bool:
     """Tell whether the key was written after the action that is to be undone, by us or by another tool."""
-    sets = [one for one in await ctx.ledger.changes(ref) if one.wrote and one.summary == f"Set {args.key} in {ref}"]
-    last = max(sets, key=lambda one: one.ran, default=None)
-    return last is None or last.id != args.change or words(secret.keys.get(args.key)) != (OURSELVES,)
+    sets = [
+        action_record
+        for action_record in await ctx.ledger.list_changes(ref)
+        if action_record.wrote and action_record.summary == f"Set {args.key} in {ref}"
+    ]
+    last = max(sets, key=lambda action_record: action_record.ran_at, default=None)
+    return last is None or last.id != args.change or get_strings(secret.keys.get(args.key)) != (OWN_FIELD_MANAGER,)
 
 
-def _patch(ref: ObjectRef, secret: SecretKeys, key: str, value: str | None) -> ClusterWrite:
-    expects = same(text(secret.manifest, "metadata.uid"), secret.manifest, data_path(key))
+def _build_patch(ref: ObjectRef, secret: SecretKeys, key: str, value: str | None) -> ClusterWrite:
+    expects = expect_unchanged(get_text(secret.manifest, "metadata.uid"), secret.manifest, build_data_path(key))
     return ClusterWrite(ref, Verb.PATCH, {"data": {key: value}}, PatchType.MERGE, expects)
 
 
-def _other_writers(secret: SecretKeys) -> list[Note]:
-    copied = filter(copies, mapping(secret.manifest, "metadata.annotations"))
+def _warn_of_copied_values(secret: SecretKeys) -> list[Note]:
+    copied = filter(is_object_copy, get_mapping(secret.manifest, "metadata.annotations"))
     return [Note(f"The annotation `{name}` keeps a copy of the old values.", Tone.WARN) for name in copied]
 
 
-def _ref(ctx: Context, args: SecretKeysArgs) -> ObjectRef:
+def _build_secret_ref(ctx: Context, args: SecretKeysArgs) -> ObjectRef:
     return SECRETS.ref(ctx.place.cluster, ctx.place.namespace, args.name)
 
 
-def _line(ctx: Context, verb: str, args: SecretSetArgs, options: str = "") -> str:
+def _build_line(ctx: Context, verb: str, args: SecretSetArgs, options: str = "") -> str:
     return f"secret {verb} {args.name} {args.key}{options}{' --no-restart' if args.no_restart else ''} {ctx.at()}"

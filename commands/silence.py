@@ -4,20 +4,20 @@ from collections.abc import Iterable
 from datetime import timedelta
 from typing import Annotated, ClassVar, Final
 
-from bot.core.alerts.incident import About
-from bot.core.alerts.settings import Silence, drop, put, setting_id
+from bot.core.alerts.incident import AlertSubject
+from bot.core.alerts.settings import Silence, build_delete_write, build_put_write, build_setting_id
 from bot.core.args import AppRef, Arg, ChangeArgs, Opt, WidePlaceArgs
 from bot.core.command import Context, action
 from bot.core.command_words import Keywords
 from bot.core.errors import Choice, NotFound, UsageError
 from bot.core.health.alerting.arguments import SilenceArgs
-from bot.core.lock_messages import at
+from bot.core.lock_messages import format_lock_place
 from bot.core.plan import EVERY_APP, Effect, Plan, Risk
 from bot.core.reply import Note
 from bot.core.rights import FIND
-from bot.core.text.calendar import format_time, lasting, zone_named
+from bot.core.text.calendar import format_duration, format_time, parse_zone
 
-_LONGEST: Final = timedelta(days=30)
+_MAX_DURATION: Final = timedelta(days=30)
 
 
 class UnsilenceArgs(ChangeArgs, WidePlaceArgs):
@@ -47,24 +47,27 @@ class UnsilenceArgs(ChangeArgs, WidePlaceArgs):
 async def silence(ctx: Context, args: SilenceArgs) -> Plan:
     """Incidents of it are still found and counted: `alerts` and digests show them."""
     (length,) = args.length
-    if length > _LONGEST:
+    if length > _MAX_DURATION:
         raise UsageError("A silence lasts 30d at most.", hint="Repeat the command later to extend it.", field="length")
-    known = {one.id: one for one in await ctx.alerts.settings() if isinstance(one, Silence)}
+    existing = {one.id: one for one in await ctx.alerts.list_settings() if isinstance(one, Silence)}
     until = ctx.now + length
     new = [
-        Silence(_name(about), about.place, ctx.actor, ctx.now, until, about.label, args.reason) for about in _meant(ctx)
+        Silence(_build_silence_id(subject), subject.place, ctx.actor, ctx.now, until, subject.label, args.reason)
+        for subject in _resolve_subjects(ctx)
     ]
-    what = _words(ctx, new)
-    others = sorted({f"@{known[one.id].owner.name}" for one in new if one.id in known} - {f"@{ctx.actor.name}"})
-    risk = Risk.LOW if all(one.label for one in new) else Risk.CHANGE
+    description = _describe_silenced(ctx, new)
+    others = sorted(
+        {f"@{existing[silence.id].owner.name}" for silence in new if silence.id in existing} - {f"@{ctx.actor.name}"}
+    )
+    risk = Risk.LOW if all(silence.label for silence in new) else Risk.CHANGE
     return Plan(
-        summary=f"Post no new alerts of {what} for {lasting(length)}",
-        steps=tuple(put(one, known.get(one.id)) for one in new),
+        summary=f"Post no new alerts of {description} for {format_duration(length)}",
+        steps=tuple(build_put_write(silence, existing.get(silence.id)) for silence in new),
         risk=risk,
         effects=_list_effects(new, risk),
         notes=(Note(f"This replaces the silence of {' and '.join(others)}."),) if others else (),
-        done=f"No new alerts of {what} until {format_time(until, zone_named(ctx.zone or 'UTC'), ctx.now)}",
-        undo=f"unsilence{f' {args.app}' if args.app else ''}{at(ctx.place)}",
+        done=f"No new alerts of {description} until {format_time(until, parse_zone(ctx.zone or 'UTC'), ctx.now)}",
+        undo=f"unsilence{f' {args.app}' if args.app else ''}{format_lock_place(ctx.place)}",
     )
 
 
@@ -79,50 +82,53 @@ async def silence(ctx: Context, args: SilenceArgs) -> Plan:
 )
 async def unsilence(ctx: Context, args: UnsilenceArgs) -> Plan:
     """End a silence. Problems that still exist are reported at once."""
-    silences = [one for one in await ctx.alerts.settings() if isinstance(one, Silence)]
-    here = [one for one in silences if one.place == ctx.place]
-    names = {args.id} if args.id else {_name(about) for about in _meant(ctx)}
-    ended = [one for one in here if one.id in names]
+    silences = [one for one in await ctx.alerts.list_settings() if isinstance(one, Silence)]
+    place_silences = [silence for silence in silences if silence.place == ctx.place]
+    names = {args.id} if args.id else {_build_silence_id(subject) for subject in _resolve_subjects(ctx)}
+    ended = [silence for silence in place_silences if silence.id in names]
     if not ended:
-        choices = [Choice(one.label or f"all of {one.place}", unsilence_line(one)) for one in here]
+        choices = [
+            Choice(silence.label or f"all of {silence.place}", build_unsilence_line(silence))
+            for silence in place_silences
+        ]
         hint = "There are other silences: which do you mean?" if choices else "`alerts` lists the silences."
         raise NotFound("This is not silenced.", hint=hint, choices=choices)
     return Plan(
-        summary=f"Post alerts of {_words(ctx, ended)} again",
-        steps=tuple(map(drop, ended)),
+        summary=f"Post alerts of {_describe_silenced(ctx, ended)} again",
+        steps=tuple(map(build_delete_write, ended)),
         risk=Risk.LOW,
         effects=_list_effects(ended, Risk.LOW),
         notes=tuple(
-            Note(f"@{one.owner.name} silenced it{f': {one.reason}' if one.reason else '.'}")
-            for one in ended
-            if one.owner.id != ctx.actor.id
+            Note(f"@{silence.owner.name} silenced it{f': {silence.reason}' if silence.reason else '.'}")
+            for silence in ended
+            if silence.owner.id != ctx.actor.id
         ),
-        done=f"Alerts of {_words(ctx, ended)} are posted again",
+        done=f"Alerts of {_describe_silenced(ctx, ended)} are posted again",
     )
 
 
-def unsilence_line(one: Silence) -> str:
+def build_unsilence_line(entry: Silence) -> str:
     """Return the line that ends a silence."""
-    return f"unsilence --id {one.id}{at(one.place)}"
+    return f"unsilence --id {entry.id}{format_lock_place(entry.place)}"
 
 
-def _meant(ctx: Context) -> tuple[About, ...]:
+def _resolve_subjects(ctx: Context) -> tuple[AlertSubject, ...]:
     """Return what a line refers to: an incident's object, the workloads of an app, or the whole place."""
     if ctx.incident is not None:
-        return (ctx.incident.about,)
+        return (ctx.incident.subject,)
     if ctx.target is not None:
-        return tuple(About(ctx.place, workload.label) for workload in ctx.target.workloads)
-    return (About(ctx.place, ""),)
+        return tuple(AlertSubject(ctx.place, workload.label) for workload in ctx.target.workloads)
+    return (AlertSubject(ctx.place, ""),)
 
 
 def _list_effects(silences: Iterable[Silence], risk: Risk) -> tuple[Effect, ...]:
     """Return whose alerts the silences are about: those of a whole place are every app's."""
-    return tuple(Effect(found.place, (found.label.rpartition("/")[2] or EVERY_APP,), risk) for found in silences)
+    return tuple(Effect(entry.place, (entry.label.rpartition("/")[2] or EVERY_APP,), risk) for entry in silences)
 
 
-def _name(about: About) -> str:
-    return setting_id("silence", str(about.place), about.label)
+def _build_silence_id(subject: AlertSubject) -> str:
+    return build_setting_id("silence", str(subject.place), subject.label)
 
 
-def _words(ctx: Context, silences: Iterable[Silence]) -> str:
-    return " and ".join(one.label for one in silences if one.label) or f"all of {ctx.place}"
+def _describe_silenced(ctx: Context, silences: Iterable[Silence]) -> str:
+    return " and ".join(silence.label for silence in silences if silence.label) or f"all of {ctx.place}"

@@ -11,14 +11,14 @@ from bot.core.objects.lookup import PermittedReads
 from bot.core.reply import Button, Buttons, Note, Part, Progress, Reply, Text, Tone
 from bot.core.rights import FIND, PODS, REVISIONS
 from bot.core.rollouts import change_warnings
-from bot.core.rollouts.app_state import version
+from bot.core.rollouts.app_state import format_app_version
 from bot.core.rollouts.diagnosis import Cause
 from bot.core.rollouts.exact_undo import write_serving_line
-from bot.core.rollouts.messages import cause_parts
-from bot.core.rollouts.snapshot import RolloutSnapshot, examine
-from bot.core.rollouts.status import status
+from bot.core.rollouts.messages import describe_cause
+from bot.core.rollouts.snapshot import RolloutSnapshot, inspect_rollout
+from bot.core.rollouts.status import compute_rollout_status
 
-_BY_GRAVITY: Final = (Tone.GOOD, Tone.WAIT, Tone.WARN, Tone.BAD)
+_TONES_BY_SEVERITY: Final = (Tone.GOOD, Tone.WAIT, Tone.WARN, Tone.BAD)
 
 
 class StatusArgs(AppArgs):
@@ -52,74 +52,93 @@ class StatusArgs(AppArgs):
 async def rollout_status(ctx: Context, args: StatusArgs) -> Reply:
     workloads = ctx.app.workloads
     reads = PermittedReads()
-    sights = await asyncio.gather(
-        *(reads.get(examine(ctx.reader, one, ctx.now, reads), RolloutSnapshot(one)) for one in workloads)
+    snapshots = await asyncio.gather(
+        *(
+            reads.get(inspect_rollout(ctx.reader, workload, ctx.now, reads), RolloutSnapshot(workload))
+            for workload in workloads
+        )
     )
-    alone = len(workloads) == 1
-    rolled_out = sum(status(workload).rolled_out for workload in workloads)
-    what = f"{args.app} {version(ctx.app)}"
-    if not alone:
-        headline = f"{what}: {rolled_out} of {len(workloads)} workloads rolled out."
-    elif cause := _certain(sights[0]):
-        headline = f"{what} is stuck: {cause.fault.title}."
+    single_workload = len(workloads) == 1
+    rolled_out = sum(compute_rollout_status(workload).rolled_out for workload in workloads)
+    subject = f"{args.app} {format_app_version(ctx.app)}"
+    if not single_workload:
+        headline = f"{subject}: {rolled_out} of {len(workloads)} workloads rolled out."
+    elif cause := _get_certain_cause(snapshots[0]):
+        headline = f"{subject} is stuck: {cause.fault.title}."
     else:
-        headline = f"{what}: {status(workloads[0]).message}"
-    parts = tuple(part for at, sight in enumerate(sights) for part in _parts(ctx, sight, sights[:at], alone=alone))
+        headline = f"{subject}: {compute_rollout_status(workloads[0]).message}"
+    parts = tuple(
+        part
+        for index, snapshot in enumerate(snapshots)
+        for part in _describe_workload(ctx, snapshot, snapshots[:index], single_workload=single_workload)
+    )
     return Reply(
         headline,
-        max(map(_tone, sights), key=_BY_GRAVITY.index),
-        (*parts, *reads.notes, _buttons(ctx, args, sights)),
+        max(map(_choose_tone, snapshots), key=_TONES_BY_SEVERITY.index),
+        (*parts, *reads.notes, _build_buttons(ctx, args, snapshots)),
         str(ctx.place),
     )
 
 
-def _certain(sight: RolloutSnapshot) -> Cause | None:
+def _get_certain_cause(snapshot: RolloutSnapshot) -> Cause | None:
     """Why it cannot go on by itself, where that is known."""
-    return sight.cause if sight.cause is not None and sight.cause.certain else None
+    return snapshot.cause if snapshot.cause is not None and snapshot.cause.certain else None
 
 
-def _tone(sight: RolloutSnapshot) -> Tone:
-    now = status(sight.workload)
-    if now.rolled_out:
+def _choose_tone(snapshot: RolloutSnapshot) -> Tone:
+    rollout = compute_rollout_status(snapshot.workload)
+    if rollout.rolled_out:
         return Tone.GOOD
-    if _certain(sight):
+    if _get_certain_cause(snapshot):
         return Tone.BAD
-    if now.failed:  # of the other kinds kubectl only says that it cannot tell
-        return Tone.BAD if sight.workload.kind.has_deadline else Tone.WARN
-    return Tone.WARN if sight.workload.paused else Tone.WAIT
+    if rollout.failed:  # of the other kinds kubectl only says that it cannot tell
+        return Tone.BAD if snapshot.workload.kind.has_deadline else Tone.WARN
+    return Tone.WARN if snapshot.workload.paused else Tone.WAIT
 
 
-def _parts(ctx: Context, sight: RolloutSnapshot, before: Sequence[RolloutSnapshot], *, alone: bool) -> list[Part]:
+def _describe_workload(
+    ctx: Context, snapshot: RolloutSnapshot, before: Sequence[RolloutSnapshot], *, single_workload: bool
+) -> list[Part]:
     """Describe one workload. A cause already shown for a workload in `before` is only named."""
-    workload, now = sight.workload, status(sight.workload)
-    cause = _certain(sight)
-    told = alone and cause is None  # by the headline
-    parts: list[Part] = [] if told else [Text(now.message if alone else f"{workload.label}: {now.message}")]
-    if sight.revision is not None and not now.rolled_out and workload.replicas:
-        old = f"{len(sight.old)} old left" if sight.old else ""
-        words = " · ".join(filter(None, (f"{sight.ready}/{workload.replicas} ready", old, sight.serving)))
-        parts.append(Progress(sight.ready, workload.replicas, words))
-    parts += change_warnings.held(workload, ctx.prefix)
+    workload, rollout = snapshot.workload, compute_rollout_status(snapshot.workload)
+    cause = _get_certain_cause(snapshot)
+    in_headline = single_workload and cause is None  # by the headline
+    parts: list[Part] = (
+        [] if in_headline else [Text(rollout.message if single_workload else f"{workload.label}: {rollout.message}")]
+    )
+    if snapshot.revision is not None and not rollout.rolled_out and workload.replicas:
+        old = f"{len(snapshot.old)} old left" if snapshot.old else ""
+        words = " · ".join(filter(None, (f"{snapshot.ready}/{workload.replicas} ready", old, snapshot.serving_text)))
+        parts.append(Progress(snapshot.ready, workload.replicas, words))
+    parts += change_warnings.warn_of_held_rollout(workload, ctx.prefix)
     if cause is not None:
-        repeated = any(one.cause is not None and one.cause.fault.same_cause(cause.fault) for one in before)
-        parts += [Note(cause.fault.title, Tone.BAD)] if repeated else cause_parts(cause)
-    elif sight.cause is not None:
-        parts.append(Note(sight.cause.fault.sentence, Tone.WARN))
+        repeated = any(
+            rollout_snapshot.cause is not None and rollout_snapshot.cause.fault.has_same_cause(cause.fault)
+            for rollout_snapshot in before
+        )
+        parts += [Note(cause.fault.title, Tone.BAD)] if repeated else describe_cause(cause)
+    elif snapshot.cause is not None:
+        parts.append(Note(snapshot.cause.fault.explanation, Tone.WARN))
     return parts
 
 
-def _buttons(ctx: Context, args: StatusArgs, snapshots: Sequence[RolloutSnapshot]) -> Buttons:
+def _build_buttons(ctx: Context, args: StatusArgs, snapshots: Sequence[RolloutSnapshot]) -> Buttons:
     """Offer Undo, and Pause or Resume for unfinished Deployments. A healthy app gets only informational buttons."""
-    at = ctx.at()
-    unfinished = [snapshot for snapshot in snapshots if not status(snapshot.workload).rolled_out]
-    moving = [snapshot.workload for snapshot in unfinished]
-    paused = any(workload.paused for workload in moving)  # not to be rolled back before it is resumed
+    place_options = ctx.at()
+    unfinished = [snapshot for snapshot in snapshots if not compute_rollout_status(snapshot.workload).rolled_out]
+    rolling = [snapshot.workload for snapshot in unfinished]
+    paused = any(workload.paused for workload in rolling)  # not to be rolled back before it is resumed
     # A workload that merely lacks pods does not go back together with one whose rollout is unfinished.
-    shown = [snapshot for snapshot in unfinished if snapshot.serving] or unfinished
-    found = [Button("Undo", write_serving_line(str(args.app), shown, at))] if moving and not paused else []
-    for workload in moving:
+    to_undo = [snapshot for snapshot in unfinished if snapshot.serving_text] or unfinished
+    buttons = (
+        [Button("Undo", write_serving_line(str(args.app), to_undo, place_options))] if rolling and not paused else []
+    )
+    for workload in rolling:
         if workload.kind.pausable:
             word = "Resume" if workload.paused else "Pause"
-            found.append(Button(word, f"rollout {word.lower()} {workload.label} {at}"))
-    logs, past = Button("Logs", f"logs {args.app} {at}"), Button("History", f"rollout history {args.app} {at}")
-    return Buttons((*found, logs, past))
+            buttons.append(Button(word, f"rollout {word.lower()} {workload.label} {place_options}"))
+    logs, history = (
+        Button("Logs", f"logs {args.app} {place_options}"),
+        Button("History", f"rollout history {args.app} {place_options}"),
+    )
+    return Buttons((*buttons, logs, history))

@@ -23,17 +23,22 @@ class WhoamiArgs(Args):
     keywords=(Keywords("", ("role identity",), rank=1150),),
 )
 async def whoami(ctx: Context, args: WhoamiArgs) -> Reply:
-    roles = "\n".join(f"{role}: {where}" for role, where in ctx.permissions.roles())
-    facts = fields(
+    roles = "\n".join(f"{role}: {scope}" for role, scope in ctx.permissions.roles())
+    detail_fields = fields(
         [("You", f"@{ctx.actor.name} ({ctx.actor.id})"), ("Policy", ctx.permissions.policy_name), ("Roles", roles)]
     )
-    rows = tuple((cluster, *_words(identity), _changes(ctx, cluster)) for cluster, identity in ctx.identities)
+    rows = tuple(
+        (cluster, *_describe_identity(identity), _describe_change_rights(ctx, cluster))
+        for cluster, identity in ctx.identities
+    )
     if not rows:
-        return Reply(f"You are @{ctx.actor.name}, and may see no cluster.", parts=(facts,), place=ctx.place.cluster)
+        return Reply(
+            f"You are @{ctx.actor.name}, and may see no cluster.", parts=(detail_fields,), place=ctx.place.cluster
+        )
     return Reply(
         f"You are @{ctx.actor.name}.",
         parts=(
-            facts,
+            detail_fields,
             Table(("Cluster", "As user", "With groups", "You may change"), rows),
             Note("The cluster's own rights count as well: the narrower of the two decides. `can deploy` explains."),
         ),
@@ -41,11 +46,11 @@ async def whoami(ctx: Context, args: WhoamiArgs) -> Reply:
     )
 
 
-def _words(identity: Identity) -> tuple[str, str]:
+def _describe_identity(identity: Identity) -> tuple[str, str]:
     match identity:
         case Impersonated():
-            spoken_for = [value for values in identity.extra.values() for value in values]
-            user = f"{identity.user}, for {', '.join(spoken_for)}" if spoken_for else identity.user
+            on_behalf_of = [value for values in identity.extra.values() for value in values]
+            user = f"{identity.user}, for {', '.join(on_behalf_of)}" if on_behalf_of else identity.user
             return user, ", ".join(identity.groups) or "none"
         case KubeconfigUser():
             return str(identity), "as the cluster knows them"
@@ -53,10 +58,13 @@ def _words(identity: Identity) -> tuple[str, str]:
             assert_never(identity)
 
 
-def _changes(ctx: Context, cluster: str) -> str:
+def _describe_change_rights(ctx: Context, cluster: str) -> str:
     """List the changing commands granted anywhere on a cluster, with the conditional ones listed separately."""
     actions = [command for command in ctx.registry if isinstance(command, Action)]
-    rulings = [(command.name, ctx.permissions.ruling(command, Place(cluster, ""))) for command in actions]
-    free = ", ".join(name for name, ruling in rulings if ruling.allowed and not ruling.words)
-    bound = ", ".join(name for name, ruling in rulings if ruling.allowed and ruling.words)
-    return "; ".join(words for words in (free, f"on conditions: {bound}" if bound else "") if words) or "nothing"
+    permissions = [(command.name, ctx.permissions.permission_for(command, Place(cluster, ""))) for command in actions]
+    unconditional = ", ".join(name for name, permission in permissions if permission.allowed and not permission.words)
+    conditional = ", ".join(name for name, permission in permissions if permission.allowed and permission.words)
+    return (
+        "; ".join(words for words in (unconditional, f"on conditions: {conditional}" if conditional else "") if words)
+        or "nothing"
+    )

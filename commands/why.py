@@ -9,33 +9,33 @@ from typing import Annotated, ClassVar, Final
 from bot.core.args import AppArgs, AppRef, Arg
 from bot.core.command import Context, get, query
 from bot.core.command_words import TROUBLE_CUES, Keywords
-from bot.core.config_maps.config_map import config_map_ref
-from bot.core.config_maps.uses import config_maps_of
-from bot.core.health.alerting.explanation import explanation
+from bot.core.config_maps.config_map import build_config_map_ref
+from bot.core.config_maps.uses import list_config_map_names
+from bot.core.health.alerting.explanation import explain_incident
 from bot.core.health.alerting.readable import check_all_readable
-from bot.core.json_values import text
-from bot.core.ledger import ActionRecord, Span
-from bot.core.listing import counted
+from bot.core.json_values import get_text
+from bot.core.ledger import ActionRecord, AuditQuery
+from bot.core.listing import pluralize
 from bot.core.masking import hidden, redact_line
 from bot.core.objects.diff import parse_diffs
 from bot.core.objects.edit_summary import explain_edit
 from bot.core.objects.lookup import PermittedReads
-from bot.core.objects.managed_fields import CONTROLLERS, OURSELVES, FieldsEdit, edits
+from bot.core.objects.managed_fields import CONTROLLERS, OWN_FIELD_MANAGER, FieldsEdit, list_edits
 from bot.core.objects.past_deletions import Deletion, list_deletions
 from bot.core.objects.related_changes import list_related_changes
 from bot.core.reply import Button, Buttons, Note, Part, Reply, Style, Table, Tone
 from bot.core.rights import FIND, PODS, REVISIONS
 from bot.core.rollouts import change_warnings
-from bot.core.rollouts.app_state import Health, health
-from bot.core.rollouts.node_groups import node_groups, status_ref
-from bot.core.rollouts.recent_changes import undo_line
-from bot.core.rollouts.snapshot import RolloutSnapshot, examine
-from bot.core.rollouts.status import status
-from bot.core.text.durations import age, ago
+from bot.core.rollouts.app_state import WorkloadHealth, assess_workload
+from bot.core.rollouts.node_groups import build_status_ref, describe_node_groups
+from bot.core.rollouts.recent_changes import write_change_undo_line
+from bot.core.rollouts.snapshot import RolloutSnapshot, inspect_rollout
+from bot.core.rollouts.status import compute_rollout_status
+from bot.core.text.durations import format_age, format_ago
 from bot.core.workload import Workload
 
-_MOST_TOLD: Final = 8
-_NO_PERSON: Final = Note(
+_MAX_CHANGES: Final = 8
+_EXTERNAL_CHANGE_NOTE: Final = Note(
     "For changes made outside Steersman, only the tool is known. The cluster's audit log names the person."
 )
 
@@ -49,7 +49,7 @@ class WhyArgs(AppArgs):
 
 
 @dataclass(frozen=True, slots=True)
-class _Ours:
+class _BotChange:
     """A change that went through the bot, with all workloads of the app that it changed or concerned."""
 
     workloads: tuple[Workload, ...]
@@ -61,16 +61,16 @@ class _Ours:
 
     @property
     def seconds(self) -> float:
-        return self.action.ran.timestamp()
+        return self.action.ran_at.timestamp()
 
 
 @dataclass(frozen=True, slots=True)
-class _Theirs:
+class _ExternalChange:
     """Fields that another writer owns, or that the bot wrote in an action missing from its ledger."""
 
     workload: Workload
     edit: FieldsEdit
-    what: str
+    description: str
 
     @property
     def labels(self) -> str:
@@ -124,157 +124,193 @@ class _Theirs:
 async def why(ctx: Context, args: WhyArgs) -> Reply:
     if ctx.incident is not None:
         await check_all_readable(ctx, ctx.place)
-        return explanation(ctx.incident, await ctx.alerts.settings(), ctx.channel, ctx.now)
+        return explain_incident(ctx.incident, await ctx.alerts.list_settings(), ctx.channel, ctx.now)
     workloads = ctx.app.workloads
     reads = PermittedReads()
     deletions = await list_deletions(ctx.ledger, ctx.place, ctx.now)
-    stories, sights = await asyncio.gather(
-        asyncio.gather(*(_story(ctx, workload, deletions) for workload in workloads)),
-        asyncio.gather(*(reads.get(_look(ctx, workload, reads), None) for workload in workloads)),
+    per_workload, snapshots = await asyncio.gather(
+        asyncio.gather(*(_list_changes(ctx, workload, deletions) for workload in workloads)),
+        asyncio.gather(*(reads.get(_examine_if_unhealthy(ctx, workload, reads), None) for workload in workloads)),
     )
-    told_of = sorted(_merged([one for story in stories for one in story]), key=lambda one: one.seconds, reverse=True)
-    last = next((one for one in told_of if not _by_autoscaler(one)), None)
-    seen = [sight for sight in sights if sight is not None]
-    troubled = sorted((one for one in seen if _stuck(one) or not health(one.workload).fine), key=_stuck, reverse=True)
-    diff = await _diff(ctx, last.action) if isinstance(last, _Ours) else ()
+    changes = sorted(
+        _merge_by_action([change for workload_changes in per_workload for change in workload_changes]),
+        key=lambda one: one.seconds,
+        reverse=True,
+    )
+    last = next((change for change in changes if not _is_by_autoscaler(change)), None)
+    examined = [snapshot for snapshot in snapshots if snapshot is not None]
+    unhealthy = sorted(
+        (
+            rollout_snapshot
+            for rollout_snapshot in examined
+            if _is_stuck(rollout_snapshot) or not assess_workload(rollout_snapshot.workload).is_ok
+        ),
+        key=_is_stuck,
+        reverse=True,
+    )
+    diff = await _read_diffs(ctx, last.action) if isinstance(last, _BotChange) else ()
     parts = (
-        *(_cause(sight, troubled[:at]) for at, sight in enumerate(troubled)),
-        *await _node_groups(ctx, troubled),
+        *(_describe_cause(snapshot, unhealthy[:index]) for index, snapshot in enumerate(unhealthy)),
+        *await _describe_node_groups(ctx, unhealthy),
         *reads.notes,
         *diff,
-        *_table(ctx, told_of),
-        *((_NO_PERSON,) if any(isinstance(one, _Theirs) for one in told_of) else ()),
-        *(note for workload in workloads for note in change_warnings.owned(workload)),
-        _buttons(ctx, args, last, troubled=bool(troubled)),
+        *_build_change_table(ctx, changes),
+        *((_EXTERNAL_CHANGE_NOTE,) if any(isinstance(change, _ExternalChange) for change in changes) else ()),
+        *(note for workload in workloads for note in change_warnings.warn_if_managed(workload)),
+        _build_buttons(ctx, args, last, unhealthy=bool(unhealthy)),
     )
-    headline = " ".join(filter(None, (_trouble(troubled), _last(ctx, args, last))))
-    return Reply(headline, Tone.BAD if troubled else Tone.PLAIN, parts, str(ctx.place))
+    headline = " ".join(filter(None, (_describe_first_problem(unhealthy), _describe_last_change(ctx, args, last))))
+    return Reply(headline, Tone.BAD if unhealthy else Tone.PLAIN, parts, str(ctx.place))
 
 
-async def _story(ctx: Context, workload: Workload, deletions: Sequence[Deletion]) -> Sequence[_Ours | _Theirs]:
+async def _list_changes(
+    ctx: Context, workload: Workload, deletions: Sequence[Deletion]
+) -> Sequence[_BotChange | _ExternalChange]:
     """The last changes of a workload and of what it uses, as far as the ledger and the object itself remember."""
-    actions = await ctx.ledger.changes(workload.ref, _MOST_TOLD + 1)
-    others = [one for one in edits(workload.manifest) if one.wanted and not (actions and one.manager == OURSELVES)]
-    nearby = [deletion.action for deletion in deletions if deletion.concerns(workload)]
+    actions = await ctx.ledger.list_changes(workload.ref, _MAX_CHANGES + 1)
+    others = [
+        fields_edit
+        for fields_edit in list_edits(workload.manifest)
+        if fields_edit.is_intentional and not (actions and fields_edit.manager == OWN_FIELD_MANAGER)
+    ]
+    nearby = [deletion.action for deletion in deletions if deletion.concerns_workload(workload)]
     nearby += await list_related_changes(ctx.ledger, workload.place, {workload.name}, ctx.now)
-    for name in config_maps_of(workload):
-        nearby += await ctx.ledger.changes(config_map_ref(ctx.place, name), _MOST_TOLD)
-    ours = {action.id: action for action in (*actions, *nearby)}.values()
+    for name in list_config_map_names(workload):
+        nearby += await ctx.ledger.list_changes(build_config_map_ref(ctx.place, name), _MAX_CHANGES)
+    bot_actions = {action.id: action for action in (*actions, *nearby)}.values()
     explain = partial(explain_edit, ctx.reader, workload.ref.namespace, str(workload.ref))
-    theirs = [_Theirs(workload, edit, await explain(edit)) for edit in others]
-    return (*(_Ours((workload,), action) for action in ours), *theirs)
+    external_changes = [_ExternalChange(workload, edit, await explain(edit)) for edit in others]
+    return (*(_BotChange((workload,), action) for action in bot_actions), *external_changes)
 
 
-def _merged(told_of: Sequence[_Ours | _Theirs]) -> Sequence[_Ours | _Theirs]:
+def _merge_by_action(changes: Sequence[_BotChange | _ExternalChange]) -> Sequence[_BotChange | _ExternalChange]:
     """Return one entry for each action of the bot, however many workloads it changed."""
-    ours: dict[str, _Ours] = {}
-    for one in told_of:
-        if isinstance(one, _Ours):
-            before = ours[one.action.id].workloads if one.action.id in ours else ()
-            ours[one.action.id] = _Ours((*before, *one.workloads), one.action)
-    return (*ours.values(), *(one for one in told_of if isinstance(one, _Theirs)))
+    by_action: dict[str, _BotChange] = {}
+    for change in changes:
+        if isinstance(change, _BotChange):
+            before = by_action[change.action.id].workloads if change.action.id in by_action else ()
+            by_action[change.action.id] = _BotChange((*before, *change.workloads), change.action)
+    return (*by_action.values(), *(change for change in changes if isinstance(change, _ExternalChange)))
 
 
-async def _look(ctx: Context, workload: Workload, reads: PermittedReads) -> RolloutSnapshot | None:
+async def _examine_if_unhealthy(ctx: Context, workload: Workload, reads: PermittedReads) -> RolloutSnapshot | None:
     """Take a snapshot of an unhealthy workload: pods show a fault long before the progress deadline passes."""
-    return await examine(ctx.reader, workload, ctx.now, reads) if health(workload) >= Health.PAUSED else None
+    return (
+        await inspect_rollout(ctx.reader, workload, ctx.now, reads)
+        if assess_workload(workload) >= WorkloadHealth.PAUSED
+        else None
+    )
 
 
-async def _node_groups(ctx: Context, troubled: Sequence[RolloutSnapshot]) -> tuple[Part, ...]:
+async def _describe_node_groups(ctx: Context, unhealthy: Sequence[RolloutSnapshot]) -> tuple[Part, ...]:
     """Whether there may be more nodes, where a pod waits for one and the cluster autoscaler's status may be read."""
-    if not any(sight.cause and sight.cause.fault.reason == "Unschedulable" for sight in troubled):
+    if not any(snapshot.cause and snapshot.cause.fault.reason == "Unschedulable" for snapshot in unhealthy):
         return ()
-    published = await PermittedReads().get(ctx.reader.objects.get(status_ref(ctx.reader.cluster)), {})
-    sizes = node_groups(text(published, "data.status"))
+    published = await PermittedReads().get(ctx.reader.objects.get(build_status_ref(ctx.reader.cluster)), {})
+    sizes = describe_node_groups(get_text(published, "data.status"))
     return (Note(sizes),) if sizes else ()
 
 
-async def _diff(ctx: Context, action: ActionRecord) -> tuple[Part, ...]:
+async def _read_diffs(ctx: Context, action: ActionRecord) -> tuple[Part, ...]:
     """What an action changed, as it was shown before."""
-    records = await ctx.ledger.records(Span(action=action.id))
+    records = await ctx.ledger.list_records(AuditQuery(action=action.id))
     lines = [line for record in records if record.kind == "STARTED" for line in record.diff]
     return tuple(diff for diff in parse_diffs(lines) if diff.lines)
 
 
-def _stuck(sight: RolloutSnapshot) -> bool:
+def _is_stuck(snapshot: RolloutSnapshot) -> bool:
     """Whether it cannot go on by itself, for a cause that is known."""
-    return sight.cause is not None and sight.cause.certain
+    return snapshot.cause is not None and snapshot.cause.certain
 
 
-def _trouble(sights: Sequence[RolloutSnapshot]) -> str:
-    if not sights:
+def _describe_first_problem(snapshots: Sequence[RolloutSnapshot]) -> str:
+    if not snapshots:
         return ""
-    sight = sights[0]
-    title = f": {sight.cause.fault.title}" if sight.cause else ""
-    how = "stuck" if _stuck(sight) else health(sight.workload).word
-    return f"{sight.workload.label} is {how}{title}."
+    snapshot = snapshots[0]
+    title = f": {snapshot.cause.fault.title}" if snapshot.cause else ""
+    state = "stuck" if _is_stuck(snapshot) else assess_workload(snapshot.workload).label
+    return f"{snapshot.workload.label} is {state}{title}."
 
 
-def _last(ctx: Context, args: WhyArgs, last: _Ours | _Theirs | None) -> str:
+def _describe_last_change(ctx: Context, args: WhyArgs, last: _BotChange | _ExternalChange | None) -> str:
     match last:
-        case _Ours(workloads, action):
-            what = workloads[0].label if len(workloads) == 1 else counted(len(workloads), "workload")
-            what = what if _changed_workload(last) else str(args.app)
-            when = ago(action.ran, ctx.now)
+        case _BotChange(workloads, action):
+            subject = workloads[0].label if len(workloads) == 1 else pluralize(len(workloads), "workload")
+            subject = subject if _is_workload_change(last) else str(args.app)
+            when = format_ago(action.ran_at, ctx.now)
             by = action.approved_by
-            return f"@{action.actor.name} changed {what} last, {when}: {action.summary}{by and f', {by}'}."
-        case _Theirs(workload, edit):
-            when = f", {ago(edit.at, ctx.now)}" if edit.at else ""
-            return f"{edit.who} changed {workload.label} last{when}, not through me."
+            return f"@{action.actor.name} changed {subject} last, {when}: {action.summary}{by and f', {by}'}."
+        case _ExternalChange(workload, edit):
+            when = f", {format_ago(edit.at, ctx.now)}" if edit.at else ""
+            return f"{edit.tool_name} changed {workload.label} last{when}, not through me."
         case None:
             return f"I cannot tell who changed {args.app}: neither the audit log nor the object itself has a record."
 
 
-def _cause(sight: RolloutSnapshot, before: Sequence[RolloutSnapshot]) -> Note:
+def _describe_cause(snapshot: RolloutSnapshot, before: Sequence[RolloutSnapshot]) -> Note:
     """The cause in one line, with what to do; one that was told of a workload `before` is only named."""
-    if sight.cause is None:
-        return Note(f"{sight.workload.label}: {status(sight.workload).message}", Tone.WARN)
-    fault = sight.cause.fault
-    if any(one.cause is not None and one.cause.fault.same_cause(fault) for one in before):
-        return Note(f"{sight.workload.label}: {fault.title}", Tone.BAD)
-    blamed = f"Changed: {sight.cause.blame}." if sight.cause.blame else ""
-    return Note(" ".join(filter(None, (fault.sentence, blamed, fault.hint))), Tone.BAD)
+    if snapshot.cause is None:
+        return Note(f"{snapshot.workload.label}: {compute_rollout_status(snapshot.workload).message}", Tone.WARN)
+    fault = snapshot.cause.fault
+    if any(
+        rollout_snapshot.cause is not None and rollout_snapshot.cause.fault.has_same_cause(fault)
+        for rollout_snapshot in before
+    ):
+        return Note(f"{snapshot.workload.label}: {fault.title}", Tone.BAD)
+    blamed = f"Changed: {snapshot.cause.blame}." if snapshot.cause.blame else ""
+    return Note(" ".join(filter(None, (fault.explanation, blamed, fault.hint))), Tone.BAD)
 
 
-def _table(ctx: Context, told_of: Sequence[_Ours | _Theirs]) -> tuple[Part, ...]:
-    if not told_of:
+def _build_change_table(ctx: Context, changes: Sequence[_BotChange | _ExternalChange]) -> tuple[Part, ...]:
+    if not changes:
         return ()
-    alone = len(ctx.app.workloads) == 1
+    single_workload = len(ctx.app.workloads) == 1
     rows = [
-        (*_row(ctx, one)[:1], *(() if alone else (one.labels,)), *_row(ctx, one)[1:]) for one in told_of[:_MOST_TOLD]
+        (*_build_row(ctx, one)[:1], *(() if single_workload else (one.labels,)), *_build_row(ctx, one)[1:])
+        for one in changes[:_MAX_CHANGES]
     ]
-    columns = ("When", *(() if alone else ("Workload",)), "Who", "How", "What")
+    columns = ("When", *(() if single_workload else ("Workload",)), "Who", "How", "What")
     older = (Note(f"Older changes are left out: `{ctx.prefix} audit 365d {ctx.app.name}`."),)
-    return (Table(columns, tuple(rows)), *(older if len(told_of) > len(rows) else ()))
+    return (Table(columns, tuple(rows)), *(older if len(changes) > len(rows) else ()))
 
 
-def _row(ctx: Context, one: _Ours | _Theirs) -> tuple[str, ...]:
-    match one:
-        case _Ours(_, action):
-            result = action.result or ("under way" if action.state.held else action.state.value)
-            said = redact_line(action.line.rpartition(" --cluster ")[0] or action.line)
+def _build_row(ctx: Context, change: _BotChange | _ExternalChange) -> tuple[str, ...]:
+    match change:
+        case _BotChange(_, action):
+            result = action.result or ("under way" if action.state.is_running else action.state.value)
+            line = redact_line(action.line.rpartition(" --cluster ")[0] or action.line)
             who = ", ".join(filter(None, (f"@{action.actor.name}", action.approved_by)))
-            glass = f"break-glass ({action.break_glass}): " if action.break_glass else ""
-            return (age(action.ran, ctx.now), who, f"{ctx.prefix} {said}", hidden(f"{glass}{result}"))
-        case _Theirs(_, edit, what):
-            when = age(edit.at, ctx.now) if edit.at else ""
-            return (when, edit.who, edit.how, what)
+            break_glass_text = f"break-glass ({action.break_glass}): " if action.break_glass else ""
+            return (
+                format_age(action.ran_at, ctx.now),
+                who,
+                f"{ctx.prefix} {line}",
+                hidden(f"{break_glass_text}{result}"),
+            )
+        case _ExternalChange(_, edit, description):
+            when = format_age(edit.at, ctx.now) if edit.at else ""
+            return (when, edit.tool_name, edit.method, description)
 
 
-def _changed_workload(change: _Ours) -> bool:
+def _is_workload_change(change: _BotChange) -> bool:
     """Tell whether an action was about a workload itself, and not only about an object that it uses."""
     targets = {replace(target, subresource="") for target in change.action.targets}
     return any(workload.ref in targets for workload in change.workloads)
 
 
-def _by_autoscaler(one: _Ours | _Theirs) -> bool:
-    return isinstance(one, _Theirs) and one.edit.manager in CONTROLLERS
+def _is_by_autoscaler(change: _BotChange | _ExternalChange) -> bool:
+    return isinstance(change, _ExternalChange) and change.edit.manager in CONTROLLERS
 
 
-def _buttons(ctx: Context, args: WhyArgs, last: _Ours | _Theirs | None, *, troubled: bool) -> Buttons:
-    at = ctx.at()
-    line = undo_line(str(args.app), last.action if isinstance(last, _Ours) else None, at)
-    undoable = not isinstance(last, _Ours) or _changed_workload(last)
-    undo = (Button("Undo", line, Style.PRIMARY),) if troubled and undoable else ()
-    seen = (Button("Status", f"status {args.app} {at}"), Button("History", f"rollout history {args.app} {at}"))
-    return Buttons((*undo, *seen))
+def _build_buttons(
+    ctx: Context, args: WhyArgs, last: _BotChange | _ExternalChange | None, *, unhealthy: bool
+) -> Buttons:
+    place_options = ctx.at()
+    line = write_change_undo_line(str(args.app), last.action if isinstance(last, _BotChange) else None, place_options)
+    undoable = not isinstance(last, _BotChange) or _is_workload_change(last)
+    undo = (Button("Undo", line, Style.PRIMARY),) if unhealthy and undoable else ()
+    info_buttons = (
+        Button("Status", f"status {args.app} {place_options}"),
+        Button("History", f"rollout history {args.app} {place_options}"),
+    )
+    return Buttons((*undo, *info_buttons))

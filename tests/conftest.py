@@ -8,13 +8,13 @@ import pytest
 import structlog
 from hypothesis import HealthCheck
 from hypothesis import settings as hypothesis_settings
-from rigs.cached_history import remember
+from rigs.cached_history import cache_history
 from rigs.cached_tables import migrate_once
 from rigs.chat import Bot
 from rigs.oracle_kubectl import needs_kubectl
-from rigs.warm_start import warm_command
+from rigs.warm_start import run_warm_server
 
-from bot.cli.chat import demo_pipeline
+from bot.cli.chat import open_demo_pipeline
 from bot.demo.clusters import DemoClusters
 from bot.demo.controllers.tempo import FAST
 from bot.settings import Settings
@@ -39,7 +39,7 @@ def pytest_sessionstart() -> None:
     """No inherited width (in xdist's workers it was seen to be 80): tests speak of a pipe's or a terminal's own."""
     for name in ("COLUMNS", "LINES"):
         os.environ.pop(name, None)
-    remember()
+    cache_history()
     migrate_once()
     gc.set_threshold(50_000, 5, 10)  # at its usual pace the collector takes a twelfth of the tests' time
 
@@ -56,7 +56,7 @@ def pytest_collection_finish() -> None:
 
 
 @pytest.fixture(autouse=True)
-def _logs_as_at_the_start() -> Iterator[None]:
+def _reset_logging() -> Iterator[None]:
     """What a test set up for its logs, perhaps on a stream that is closed by now, is not the next one's."""
     yield
     structlog.reset_defaults()
@@ -65,7 +65,7 @@ def _logs_as_at_the_start() -> Iterator[None]:
 @pytest.fixture(scope="session")
 def steersman() -> Iterator[list[str]]:
     """The command, for tests that need a process of its own and are not about its start."""
-    with warm_command() as command:
+    with run_warm_server() as command:
         yield command
 
 
@@ -78,7 +78,7 @@ def settings() -> Settings:
 @pytest.fixture
 async def demo(settings: Settings) -> AsyncIterator[tuple[Bot, DemoClusters]]:
     """The bot and the world that it acts on."""
-    async with demo_pipeline(settings, FAST) as (pipeline, world):
+    async with open_demo_pipeline(settings, FAST) as (pipeline, world):
         yield Bot(pipeline), world
 
 

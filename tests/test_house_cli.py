@@ -37,7 +37,7 @@ def echo(*words: object) -> int:
     return 0
 
 
-def test_help_imports_click_and_nothing_else_of_weight() -> None:
+def test_help_imports_no_heavy_module_but_click() -> None:
     listing = "import sys, bot.__main__; print(*sorted({name.split('.')[0] for name in sys.modules}))"
 
     ran = subprocess.run([sys.executable, "-c", listing], capture_output=True, text=True, check=True)

@@ -31,7 +31,7 @@ def test_a_module_is_short_enough_to_be_read(path: Path) -> None:
     assert lines <= 350, f"{name(path)} has {lines} lines: split it by noun"
 
 
-def test_no_module_is_a_place_where_anything_goes() -> None:
+def test_no_module_has_a_catch_all_name() -> None:
     names = {part for path in MODULES for part in (*path.relative_to(ROOT).parts[:-1], path.stem)}
 
     assert not names & PLACES_WITHOUT_A_MEANING
@@ -57,7 +57,7 @@ def test_no_test_folder_is_a_package() -> None:
     assert not list((ROOT / "tests").rglob("__init__.py")), "tests/commands would hide the real `commands`"
 
 
-def test_no_command_names_a_thing_that_writes() -> None:
+def test_no_command_references_a_writing_api() -> None:
     writers = {cluster.Clusters, cluster.Writer, ledger.Ledger}
     forbidden = {writer.__name__ for writer in writers}
 

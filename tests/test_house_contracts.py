@@ -113,7 +113,7 @@ def report(tmp_path_factory: pytest.TempPathFactory) -> dict[str, str]:
     return dict(zip(sections[::2], sections[1::2], strict=True))
 
 
-def test_the_tree_keeps_every_contract() -> None:
+def test_source_tree_keeps_every_import_contract() -> None:
     code, said = lint_imports(ROOT)
 
     assert code == 0, said
@@ -161,11 +161,11 @@ def imported() -> set[str]:
     return {module.partition(".")[0] for module in modules} - sys.stdlib_module_names - {"bot", "commands"}
 
 
-def test_what_is_imported_is_declared_and_what_is_declared_is_imported() -> None:
+def test_imports_match_the_declared_dependencies() -> None:
     assert imported() == declared()
 
 
-def test_every_library_has_its_door() -> None:
+def test_every_library_is_confined_to_its_modules() -> None:
     behind_doors = {module for contract in CONTRACTS.values() for module in contract.get("protected_modules", ())}
 
     assert declared() <= behind_doors

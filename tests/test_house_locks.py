@@ -59,7 +59,7 @@ def test_a_lock_names_no_host_and_no_index(lock: str) -> None:
         ("requirements-build.lock", PROJECT["build-system"]["requires"]),
     ],
 )
-def test_what_the_project_asks_for_is_locked_and_fits(lock: str, lines: list[str]) -> None:
+def test_project_requirements_are_locked_at_matching_versions(lock: str, lines: list[str]) -> None:
     pins = locked(lock)
 
     for requirement in wanted(lines):

@@ -64,7 +64,7 @@ def test_help_lists_every_target() -> None:
     assert set(re.findall(r"^make ([\w-]+) +\S", shown, re.MULTILINE)) == targets
 
 
-def test_the_set_up_neither_eats_the_script_nor_adds_to_the_answer(clone: Path) -> None:
+def test_setup_neither_reads_stdin_nor_writes_stdout(clone: Path) -> None:
     script(clone / "bin" / "uv", UV)
 
     ran = make(clone, "demo", stdin="/k8s status myapp\n")
@@ -74,7 +74,7 @@ def test_the_set_up_neither_eats_the_script_nor_adds_to_the_answer(clone: Path) 
     assert ran.returncode == 0
 
 
-def test_the_second_time_nothing_is_installed(clone: Path) -> None:
+def test_second_run_installs_nothing(clone: Path) -> None:
     script(clone / "bin" / "uv", UV)
     make(clone, "demo")
     before = (clone / "calls").read_text()
@@ -119,7 +119,7 @@ def test_a_set_up_that_fails_says_so_and_is_tried_again(clone: Path) -> None:
         ('case "$*" in *ensurepip*) exit 1;; esac', "apt install python3-venv"),
     ],
 )
-def test_a_python_that_will_not_do_is_named_in_one_sentence(clone: Path, python: str, sentence: str) -> None:
+def test_unsuitable_python_is_named_in_one_sentence(clone: Path, python: str, sentence: str) -> None:
     if python:
         script(clone / "bin" / "python3", f"#!/bin/sh\n{python}\n")
 

@@ -47,7 +47,7 @@ def test_every_promise_is_numbered_and_proved() -> None:
     assert [number for number, _, proof in PROMISES if "`test_" not in proof] == []
 
 
-def test_what_is_said_to_be_proved_on_a_real_server_is_tried_there() -> None:
+def test_promises_citing_a_real_server_have_a_real_cluster_test() -> None:
     told = {name for _, _, proof in PROMISES for name in re.findall(r"`(test_\w+)` \(\*real\*", proof)}
     texts = [path.read_text() for path in (ROOT / "tests").rglob("test_*.py")]
     on_real = [text for text in texts if "pytest.mark.real" in text]

@@ -1,10 +1,10 @@
 """`make words` shows what users read, and nothing that only programmers do."""
 
-from rigs.user_sentences import all_sentences, sentences
+from rigs.user_sentences import find_sentences, list_all_sentences
 
 
 def test_the_list_holds_replies_help_and_messages_of_the_command_line() -> None:
-    found = "\n".join(all_sentences())
+    found = "\n".join(list_all_sentences())
 
     assert "  Change the number of replicas.\n" in found
     assert "  {name} already has {counted(now, 'replica')}\n" in found
@@ -19,4 +19,4 @@ def run(name):
     return re.compile(r"[a-z]+ and [0-9]"), f"{name} runs now."
 '''
 
-    assert [text for _, text in sentences(source)] == ["{name} runs now."]
+    assert [text for _, text in find_sentences(source)] == ["{name} runs now."]

@@ -35,7 +35,7 @@ def written(default: object) -> str:
     return "" if default is None else str(default)
 
 
-def test_the_example_changes_nothing_until_somebody_uncomments() -> None:
+def test_example_changes_nothing_until_uncommented() -> None:
     assert not [line for line in EXAMPLE.splitlines() if line and not line.startswith("#")]
 
 
@@ -125,7 +125,7 @@ def test_a_command_without_its_slash_and_an_address_without_its_last_are_accepte
     assert (settings.command, settings.slack_api_url) == ("/steer", "https://slack-gov.com/api/")
 
 
-def test_what_kubernetes_sets_for_a_service_of_that_name_is_no_setting(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_kubernetes_service_variables_are_not_settings(monkeypatch: pytest.MonkeyPatch) -> None:
     for name, value in {
         "STEERSMAN_PORT": "tcp://10.0.0.7:8080",
         "STEERSMAN_SERVICE_HOST": "10.0.0.7",

@@ -20,7 +20,7 @@ from bot.core.errors import UsageError
 
 def key_pair(folder: Path, name: str = "key.pem") -> tuple[Path, Path]:
     private, public = folder / name, folder / f"{name}.pub"
-    public.write_text(signing.new_key(private))
+    public.write_text(signing.create_key(private))
     return private, public
 
 
@@ -29,7 +29,7 @@ def test_a_new_key_is_its_owners_alone_and_prints_its_public_half(tmp_path: Path
 
     assert stat.S_IMODE(private.stat().st_mode) == 0o600
     assert public.read_text().startswith("-----BEGIN PUBLIC KEY-----")
-    assert signing.public_key(private) == public.read_text()
+    assert signing.read_public_key(private) == public.read_text()
 
 
 def test_a_key_is_never_overwritten(tmp_path: Path) -> None:
@@ -37,32 +37,34 @@ def test_a_key_is_never_overwritten(tmp_path: Path) -> None:
     before = private.read_bytes()
 
     with pytest.raises(UsageError, match="exists, and a key is never overwritten"):
-        signing.new_key(private)
+        signing.create_key(private)
 
     assert private.read_bytes() == before
 
 
-def test_a_folder_that_is_not_there_is_a_sentence(tmp_path: Path) -> None:
+def test_missing_folder_gives_a_clear_error(tmp_path: Path) -> None:
     with pytest.raises(UsageError, match="cannot be written: No such file"):
-        signing.new_key(tmp_path / "no" / "key.pem")
+        signing.create_key(tmp_path / "no" / "key.pem")
 
 
-def test_a_signature_is_known_by_its_own_key_alone(tmp_path: Path) -> None:
+def test_signature_verifies_only_with_its_own_key(tmp_path: Path) -> None:
     private, public = key_pair(tmp_path)
     _, others = key_pair(tmp_path, "other.pem")
-    signature = signing.signer(private)(b"statement")
+    signature = signing.load_signer(private)(b"statement")
 
-    assert signing.signature_checker([public])(b"statement", signature)
-    assert not signing.signature_checker([public])(b"statement.", signature)
-    assert not signing.signature_checker([others])(b"statement", signature)
-    assert signing.signature_checker([others, public])(b"statement", signature), "a key that was replaced still counts"
+    assert signing.load_signature_checker([public])(b"statement", signature)
+    assert not signing.load_signature_checker([public])(b"statement.", signature)
+    assert not signing.load_signature_checker([others])(b"statement", signature)
+    assert signing.load_signature_checker([others, public])(b"statement", signature), (
+        "a key that was replaced still counts"
+    )
 
 
 @pytest.mark.parametrize("junk", ["", "zz", "00", "00" * 64, "ü"])
 def test_junk_is_no_signature(tmp_path: Path, junk: str) -> None:
     _, public = key_pair(tmp_path)
 
-    assert not signing.signature_checker([public])(b"statement", junk)
+    assert not signing.load_signature_checker([public])(b"statement", junk)
 
 
 def test_files_that_are_no_keys_are_refused_by_name(tmp_path: Path) -> None:
@@ -78,19 +80,19 @@ def test_files_that_are_no_keys_are_refused_by_name(tmp_path: Path) -> None:
 
     for wrong in (public, curve, other_public):
         with pytest.raises(UsageError, match=f"{wrong.name} is not an Ed25519 private key"):
-            signing.signer(wrong)
+            signing.load_signer(wrong)
     for wrong in (private, other_public, curve):
         with pytest.raises(UsageError, match=f"{wrong.name} is not an Ed25519 public key"):
-            signing.signature_checker([wrong])
+            signing.load_signature_checker([wrong])
     with pytest.raises(UsageError, match="cannot be read: No such file"):
-        signing.signer(tmp_path / "none.pem")
+        signing.load_signer(tmp_path / "none.pem")
 
 
-def test_a_passphrase_is_refused_because_nobody_is_there_to_type_it(tmp_path: Path) -> None:
+def test_key_with_a_passphrase_is_refused(tmp_path: Path) -> None:
     locked = tmp_path / "locked.pem"
     locked.write_bytes(
         Ed25519PrivateKey.generate().private_bytes(Encoding.PEM, PrivateFormat.PKCS8, BestAvailableEncryption(b"x"))
     )
 
     with pytest.raises(UsageError, match="has a passphrase"):
-        signing.signer(locked)
+        signing.load_signer(locked)

@@ -9,16 +9,16 @@ from typing import Final
 
 from bot import signing
 from bot.app import SystemClock, new_uid
-from bot.core.audit.checkpoints import Checkpoint, Trusts, from_lines
-from bot.core.audit.verify import ChainVerifier, words
+from bot.core.audit.checkpoints import Checkpoint, SignatureCheck, parse_checkpoints
+from bot.core.audit.verify import ChainVerifier, describe_report
 from bot.core.codec import dumps
 from bot.core.errors import UsageError
-from bot.core.ledger import Span
-from bot.core.text.time_range import moment
-from bot.store.audit import Audit
+from bot.core.ledger import AuditQuery
+from bot.core.text.time_range import parse_moment
+from bot.store.audit import AuditChain
 from bot.store.engine import open_store
 
-_FOUND: Final = 1
+_EXIT_FINDINGS: Final = 1
 
 
 def run_verify(
@@ -28,14 +28,18 @@ def run_verify(
 
     Raises UsageError for keys and checkpoints that cannot be used, StoreUnavailable where the audit cannot be read.
     """
-    seals = [one for path in checkpoints for one in _checkpoints(path)]
-    trusts = signing.signature_checker(public_keys) if public_keys else None
-    if trusts and seals and not any(trusts(one.statement, one.signature) for one in seals):
+    signed_checkpoints = [checkpoint for path in checkpoints for checkpoint in _read_checkpoints(path)]
+    is_trusted = signing.load_signature_checker(public_keys) if public_keys else None
+    if (
+        is_trusted
+        and signed_checkpoints
+        and not any(is_trusted(checkpoint.statement, checkpoint.signature) for checkpoint in signed_checkpoints)
+    ):
         raise UsageError(
-            f"None of the {len(seals)} checkpoints is signed by this key.",
+            f"None of the {len(signed_checkpoints)} checkpoints is signed by this key.",
             hint="`steersman audit key FILE` prints the public half of the key that STEERSMAN_CHECKPOINT_KEY names.",
         )
-    return asyncio.run(_verify(url, seals, trusts, emit))
+    return asyncio.run(_verify_audit(url, signed_checkpoints, is_trusted, emit))
 
 
 def run_export(url: str, since: str, until: str, emit: Callable[[str], object]) -> int:
@@ -47,53 +51,55 @@ def run_export(url: str, since: str, until: str, emit: Callable[[str], object]) 
     bounds = []
     for option, text in (("--since", since), ("--until", until)):
         try:
-            bounds.append(moment(text, now) if text else None)
+            bounds.append(parse_moment(text, now) if text else None)
         except ValueError as error:
             raise UsageError(f"{option} cannot be `{text}`: it {error}.") from error
     begin, end = bounds
-    return asyncio.run(_export(url, Span(begin, end), emit))
+    return asyncio.run(_export_audit(url, AuditQuery(begin, end), emit))
 
 
-def key(path: Path, *, new: bool) -> str:
+def read_or_create_key(path: Path, *, new: bool) -> str:
     """The public half of the key in a file, PEM; with `new` the key is made first. Raises UsageError."""
-    return signing.new_key(path) if new else signing.public_key(path)
+    return signing.create_key(path) if new else signing.read_public_key(path)
 
 
-async def _verify(url: str, seals: Sequence[Checkpoint], trusts: Trusts | None, emit: Callable[[str], object]) -> int:
-    async with _opened(url) as audit:
-        walk = ChainVerifier(seals, trusts, await audit.head())
-        async for entry in audit.walk():
-            walk.take(entry)
-    findings = walk.end()
-    for sentence in words(findings):
-        emit(sentence)
-    return _FOUND if findings.total else 0
+async def _verify_audit(
+    url: str, signed_checkpoints: Sequence[Checkpoint], is_trusted: SignatureCheck | None, emit: Callable[[str], object]
+) -> int:
+    async with _open_audit(url) as audit:
+        verifier = ChainVerifier(signed_checkpoints, is_trusted, await audit.read_head())
+        async for entry in audit.iter_entries():
+            verifier.check_entry(entry)
+    findings = verifier.finish()
+    for line in describe_report(findings):
+        emit(line)
+    return _EXIT_FINDINGS if findings.total else 0
 
 
-async def _export(url: str, span: Span, emit: Callable[[str], object]) -> int:
+async def _export_audit(url: str, query: AuditQuery, emit: Callable[[str], object]) -> int:
     count = 0
-    async with _opened(url) as audit:
-        async for entry in audit.walk(span):
+    async with _open_audit(url) as audit:
+        async for entry in audit.iter_entries(query):
             emit(dumps({"seq": entry.seq, "hash": entry.hash, "record": entry.record}))
             count += 1
     return count
 
 
 @asynccontextmanager
-async def _opened(url: str) -> AsyncIterator[Audit]:
+async def _open_audit(url: str) -> AsyncIterator[AuditChain]:
     clock, owner = SystemClock(), new_uid()
     async with open_store(url, owner=owner, lease=timedelta(), outbox=False, clock=clock, readonly=True) as store:
         yield store.audit
 
 
-def _checkpoints(path: Path) -> list[Checkpoint]:
+def _read_checkpoints(path: Path) -> list[Checkpoint]:
     try:
         with path.open(errors="replace") as lines:
-            found = list(from_lines(lines))
+            checkpoints = list(parse_checkpoints(lines))
     except OSError as error:
         raise UsageError(f"{path} cannot be read: {error.strerror}.") from error
     except ValueError as error:
         raise UsageError(f"{path}: {error}") from error
-    if not found:
+    if not checkpoints:
         raise UsageError(f"{path} holds no checkpoint.", hint="They are lines of the bot's standard output.")
-    return found
+    return checkpoints

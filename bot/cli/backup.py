@@ -21,5 +21,5 @@ def run_backup(url: str, file: Path) -> str:
 def run_restore(url: str, file: Path) -> str:
     """Replace a database with a backup, and return a summary. Raises StoreUnavailable."""
     name, old = asyncio.run(restore(file, url, SystemClock()))
-    kept = f"\nWhat was there before is in {old}. Delete it when you do not need it any more." if old else ""
-    return f"The database {name} now has what {file} holds.{kept}"
+    old_file_note = f"\nWhat was there before is in {old}. Delete it when you do not need it any more." if old else ""
+    return f"The database {name} now has what {file} holds.{old_file_note}"

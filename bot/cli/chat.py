@@ -15,38 +15,38 @@ from urllib.parse import quote
 
 from bot.app import (
     SystemClock,
-    beside,
-    clusters_on,
-    context_place,
-    kubeconfig_path,
+    build_pipeline,
+    connect_clusters,
+    find_context_place,
+    find_kubeconfig,
     load_registry,
     log_to_stderr,
     new_id,
     new_uid,
-    pipeline_with,
+    run_in_background,
 )
 from bot.cli.chat_digests import LEASE, ChatDigests
-from bot.cli.process import importing
+from bot.cli.process import pause_gc_for_imports
 from bot.console.output import TerminalOutput
 from bot.console.script import run_script
-from bot.console.session import Session, Speaking
-from bot.console.tour import END, TOUR
-from bot.core.alerts.timing import Timing
+from bot.console.session import ChatSetup, Session
+from bot.console.tour import TOUR, TOUR_END
+from bot.core.alerts.timing import AlertTiming
 from bot.core.args import name_cluster
-from bot.core.cluster import Reach
+from bot.core.cluster import NamespaceScope
 from bot.core.errors import StoreUnavailable
-from bot.core.health.checks.history import take_scores
+from bot.core.health.checks.history import compute_scores
 from bot.core.people import Actor, Identity, KubeconfigUser
 from bot.core.policy.directory import PolicyDirectory
 from bot.core.policy.engine import Policy
 from bot.core.policy.rules import ChannelRule, ClusterRule, Environment, Gate, Grant, Person, Role
 from bot.core.requests.pipeline import Pipeline
-from bot.core.samples import SampledHour, hour_of
-from bot.demo.controllers.tempo import Tempo
-from bot.demo.login_file import how_to_use, login_file
-from bot.demo.policy import CHANNEL, demo_policy
+from bot.core.samples import SampledHour, floor_to_hour
+from bot.demo.controllers.tempo import Delays
+from bot.demo.login_file import create_login_file, format_usage_hint
+from bot.demo.policy import CHANNEL, build_demo_policy
 from bot.demo.seed_people import PEOPLE
-from bot.kube.credentials import Kubeconfig, Source
+from bot.kube.credentials import ClusterSource, Kubeconfig
 from bot.settings import Settings
 from bot.store.engine import Store, open_store
 
@@ -56,15 +56,15 @@ if TYPE_CHECKING:
 
 _DEMO_REQUESTS: Final = 2
 """Requests at once to a simulated cluster. It runs in this event loop, so more connections only cost memory."""
-_HASTY: Final = replace(Timing().shortened(30), every=timedelta(seconds=5))
+_DEMO_ALERT_TIMING: Final = replace(AlertTiming().speed_up(30), poll_interval=timedelta(seconds=5))
 """The demo's alerts come after seconds where others wait for minutes."""
 
 
-class OwnDirectory(PolicyDirectory):
+class KubeconfigUserDirectory(PolicyDirectory):
     """The operator's console: one person, who acts as whatever the kubeconfig logs in as."""
 
-    async def identity(self, actor: Actor, cluster: str) -> Identity:
-        await self.person(actor.id)
+    async def get_identity(self, actor: Actor, cluster: str) -> Identity:
+        await self.get_person(actor.id)
         return KubeconfigUser()
 
 
@@ -73,17 +73,19 @@ def run_demo(settings: Settings, script: TextIO | None, kubeconfig: Path | None 
 
     `kubeconfig` is a new file for an administrator's login to the clusters. Raises Refused if it exists already.
     """
-    with login_file(kubeconfig):
-        return asyncio.run(_demo(settings, script, kubeconfig))
+    with create_login_file(kubeconfig):
+        return asyncio.run(_run_demo_chat(settings, script, kubeconfig))
 
 
 def run_console(
     settings: Settings, context: str | None, namespace: str | None, assume_yes: bool, script: TextIO | None
 ) -> int:
     """Run the same chat on one context of a kubeconfig, as its own user. Returns the exit code."""
-    path = kubeconfig_path(settings)
+    path = find_kubeconfig(settings)
     state = settings.console_state.expanduser()
-    return asyncio.run(_console(settings, path, state, context, namespace, assume_yes=assume_yes, script=script))
+    return asyncio.run(
+        _run_console_chat(settings, path, state, context, namespace, assume_yes=assume_yes, script=script)
+    )
 
 
 @dataclass(frozen=True, slots=True)
@@ -91,76 +93,82 @@ class Demo:
     """The whole bot on the embedded clusters."""
 
     pipeline: Pipeline
-    world: DemoClusters
+    clusters: DemoClusters
     digests: ChatDigests
     store: Store
 
 
 @asynccontextmanager
-async def demo_pipeline(
-    settings: Settings, tempo: Tempo, directory: PolicyDirectory | None = None
+async def open_demo_pipeline(
+    settings: Settings, delays: Delays, directory: PolicyDirectory | None = None
 ) -> AsyncIterator[tuple[Pipeline, DemoClusters]]:
     """The pipeline of the demo, and its clusters."""
-    async with demo_bot(settings, tempo, directory) as demo:
-        yield demo.pipeline, demo.world
+    async with open_demo_bot(settings, delays, directory) as demo:
+        yield demo.pipeline, demo.clusters
 
 
 @asynccontextmanager
-async def demo_bot(settings: Settings, tempo: Tempo, directory: PolicyDirectory | None = None) -> AsyncIterator[Demo]:
+async def open_demo_bot(
+    settings: Settings, delays: Delays, directory: PolicyDirectory | None = None
+) -> AsyncIterator[Demo]:
     """The whole bot on the embedded clusters, by the demo's policy or that of another directory."""
     from bot.demo.clusters import DemoClusters
 
     clock, registry = SystemClock(), load_registry()
-    async with DemoClusters(tempo=tempo, clock=clock.now, new_uid=new_uid) as world:
+    async with DemoClusters(delays=delays, clock=clock.now, new_uid=new_uid) as demo_clusters:
         with TemporaryDirectory(prefix="steersman-") as folder:
             kubeconfig = Path(folder) / "kubeconfig"
-            world.write_kubeconfig(kubeconfig)
-            sources = {name: Kubeconfig(str(kubeconfig), name) for name in world.clusters}
-            people = directory or PolicyDirectory(demo_policy())
+            demo_clusters.write_kubeconfig(kubeconfig)
+            sources = {name: Kubeconfig(str(kubeconfig), name) for name in demo_clusters.clusters}
+            people = directory or PolicyDirectory(build_demo_policy())
             async with (
-                local_store(Path(folder) / "demo.db") as store,
-                clusters_on(settings, sources, people.policy, at_once=_DEMO_REQUESTS) as clusters,
-                pipeline_with(settings, registry, clusters, lambda: people.policy, people, store.services) as pipeline,
+                open_local_store(Path(folder) / "demo.db") as store,
+                connect_clusters(settings, sources, people.policy, concurrency=_DEMO_REQUESTS) as clusters,
+                build_pipeline(settings, registry, clusters, lambda: people.policy, people, store.services) as pipeline,
             ):
-                digests = ChatDigests(store, registry, clusters, people, lambda: people.policy, timing=_HASTY)
-                yield Demo(pipeline, world, digests, store)
+                digests = ChatDigests(
+                    store, registry, clusters, people, lambda: people.policy, timing=_DEMO_ALERT_TIMING
+                )
+                yield Demo(pipeline, demo_clusters, digests, store)
 
 
-async def _keep_scores(demo: Demo, now: datetime) -> None:
+async def _store_scores(demo: Demo, now: datetime) -> None:
     """Store the scores at the start, for digests and `check` to compare with."""
-    for name in demo.world.clusters:
-        scores = await take_scores(demo.digests.clusters.reader(name, demo.digests.observer, Reach(("*",))), now)
-        await demo.store.samples.keep(SampledHour(name, hour_of(now), now, scores=scores))
+    for name in demo.clusters.clusters:
+        scores = await compute_scores(
+            demo.digests.clusters.get_reader(name, demo.digests.observer, NamespaceScope(("*",))), now
+        )
+        await demo.store.samples.save_hour(SampledHour(name, floor_to_hour(now), now, scores=scores))
 
 
-async def _demo(settings: Settings, script: TextIO | None, kubeconfig: Path | None) -> int:
-    with importing():
+async def _run_demo_chat(settings: Settings, script: TextIO | None, kubeconfig: Path | None) -> int:
+    with pause_gc_for_imports():
         from bot.demo.clusters import ADMIN
-        from bot.demo.past import sampled_past
+        from bot.demo.past import generate_sample_history
 
     log_to_stderr(settings)
-    async with demo_bot(settings, Tempo()) as demo:
-        pipeline, world = demo.pipeline, demo.world
-        for hour in sampled_past(world, datetime.now(UTC)):
-            await demo.store.samples.keep(hour)
-        await _keep_scores(demo, datetime.now(UTC))
+    async with open_demo_bot(settings, Delays()) as demo:
+        pipeline, demo_clusters = demo.pipeline, demo.clusters
+        for hour in generate_sample_history(demo_clusters, datetime.now(UTC)):
+            await demo.store.samples.save_hour(hour)
+        await _store_scores(demo, datetime.now(UTC))
         if kubeconfig is not None:
-            world.write_kubeconfig(kubeconfig, ADMIN)
+            demo_clusters.write_kubeconfig(kubeconfig, ADMIN)
         people = tuple(person.name for person in PEOPLE)
-        session = chat_session(pipeline, Speaking(people, CHANNEL, settings.command), script)
-        async with keeping(pipeline, session), demo.digests.posted_to(session.board):
+        session = build_chat_session(pipeline, ChatSetup(people, CHANNEL, settings.command), script)
+        async with maintain_leases(pipeline, session), demo.digests.post_to(session.output):
             if script is not None:
-                await run_script(session, script_lines(script))
+                await run_script(session, read_script_lines(script))
                 return 0
             from bot.console.chat import Chat
 
-            clusters = ", ".join(world.clusters)
+            clusters = ", ".join(demo_clusters.clusters)
             header = f"#{CHANNEL} · {clusters} (simulated) · you are @{people[0]} · Tab: become @{people[1]} · ? help"
-            await Chat(session, header + how_to_use(kubeconfig), TOUR, END).run()
+            await Chat(session, header + format_usage_hint(kubeconfig), TOUR, TOUR_END).run()
     return 0
 
 
-async def _console(
+async def _run_console_chat(
     settings: Settings,
     path: str,
     state: Path,
@@ -171,40 +179,43 @@ async def _console(
     script: TextIO | None,
 ) -> int:
     log_to_stderr(settings)
-    place = context_place(path, context)
+    place = find_context_place(path, context)
     context, cluster = place.cluster, name_cluster(place.cluster)
     place = replace(place, cluster=cluster, namespace=namespace or place.namespace)
-    me = getpass.getuser()
+    username = getpass.getuser()
     policy = Policy(
         name="your own kubeconfig",
         clusters=(ClusterRule(cluster, environment=Environment.PRODUCTION),),
-        people=(Person(me, me, me),),
+        people=(Person(username, username, username),),
         roles=(Role("operator", ("*", "secret *")),),
-        grants=(Grant((me,), "operator"),),
+        grants=(Grant((username,), "operator"),),
         gates=() if assume_yes else (Gate(reason="Nothing has been written yet."),),
         channels=(ChannelRule("console", place),),
     )
-    sources: dict[str, Source] = {cluster: Kubeconfig(path, context)}
-    people, registry = OwnDirectory(policy), load_registry()
+    sources: dict[str, ClusterSource] = {cluster: Kubeconfig(path, context)}
+    people, registry = KubeconfigUserDirectory(policy), load_registry()
     async with (
-        local_store(state / f"{quote(context, safe='')}.db") as store,
-        clusters_on(settings, sources, None) as clusters,
-        pipeline_with(settings, registry, clusters, lambda: policy, people, store.services) as pipeline,
-        keeping(pipeline, session := chat_session(pipeline, Speaking((me,), "console", settings.command), script)),
-        ChatDigests(store, registry, clusters, people, lambda: policy, KubeconfigUser()).posted_to(session.board),
+        open_local_store(state / f"{quote(context, safe='')}.db") as store,
+        connect_clusters(settings, sources, None) as clusters,
+        build_pipeline(settings, registry, clusters, lambda: policy, people, store.services) as pipeline,
+        maintain_leases(
+            pipeline,
+            session := build_chat_session(pipeline, ChatSetup((username,), "console", settings.command), script),
+        ),
+        ChatDigests(store, registry, clusters, people, lambda: policy, KubeconfigUser()).post_to(session.output),
     ):
         if script is not None:
-            await run_script(session, script_lines(script), confirms=not assume_yes)
+            await run_script(session, read_script_lines(script), needs_confirmation=not assume_yes)
             return 0
         writes = "writes need no confirmation (--yes)" if assume_yes else "every write is confirmed"
         header = f"{place} · as the kubeconfig's own user · {writes} · ? help"
         from bot.console.chat import Chat
 
-        await Chat(session, header, confirms=not assume_yes).run()
+        await Chat(session, header, prompts_to_confirm=not assume_yes).run()
     return 0
 
 
-def local_store(path: Path) -> AbstractAsyncContextManager[Store]:
+def open_local_store(path: Path) -> AbstractAsyncContextManager[Store]:
     """The database of a chat at a terminal: several may share it, and what they say is not kept.
 
     Raises StoreUnavailable.
@@ -214,25 +225,25 @@ def local_store(path: Path) -> AbstractAsyncContextManager[Store]:
 
 
 @asynccontextmanager
-async def keeping(pipeline: Pipeline, session: Session) -> AsyncIterator[None]:
+async def maintain_leases(pipeline: Pipeline, session: Session) -> AsyncIterator[None]:
     """While the chat runs, renew its leases and resume the actions that an earlier chat left unfinished."""
 
-    async def keep() -> None:
+    async def renew_forever() -> None:
         while True:
             with suppress(StoreUnavailable):  # the next command reports it; the next round retries
-                await pipeline.keep(session.board)
+                await pipeline.run_maintenance(session.output)
             await asyncio.sleep(LEASE.total_seconds() / 5)
 
-    async with beside(keep):
+    async with run_in_background(renew_forever):
         yield
 
 
-def chat_session(pipeline: Pipeline, speaking: Speaking, script: TextIO | None) -> Session:
+def build_chat_session(pipeline: Pipeline, chat_setup: ChatSetup, script: TextIO | None) -> Session:
     return Session(
-        pipeline, TerminalOutput.on_terminal() if script is None else TerminalOutput.on_pipe(), speaking, new_id
+        pipeline, TerminalOutput.for_terminal() if script is None else TerminalOutput.for_pipe(), chat_setup, new_id
     )
 
 
-async def script_lines(script: TextIO) -> AsyncIterator[str]:
+async def read_script_lines(script: TextIO) -> AsyncIterator[str]:
     while line := await asyncio.to_thread(script.readline):
         yield line

@@ -8,24 +8,24 @@ from datetime import timedelta
 from typing import Final
 
 from bot.alerts import watch_for_alerts
-from bot.app import SystemClock, beside, report_bug
-from bot.core.alerts.timing import Timing
+from bot.app import SystemClock, report_bug, run_in_background
+from bot.core.alerts.timing import AlertTiming
 from bot.core.clock import sleep_or_wake
 from bot.core.command import CommandRegistry
 from bot.core.errors import StoreUnavailable
 from bot.core.people import Directory, Identity
 from bot.core.policy.engine import Policy
-from bot.core.policy.rules import THE_OBSERVER
+from bot.core.policy.rules import OBSERVER_IDENTITY
 from bot.core.request import Conversation
-from bot.digests import Digests, no_objection
+from bot.digests import Digests, allow_all_channels
 from bot.kube.clusters import KubeClusters
-from bot.schedule.wakeups import Job, repeating
+from bot.schedule.wakeups import Job, run_periodically
 from bot.store.engine import Store
 
 LEASE: Final = timedelta(seconds=15)
 """Of several chats on one database one looks after what is due; another takes over after this time."""
-_LOOKS: Final = timedelta(minutes=1)
-_AT_ONCE: Final = 20
+_POLL_INTERVAL: Final = timedelta(minutes=1)
+_BATCH_SIZE: Final = 20
 
 
 @dataclass(frozen=True, slots=True)
@@ -35,33 +35,40 @@ class ChatDigests:
     store: Store
     registry: CommandRegistry
     clusters: KubeClusters
-    people: Directory
+    directory: Directory
     policy: Callable[[], Policy]
-    observer: Identity = THE_OBSERVER
-    timing: Timing = field(default_factory=Timing)
+    observer: Identity = OBSERVER_IDENTITY
+    timing: AlertTiming = field(default_factory=AlertTiming)
 
     @asynccontextmanager
-    async def posted_to(self, board: Conversation) -> AsyncIterator[None]:
+    async def post_to(self, conversation: Conversation) -> AsyncIterator[None]:
         """Post to the chat what is due and what breaks, while the block runs."""
-        clock, news = SystemClock(), asyncio.Event()
-        common = (self.store, self.registry, self.clusters, self.people, self.policy, clock)
-        digests = Digests(*common, said=news.set, objection=no_objection, observer=self.observer)
+        clock, outbox_ready = SystemClock(), asyncio.Event()
+        common = (self.store, self.registry, self.clusters, self.directory, self.policy, clock)
+        digests = Digests(
+            *common, wake_outbox=outbox_ready.set, check_channel=allow_all_channels, observer=self.observer
+        )
         watch = watch_for_alerts(
-            *common, lease=LEASE, said=news.set, objection=no_objection, observer=self.observer, timing=self.timing
+            *common,
+            lease=LEASE,
+            wake_outbox=outbox_ready.set,
+            check_channel=allow_all_channels,
+            observer=self.observer,
+            timing=self.timing,
         )
 
-        async def post() -> None:
+        async def post_due_messages() -> None:
             while True:
                 with suppress(StoreUnavailable):
-                    while due := await self.store.outbox.due(_AT_ONCE):  # a post may make others due
+                    while due := await self.store.outbox.claim_due(_BATCH_SIZE):  # a post may make others due
                         for outgoing in due:
-                            await board.post(outgoing.message)
-                            await self.store.outbox.posted(outgoing, "shown")
-                await sleep_or_wake(clock, _LOOKS.total_seconds(), news)
+                            await conversation.post(outgoing.message)
+                            await self.store.outbox.mark_posted(outgoing, "shown")
+                await sleep_or_wake(clock, _POLL_INTERVAL.total_seconds(), outbox_ready)
 
         async with (
-            repeating([Job("digests", _LOOKS, digests.post_due)], report_bug),
-            beside(lambda: watch),
-            beside(post),
+            run_periodically([Job("digests", _POLL_INTERVAL, digests.post_due)], report_bug),
+            run_in_background(lambda: watch),
+            run_in_background(post_due_messages),
         ):
             yield

@@ -8,25 +8,25 @@ from typing import TextIO
 
 import structlog
 
-from bot.app import SystemClock, beside, load_registry, log_to_stderr
-from bot.cli.chat import chat_session, demo_pipeline, script_lines
+from bot.app import SystemClock, load_registry, log_to_stderr, run_in_background
+from bot.cli.chat import build_chat_session, open_demo_pipeline, read_script_lines
 from bot.console.chat import Chat
 from bot.console.script import run_script
-from bot.console.session import Speaking
+from bot.console.session import ChatSetup
 from bot.core.command import CommandRegistry
 from bot.core.errors import NotFound, SteersmanError
 from bot.core.policy.directory import PolicyDirectory
 from bot.core.policy.engine import Policy
-from bot.core.policy.user_groups import map_people, widest
+from bot.core.policy.user_groups import map_people, with_everyone_in_groups
 from bot.core.requests.pipeline import Pipeline
-from bot.core.text.suggest import listed
+from bot.core.text.suggest import join_names
 from bot.demo.clusters import ADMIN, DemoClusters
-from bot.demo.controllers.tempo import Tempo
-from bot.demo.login_file import how_to_use, login_file
+from bot.demo.controllers.tempo import Delays
+from bot.demo.login_file import create_login_file, format_usage_hint
 from bot.demo.policy import CHANNEL
 from bot.demo.seed_people import CLUSTERS
 from bot.policyfile.reloader import PolicySource
-from bot.rbac.manifests import manifests
+from bot.rbac.manifests import build_manifests
 from bot.settings import Settings
 
 
@@ -35,70 +35,74 @@ def run_trial(settings: Settings, path: Path, script: TextIO | None, kubeconfig:
 
     `kubeconfig` is as in `run_demo`. Raises BadPolicy, Refused.
     """
-    with login_file(kubeconfig):
-        return asyncio.run(_trial(settings, path, script, kubeconfig))
+    with create_login_file(kubeconfig):
+        return asyncio.run(_run_trial_chat(settings, path, script, kubeconfig))
 
 
-def spoken(policy: Policy, clusters: Collection[str]) -> Policy:
+def adapt_policy_to_console(policy: Policy, clusters: Collection[str]) -> Policy:
     """Adapt the policy to the console, where people are identified by name instead of id.
 
     Raises NotFound where it knows none of the clusters.
     """
     if not {rule.name for rule in policy.clusters} & set(clusters):
-        theirs = listed([rule.name for rule in policy.clusters])
+        policy_clusters = join_names([rule.name for rule in policy.clusters])
         raise NotFound(
-            f"The demo has the clusters {listed(list(clusters))}, and the policy only {theirs}.",
+            f"The demo has the clusters {join_names(list(clusters))}, and the policy only {policy_clusters}.",
             hint="To try the policy, rename one of its clusters to a cluster of the demo.",
         )
-    called = {person.id: person.name for person in policy.people}
-    named = map_people(widest(policy), lambda ids: tuple(called[one] for one in ids))  # only Slack knows the members
+    names_by_id = {person.id: person.name for person in policy.people}
+    by_name = map_people(
+        with_everyone_in_groups(policy), lambda ids: tuple(names_by_id[one] for one in ids)
+    )  # only Slack knows the members
     people = tuple(replace(person, id=person.name) for person in policy.people)
-    return replace(named, people=people, user_groups=())
+    return replace(by_name, people=people, user_groups=())
 
 
-def give(world: DemoClusters, policy: Policy, registry: CommandRegistry) -> None:
+def grant_policy_rights(demo_clusters: DemoClusters, policy: Policy, registry: CommandRegistry) -> None:
     """Give the embedded clusters the rights of a policy, and none where it does not know a cluster."""
-    known = [rule.name for rule in policy.clusters]
-    for name in world.clusters:
-        made = manifests(policy, registry, name) if name in known else ()
-        world.grant(name, (dict(one.body) for one in made))
+    cluster_names = [rule.name for rule in policy.clusters]
+    for name in demo_clusters.clusters:
+        rbac_manifests = build_manifests(policy, registry, name) if name in cluster_names else ()
+        demo_clusters.grant(name, (dict(manifest.body) for manifest in rbac_manifests))
 
 
-async def _trial(settings: Settings, path: Path, script: TextIO | None, kubeconfig: Path | None) -> int:
+async def _run_trial_chat(settings: Settings, path: Path, script: TextIO | None, kubeconfig: Path | None) -> int:
     log_to_stderr(settings)
     registry = load_registry()
     log = structlog.get_logger()
 
-    def adopt(policy: Policy) -> None:
+    def adopt_policy(policy: Policy) -> None:
         try:
-            tried = spoken(policy, CLUSTERS)
+            adapted = adapt_policy_to_console(policy, CLUSTERS)
         except SteersmanError as error:
-            refuse(error)
+            log_refusal(error)
             return
         # Update the cluster rights first, so that the new policy never runs with the old rights.
-        give(world, tried, registry)
-        directory.adopt(tried)
+        grant_policy_rights(demo_clusters, adapted, registry)
+        directory.set_policy(adapted)
         log.warning("policy changed", policy=policy.name)
 
-    def refuse(error: SteersmanError) -> None:
+    def log_refusal(error: SteersmanError) -> None:
         log.warning("policy refused, the old one stays in force", problems=error.message)
 
-    source = await PolicySource.opened(path, registry, SystemClock(), changed=adopt, refused=refuse)
-    directory = PolicyDirectory(spoken(source.policy, CLUSTERS))
-    async with demo_pipeline(settings, Tempo(), directory) as (pipeline, world):
-        give(world, directory.policy, registry)
+    source = await PolicySource.from_file(path, registry, SystemClock(), on_change=adopt_policy, on_error=log_refusal)
+    directory = PolicyDirectory(adapt_policy_to_console(source.policy, CLUSTERS))
+    async with open_demo_pipeline(settings, Delays(), directory) as (pipeline, demo_clusters):
+        grant_policy_rights(demo_clusters, directory.policy, registry)
         if kubeconfig is not None:
-            world.write_kubeconfig(kubeconfig, ADMIN)
-        async with beside(source.watch):
-            await _chat(settings, pipeline, directory.policy, script, how_to_use(kubeconfig))
+            demo_clusters.write_kubeconfig(kubeconfig, ADMIN)
+        async with run_in_background(source.watch):
+            await _run_chat(settings, pipeline, directory.policy, script, format_usage_hint(kubeconfig))
     return 0
 
 
-async def _chat(settings: Settings, pipeline: Pipeline, policy: Policy, script: TextIO | None, more: str) -> None:
+async def _run_chat(
+    settings: Settings, pipeline: Pipeline, policy: Policy, script: TextIO | None, header_suffix: str
+) -> None:
     people = tuple(person.name for person in policy.people)
     channel = next((rule.channel for rule in policy.channels), CHANNEL)
-    session = chat_session(pipeline, Speaking(people, channel, settings.command), script)
+    session = build_chat_session(pipeline, ChatSetup(people, channel, settings.command), script)
     if script is not None:
-        await run_script(session, script_lines(script))
+        await run_script(session, read_script_lines(script))
         return
-    await Chat(session, f"#{channel} · {policy.name} · you are @{people[0]} · ? help{more}").run()
+    await Chat(session, f"#{channel} · {policy.name} · you are @{people[0]} · ? help{header_suffix}").run()

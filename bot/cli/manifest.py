@@ -4,7 +4,7 @@ from bot.app import load_registry
 from bot.slack import manifest
 
 
-def slack_manifest(command: str, address: str, *, link: bool) -> str:
+def render_slack_manifest(command: str, address: str, *, link: bool) -> str:
     """The manifest of the app in Slack, or the link that makes the app. Raises UsageError."""
-    made = manifest.manifest(load_registry(), command, address)
-    return f"{manifest.link(made)}\n" if link else manifest.written(made)
+    app_manifest = manifest.build_manifest(load_registry(), command, address)
+    return f"{manifest.build_create_app_url(app_manifest)}\n" if link else manifest.format_manifest(app_manifest)

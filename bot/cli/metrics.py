@@ -7,14 +7,14 @@ from typing import Final
 from prometheus_client.core import CounterMetricFamily, GaugeMetricFamily, Metric
 from prometheus_client.registry import Collector
 
-from bot.core.ledger import State
-from bot.core.schedules.posting import Outcome
+from bot.core.ledger import ActionState
+from bot.core.schedules.posting import SlotOutcome
 from bot.monitor import Monitor
 
 # All results are there from the start, with 0: Prometheus does not see the step from nothing to 1.
-_COUNTED: Final = (
-    ("action", "Finished actions, by outcome.", tuple(state.value for state in State if state.final)),
-    ("digest", "Attempts to post a digest, by outcome.", tuple(Outcome)),
+_COUNTERS: Final = (
+    ("action", "Finished actions, by outcome.", tuple(state.value for state in ActionState if state.is_final)),
+    ("digest", "Attempts to post a digest, by outcome.", tuple(SlotOutcome)),
     ("alert", "Messages about incidents, and failed cluster reads.", ("posted", "failed")),
 )
 
@@ -31,8 +31,8 @@ class BotCollector(Collector):
         build = GaugeMetricFamily("steersman_build_info", "Always 1; the label has the version.", labels=["version"])
         build.add_metric([metadata.version("steersman")], 1)
         yield build
-        for kind, about, results in _COUNTED:
-            counter = CounterMetricFamily(f"steersman_{kind}s", about, labels=["result"])
+        for kind, description, results in _COUNTERS:
+            counter = CounterMetricFamily(f"steersman_{kind}s", description, labels=["result"])
             for result in results:
                 counter.add_metric([result], monitor.events[kind, result])
             yield counter
@@ -40,14 +40,14 @@ class BotCollector(Collector):
         for name in monitor.clusters:
             reachable.add_metric([name], name not in monitor.failing)
         yield reachable
-        waiting = monitor.waiting
-        for name, about, value in (
+        backlog = monitor.backlog
+        for name, description, value in (
             ("database_writable", "Whether the database can be written.", monitor.writable),
-            ("waiting_approvals", "Actions that wait for an approval.", waiting.approvals),
+            ("waiting_approvals", "Actions that wait for an approval.", backlog.approvals),
             (
                 "inbox_oldest_seconds",
                 "How long the oldest request has waited for its answer.",
-                waiting.oldest_request.total_seconds(),
+                backlog.oldest_request.total_seconds(),
             ),
         ):
-            yield GaugeMetricFamily(f"steersman_{name}", about, value=value)
+            yield GaugeMetricFamily(f"steersman_{name}", description, value=value)

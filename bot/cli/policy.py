@@ -5,30 +5,30 @@ from pathlib import Path
 
 from bot.app import load_registry, read_policy
 from bot.console.output import TerminalOutput
-from bot.core.listing import counted
+from bot.core.listing import pluralize
 from bot.core.parsing.command_parser import CommandParser
-from bot.core.policy.explain import Asked, explain, standing_rules
-from bot.core.text.suggest import listed
+from bot.core.policy.explain import ExplainInput, describe_rules, explain_line
+from bot.core.text.suggest import join_names
 from bot.policyfile import load
 
 
-def check(path: Path) -> str:
+def check_policy_file(path: Path) -> str:
     """Return a summary of a valid policy and its gates. Raises BadPolicy for an invalid one."""
     policy = read_policy(path, load_registry())
-    people, roles = counted(len(policy.people), "person", "people"), counted(len(policy.roles), "role")
-    grants, gates = counted(len(policy.grants), "grant"), counted(len(policy.gates), "gate")
-    clusters = listed([rule.name for rule in policy.clusters])
-    told = f"{path.name} is valid: {people}, {roles}, {grants} and {gates} on {clusters}."
-    return "\n".join([told, *(f"  {rule}" for rule in standing_rules(policy))])
+    people, roles = pluralize(len(policy.people), "person", "people"), pluralize(len(policy.roles), "role")
+    grants, gates = pluralize(len(policy.grants), "grant"), pluralize(len(policy.gates), "gate")
+    clusters = join_names([rule.name for rule in policy.clusters])
+    text = f"{path.name} is valid: {people}, {roles}, {grants} and {gates} on {clusters}."
+    return "\n".join([text, *(f"  {rule}" for rule in describe_rules(policy))])
 
 
-def schema() -> str:
+def render_schema() -> str:
     """The JSON schema of `policy.yaml`."""
-    return load.schema()
+    return load.build_schema()
 
 
-def show_explanation(path: Path, asked: Asked, prefix: str) -> None:
+def show_explanation(path: Path, explain_input: ExplainInput, prefix: str) -> None:
     """Print the policy's decision on a line. Errors of `explain` propagate."""
     registry = load_registry()
-    reply = explain(read_policy(path, registry), CommandParser(registry, prefix=prefix), asked)
-    asyncio.run(TerminalOutput.on_pipe().say("explained", reply))
+    reply = explain_line(read_policy(path, registry), CommandParser(registry, prefix=prefix), explain_input)
+    asyncio.run(TerminalOutput.for_pipe().show_reply("explained", reply))

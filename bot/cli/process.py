@@ -10,7 +10,7 @@ from typing import TextIO
 
 
 @contextmanager
-def importing() -> Iterator[None]:
+def pause_gc_for_imports() -> Iterator[None]:
     """Disable the garbage collector during imports, then freeze what was imported.
 
     Modules are never freed. Scanning them took a tenth of the startup time, and caused a running bot's longest pauses.
@@ -23,7 +23,7 @@ def importing() -> Iterator[None]:
         gc.enable()
 
 
-def script_input() -> TextIO | None:
+def get_script_input() -> TextIO | None:
     """Return standard input if it is a script, or None on an interactive terminal.
 
     Invalid characters are replaced on input and output, so that they cannot abort a script.

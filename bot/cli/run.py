@@ -21,91 +21,100 @@ from urllib.parse import urlsplit
 import structlog
 from prometheus_client import CollectorRegistry
 
-from bot.app import SystemClock, load_registry, log_to_stderr, read_policy, report_bug, spoken
-from bot.backend import Service, serving
+from bot.app import SystemClock, load_registry, log_to_stderr, read_policy, report_bug, wrap_json_printer
+from bot.backend import Service, open_service
 from bot.cli.metrics import BotCollector
-from bot.cli.start_checks import Keys, find_clusters, find_missing, read_keys
+from bot.cli.start_checks import SlackCredentials, find_clusters, find_missing, read_slack_credentials
 from bot.core.errors import SteersmanError
 from bot.core.people import Directory
 from bot.core.policy.directory import PolicyDirectory
-from bot.kube.credentials import Source
-from bot.probes import Readiness, probes
+from bot.kube.credentials import ClusterSource
+from bot.probes import Readiness, serve_probes
 from bot.settings import Settings, SlackMode
-from bot.slack.api_client import web
-from bot.slack.channel_check import channel_objection
+from bot.slack.api_client import open_slack_api
+from bot.slack.channel_check import find_channel_problem
 from bot.slack.directory import Organisation, SlackDirectory
 from bot.slack.home_tab import HomeTab
 from bot.slack.metrics import SendCollector, SlackMetrics
-from bot.slack.receive.http import SignedRequests, listening
+from bot.slack.receive.http import SignedRequestHandler, serve_http
 from bot.slack.receive.listeners import Listeners
 from bot.slack.receive.receiver import SlackReceiver
 from bot.slack.receive.signature import Verifier
-from bot.slack.receive.socket_mode import Sockets
+from bot.slack.receive.socket_mode import SocketPool
 from bot.slack.receive.workspace_check import WorkspaceCheck
 from bot.slack.send.counters import SendCounters
-from bot.slack.send.immediate import ImmediateReplies
-from bot.slack.send.poster import Memory, SlackPoster, slack_poster
-from bot.slack.token_check import Granted, check_granted, fetch_installation, socket_urls
+from bot.slack.send.immediate import SlackImmediateReplies
+from bot.slack.send.poster import SlackPoster, StoreLookups, build_slack_poster
+from bot.slack.token_check import TokenInfo, build_socket_url_fetcher, check_token_info, fetch_installation
 from bot.store.engine import Store
 
-_DRAINS: Final = 15.0  # seconds; with all else that is closed it stays below the thirty that Kubernetes gives
-_STILL_SENT_HERE: Final = 5.0  # seconds that a load balancer may keep sending to a process that is not ready
+_DRAIN_SECONDS: Final = 15.0  # seconds; with all else that is closed it stays below the thirty that Kubernetes gives
+_LOAD_BALANCER_GRACE_SECONDS: Final = (
+    5.0  # seconds that a load balancer may keep sending to a process that is not ready
+)
 
 
 @dataclass(frozen=True, slots=True)
 class RunningBot:
-    """What runs; `slack_at` is where Slack's requests come in, "" with sockets."""
+    """What runs; `slack_url` is where Slack's requests come in, "" with sockets."""
 
     service: Service
-    probes_at: str
-    slack_at: str
+    probes_url: str
+    slack_url: str
     readiness: Readiness
 
-    async def leave(self) -> None:
+    async def stop_receiving(self) -> None:
         """Stop receiving. Sockets simply close; HTTP needs a grace period, because Slack does not retry commands."""
-        self.readiness.hindered = "stopping"
-        if self.slack_at:
-            await asyncio.sleep(_STILL_SENT_HERE)
+        self.readiness.not_ready_reason = "stopping"
+        if self.slack_url:
+            await asyncio.sleep(_LOAD_BALANCER_GRACE_SECONDS)
 
 
-def run_bot(settings: Settings, policy: Path, say: Callable[[str], None], emit: Callable[[str], None]) -> int:
-    """Serve until SIGTERM or SIGINT, and return the exit code. `say` gets status lines, `emit` audit checkpoints.
+def run_bot(settings: Settings, policy: Path, print_line: Callable[[str], None], emit: Callable[[str], None]) -> int:
+    """Serve until SIGTERM or SIGINT, and return the exit code. `print_line` gets status lines, `emit` audit checkpoints.
 
     Raises SteersmanError for whatever is wrong at the start.
     """
     logging.captureWarnings(capture=True)
-    return asyncio.run(_run(settings, policy, spoken(settings, say), emit))
+    return asyncio.run(_serve_until_signal(settings, policy, wrap_json_printer(settings, print_line), emit))
 
 
-async def _run(settings: Settings, policy: Path, say: Callable[[str], None], emit: Callable[[str], None]) -> int:
+async def _serve_until_signal(
+    settings: Settings, policy: Path, print_line: Callable[[str], None], emit: Callable[[str], None]
+) -> int:
     stop = asyncio.Event()
     for number in (signal.SIGTERM, signal.SIGINT):
         asyncio.get_running_loop().add_signal_handler(number, stop.set)
     log_to_stderr(settings)
-    async with running(settings, policy, say, emit) as standing:
+    async with start_bot(settings, policy, print_line, emit) as running_bot:
         await stop.wait()
-        say("Stopping: no new requests are accepted; running ones are finished or handed over.")
-        await standing.leave()
+        print_line("Stopping: no new requests are accepted; running ones are finished or handed over.")
+        await running_bot.stop_receiving()
     return 0
 
 
 @asynccontextmanager
-async def running(
-    settings: Settings, policy_file: Path, say: Callable[[str], None], emit: Callable[[str], None]
+async def start_bot(
+    settings: Settings, policy_file: Path, print_line: Callable[[str], None], emit: Callable[[str], None]
 ) -> AsyncIterator[RunningBot]:
     """Run the whole bot during the block. Raises SteersmanError if it cannot start."""
-    keys, commands = read_keys(settings), load_registry()
-    sources, unknown = find_clusters(settings, read_policy(policy_file, commands))
-    found = await fetch_installation(keys.bot_token, settings.slack_api_url)
-    check_granted(found, workspace=settings.slack_workspace, app=settings.slack_app)
-    clock, registry, tally = SystemClock(), CollectorRegistry(), SendCounters()
-    figures, readiness = SlackMetrics(registry), Readiness()
-    registry.register(SendCollector(tally))
+    keys, commands = read_slack_credentials(settings), load_registry()
+    sources, missing_contexts = find_clusters(settings, read_policy(policy_file, commands))
+    token_info = await fetch_installation(keys.bot_token, settings.slack_api_url)
+    check_token_info(token_info, workspace=settings.slack_workspace, app=settings.slack_app)
+    clock, registry, counters = SystemClock(), CollectorRegistry(), SendCounters()
+    metrics, readiness = SlackMetrics(registry), Readiness()
+    registry.register(SendCollector(counters))
     lease = timedelta(seconds=settings.lease_seconds)
 
-    def poster(store: Store) -> SlackPoster:
-        memory, name = Memory(store.inbox.route, store.outbox.handle), f"@{found.installed.bot_name}"
-        return slack_poster(line, memory, clock, tally, report_bug, lease=lease, name=name, home=show_home)
+    def build_poster(store: Store) -> SlackPoster:
+        message_lookup, name = (
+            StoreLookups(store.inbox.get_route, store.outbox.get_handle),
+            f"@{token_info.installation.bot_name}",
+        )
+        return build_slack_poster(
+            api, message_lookup, clock, counters, report_bug, lease=lease, name=name, publish_home=show_home
+        )
 
     home: HomeTab | None = None
 
@@ -113,79 +122,93 @@ async def running(
         if home is not None:
             await home.publish(person)
 
-    def people(known: PolicyDirectory) -> Directory:
-        return SlackDirectory(line, known, Organisation(found.installed.workspace, found.installed.enterprise), clock)
+    def build_directory(policy_directory: PolicyDirectory) -> Directory:
+        return SlackDirectory(
+            api,
+            policy_directory,
+            Organisation(token_info.installation.workspace, token_info.installation.enterprise),
+            clock,
+        )
 
-    def lost() -> None:
-        readiness.hindered = "the app was taken out of the workspace"
+    def report_uninstall() -> None:
+        readiness.not_ready_reason = "the app was taken out of the workspace"
         structlog.get_logger().error("the app was taken out of the workspace, or its tokens were revoked")
 
     async with AsyncExitStack() as stack:
         enter = stack.enter_async_context
-        probes_at = await enter(probes(settings.listen_host, settings.health_port, readiness, registry))
-        replies = {_origin(settings.slack_api_url), "https://hooks.slack.com"}
-        line = await enter(
-            web(keys.bot_token, within=lease / 3, base_url=settings.slack_api_url, reply_origins=replies)
+        probes_url = await enter(serve_probes(settings.listen_host, settings.health_port, readiness, registry))
+        replies = {_parse_origin(settings.slack_api_url), "https://hooks.slack.com"}
+        api = await enter(
+            open_slack_api(keys.bot_token, timeout=lease / 3, base_url=settings.slack_api_url, reply_origins=replies)
         )
-        objection = partial(channel_objection, line)
+        check_channel = partial(find_channel_problem, api)
         service = await enter(
-            serving(settings, commands, sources, policy_file, poster, emit=emit, people=people, objection=objection)
+            open_service(
+                settings,
+                commands,
+                sources,
+                policy_file,
+                build_poster,
+                emit=emit,
+                build_directory=build_directory,
+                check_channel=check_channel,
+            )
         )
         registry.register(BotCollector(service.monitor))
-        readiness.lacking = lambda: service.monitor.unreachable
-        asides = ImmediateReplies(line)
-        home = HomeTab(line, service.directory, service.ledger, service.policy, commands, clock, settings.command)
-        gate = WorkspaceCheck(found.installed, asides.shared, clock)
-        door = SlackReceiver(
-            gate,
+        readiness.list_unreachable = lambda: service.monitor.unreachable
+        immediate_replies = SlackImmediateReplies(api)
+        home = HomeTab(api, service.directory, service.ledger, service.policy, commands, clock, settings.command)
+        workspace_check = WorkspaceCheck(token_info.installation, immediate_replies.is_channel_shared, clock)
+        receiver = SlackReceiver(
+            workspace_check,
             service,
-            asides,
-            figures,
+            immediate_replies,
+            metrics,
             prefix=settings.command,
-            home=show_home,
-            lost=lost,
+            publish_home=show_home,
+            on_uninstalled=report_uninstall,
             report=report_bug,
         )
-        listeners = Listeners(door, found.installed, report_bug)
-        stack.push_async_callback(service.drain, _DRAINS)
-        stack.push_async_callback(door.settle)
-        checks = {"database": service.monitor.writes, "clusters": service.monitor.reaches}
-        slack_at = ""
+        listeners = Listeners(receiver, token_info.installation, report_bug)
+        stack.push_async_callback(service.drain, _DRAIN_SECONDS)
+        stack.push_async_callback(receiver.drain_replies)
+        checks = {"database": service.monitor.can_write, "clusters": service.monitor.can_reach_cluster}
+        slack_url = ""
         if settings.slack_mode is SlackMode.HTTP:
-            requests = SignedRequests(listeners, Verifier(keys.signing_secret), clock, figures)
-            slack_at = await enter(listening(requests, settings.listen_host, settings.http_port))
+            requests = SignedRequestHandler(listeners, Verifier(keys.signing_secret), clock, metrics)
+            slack_url = await enter(serve_http(requests, settings.listen_host, settings.http_port))
             readiness.checks = checks
         else:
-            sockets = await enter(_open_sockets(settings, keys, listeners, found, figures))
-            readiness.checks = {**checks, "Slack": sockets.connected}
-        standing = RunningBot(service, probes_at, slack_at, readiness)
-        missing = await find_missing(settings, found, unknown, line, service.policy())
-        for told in _told(settings, found, sources, missing, standing):
-            say(told)
-        readiness.hindered = ""
+            sockets = await enter(_open_sockets(settings, keys, listeners, token_info, metrics))
+            readiness.checks = {**checks, "Slack": sockets.is_connected}
+        running_bot = RunningBot(service, probes_url, slack_url, readiness)
+        missing = await find_missing(settings, token_info, missing_contexts, api, service.policy())
+        for text in _format_start_screen(settings, token_info, sources, missing, running_bot):
+            print_line(text)
+        readiness.not_ready_reason = ""
         try:
-            yield standing
+            yield running_bot
         finally:
-            readiness.hindered = "stopping"
+            readiness.not_ready_reason = "stopping"
 
 
 @asynccontextmanager
 async def _open_sockets(
-    settings: Settings, keys: Keys, listeners: Listeners, found: Granted, figures: SlackMetrics
-) -> AsyncIterator[Sockets]:
+    settings: Settings, keys: SlackCredentials, listeners: Listeners, token_info: TokenInfo, metrics: SlackMetrics
+) -> AsyncIterator[SocketPool]:
     log = structlog.get_logger()
 
-    def trouble(error: SteersmanError) -> None:
+    def log_socket_error(error: SteersmanError) -> None:
         log.warning("no socket to Slack", why=error.message, cure=error.hint)
 
-    sockets = Sockets(
+    sockets = SocketPool(
         listeners,
-        socket_urls(keys.app_token, settings.slack_api_url),
-        found.installed.app,
+        build_socket_url_fetcher(keys.app_token, settings.slack_api_url),
+        token_info.installation.app,
         SystemClock(),
-        figures,
+        metrics,
         count=settings.slack_sockets,
-        trouble=trouble,
+        on_connect_error=log_socket_error,
         report=report_bug,
         random=random.random,
     )
@@ -196,22 +219,30 @@ async def _open_sockets(
         await sockets.close()
 
 
-def _told(
-    settings: Settings, found: Granted, sources: Mapping[str, Source], missing: Sequence[str], standing: RunningBot
+def _format_start_screen(
+    settings: Settings,
+    token_info: TokenInfo,
+    sources: Mapping[str, ClusterSource],
+    missing: Sequence[str],
+    running_bot: RunningBot,
 ) -> list[str]:
     """Return one screen: what the bot is connected to, and what is missing, each with its fix."""
-    ours, version = found.installed, metadata.version("steersman")
-    way = f"HTTP, at {standing.slack_at}" if standing.slack_at else f"Socket Mode, {settings.slack_sockets} sockets"
+    installation, version = token_info.installation, metadata.version("steersman")
+    transport = (
+        f"HTTP, at {running_bot.slack_url}"
+        if running_bot.slack_url
+        else f"Socket Mode, {settings.slack_sockets} sockets"
+    )
     return [
-        f"Steersman {version} serves {ours.workspace_name} ({ours.workspace}) as @{ours.bot_name}.",
-        f"  Slack      {way}; people type {settings.command}",
+        f"Steersman {version} serves {installation.workspace_name} ({installation.workspace}) as @{installation.bot_name}.",
+        f"  Slack      {transport}; people type {settings.command}",
         f"  clusters   {', '.join(sources)}",
-        f"  database   {standing.service.database}",
-        f"  probes     {standing.probes_at}/healthz, /readyz, /metrics",
+        f"  database   {running_bot.service.database}",
+        f"  probes     {running_bot.probes_url}/healthz, /readyz, /metrics",
         *(f"  missing    {one}" for one in missing),
     ]
 
 
-def _origin(url: str) -> str:
+def _parse_origin(url: str) -> str:
     parts = urlsplit(url)
     return f"{parts.scheme}://{parts.netloc}"

@@ -13,10 +13,10 @@ STANDARD_INPUT: Final = "-"
 _OPTION: Final = re.compile(r"""\s(?:-f|--filename)[\s=]+(?:"([^"]+)"|'([^']+)'|(\S+))""")
 
 
-def named_file(line: str) -> str:
+def find_file_option(line: str) -> str:
     """Return the file that a line asks to attach, "" for none."""
-    found = _OPTION.search(line) if takes_attachment(line) else None
-    return "".join(found.groups("")) if found else ""
+    match = _OPTION.search(line) if takes_attachment(line) else None
+    return "".join(match.groups("")) if match else ""
 
 
 def read_attachment(name: str) -> str:
@@ -30,5 +30,5 @@ def read_attachment(name: str) -> str:
     except UnicodeDecodeError:
         raise Refused(f"{name} is not UTF-8 text.", hint="Save it as UTF-8.") from None
     except (OSError, RuntimeError, ValueError) as error:
-        why = error.strerror if isinstance(error, OSError) else "this is not a valid path"
-        raise Refused(f"{name} cannot be read: {why}.", hint="Name one YAML file.") from None
+        reason = error.strerror if isinstance(error, OSError) else "this is not a valid path"
+        raise Refused(f"{name} cannot be read: {reason}.", hint="Name one YAML file.") from None

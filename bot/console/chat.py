@@ -19,12 +19,12 @@ from rich.console import RenderableType
 from rich.live import Live
 from rich.text import Text as Line
 
-from bot.console.session import Become, Leave, Press, Say, Session
-from bot.console.terminal import forget_typed, interruptible, silent
-from bot.console.tour import Stop
+from bot.console.session import ButtonPress, Quit, Session, SwitchUser, TypedCommand
+from bot.console.terminal import catch_interrupt, discard_typeahead, suppress_echo
+from bot.console.tour import TourStep
 from bot.core.errors import Refused
 from bot.core.reply import SECRET_FORM, Button, Draft
-from bot.core.requests.form_answers import checked_answer
+from bot.core.requests.form_answers import check_form_answer
 from bot.core.text.sanitize import sanitize
 
 _YES: Final = frozenset({"y", "yes"})
@@ -32,221 +32,228 @@ _YES: Final = frozenset({"y", "yes"})
 
 @dataclass(slots=True)
 class Chat:
-    """The prompt loop. With `confirms`, a change that needs confirmation prompts for it at once."""
+    """The prompt loop. With `prompts_to_confirm`, a change that needs confirmation prompts for it at once."""
 
     session: Session
     header: str
-    stops: Sequence[Stop] = ()
+    tour_steps: Sequence[TourStep] = ()
     farewell: str = ""
-    confirms: bool = False
-    _at: int = 0
-    _left: set[asyncio.Task[None]] = field(default_factory=set)
+    prompts_to_confirm: bool = False
+    _step_index: int = 0
+    _background_tasks: set[asyncio.Task[None]] = field(default_factory=set)
     _prompt: "PromptSession[str]" = field(init=False)
 
     def __post_init__(self) -> None:
         self._prompt = PromptSession(
             history=InMemoryHistory(),
-            completer=_Words(self.session),
+            completer=_CommandCompleter(self.session),
             complete_while_typing=False,
-            key_bindings=self._keys(),
+            key_bindings=self._build_key_bindings(),
         )
 
     async def run(self) -> None:
         """Until `quit`, Ctrl-D or the end of the input."""
-        board = self.session.board
-        board.note(self.header, "dim")
-        self._go_to(0)
-        self._explain()
-        with silent():
-            await self._talk()
-        for task in self._left:
-            board.note(f"Not followed any further: {task.get_name()}")
+        output = self.session.output
+        output.print_note(self.header, "dim")
+        self._go_to_step(0)
+        self._explain_next_step()
+        with suppress_echo():
+            await self._run_prompt_loop()
+        for task in self._background_tasks:
+            output.print_note(f"Not followed any further: {task.get_name()}")
 
-    async def _talk(self) -> None:
-        going = True
-        while going:
+    async def _run_prompt_loop(self) -> None:
+        keep_running = True
+        while keep_running:
             try:
                 with patch_stdout(raw=True):
-                    typed = await self._prompt.prompt_async(self._message, placeholder=self._ghost)
+                    typed_text = await self._prompt.prompt_async(
+                        self._build_prompt, placeholder=self._build_placeholder
+                    )
             except KeyboardInterrupt:
-                self.session.board.note("`quit` or Ctrl-D leaves.", "dim")
+                self.session.output.print_note("`quit` or Ctrl-D leaves.", "dim")
                 continue
             except EOFError:
                 return
             # A paste may hold several lines; each is a command.
-            for line in filter(str.strip, typed.splitlines()):
-                going = going and await self._perform(line)
+            for line in filter(str.strip, typed_text.splitlines()):
+                keep_running = keep_running and await self._handle_line(line)
 
-    async def _perform(self, line: str) -> bool:
+    async def _handle_line(self, line: str) -> bool:
         """Do what a line says. Returns False when the chat is to end."""
-        wish = self.session.read(line)
-        match wish:
-            case Leave():
+        console_input = self.session.parse_line(line)
+        match console_input:
+            case Quit():
                 return False
-            case Become(person):
+            case SwitchUser(person):
                 self.session.speaker = person
-            case Say() | Press():
-                stop = self._stop()
-                toured = stop is not None and wish == self.session.read(f"@{stop.by} {stop.line}")
-                if isinstance(wish, Say):
-                    await self._watch(wish)
-                elif (toured or await self._sure(wish)) and (filled := await self._filled(wish)) is not None:
-                    await self._watch(filled)
-                if toured:
-                    self._go_to(self._at + 1)
-                self._explain()
+            case TypedCommand() | ButtonPress():
+                step = self._get_tour_step()
+                is_tour_step = step is not None and console_input == self.session.parse_line(f"@{step.by} {step.line}")
+                if isinstance(console_input, TypedCommand):
+                    await self._send_and_follow(console_input)
+                elif (is_tour_step or await self._confirm_press(console_input)) and (
+                    filled_press := await self._fill_form(console_input)
+                ) is not None:
+                    await self._send_and_follow(filled_press)
+                if is_tour_step:
+                    self._go_to_step(self._step_index + 1)
+                self._explain_next_step()
             case _:
-                assert_never(wish)
+                assert_never(console_input)
         return True
 
-    async def _watch(self, wish: Say | Press) -> None:
+    async def _send_and_follow(self, console_input: TypedCommand | ButtonPress) -> None:
         """Send a request and redraw its message until it settles. Ctrl-C moves it to the background."""
-        board, key = self.session.board, self.session.new_key()
-        task = asyncio.create_task(self._carry(wish, key))
-        live = Live(Line("…", "dim"), console=board.console, auto_refresh=False, transient=True)
-        with live, interruptible() as interrupted:
+        output, key = self.session.output, self.session.create_key()
+        task = asyncio.create_task(self._send_and_wait(console_input, key))
+        live = Live(Line("…", "dim"), console=output.console, auto_refresh=False, transient=True)
+        with live, catch_interrupt() as interrupted:
 
-            def redraw(shown: RenderableType) -> None:
-                live.update(shown, refresh=True)
+            def redraw(renderable: RenderableType) -> None:
+                live.update(renderable, refresh=True)
 
-            board.redraw, board.live = redraw, key
+            output.redraw, output.live_key = redraw, key
             try:
                 await asyncio.wait({task, interrupted}, return_when=asyncio.FIRST_COMPLETED)
             finally:
-                board.redraw, board.live = None, ""
-        board.settle(key)
+                output.redraw, output.live_key = None, ""
+        output.flush_message(key)
         if not task.done():
-            board.note("It continues in the background; the result will appear here.", "dim")
-            self._leave(task, key)
+            output.print_note("It continues in the background; the result will appear here.", "dim")
+            self._move_to_background(task, key)
             return
         await task
-        if self.confirms and (button := self.session.waits(board.last(key))) is not None:
-            answer = await self._answer("Apply? [y/N] ")
-            yes = answer.casefold() in _YES or (bool(answer) and board.button(answer) == button)  # `1`, `Confirm`
-            await self._watch(Press(wish.by, button.label if yes else "Cancel"))
+        if (
+            self.prompts_to_confirm
+            and (button := self.session.find_confirm_button(output.get_last_reply(key))) is not None
+        ):
+            answer = await self._read_answer("Apply? [y/N] ")
+            yes = answer.casefold() in _YES or (bool(answer) and output.find_button(answer) == button)  # `1`, `Confirm`
+            await self._send_and_follow(ButtonPress(console_input.by, button.label if yes else "Cancel"))
 
-    async def _carry(self, wish: Say | Press, key: str) -> None:
-        await self.session.send(wish, key)
-        await self.session.settled(key)
+    async def _send_and_wait(self, console_input: TypedCommand | ButtonPress, key: str) -> None:
+        await self.session.send(console_input, key)
+        await self.session.wait_until_settled(key)
 
-    def _leave(self, task: asyncio.Task[None], key: str) -> None:
-        board = self.session.board
-        task.set_name(board.about(key))
-        self._left.add(task)
+    def _move_to_background(self, task: asyncio.Task[None], key: str) -> None:
+        output = self.session.output
+        task.set_name(output.get_request_line(key))
+        self._background_tasks.add(task)
 
-        def come_back(done: asyncio.Task[None]) -> None:
-            self._left.discard(done)
-            board.settle(key)
+        def on_done(done: asyncio.Task[None]) -> None:
+            self._background_tasks.discard(done)
+            output.flush_message(key)
 
-        task.add_done_callback(come_back)
+        task.add_done_callback(on_done)
 
-    async def _sure(self, press: Press) -> bool:
-        button = self.session.board.button(press.word)
+    async def _confirm_press(self, press: ButtonPress) -> bool:
+        button = self.session.output.find_button(press.word)
         if button is None or button.form == SECRET_FORM:
             return True
-        return not button.ask or await self._asks(f"{button.ask} Sure? [y/N] ")
+        return not button.ask or await self._ask_yes_no(f"{button.ask} Sure? [y/N] ")
 
-    async def _filled(self, press: Press) -> Press | None:
+    async def _fill_form(self, press: ButtonPress) -> ButtonPress | None:
         """Prompt for a button's form input. Return None if a text was left unchanged."""
-        button = self.session.board.button(press.word)
+        button = self.session.output.find_button(press.word)
         if button is None or not button.form or press.text:
             return press
         if button.form == SECRET_FORM:
-            value = await self._answer("Value: ", secret=True)
+            value = await self._read_answer("Value: ", secret=True)
             return replace(press, text=value) if value else None
         if button.draft is not None:
-            text = await self._edited(button, button.draft)
+            text = await self._edit_draft(button, button.draft)
             return replace(press, text=text) if text else None
-        return replace(press, text=await self._answer(f"{button.form.capitalize()}: "))
+        return replace(press, text=await self._read_answer(f"{button.form.capitalize()}: "))
 
-    async def _edited(self, button: Button, draft: Draft) -> str:
+    async def _edit_draft(self, button: Button, draft: Draft) -> str:
         """Let the person edit a text until it can be saved; "" where they leave it."""
-        self.session.board.note(f"{draft.name}: Esc, then Enter saves it. Ctrl-C leaves it as it is.", "dim")
+        self.session.output.print_note(f"{draft.name}: Esc, then Enter saves it. Ctrl-C leaves it as it is.", "dim")
         text = draft.text
         while True:
             prompt = PromptSession[str](multiline=True)
-            forget_typed(prompt.input)
+            discard_typeahead(prompt.input)
             try:
                 with patch_stdout(raw=True):
                     text = await prompt.prompt_async("", default=text)
-                return await asyncio.to_thread(checked_answer, button, text)
+                return await asyncio.to_thread(check_form_answer, button, text)
             except (KeyboardInterrupt, EOFError):
                 return ""
             except Refused as error:
-                self.session.board.note(f"{error.message} {error.hint}")
+                self.session.output.print_note(f"{error.message} {error.hint}")
 
-    async def _asks(self, question: str) -> bool:
-        return (await self._answer(question)).casefold() in _YES
+    async def _ask_yes_no(self, question: str) -> bool:
+        return (await self._read_answer(question)).casefold() in _YES
 
-    async def _answer(self, question: str, *, secret: bool = False) -> str:
+    async def _read_answer(self, question: str, *, secret: bool = False) -> str:
         prompt = PromptSession[str](is_password=secret)
-        forget_typed(prompt.input)
+        discard_typeahead(prompt.input)
         try:
             with patch_stdout(raw=True):
-                typed = await prompt.prompt_async(question)
-                return typed if secret else typed.strip()
+                typed_text = await prompt.prompt_async(question)
+                return typed_text if secret else typed_text.strip()
         except (KeyboardInterrupt, EOFError):
             return ""
 
-    def _stop(self) -> Stop | None:
-        return self.stops[self._at] if self._at < len(self.stops) else None
+    def _get_tour_step(self) -> TourStep | None:
+        return self.tour_steps[self._step_index] if self._step_index < len(self.tour_steps) else None
 
-    def _go_to(self, at: int) -> None:
+    def _go_to_step(self, index: int) -> None:
         """Go to a tour step and switch to its speaker; after the last step, end the tour."""
-        self._at = at
-        if (stop := self._stop()) is not None:
-            self.session.speaker = stop.by
-        elif self.stops:
-            self.session.board.note(f"\n{self.farewell}", "dim")
+        self._step_index = index
+        if (step := self._get_tour_step()) is not None:
+            self.session.speaker = step.by
+        elif self.tour_steps:
+            self.session.output.print_note(f"\n{self.farewell}", "dim")
 
-    def _explain(self) -> None:
+    def _explain_next_step(self) -> None:
         """Say what the next step shows."""
-        stop = self._stop()
-        self.session.board.note(f"\n{stop.why}" if stop is not None else "", "italic")
+        step = self._get_tour_step()
+        self.session.output.print_note(f"\n{step.explanation}" if step is not None else "", "italic")
 
-    def _message(self) -> FormattedText:
+    def _build_prompt(self) -> FormattedText:
         """Return the prompt: the speaker and, while the input is empty, a hint that Enter runs the tour's next step."""
-        if len(self.session.speaking.people) == 1:
+        if len(self.session.setup.people) == 1:
             return FormattedText([("bold", "▸ ")])
-        stop, speaker = self._stop(), f"@{self.session.speaker}"
-        if stop is not None and stop.by == self.session.speaker and not self._prompt.default_buffer.text:
+        step, speaker = self._get_tour_step(), f"@{self.session.speaker}"
+        if step is not None and step.by == self.session.speaker and not self._prompt.default_buffer.text:
             return FormattedText([("bold", speaker), ("", " · Press Enter to run ▸ ")])
         return FormattedText([("bold", f"{speaker} ▸ ")])
 
-    def _ghost(self) -> FormattedText:
+    def _build_placeholder(self) -> FormattedText:
         """What Enter would run."""
-        stop = self._stop()
-        if stop is None:
+        step = self._get_tour_step()
+        if step is None:
             return FormattedText([])
-        other = "" if stop.by == self.session.speaker else f"Enter, as @{stop.by}: "
-        return FormattedText([("ansibrightblack", f"{other}{stop.line}")])
+        other = "" if step.by == self.session.speaker else f"Enter, as @{step.by}: "
+        return FormattedText([("ansibrightblack", f"{other}{step.line}")])
 
-    def _keys(self) -> KeyBindings:
+    def _build_key_bindings(self) -> KeyBindings:
         keys = KeyBindings()
-        people = self.session.speaking.people
+        people = self.session.setup.people
         empty = Condition(lambda: not get_app().current_buffer.text)
 
         @keys.add("tab", filter=empty & Condition(lambda: len(people) > 1))
         def _(event: KeyPressEvent) -> None:
-            at = people.index(self.session.speaker) if self.session.speaker in people else -1
-            self.session.speaker = people[(at + 1) % len(people)]
+            index = people.index(self.session.speaker) if self.session.speaker in people else -1
+            self.session.speaker = people[(index + 1) % len(people)]
             event.app.invalidate()
 
         @keys.add(Keys.BracketedPaste)
         def _(event: KeyPressEvent) -> None:
             event.current_buffer.insert_text(sanitize(event.data).strip("\n"))
 
-        @keys.add("enter", filter=empty & Condition(lambda: self._stop() is not None))
+        @keys.add("enter", filter=empty & Condition(lambda: self._get_tour_step() is not None))
         def _(event: KeyPressEvent) -> None:
-            if (stop := self._stop()) is not None:
-                self.session.speaker = stop.by
-                event.current_buffer.text = stop.line
+            if (step := self._get_tour_step()) is not None:
+                self.session.speaker = step.by
+                event.current_buffer.text = step.line
                 event.current_buffer.validate_and_handle()
 
         return keys
 
 
-class _Words(Completer):
+class _CommandCompleter(Completer):
     """Completes the last word: people, commands, options, and the names of apps."""
 
     def __init__(self, session: Session) -> None:
@@ -258,17 +265,19 @@ class _Words(Completer):
     async def get_completions_async(
         self, document: Document, complete_event: CompleteEvent
     ) -> AsyncGenerator[Completion, None]:
-        typed = document.text_before_cursor
-        people = self._session.speaking.people
-        if typed.startswith("@") and " " not in typed and len(people) > 1:
+        typed_text = document.text_before_cursor
+        people = self._session.setup.people
+        if typed_text.startswith("@") and " " not in typed_text and len(people) > 1:
             for person in people:
-                if person.startswith(typed[1:]):
-                    yield Completion(f"{person} ", start_position=1 - len(typed))
+                if person.startswith(typed_text[1:]):
+                    yield Completion(f"{person} ", start_position=1 - len(typed_text))
             return
-        wish = self._session.read(typed)
-        if not isinstance(wish, Say):
+        console_input = self._session.parse_line(typed_text)
+        if not isinstance(console_input, TypedCommand):
             return
-        ends = typed[-1:].isspace()
-        last = "" if ends or not wish.text else wish.text.split()[-1]
-        for word in await self._session.complete(wish.by, f"{wish.text} " if ends and wish.text else wish.text):
+        ends_with_space = typed_text[-1:].isspace()
+        last = "" if ends_with_space or not console_input.text else console_input.text.split()[-1]
+        for word in await self._session.complete(
+            console_input.by, f"{console_input.text} " if ends_with_space and console_input.text else console_input.text
+        ):
             yield Completion(word, start_position=-len(last))

@@ -10,24 +10,24 @@ from typing import Final, Self
 from rich.console import Console, Group, RenderableType
 from rich.text import Text as Line
 
-from bot.console.render import headline, message, parts
+from bot.console.render import render_headline, render_message, render_parts
 from bot.core.message import Message as Said
 from bot.core.reply import Button, Part, Progress, Reply, Tone
-from bot.core.text.sanitize import one_line, sanitize
+from bot.core.text.sanitize import sanitize, to_one_line
 
-_KEPT: Final = 200
+_MAX_MESSAGES: Final = 200
 """Messages whose last version is remembered; older ones are not edited any more."""
 
-_PIPE: Final = (100, 24)  # the size of a terminal where there is none and COLUMNS does not say
-_ABOUT: Final = 80
+_PIPE_SIZE: Final = (100, 24)  # the size of a terminal where there is none and COLUMNS does not say
+_MAX_REQUEST_LINE_LENGTH: Final = 80
 _ELAPSED: Final = re.compile(r" · [^·]*$")
 
 
 @dataclass(slots=True)
-class Message:
+class TerminalMessage:
     """One message: what it answers, its newest version, and the version that is on the screen."""
 
-    about: str = ""
+    request_line: str = ""
     reply: Reply = field(default_factory=lambda: Reply(""))
     printed: Reply | None = None
 
@@ -36,143 +36,154 @@ class Message:
 class TerminalOutput:
     """A `Conversation` on a terminal.
 
-    While a message is `live`, each version calls `redraw` and prints nothing. Otherwise, with `eager` every version is
+    While a message is `live_key`, each version calls `redraw` and prints nothing. Otherwise, with `eager` every version is
     printed, and without it only significant ones. Only the new parts of a message are printed.
     """
 
     console: Console
     eager: bool = False
     redraw: Callable[[RenderableType], None] | None = None
-    live: str = ""
-    gone: bool = False
+    live_key: str = ""
+    pipe_closed: bool = False
     """Nobody reads any more: the other end of the pipe is closed."""
-    _messages: dict[str, Message] = field(default_factory=dict)
-    _last: str = ""  # the message that a reader thinks of
+    _messages: dict[str, TerminalMessage] = field(default_factory=dict)
+    _last_key: str = ""  # the message that a reader thinks of
 
     @classmethod
-    def on_terminal(cls) -> Self:
+    def for_terminal(cls) -> Self:
         return cls(Console())
 
     @classmethod
-    def on_pipe(cls) -> Self:
+    def for_pipe(cls) -> Self:
         """Plain text on standard output, 100 columns wide where nothing else is known."""
-        width = shutil.get_terminal_size(_PIPE).columns
+        width = shutil.get_terminal_size(_PIPE_SIZE).columns
         return cls(Console(width=width, no_color=True, force_terminal=False), eager=True)
 
-    def open(self, key: str, about: str) -> None:
-        """Begin a message; `about` is the line that it answers, named where an edit would not be understood."""
-        self._messages[key] = Message(about)
-        self._last = key
-        while len(self._messages) > _KEPT:
+    def open_message(self, key: str, request_line: str) -> None:
+        """Begin a message; `request_line` is the line that it answers, named where an edit would not be understood."""
+        self._messages[key] = TerminalMessage(request_line)
+        self._last_key = key
+        while len(self._messages) > _MAX_MESSAGES:
             self._messages.pop(next(iter(self._messages)))
 
     async def post(self, message: Said) -> None:
         if not message.notice:  # every edit is seen here
-            await self.say(message.key, message.reply)
+            await self.show_reply(message.key, message.reply)
 
-    async def say(self, key: str, reply: Reply) -> None:
+    async def show_reply(self, key: str, reply: Reply) -> None:
         if key not in self._messages:
-            self.open(key, "")
-        said = self._messages[key]
-        said.reply = reply
-        if self.redraw is not None and key == self.live:
-            self.redraw(message(reply, self._numbers()))
-        elif self.eager or (reply.tone is not Tone.WAIT and not _same_words(said)):
-            self._print(key)
+            self.open_message(key, "")
+        terminal_message = self._messages[key]
+        terminal_message.reply = reply
+        if self.redraw is not None and key == self.live_key:
+            self.redraw(render_message(reply, self._number_buttons()))
+        elif self.eager or (reply.tone is not Tone.WAIT and not _is_headline_printed(terminal_message)):
+            self._print_message(key)
 
-    def settle(self, key: str) -> None:
+    def flush_message(self, key: str) -> None:
         """Print the new parts of a message that was live or in the background."""
         if key in self._messages and self._messages[key].reply.headline:
-            self._print(key)
+            self._print_message(key)
 
-    def last(self, key: str) -> Reply | None:
+    def get_last_reply(self, key: str) -> Reply | None:
         return self._messages[key].reply if key in self._messages else None
 
-    def about(self, key: str) -> str:
-        return self._messages[key].about if key in self._messages else ""
+    def get_request_line(self, key: str) -> str:
+        return self._messages[key].request_line if key in self._messages else ""
 
-    def about_button(self, wanted: Button) -> str:
+    def find_button_request_line(self, button: Button) -> str:
         """The line that the message of a button answers."""
-        return next((said.about for said in self._messages.values() if wanted in said.reply.buttons()), "")
+        return next(
+            (
+                terminal_message.request_line
+                for terminal_message in self._messages.values()
+                if button in terminal_message.reply.buttons()
+            ),
+            "",
+        )
 
-    def button(self, word: str) -> Button | None:
+    def find_button(self, word: str) -> Button | None:
         """By its number in the newest message that has buttons, or by its label in the newest that has it."""
         if word.isdecimal():
-            numbers = self._numbers()
-            return next((button for button in self._buttons() if numbers.get(button.id) == int(word)), None)
-        wanted = word.casefold()
-        return next((button for button in self._buttons() if button.label.casefold() == wanted), None)
+            numbers = self._number_buttons()
+            return next((button for button in self._iter_buttons() if numbers.get(button.id) == int(word)), None)
+        label = word.casefold()
+        return next((button for button in self._iter_buttons() if button.label.casefold() == label), None)
 
-    def choices(self) -> tuple[str, ...]:
+    def list_button_labels(self) -> tuple[str, ...]:
         """The buttons that have a number, as they are shown."""
-        numbers = self._numbers()
-        return tuple(f"[{numbers[one.id]}] {one.label}" for one in self._buttons() if one.id in numbers)
+        numbers = self._number_buttons()
+        return tuple(
+            f"[{numbers[button.id]}] {button.label}" for button in self._iter_buttons() if button.id in numbers
+        )
 
-    def note(self, text: str, style: str = "") -> None:
+    def print_note(self, text: str, style: str = "") -> None:
         """Print a line of the chat itself: what was typed, a hint."""
         self._write(Line(sanitize(text), style))
 
-    def _buttons(self) -> Iterator[Button]:
+    def _iter_buttons(self) -> Iterator[Button]:
         """All of them, those of the newest message first."""
-        for said in reversed(self._messages.values()):
-            yield from said.reply.buttons()
+        for terminal_message in reversed(self._messages.values()):
+            yield from terminal_message.reply.buttons()
 
-    def _numbers(self) -> Mapping[str, int]:
+    def _number_buttons(self) -> Mapping[str, int]:
         """The numbers of buttons by id. One message has them: the newest that has buttons, or still may get some."""
-        replies = (said.reply for said in reversed(self._messages.values()))
-        newest = next((reply for reply in replies if reply.buttons() or _may_grow(reply)), None)
+        replies = (terminal_message.reply for terminal_message in reversed(self._messages.values()))
+        newest = next((reply for reply in replies if reply.buttons() or _may_get_buttons(reply)), None)
         return {button.id: number for number, button in enumerate(newest.buttons() if newest else (), 1)}
 
-    def _print(self, key: str) -> None:
-        said = self._messages[key]
-        before, reply = said.printed, said.reply
-        if before is not None and _still(before) == _still(reply):
+    def _print_message(self, key: str) -> None:
+        terminal_message = self._messages[key]
+        before, reply = terminal_message.printed, terminal_message.reply
+        if before is not None and _strip_elapsed_times(before) == _strip_elapsed_times(reply):
             return
-        said.printed = reply
-        shown: list[RenderableType] = []
+        terminal_message.printed = reply
+        renderables: list[RenderableType] = []
         if before is None:
-            shown.append(message(reply, self._numbers()))
+            renderables.append(render_message(reply, self._number_buttons()))
         else:
-            if said.about and key != self._last:
-                shown.append(Line(f"↑ {one_line(said.about, _ABOUT)}", "dim"))
-            if key != self._last or (before.headline, before.tone) != (reply.headline, reply.tone):
-                shown.append(headline(reply))
-            known = _still(before).parts
-            fresh = tuple(part for part in reply.parts if _timeless(part) not in known)
-            shown.extend(parts(fresh, self._numbers()))
-        self._last = key
-        self._write(Group(*shown))
+            if terminal_message.request_line and key != self._last_key:
+                renderables.append(
+                    Line(f"↑ {to_one_line(terminal_message.request_line, _MAX_REQUEST_LINE_LENGTH)}", "dim")
+                )
+            if key != self._last_key or (before.headline, before.tone) != (reply.headline, reply.tone):
+                renderables.append(render_headline(reply))
+            printed_parts = _strip_elapsed_times(before).parts
+            new_parts = tuple(part for part in reply.parts if _strip_elapsed_time(part) not in printed_parts)
+            renderables.extend(render_parts(new_parts, self._number_buttons()))
+        self._last_key = key
+        self._write(Group(*renderables))
 
-    def _write(self, shown: RenderableType) -> None:
+    def _write(self, renderable: RenderableType) -> None:
         """Print it; into a file or a pipe without the blanks that fill a terminal's lines."""
         if self.console.is_terminal:
-            self.console.print(shown)
+            self.console.print(renderable)
             return
         with self.console.capture() as capture:
-            self.console.print(shown)
+            self.console.print(renderable)
         text = "".join(f"{line.rstrip()}\n" for line in capture.get().splitlines())
         try:
             self.console.file.write(text)
             self.console.file.flush()
         except BrokenPipeError:
-            self.gone = True
+            self.pipe_closed = True
             # What is still buffered would raise again at exit.
             os.dup2(os.open(os.devnull, os.O_WRONLY), self.console.file.fileno())
 
 
-def _may_grow(reply: Reply) -> bool:
+def _may_get_buttons(reply: Reply) -> bool:
     return reply.tone is Tone.WAIT or not reply.headline
 
 
-def _same_words(said: Message) -> bool:
+def _is_headline_printed(terminal_message: TerminalMessage) -> bool:
     """Return whether the headline is on the screen already. Changed details alone are not worth printing."""
-    return said.printed is not None and said.printed.headline == said.reply.headline
+    return terminal_message.printed is not None and terminal_message.printed.headline == terminal_message.reply.headline
 
 
-def _still(reply: Reply) -> Reply:
+def _strip_elapsed_times(reply: Reply) -> Reply:
     """The reply without what changes by the mere passing of time."""
-    return replace(reply, parts=tuple(_timeless(part) for part in reply.parts))
+    return replace(reply, parts=tuple(_strip_elapsed_time(part) for part in reply.parts))
 
 
-def _timeless(part: Part) -> Part:
+def _strip_elapsed_time(part: Part) -> Part:
     return replace(part, text=_ELAPSED.sub("", part.text)) if isinstance(part, Progress) else part

@@ -3,54 +3,58 @@
 from collections.abc import AsyncIterator
 from typing import Final, assert_never
 
-from bot.console.attachments import STANDARD_INPUT, named_file
-from bot.console.session import Become, Leave, Press, Say, Session
+from bot.console.attachments import STANDARD_INPUT, find_file_option
+from bot.console.session import ButtonPress, Quit, Session, SwitchUser, TypedCommand
 from bot.core.manifests.reader import LIMITS
 from bot.core.masking import MASK
 from bot.core.reply import SECRET_FORM
-from bot.core.requests.typed_secrets import without_value
-from bot.core.text.sanitize import one_line
+from bot.core.requests.typed_secrets import mask_secret_value
+from bot.core.text.sanitize import to_one_line
 
-_SHOWN: Final = 300  # characters of a line that are repeated before its answer
+_MAX_ECHO_LENGTH: Final = 300  # characters of a line that are repeated before its answer
 
 
-async def run_script(session: Session, lines: AsyncIterator[str], *, confirms: bool = False) -> None:
+async def run_script(session: Session, lines: AsyncIterator[str], *, needs_confirmation: bool = False) -> None:
     """Run each line until `quit`, the end, or nobody reads the answers any more.
 
-    Each line waits until the previous line's rollout is stuck or has ended. With `confirms`, a write that needs
+    Each line waits until the previous line's rollout is stuck or has ended. With `needs_confirmation`, a write that needs
     confirmation is reported as not applied.
     """
     async for line in lines:
-        if session.board.gone:
+        if session.output.pipe_closed:
             return
         if not line.strip() or line.lstrip().startswith("#"):
             continue
-        wish = session.read(line)
-        match wish:
-            case Leave():
+        console_input = session.parse_line(line)
+        match console_input:
+            case Quit():
                 return
-            case Become(person):
+            case SwitchUser(person):
                 session.speaker = person
                 continue
-            case Press(by, word, filled):
-                button = session.board.button(word)
-                shown = without_value(filled) if button is not None and button.form not in ("", SECRET_FORM) else MASK
-                said = f"click {word}{filled and f': {shown}'}"
-            case Say(by, text):
-                said = f"{session.speaking.prefix} {without_value(text)}"
-                if named_file(text) == STANDARD_INPUT:
-                    wish = Say(by, text.removesuffix("<<EOF"), await _attachment(lines))
+            case ButtonPress(by, word, form_text):
+                button = session.output.find_button(word)
+                masked_text = (
+                    mask_secret_value(form_text)
+                    if button is not None and button.form not in ("", SECRET_FORM)
+                    else MASK
+                )
+                echo = f"click {word}{form_text and f': {masked_text}'}"
+            case TypedCommand(by, text):
+                echo = f"{session.setup.prefix} {mask_secret_value(text)}"
+                if find_file_option(text) == STANDARD_INPUT:
+                    console_input = TypedCommand(by, text.removesuffix("<<EOF"), await _read_heredoc(lines))
             case _:
-                assert_never(wish)
-        session.board.note(f"\n{one_line(by, _SHOWN)} ▸ {one_line(said, _SHOWN)}")
-        key = session.new_key()
-        reply = await session.send(wish, key)
-        await session.settled(key)
-        if confirms and session.waits(reply) is not None:
-            session.board.note("  Not applied: a script confirms nothing by itself. Run it with --yes.")
+                assert_never(console_input)
+        session.output.print_note(f"\n{to_one_line(by, _MAX_ECHO_LENGTH)} ▸ {to_one_line(echo, _MAX_ECHO_LENGTH)}")
+        key = session.create_key()
+        reply = await session.send(console_input, key)
+        await session.wait_until_settled(key)
+        if needs_confirmation and session.find_confirm_button(reply) is not None:
+            session.output.print_note("  Not applied: a script confirms nothing by itself. Run it with --yes.")
 
 
-async def _attachment(lines: AsyncIterator[str]) -> str:
+async def _read_heredoc(lines: AsyncIterator[str]) -> str:
     """Return the lines up to one that says `EOF`, or to the end; of too many, enough to be refused."""
     text = ""
     async for line in lines:

@@ -11,16 +11,16 @@ from typing import Final
 from prompt_toolkit.input import Input
 from prompt_toolkit.input.typeahead import clear_typeahead
 
-_LOCAL: Final = 3  # the index of the local modes in what tcgetattr returns
+_LOCAL_MODES_INDEX: Final = 3  # the index of the local modes in what tcgetattr returns
 
 
 @contextmanager
-def silent() -> Iterator[None]:
+def suppress_echo() -> Iterator[None]:
     """Keys typed between two prompts are not echoed into what is drawn there; they wait for the next prompt."""
     terminal = sys.stdin.fileno()
     before = termios.tcgetattr(terminal)
     quiet = termios.tcgetattr(terminal)
-    quiet[_LOCAL] &= ~(termios.ECHO | termios.ICANON)
+    quiet[_LOCAL_MODES_INDEX] &= ~(termios.ECHO | termios.ICANON)
     termios.tcsetattr(terminal, termios.TCSADRAIN, quiet)
     try:
         yield
@@ -29,7 +29,7 @@ def silent() -> Iterator[None]:
 
 
 @contextmanager
-def interruptible() -> Iterator[asyncio.Future[None]]:
+def catch_interrupt() -> Iterator[asyncio.Future[None]]:
     """Give a future that Ctrl-C completes, instead of ending the program."""
     loop = asyncio.get_running_loop()
     interrupted: asyncio.Future[None] = loop.create_future()
@@ -45,7 +45,7 @@ def interruptible() -> Iterator[asyncio.Future[None]]:
         loop.remove_signal_handler(signal.SIGINT)
 
 
-def forget_typed(keys: Input) -> None:
+def discard_typeahead(keys: Input) -> None:
     """Discard keys that were typed before the question appeared."""
     termios.tcflush(keys.fileno(), termios.TCIFLUSH)
     clear_typeahead(keys)

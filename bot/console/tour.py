@@ -4,33 +4,38 @@ from dataclasses import dataclass
 
 
 @dataclass(frozen=True, slots=True)
-class Stop:
+class TourStep:
     """One step: why, and the line that Enter runs. `by` is who speaks it."""
 
-    why: str
+    explanation: str
     line: str
     by: str = "alice"
 
 
-_NODES = "/k8s config set demo-faults nodes="
+_BREAK_NODES_LINE = "/k8s config set demo-faults nodes="
 """This setting of the demo's clusters names the nodes that are broken."""
 
 TOUR = (
-    Stop("What runs here?", "/k8s"),
-    Stop("Ship a version. You see the exact change first, as the API server says it.", "/k8s deploy myapp v2"),
-    Stop("One app, on one card.", "/k8s myapp"),
-    Stop("Break it: this image cannot be pulled.", "/k8s deploy myapp v-bad"),
-    Stop("Take it back, to the last version that worked.", "click Undo"),
-    Stop("What happened, by revision.", "/k8s rollout history myapp"),
-    Stop("How is it, all in all? `digest daily 9:00` posts this to a channel every morning.", "/k8s digest"),
-    Stop("Change a setting: what reads it restarts with it.", "/k8s config set myapp feature.beta-api=true"),
-    Stop("Hear of what breaks: one message for one problem.", "/k8s alerts here -A"),
-    Stop("Take a node away. Its alert comes by itself, in about 20 seconds.", f"{_NODES}dev-worker-1 in kube-system"),
-    Stop("Bring the node back. The same message then says that it is resolved.", f"{_NODES} in kube-system"),
-    Stop("Now production. There alice's changes wait for an SRE.", "/k8s deploy myapp v2 to prod"),
-    Stop("alice cannot approve her own request.", "click Approve"),
-    Stop("bob is an SRE, so he can. What he sees is what runs, or nothing runs.", "click Approve", by="bob"),
-    Stop("Who did that, and who agreed?", "/k8s why myapp in prod"),
-    Stop("Who runs what, where?", "/k8s versions myapp", by="bob"),
+    TourStep("What runs here?", "/k8s"),
+    TourStep("Ship a version. You see the exact change first, as the API server says it.", "/k8s deploy myapp v2"),
+    TourStep("One app, on one card.", "/k8s myapp"),
+    TourStep("Break it: this image cannot be pulled.", "/k8s deploy myapp v-bad"),
+    TourStep("Take it back, to the last version that worked.", "click Undo"),
+    TourStep("What happened, by revision.", "/k8s rollout history myapp"),
+    TourStep("How is it, all in all? `digest daily 9:00` posts this to a channel every morning.", "/k8s digest"),
+    TourStep("Change a setting: what reads it restarts with it.", "/k8s config set myapp feature.beta-api=true"),
+    TourStep("Hear of what breaks: one message for one problem.", "/k8s alerts here -A"),
+    TourStep(
+        "Take a node away. Its alert comes by itself, in about 20 seconds.",
+        f"{_BREAK_NODES_LINE}dev-worker-1 in kube-system",
+    ),
+    TourStep(
+        "Bring the node back. The same message then says that it is resolved.", f"{_BREAK_NODES_LINE} in kube-system"
+    ),
+    TourStep("Now production. There alice's changes wait for an SRE.", "/k8s deploy myapp v2 to prod"),
+    TourStep("alice cannot approve her own request.", "click Approve"),
+    TourStep("bob is an SRE, so he can. What he sees is what runs, or nothing runs.", "click Approve", by="bob"),
+    TourStep("Who did that, and who agreed?", "/k8s why myapp in prod"),
+    TourStep("Who runs what, where?", "/k8s versions myapp", by="bob"),
 )
-END = "The tour ends here. Try `help`, `logs myapp`, `scale myapp 5`, `deploy myapp v-crash`, or `quit`."
+TOUR_END = "The tour ends here. Try `help`, `logs myapp`, `scale myapp 5`, `deploy myapp v-crash`, or `quit`."

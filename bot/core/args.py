@@ -25,9 +25,9 @@ from pydantic import (
 from pydantic_core import CoreSchema, core_schema
 
 from bot.core.text.characters import find_invisible
-from bot.core.workload import Kind
+from bot.core.workload import WorkloadKind
 
-_WHOLE: Final = re.compile(r"-?[0-9]+", re.ASCII)
+_INTEGER: Final = re.compile(r"-?[0-9]+", re.ASCII)
 _LABEL: Final = re.compile(r"[a-z0-9]([-a-z0-9]*[a-z0-9])?", re.ASCII)
 _SUBDOMAIN: Final = re.compile(r"[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*", re.ASCII)
 _KEY: Final = re.compile(r"[-._A-Za-z0-9]{1,253}")
@@ -48,9 +48,9 @@ class Arg:
         schema = handler(source)
         if self.ge is None and self.le is None:
             return schema
-        return core_schema.no_info_after_validator_function(self._bounded, schema)
+        return core_schema.no_info_after_validator_function(self._check_bounds, schema)
 
-    def _bounded(self, value: object) -> object:
+    def _check_bounds(self, value: object) -> object:
         """Check that a number is within the bounds. None passes, for optional numbers."""
         if isinstance(value, int) and not (
             (self.ge is None or value >= self.ge) and (self.le is None or value <= self.le)
@@ -95,13 +95,13 @@ def label(text: str) -> str:
     return text
 
 
-def _subdomain(text: str) -> str:
+def _check_subdomain(text: str) -> str:
     if len(text) > 253 or not _SUBDOMAIN.fullmatch(text):
         raise ValueError("must be lower-case letters, digits, dashes and dots, with a letter or digit at both ends")
     return text
 
 
-def _data_key(text: str) -> str:
+def _check_data_key(text: str) -> str:
     if not _KEY.fullmatch(text) or text == "." or text.startswith(".."):
         raise ValueError("must be letters, digits, dashes, underscores and dots")
     return text
@@ -119,7 +119,7 @@ def name_cluster(context: str) -> str:
     return re.sub(r"[^-A-Za-z0-9_.:/@]+", "-", context)[:253].strip("-_.:/@") or "cluster"
 
 
-def _duration(value: object) -> object:
+def _parse_duration(value: object) -> object:
     if not isinstance(value, str):
         return value
     try:
@@ -131,7 +131,7 @@ def _duration(value: object) -> object:
     return duration
 
 
-def _day(value: object) -> object:
+def _parse_day(value: object) -> object:
     if not isinstance(value, str):
         return value
     try:
@@ -142,18 +142,18 @@ def _day(value: object) -> object:
 
 Label = Annotated[str, AfterValidator(label)]
 """An RFC 1123 label: what namespaces and containers are named by. Never empty."""
-Name = Annotated[str, AfterValidator(_subdomain)]
+Name = Annotated[str, AfterValidator(_check_subdomain)]
 """An RFC 1123 subdomain: what most objects are named by. Never empty."""
-DataKey = Annotated[str, AfterValidator(_data_key)]
+DataKey = Annotated[str, AfterValidator(_check_data_key)]
 """The name of a key in a Secret."""
 Amount = Annotated[str, AfterValidator(lambda word: word.rstrip(".,;!?…") or word)]
 """A word such as `cpu=1`. No amount ends with a mark, so one after it belongs to the sentence."""
 ClusterName = Annotated[str, AfterValidator(cluster_name)]
 """The name of a cluster in the policy, or of a kubeconfig context."""
-Duration = Annotated[timedelta, BeforeValidator(_duration)]
+Duration = Annotated[timedelta, BeforeValidator(_parse_duration)]
 """A time such as `90s`, `1h30m`, `2d`, above zero; bare numbers are refused."""
 
-Day = Annotated[date, BeforeValidator(_day)]
+Day = Annotated[date, BeforeValidator(_parse_day)]
 """A day of the calendar, such as `2027-01-31`."""
 
 
@@ -162,7 +162,7 @@ class AppRef:
     """What a person writes for an app or one workload: `myapp`, `deploy/web`, `sts/db`."""
 
     name: str
-    kind: Kind | None = None
+    kind: WorkloadKind | None = None
 
     def __str__(self) -> str:
         return f"{self.kind.short}/{self.name}" if self.kind else self.name
@@ -172,10 +172,10 @@ class AppRef:
         """Parse a reference, in lower case because phones capitalise words. Raises ValueError."""
         word, slash, rest = text.lower().partition("/")
         if not slash:
-            return cls(_subdomain(word))
+            return cls(_check_subdomain(word))
         if (kind := KIND_WORDS.get(word)) is None:
             raise ValueError("must be an app, or a workload as deploy/web, sts/db, ds/agent")
-        return cls(_subdomain(rest), kind)
+        return cls(_check_subdomain(rest), kind)
 
     @classmethod
     def __get_pydantic_core_schema__(cls, source: object, handler: GetCoreSchemaHandler) -> CoreSchema:
@@ -192,14 +192,14 @@ class AppRef:
 
 KIND_WORDS: Final = {
     word: kind
-    for kind in Kind
+    for kind in WorkloadKind
     for word in (kind.short, kind.resource, kind.kind.lower(), kind.full_name, f"{kind.kind.lower()}.{kind.group}")
 }
 """Every word that kubectl too takes for a workload kind, lower-case."""
 
 
 @dataclass(frozen=True, slots=True)
-class Where:
+class TypedPlace:
     """The place as typed, not yet resolved.
 
     `cluster` and `namespace` come from options; `words` from `to prod`, `in shop`, `on prod`, `myapp@prod` and
@@ -238,10 +238,10 @@ class Args(BaseModel):
 
     @field_validator("*", mode="before")
     @classmethod
-    def _can_be_seen(cls, value: object, info: ValidationInfo) -> object:
+    def _check_visible_text(cls, value: object, info: ValidationInfo) -> object:
         """Reject empty text, invisible characters, and number formats that only Python accepts."""
         number = cls.model_fields[info.field_name or ""].annotation in (int, int | None)
-        if number and isinstance(value, str) and not _WHOLE.fullmatch(value):  # `+2` and `1_0` would be 2 and 10
+        if number and isinstance(value, str) and not _INTEGER.fullmatch(value):  # `+2` and `1_0` would be 2 and 10
             raise ValueError("must be a whole number")
         for text in value if isinstance(value, tuple | list) else (value,):
             if isinstance(text, str) and (not text.strip() or find_invisible(text)):
@@ -254,7 +254,7 @@ class ClusterArgs(Args):
 
     takes_cluster: ClassVar[bool] = True
 
-    where: Where = Where()
+    where: TypedPlace = TypedPlace()
 
 
 class PlaceArgs(ClusterArgs):

@@ -13,18 +13,18 @@ class Clock(Protocol):
     async def sleep(self, seconds: float) -> None: ...
 
 
-async def sleep_or_wake(clock: Clock, seconds: float, news: asyncio.Event) -> None:
+async def sleep_or_wake(clock: Clock, seconds: float, wake_event: asyncio.Event) -> None:
     """Sleep until the time is up or the event is set, then clear the event."""
-    waits = [asyncio.ensure_future(clock.sleep(seconds)), asyncio.ensure_future(news.wait())]
+    waits = [asyncio.ensure_future(clock.sleep(seconds)), asyncio.ensure_future(wake_event.wait())]
     try:
         await asyncio.wait(waits, return_when=asyncio.FIRST_COMPLETED)
     finally:
         for wait in waits:
             wait.cancel()
         await asyncio.gather(*waits, return_exceptions=True)
-    news.clear()
+    wake_event.clear()
 
 
-def within(bounds: tuple[float, float], seconds: float) -> float:
+def clamp_pause(bounds: tuple[float, float], seconds: float) -> float:
     """Clamp a pause to its bounds."""
     return min(max(bounds[0], seconds), bounds[1])

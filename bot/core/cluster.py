@@ -13,13 +13,13 @@ from bot.core.json_values import Json
 from bot.core.people import Identity
 from bot.core.plan import ClusterWrite, ObjectRef
 from bot.core.pod import Event, LogRequest, Pod, Usage
-from bot.core.workload import Autoscaler, Kind, Revision, Workload
+from bot.core.workload import Autoscaler, Revision, Workload, WorkloadKind
 
 T = TypeVar("T")
 
 
 @dataclass(frozen=True, slots=True)
-class Reach:
+class NamespaceScope:
     """The namespaces of a cluster that the policy lets a person see: names, or patterns with `*`."""
 
     patterns: tuple[str, ...]
@@ -95,14 +95,14 @@ class Gone:
 
 
 class Workloads(Protocol):
-    async def get(self, kind: Kind, namespace: str, name: str) -> Workload: ...
+    async def get(self, kind: WorkloadKind, namespace: str, name: str) -> Workload: ...
 
     async def list(
         self,
         namespace: str | None,
         *,
         manifest_if: Callable[[Workload], bool] | None = None,
-        on_listed: Callable[[Kind], None] | None = None,
+        on_listed: Callable[[WorkloadKind], None] | None = None,
     ) -> tuple[Workload, ...]:
         """All Deployments, StatefulSets and DaemonSets of a namespace; None = all within reach. Sorted by name.
 
@@ -111,15 +111,15 @@ class Workloads(Protocol):
         """
         ...
 
-    async def named(self, kind: Kind, namespace: str, name: str) -> tuple[Workload, ...]:
+    async def list_by_name(self, kind: WorkloadKind, namespace: str, name: str) -> tuple[Workload, ...]:
         """The workload of this name, or none. Unlike `get`, it needs only the right to list."""
         ...
 
-    async def revisions(self, workload: Workload) -> tuple[Revision, ...]:
+    async def list_revisions(self, workload: Workload) -> tuple[Revision, ...]:
         """The revisions that this workload controls (by uid, not by name), lowest number first."""
         ...
 
-    async def autoscaler(self, workload: Workload) -> Autoscaler | None: ...
+    async def find_autoscaler(self, workload: Workload) -> Autoscaler | None: ...
 
     def watch(self, ref: ObjectRef) -> AsyncIterator[Workload | Gone]:
         """The workload now, then after each change. Survives resets, 410, silence and a restarted API server.
@@ -138,25 +138,25 @@ class Pods(Protocol):
 
     async def get(self, namespace: str, name: str) -> Pod: ...
 
-    async def logs(self, namespace: str, request: LogRequest) -> str: ...
+    async def read_logs(self, namespace: str, request: LogRequest) -> str: ...
 
 
 class Objects(Protocol):
     """Any kind the cluster serves."""
 
-    async def kinds(self) -> tuple[ServedKind, ...]: ...
+    async def list_kinds(self) -> tuple[ServedKind, ...]: ...
 
     async def find_kind(self, word: str) -> ServedKind:
         """By plural, singular, short name, Kind or `plural.group`, any case. NotFound with the nearest names."""
         ...
 
-    async def table(
+    async def fetch_table(
         self, kind: ServedKind, namespace: str | None, *, name: str = "", selector: str = "", fields: str = ""
     ) -> ServerTable:
         """The server's own table, without objects. None = all namespaces within reach, a request each, many at once."""
         ...
 
-    async def names(self, kind: ServedKind, namespace: str) -> tuple[str, ...]:
+    async def list_names(self, kind: ServedKind, namespace: str) -> tuple[str, ...]:
         """The names of the objects of a kind, for suggestions and completion."""
         ...
 
@@ -166,14 +166,14 @@ class Objects(Protocol):
         """Yield an object now and after each change, until it is gone. Fails and retries as `Workloads.watch` does."""
         ...
 
-    async def secret(self, ref: ObjectRef) -> Json:
+    async def get_masked_secret(self, ref: ObjectRef) -> Json:
         """Return a Secret without its values: in `data` each key has the names of its field managers."""
         ...
 
-    async def each(
-        self, kind: ServedKind, namespace: str | None, make: Callable[[Json], T], *, fields: str = ""
+    async def map_objects(
+        self, kind: ServedKind, namespace: str | None, convert: Callable[[Json], T], *, fields: str = ""
     ) -> tuple[T, ...]:
-        """Return what `make` makes of every object of a kind; None = all namespaces within reach.
+        """Return what `convert` makes of every object of a kind; None = all namespaces within reach.
 
         The objects themselves are not kept, so a list of thousands costs little memory. `fields` is a field selector.
         """
@@ -184,15 +184,15 @@ class Events(Protocol):
     async def list(
         self,
         namespace: str | None,
-        about: Sequence[tuple[str, str]] = (),
+        subjects: Sequence[tuple[str, str]] = (),
         *,
-        without: Sequence[str] = (),
+        skip_reasons: Sequence[str] = (),
         warnings: bool = False,
         skip: Callable[[tuple[str, str]], bool] | None = None,
     ) -> tuple[Event, ...]:
         """Return the events of a namespace, newest last; for None, of all namespaces within reach.
 
-        `about` keeps those of these (kind, name) pairs, `without` skips these reasons, `warnings` keeps only warnings.
+        `subjects` keeps those of these (kind, name) pairs, `skip_reasons` skips these reasons, `warnings` keeps only warnings.
         `skip` is asked about the (kind, name) of each event as it arrives.
         """
         ...
@@ -201,9 +201,9 @@ class Events(Protocol):
 class Metrics(Protocol):
     """metrics.k8s.io. Raises `NotFound` with a sentence where the cluster has no metrics API."""
 
-    async def pods(self, namespace: str | None, selector: str = "") -> tuple[Usage, ...]: ...
+    async def list_pod_usage(self, namespace: str | None, selector: str = "") -> tuple[Usage, ...]: ...
 
-    async def nodes(self) -> tuple[Usage, ...]: ...
+    async def list_node_usage(self) -> tuple[Usage, ...]: ...
 
 
 class Reader(Protocol):
@@ -220,15 +220,15 @@ class Reader(Protocol):
     @property
     def metrics(self) -> Metrics: ...
 
-    async def namespaces(self) -> tuple[str, ...]:
+    async def list_namespaces(self) -> tuple[str, ...]:
         """Return the namespaces within reach, sorted. If listing is forbidden, return those named in the reach."""
         ...
 
-    async def can(self, right: Right, namespace: str, name: str = "") -> Access: ...
+    async def review_access(self, right: Right, namespace: str, name: str = "") -> Access: ...
 
 
 @dataclass(frozen=True, slots=True)
-class Stamp:
+class WriteIds:
     """What a write carries so that it can be recognised afterwards: the action's id and the `Audit-ID` header."""
 
     action: str
@@ -236,7 +236,7 @@ class Stamp:
 
 
 @dataclass(frozen=True, slots=True)
-class Written:
+class WriteResult:
     """The API server's answer to a write (or to its dry run): the object after it, and its warnings."""
 
     manifest: Json
@@ -255,10 +255,12 @@ class Writer(Protocol):
 
     async def read(self, target: ObjectRef) -> Json: ...
 
-    async def send(self, write: ClusterWrite, *, resource_version: str, stamp: Stamp | None, dry_run: bool) -> Written:
+    async def send(
+        self, write: ClusterWrite, *, resource_version: str, write_ids: WriteIds | None, dry_run: bool
+    ) -> WriteResult:
         """Send one write with field manager and strict field validation.
 
-        `resource_version` locks the object where it is not empty. If `stamp` names an action, the body carries the
+        `resource_version` locks the object where it is not empty. If `write_ids` names an action, the body carries the
         action-id annotation where possible (not on scale, delete, eviction).
         """
         ...
@@ -270,6 +272,6 @@ class Clusters(Protocol):
     @property
     def names(self) -> tuple[str, ...]: ...
 
-    def reader(self, cluster: str, identity: Identity, reach: Reach) -> Reader: ...
+    def get_reader(self, cluster: str, identity: Identity, visible_namespaces: NamespaceScope) -> Reader: ...
 
-    def writer(self, cluster: str, identity: Identity) -> Writer: ...
+    def get_writer(self, cluster: str, identity: Identity) -> Writer: ...

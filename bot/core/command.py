@@ -18,8 +18,8 @@ from bot.core.alerts.store import AlertsReader
 from bot.core.args import Arg, Args, Opt
 from bot.core.cluster import Reader, Right
 from bot.core.command_words import Keywords, Synonyms
-from bot.core.ledger import ActionRecord, LedgerReader, Record
-from bot.core.locks import HoldsReader
+from bot.core.ledger import ActionRecord, AuditRecord, LedgerReader
+from bot.core.locks import LockReader
 from bot.core.people import Actor, Identity
 from bot.core.plan import ClusterWrite, Json, Place, Plan, Risk
 from bot.core.reply import Diff, Reply
@@ -32,16 +32,16 @@ A = TypeVar("A", bound=Args)
 
 
 @dataclass(frozen=True, slots=True)
-class Ruling:
+class Permission:
     """What the policy says to one person about a command at a place.
 
     If the command is allowed, `words` is the condition ("once confirmed (…)") or "". Otherwise it is the reason for the
-    refusal, and `way_out` says who can help.
+    refusal, and `hint` says who can help.
     """
 
     allowed: bool
     words: str = ""
-    way_out: str = ""
+    hint: str = ""
     caveat: str = ""
     """What an allowed command may still meet, depending on its plan."""
 
@@ -72,7 +72,7 @@ class Permissions(Protocol):
         """(role, where it holds) pairs."""
         ...
 
-    def ruling(self, command: "Command", place: Place, app: str = "") -> Ruling:
+    def permission_for(self, command: "Command", place: Place, app: str = "") -> Permission:
         """Return the ruling for the command's default risk. A riskier plan may face a stricter condition."""
         ...
 
@@ -84,7 +84,7 @@ class Permissions(Protocol):
         """Whether this person's vote on an action that waits would count, and is still missing."""
         ...
 
-    def list_diffs(self, action: ActionRecord, entries: Sequence[Record]) -> tuple[Diff, ...]:
+    def list_diffs(self, action: ActionRecord, entries: Sequence[AuditRecord]) -> tuple[Diff, ...]:
         """Return the complete diffs of an action, given its audit records."""
         ...
 
@@ -97,7 +97,7 @@ class Permissions(Protocol):
         ...
 
 
-async def _no_dry_run(write: ClusterWrite) -> Json:
+async def _refuse_dry_run(write: ClusterWrite) -> Json:
     raise TypeError(f"only an action may ask for a dry run of {write.target}")
 
 
@@ -127,7 +127,7 @@ class Context:
     zone: str = ""
     incident: Incident | None = None
     production: bool = False
-    dry_run: Callable[[ClusterWrite], Awaitable[Json]] = _no_dry_run
+    dry_run: Callable[[ClusterWrite], Awaitable[Json]] = _refuse_dry_run
     """Return an object as a write would leave it, for plans that depend on how the API server merges."""
 
     @property
@@ -135,7 +135,7 @@ class Context:
         return self.services.ledger
 
     @property
-    def locks(self) -> HoldsReader:
+    def locks(self) -> LockReader:
         return self.services.locks
 
     @property
@@ -151,7 +151,7 @@ class Context:
         return self.services.samples
 
     @property
-    def holds(self) -> HoldsReader:
+    def holds(self) -> LockReader:
         """The former name of `locks`."""
         return self.services.locks
 
@@ -209,7 +209,7 @@ class Query(_Findable):
 class Action(_Findable):
     """A command that changes something: it returns a Plan, the pipeline does the rest.
 
-    `take_back` plans the undo of an action of this command, from the former values that were stored with it. Commands
+    `plan_undo` plans the undo of an action of this command, from the former values that were stored with it. Commands
     that only change pod templates need none: the cluster keeps the revisions.
     """
 
@@ -220,15 +220,15 @@ class Action(_Findable):
     aliases: tuple[str, ...]
     risk: Risk
     plan: Callable[[Context, Any], Awaitable[Plan | Reply]]
-    take_back: "TakeBack | None" = None
+    plan_undo: "PlanUndo | None" = None
     optional: tuple[Right, ...] = ()
     """Those of `needs` without which the command still works, and only says less."""
 
 
-TakeBack: TypeAlias = Callable[[Context, ActionRecord], Awaitable[Plan]]
+PlanUndo: TypeAlias = Callable[[Context, ActionRecord], Awaitable[Plan]]
 
 
-class Verdict(StrEnum):
+class DecisionKind(StrEnum):
     """A decision on a waiting action, or, with REVIEW, on a break-glass action."""
 
     CONFIRM = "confirm"
@@ -252,7 +252,7 @@ class Decision(_Findable):
     name: str
     args: type[DecisionArgs]
     examples: tuple[str, ...]
-    verdict: Verdict
+    kind: DecisionKind
     aliases: tuple[str, ...] = ()
     needs: tuple[Right, ...] = ()
 
@@ -278,7 +278,7 @@ def query(
     def declare(handler: Callable[[Context, A], Awaitable[Reply]]) -> Query:
         return Query(
             name,
-            _model(handler),
+            _find_args_model(handler),
             tuple(needs),
             tuple(examples),
             tuple(aliases),
@@ -301,7 +301,7 @@ def action(
     needs: Sequence[Right],
     examples: Sequence[str] = (),
     aliases: Sequence[str] = (),
-    take_back: TakeBack | None = None,
+    plan_undo: PlanUndo | None = None,
     optional: Sequence[Right] = (),
     group: str = "",
     synonyms: Sequence[str | Synonyms] = (),
@@ -314,13 +314,13 @@ def action(
         rights = (*needs, *optional)
         return Action(
             name,
-            _model(handler),
+            _find_args_model(handler),
             rights,
             tuple(examples),
             tuple(aliases),
             risk,
             handler,
-            take_back,
+            plan_undo,
             tuple(optional),
             group=group,
             synonyms=tuple(synonyms),
@@ -332,37 +332,37 @@ def action(
 
 
 def get(resource: str) -> Right:
-    return _right("get", resource)
+    return _parse_right("get", resource)
 
 
 def list_(resource: str) -> Right:
-    return _right("list", resource)
+    return _parse_right("list", resource)
 
 
 def watch(resource: str) -> Right:
-    return _right("watch", resource)
+    return _parse_right("watch", resource)
 
 
 def create(resource: str) -> Right:
-    return _right("create", resource)
+    return _parse_right("create", resource)
 
 
 def patch(resource: str) -> Right:
-    return _right("patch", resource)
+    return _parse_right("patch", resource)
 
 
 def delete_(resource: str) -> Right:
-    return _right("delete", resource)
+    return _parse_right("delete", resource)
 
 
-def _right(verb: str, resource: str) -> Right:
+def _parse_right(verb: str, resource: str) -> Right:
     """Parse a resource such as `deployments.apps/scale` into a Right."""
     name, _, subresource = resource.partition("/")
     plural, _, group = name.partition(".")
     return Right(verb, group, plural, subresource)
 
 
-def _model(handler: Callable[..., object]) -> type[Args]:
+def _find_args_model(handler: Callable[..., object]) -> type[Args]:
     annotations = {key: value for key, value in handler.__annotations__.items() if key != "return"}
     model = list(annotations.values())[-1]
     if is_postponed := isinstance(model, str):

@@ -80,7 +80,7 @@ class NotFound(SteersmanError):
     """The thing that was named does not exist, or is hidden from this person."""
 
 
-class Judge(StrEnum):
+class RefusedBy(StrEnum):
     """The source of a refusal: the policy or the cluster."""
 
     POLICY = "policy"
@@ -88,14 +88,14 @@ class Judge(StrEnum):
 
 
 class Forbidden(SteersmanError):
-    """Not permitted; `judge` tells whether Steersman's policy or the cluster's own rights refused.
+    """Not permitted; `refused_by` tells whether Steersman's policy or the cluster's own rights refused.
 
     `at` is the cluster and the namespace, where it is a place that was refused.
     """
 
-    def __init__(self, message: str, *, judge: Judge, hint: str = "", at: tuple[str, str] = ("", "")) -> None:
+    def __init__(self, message: str, *, refused_by: RefusedBy, hint: str = "", at: tuple[str, str] = ("", "")) -> None:
         super().__init__(message, hint=hint)
-        self.judge = judge
+        self.refused_by = refused_by
         self.at = at
 
 
@@ -119,7 +119,7 @@ class Stale(SteersmanError):
     """The target changed since the plan was made; nothing was written."""
 
 
-class Late(Stale):
+class DeadlinePassed(Stale):
     """The deadline for deciding or starting an action has passed."""
 
 

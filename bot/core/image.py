@@ -8,7 +8,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass, replace
 from typing import Final, Self
 
-from bot.core.text.tokenizer import short
+from bot.core.text.tokenizer import shorten
 
 # The length is checked first, so that no regular expression runs on a long name.
 _HOST: Final = re.compile(
@@ -20,7 +20,7 @@ _PART: Final = re.compile(r"[a-z0-9]+(?:(?:\.|__?|-+)[a-z0-9]+)*", re.ASCII)
 _TAG: Final = re.compile(r"[A-Za-z0-9_][A-Za-z0-9_.-]{0,127}", re.ASCII)
 _DIGEST: Final = re.compile(r"[A-Za-z][A-Za-z0-9]*(?:[-_+.][A-Za-z][A-Za-z0-9]*)*:[0-9a-fA-F]{32,128}", re.ASCII)
 _SHA256: Final = re.compile(r"sha256:[0-9a-f]{64}", re.ASCII)
-_DIGEST_BEGINNING: Final = re.compile(r"@?(sha256:[0-9a-f]{7,63})", re.ASCII)
+_DIGEST_PREFIX: Final = re.compile(r"@?(sha256:[0-9a-f]{7,63})", re.ASCII)
 _VERSION: Final = re.compile(r"(v?)(\d{1,9}(?:\.\d{1,9}){0,3})([-+.][A-Za-z0-9.+-]*)?", re.ASCII)
 MOVING_TAGS: Final = frozenset({"latest", "main", "master", "stable", "edge", "nightly"})
 _LONGEST_REPOSITORY: Final = 255
@@ -90,7 +90,7 @@ class Image:
         """Whether the reference says which content it means: it has a digest, or a tag other than `latest`."""
         return bool(self.digest) or self.tag not in ("", "latest")
 
-    def same_repository(self, other: "Image") -> bool:
+    def has_same_repository(self, other: "Image") -> bool:
         return replace(self, tag="", digest="") == replace(other, tag="", digest="")
 
     def __str__(self) -> str:
@@ -99,7 +99,7 @@ class Image:
         return f"{self.repository}{tag}{digest}"
 
 
-def version_of(image: str) -> str:
+def format_version(image: str) -> str:
     """The version of an image for people; a reference that cannot be read is shown as it stands."""
     try:
         return Image.parse(image).version
@@ -107,26 +107,26 @@ def version_of(image: str) -> str:
         return image
 
 
-def version_beside(image: str, running: str) -> str:
+def format_relative_version(image: str, running: str) -> str:
     """The version of an image for people, in full where the image that runs is of another repository."""
     try:
-        found = Image.parse(image)
-        return found.version if found.same_repository(Image.parse(running)) else image
+        parsed = Image.parse(image)
+        return parsed.version if parsed.has_same_repository(Image.parse(running)) else image
     except ValueError:
         return image
 
 
-def by_digest(beginning: str, known: Iterable[str]) -> tuple[str, ...]:
+def find_by_digest(prefix: str, images: Iterable[str]) -> tuple[str, ...]:
     """Return the known images that match a short digest as `Image.version` shows it; () for any other text."""
-    found = _DIGEST_BEGINNING.fullmatch(beginning)
-    return tuple(dict.fromkeys(one for one in known if found and f"@{found[1]}" in one))
+    prefix_match = _DIGEST_PREFIX.fullmatch(prefix)
+    return tuple(dict.fromkeys(image for image in images if prefix_match and f"@{prefix_match[1]}" in image))
 
 
 def is_short_digest(version: str) -> bool:
-    return _DIGEST_BEGINNING.fullmatch(version) is not None
+    return _DIGEST_PREFIX.fullmatch(version) is not None
 
 
-def older(version: str, than: str) -> bool:
+def is_older(version: str, than: str) -> bool:
     """Whether a version is surely older than another: `v2` than `v14`, `1.8.1` than `1.9`.
 
     Only tags that both look like versions of the same style are compared, number by number. Where the numbers are
@@ -135,8 +135,10 @@ def older(version: str, than: str) -> bool:
     left, right = _VERSION.fullmatch(version), _VERSION.fullmatch(than)
     if not left or not right or left[1] != right[1]:
         return False
-    mine, theirs = ([int(number) for number in match[2].split(".")] for match in (left, right))
-    first_difference = next((pair for pair in zip(mine, theirs, strict=False) if pair[0] != pair[1]), (0, 0))
+    left_numbers, right_numbers = ([int(number) for number in match[2].split(".")] for match in (left, right))
+    first_difference = next(
+        (pair for pair in zip(left_numbers, right_numbers, strict=False) if pair[0] != pair[1]), (0, 0)
+    )
     return first_difference[0] < first_difference[1]
 
 
@@ -152,10 +154,10 @@ def _check_repository(name: str) -> None:
         raise ValueError(f"has a name of {len(name)} characters; {_LONGEST_REPOSITORY} are allowed")
     first, slash, path = name.partition("/")
     # The distribution project's rule for telling a registry host from a Docker Hub path.
-    hosted = bool(slash) and (any(mark in first for mark in ".:[") or first == "localhost" or first != first.lower())
-    if hosted and not _HOST.fullmatch(first):
-        raise ValueError(f"names a registry {short(first)!r} that is not a host name")
-    path = path if hosted else name
+    has_host = bool(slash) and (any(mark in first for mark in ".:[") or first == "localhost" or first != first.lower())
+    if has_host and not _HOST.fullmatch(first):
+        raise ValueError(f"names a registry {shorten(first)!r} that is not a host name")
+    path = path if has_host else name
     if path != path.lower():
         raise ValueError("has capital letters in its name; image names are lower-case")
     if not all(_PART.fullmatch(part) for part in path.split("/")):
@@ -164,9 +166,9 @@ def _check_repository(name: str) -> None:
 
 def _check_tag(tag: str) -> None:
     if not _TAG.fullmatch(tag):
-        named = f"{short(tag)!r} " if tag else "it "
+        subject = f"{shorten(tag)!r} " if tag else "it "
         raise ValueError(
-            f"has no valid tag: {named}must be 1 to 128 letters, digits, dots, dashes and underscores, "
+            f"has no valid tag: {subject}must be 1 to 128 letters, digits, dots, dashes and underscores, "
             "and not begin with a dot or dash"
         )
 

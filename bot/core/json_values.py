@@ -28,13 +28,13 @@ def stored_as(name: str) -> Mapping[str, object]:
     return {"stored_as": name}
 
 
-def digest(value: object) -> str:
+def compute_digest(value: object) -> str:
     """A short stable hash of a JSON-like value (sorted keys, no spaces)."""
     text = json.dumps(value, sort_keys=True, separators=(",", ":"), ensure_ascii=False, default=str)
     return hashlib.sha256(text.encode()).hexdigest()[:32]
 
 
-def pick(value: JsonValue, path: str) -> JsonValue:
+def get_path(value: JsonValue, path: str) -> JsonValue:
     """The value at a path such as `spec.template.spec.containers[name=web].image`; None where nothing stands.
 
     A key that holds dots is written in double quotes: `metadata.annotations."kubernetes.io/change-cause"`.
@@ -43,38 +43,38 @@ def pick(value: JsonValue, path: str) -> JsonValue:
         if isinstance(step, str):
             value = value.get(step) if isinstance(value, _OBJECT) else None
         elif isinstance(value, Sequence) and not isinstance(value, str):
-            key, wanted = step
-            value = next((item for item in value if isinstance(item, _OBJECT) and item.get(key) == wanted), None)
+            key, expected = step
+            value = next((item for item in value if isinstance(item, _OBJECT) and item.get(key) == expected), None)
         else:
             return None
     return value
 
 
-def mapping(value: JsonValue, path: str = "") -> Json:
+def get_mapping(value: JsonValue, path: str = "") -> Json:
     """Return the object at a path (as `pick` reads it); an empty one where there is none."""
-    found = pick(value, path)
-    return found if isinstance(found, _OBJECT) else {}
+    field_value = get_path(value, path)
+    return field_value if isinstance(field_value, _OBJECT) else {}
 
 
-def items(value: JsonValue, path: str = "") -> tuple[Json, ...]:
+def get_items(value: JsonValue, path: str = "") -> tuple[Json, ...]:
     """Return the objects of the list at a path; others are left out."""
-    found = pick(value, path)
-    if not isinstance(found, Sequence) or isinstance(found, str):
+    field_value = get_path(value, path)
+    if not isinstance(field_value, Sequence) or isinstance(field_value, str):
         return ()
-    return tuple(item for item in found if isinstance(item, _OBJECT))
+    return tuple(item for item in field_value if isinstance(item, _OBJECT))
 
 
-def words(value: JsonValue, path: str = "") -> tuple[str, ...]:
+def get_strings(value: JsonValue, path: str = "") -> tuple[str, ...]:
     """Return the scalars of the list at a path, as text."""
-    found = pick(value, path)
-    if not isinstance(found, Sequence) or isinstance(found, str):
+    field_value = get_path(value, path)
+    if not isinstance(field_value, Sequence) or isinstance(field_value, str):
         return ()
-    return tuple(text(item) for item in found if not isinstance(item, Mapping))
+    return tuple(get_text(item) for item in field_value if not isinstance(item, Mapping))
 
 
-def text(value: JsonValue, path: str = "") -> str:
+def get_text(value: JsonValue, path: str = "") -> str:
     """Return the scalar at a path as Kubernetes writes it (`true`, `8080`); empty for nothing, objects and lists."""
-    match pick(value, path):
+    match get_path(value, path):
         case bool() as flag:
             return "true" if flag else "false"
         case str() | int() | float() as scalar:
@@ -83,16 +83,16 @@ def text(value: JsonValue, path: str = "") -> str:
             return ""
 
 
-def number(value: JsonValue, path: str = "") -> int:
+def get_int(value: JsonValue, path: str = "") -> int:
     """Return the whole number at a path; 0 where there is none: the API leaves zero counters out."""
-    found = pick(value, path)
-    return found if isinstance(found, int) else 0
+    field_value = get_path(value, path)
+    return field_value if isinstance(field_value, int) else 0
 
 
-def time(value: JsonValue, path: str = "") -> datetime | None:
+def get_time(value: JsonValue, path: str = "") -> datetime | None:
     """Return the timestamp at a path (RFC 3339, always with a zone in this API)."""
     try:
-        return datetime.fromisoformat(text(value, path))
+        return datetime.fromisoformat(get_text(value, path))
     except ValueError:
         return None
 
@@ -108,8 +108,8 @@ def split_path(path: str) -> tuple[str | tuple[str, str], ...]:
             steps.append(key)
         elif rest.startswith("["):
             inner, _, rest = rest[1:].partition("]")
-            key, _, wanted = inner.partition("=")
-            steps.append((key, wanted))
+            key, _, expected = inner.partition("=")
+            steps.append((key, expected))
         else:
             end = min((at for mark in '.["' if (at := rest.find(mark)) >= 0), default=len(rest))
             steps.append(rest[:end])

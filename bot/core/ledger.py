@@ -9,14 +9,14 @@ from datetime import datetime
 from enum import StrEnum
 from typing import Final, Protocol
 
-from bot.core.json_values import ADDED
+from bot.core.json_values import ADDED, stored_as
 from bot.core.message import Message
 from bot.core.people import Actor
-from bot.core.plan import Effect, ObjectChange, ObjectRef, Place, Risk, TakenBack
+from bot.core.plan import Effect, ObjectChange, ObjectRef, Place, Risk, UndoInfo
 from bot.core.reply import Button
 
 
-class State(StrEnum):
+class ActionState(StrEnum):
     """The state of an action. The last members are final states; each action reaches exactly one."""
 
     WAITING = "waiting"  # for its requester's confirmation, or the value of a Secret
@@ -34,38 +34,51 @@ class State(StrEnum):
     UNKNOWN = "unknown"
 
     @property
-    def final(self) -> bool:
-        return self not in _EDGES
+    def is_final(self) -> bool:
+        return self not in _TRANSITIONS
 
     @property
-    def held(self) -> bool:
+    def is_running(self) -> bool:
         """Whether a process works on it now, under a lease."""
-        return self in (State.EXECUTING, State.FOLLOWING)
+        return self in (ActionState.EXECUTING, ActionState.FOLLOWING)
 
     @property
-    def undecided(self) -> bool:
+    def is_undecided(self) -> bool:
         """Tell whether it still waits for a decision."""
-        return self in (State.WAITING, State.PENDING)
+        return self in (ActionState.WAITING, ActionState.PENDING)
 
 
-_DECIDED: Final = frozenset({State.EXECUTING, State.CANCELLED, State.EXPIRED, State.STALE, State.REFUSED})
-_EDGES: dict[State, frozenset[State]] = {
-    State.WAITING: _DECIDED,
-    State.PENDING: _DECIDED | {State.PENDING, State.WAITING, State.DENIED},
-    State.EXECUTING: frozenset({State.FOLLOWING, State.DONE, State.FAILED, State.STALE, State.UNKNOWN, State.REFUSED}),
-    State.FOLLOWING: frozenset({State.DONE, State.FAILED, State.UNKNOWN}),
+_STATES_AFTER_DECISION: Final = frozenset(
+    {ActionState.EXECUTING, ActionState.CANCELLED, ActionState.EXPIRED, ActionState.STALE, ActionState.REFUSED}
+)
+_TRANSITIONS: dict[ActionState, frozenset[ActionState]] = {
+    ActionState.WAITING: _STATES_AFTER_DECISION,
+    ActionState.PENDING: _STATES_AFTER_DECISION | {ActionState.PENDING, ActionState.WAITING, ActionState.DENIED},
+    ActionState.EXECUTING: frozenset(
+        {
+            ActionState.FOLLOWING,
+            ActionState.DONE,
+            ActionState.FAILED,
+            ActionState.STALE,
+            ActionState.UNKNOWN,
+            ActionState.REFUSED,
+        }
+    ),
+    ActionState.FOLLOWING: frozenset({ActionState.DONE, ActionState.FAILED, ActionState.UNKNOWN}),
 }
 
-BEGINNINGS = frozenset({State.WAITING, State.PENDING, State.EXECUTING, State.REFUSED})
+INITIAL_STATES = frozenset({ActionState.WAITING, ActionState.PENDING, ActionState.EXECUTING, ActionState.REFUSED})
 """The states in which an action may enter the ledger."""
-TIMELY: Final = frozenset({State.PENDING, State.WAITING, State.EXECUTING})
+STATES_BEFORE_EXPIRY: Final = frozenset({ActionState.PENDING, ActionState.WAITING, ActionState.EXECUTING})
 """Where an action that waits may go only until it expires."""
-WROTE: Final = frozenset({State.EXECUTING, State.FOLLOWING, State.DONE, State.FAILED, State.UNKNOWN})
+WRITING_STATES: Final = frozenset(
+    {ActionState.EXECUTING, ActionState.FOLLOWING, ActionState.DONE, ActionState.FAILED, ActionState.UNKNOWN}
+)
 
 
-def leads(here: State, to: State) -> bool:
+def can_transition(current: ActionState, target: ActionState) -> bool:
     """Whether an action may go from one state to another."""
-    return to in _EDGES.get(here, frozenset())
+    return target in _TRANSITIONS.get(current, frozenset())
 
 
 @dataclass(frozen=True, slots=True)
@@ -81,9 +94,9 @@ class ActionRecord:
     """One action: who requested what and when (`actor`, `created`), who approved (`votes`), and when it ran (`began`).
 
     `fingerprint` identifies the previewed plan. `request` is the request whose message reports the action (after a
-    decision, the click's); `card` is the one whose message showed it while it waited. `work` is what another process
+    decision, the click's); `card` is the one whose message showed it while it waited. `resume_state` is what another process
     needs to resume it. `epoch` increases with each lease holder and fences off earlier ones. For each write that may
-    have been sent, `sent` has the action id that was on the object before.
+    have been sent, `prior_action_ids` has the action id that was on the object before.
 
     The policy judged it by `risk`, `names` (of the app and its workloads) and `restores`. It waits until `expires`, by
     the clock of the database; `approvers` says who was asked. `break_glass` is why nobody was asked, and `reviewed` who
@@ -95,7 +108,7 @@ class ActionRecord:
     command: str
     actor: Actor
     place: Place
-    state: State
+    state: ActionState
     created: datetime
     summary: str = ""
     fingerprint: str = ""
@@ -105,10 +118,10 @@ class ActionRecord:
     channel: str = ""
     request: str = ""
     card: str = ""
-    work: str = ""
+    resume_state: str = field(default="", metadata=stored_as("work"))
     epoch: int = 0
     began: datetime | None = None
-    sent: tuple[str, ...] = ()
+    prior_action_ids: tuple[str, ...] = field(default=(), metadata=stored_as("sent"))
     risk: Risk = Risk.LOW
     names: tuple[str, ...] = ()
     restores: bool = False
@@ -118,24 +131,24 @@ class ActionRecord:
     votes: tuple[Vote, ...] = ()
     break_glass: str = ""
     reviewed: Vote | None = None
-    former: tuple[ObjectChange, ...] = field(default=(), metadata=ADDED)
-    takes_back: TakenBack | None = field(default=None, metadata=ADDED)
-    gates_of: str = field(default="", metadata=ADDED)
+    previous_values: tuple[ObjectChange, ...] = field(default=(), metadata={**ADDED, **stored_as("former")})
+    undoes: UndoInfo | None = field(default=None, metadata={**ADDED, **stored_as("takes_back")})
+    also_gated_as: str = field(default="", metadata={**ADDED, **stored_as("gates_of")})
     effects: tuple[Effect, ...] = field(default=(), metadata=ADDED)
     untouched: bool = field(default=False, metadata=ADDED)
 
     @property
     def wrote(self) -> bool:
         """Whether it changed something, or may have: what was only requested, denied or cancelled did not."""
-        return self.state in WROTE and not self.untouched
+        return self.state in WRITING_STATES and not self.untouched
 
     @property
-    def makes(self) -> str:
+    def equivalent_command(self) -> str:
         """Another command whose policy rules also apply, because this action makes the same kind of change."""
-        return self.gates_of or (self.takes_back.makes if self.takes_back else "")
+        return self.also_gated_as or (self.undoes.also_gated_as if self.undoes else "")
 
     @property
-    def ran(self) -> datetime:
+    def ran_at(self) -> datetime:
         """When it was carried out; for one that never was, when it was requested."""
         return self.began or self.created
 
@@ -151,7 +164,7 @@ class ActionRecord:
 
 
 @dataclass(frozen=True, slots=True)
-class Record:
+class AuditRecord:
     """One line of the audit: append-only. `kind` is STARTED, DENIED, or the state that an action ended in.
 
     Actions that need approval also have ASKED, APPROVED (one per vote), BREAK-GLASS and REVIEWED records.
@@ -175,20 +188,20 @@ class Record:
 
 
 @dataclass(frozen=True, slots=True)
-class Entry:
+class AuditEntry:
     """A record in the audit's chain. `seq` counts from 1 without a gap; `hash` also covers the previous hash."""
 
     seq: int
-    record: Record
+    record: AuditRecord
     hash: str
 
 
 @dataclass(frozen=True, slots=True)
-class Span:
+class AuditQuery:
     """Which records are asked for: from `since` (included) to `until` (not), the newest `limit` of them.
 
     `places` keeps those of these places (with `*` as a wildcard; no namespace = all), `action` those of one, `actor`
-    those of a person by id or name, `word` those whose line holds it. `whole` adds all other records of their actions.
+    those of a person by id or name, `word` those whose line holds it. `whole_actions` adds all other records of their actions.
     """
 
     since: datetime | None = None
@@ -197,14 +210,14 @@ class Span:
     actor: str = ""
     action: str = ""
     word: str = ""
-    whole: bool = False
+    whole_actions: bool = False
     limit: int = 1000
 
 
-NEWEST: Final = Span()
+NEWEST_RECORDS: Final = AuditQuery()
 
 
-class Fate(StrEnum):
+class RevisionOutcome(StrEnum):
     """The observed outcome of a revision."""
 
     HEALTHY_BEFORE = "healthy before"  # observed complete just before a change of ours
@@ -213,12 +226,12 @@ class Fate(StrEnum):
     FAILED = "failed"
 
     @property
-    def good(self) -> bool:
-        return self in (Fate.HEALTHY_BEFORE, Fate.ROLLED_OUT)
+    def is_good(self) -> bool:
+        return self in (RevisionOutcome.HEALTHY_BEFORE, RevisionOutcome.ROLLED_OUT)
 
 
 @dataclass(frozen=True, slots=True)
-class RevisionFate:
+class RevisionRecord:
     """The fate of one revision of one workload. `revision` is its stable name (ReplicaSet, ControllerRevision).
 
     `number` tells its runs apart: the cluster gives a revision a new number each time it returns. 0 if not known.
@@ -226,7 +239,7 @@ class RevisionFate:
 
     uid: str
     revision: str
-    fate: Fate
+    outcome: RevisionOutcome = field(metadata=stored_as("fate"))
     at: datetime
     actor: Actor | None = None
     action: str = ""
@@ -236,35 +249,35 @@ class RevisionFate:
 class LedgerReader(Protocol):
     """What commands may read. Raises Unavailable where the store cannot be read."""
 
-    async def fates(self, workload_uid: str) -> tuple[RevisionFate, ...]:
+    async def list_revision_records(self, workload_uid: str) -> tuple[RevisionRecord, ...]:
         """Newest last."""
         ...
 
-    async def changes(self, target: ObjectRef, newest: int = 0) -> tuple[ActionRecord, ...]:
+    async def list_changes(self, target: ObjectRef, newest: int = 0) -> tuple[ActionRecord, ...]:
         """The actions on an object or a subresource, newest last; with `newest`, the last so many that changed it."""
         ...
 
-    async def records(self, span: Span = NEWEST) -> tuple[Record, ...]:
+    async def list_records(self, query: AuditQuery = NEWEST_RECORDS) -> tuple[AuditRecord, ...]:
         """Oldest first."""
         ...
 
-    async def told_of(self, key: str) -> ActionRecord | None:
+    async def find_action_by_message(self, key: str) -> ActionRecord | None:
         """Return the newest action whose message or approval card has this key."""
         ...
 
-    async def pending(self, limit: int) -> tuple[ActionRecord, ...]:
+    async def list_pending(self, limit: int) -> tuple[ActionRecord, ...]:
         """The actions that wait for an approval which may still be given, the longest waiting first."""
         ...
 
-    async def unreviewed(self, limit: int) -> tuple[ActionRecord, ...]:
+    async def list_unreviewed(self, limit: int) -> tuple[ActionRecord, ...]:
         """Return the break-glass actions that still need a review, oldest first."""
         ...
 
-    async def action(self, action_id: str) -> ActionRecord:
+    async def get_action(self, action_id: str) -> ActionRecord:
         """Raises NotFound."""
         ...
 
-    async def button(self, button_id: str) -> Button:
+    async def get_button(self, button_id: str) -> Button:
         """Raises NotFound."""
         ...
 
@@ -272,13 +285,13 @@ class LedgerReader(Protocol):
 class Ledger(LedgerReader, Protocol):
     """Every method is one transaction, and raises Unavailable where it could not be made."""
 
-    async def begin(
+    async def add_action(
         self,
         action: ActionRecord,
-        record: Record | None = None,
+        record: AuditRecord | None = None,
         messages: Sequence[Message] = (),
         *,
-        before: Record | None = None,
+        before: AuditRecord | None = None,
     ) -> ActionRecord:
         """Enter an action in its first state, its audit record (after `before`, if given) and its messages, atomically.
 
@@ -290,14 +303,14 @@ class Ledger(LedgerReader, Protocol):
         """Return the database's current time, which all processes share."""
         ...
 
-    async def advance(
+    async def advance_action(
         self,
         action: ActionRecord,
-        to: State,
-        record: Record | None = None,
+        to: ActionState,
+        record: AuditRecord | None = None,
         messages: Sequence[Message] = (),
         *,
-        before: Record | None = None,
+        before: AuditRecord | None = None,
     ) -> ActionRecord:
         """Move an action to its next state, with its audit record (after `before`) and its messages, atomically.
 
@@ -311,40 +324,43 @@ class Ledger(LedgerReader, Protocol):
         """Just before a write, keep the action's content (`sent`). Raises Superseded if another process holds it."""
         ...
 
-    async def renew(self, actions: Collection[str]) -> None:
+    async def renew_leases(self, actions: Collection[str]) -> None:
         """Prolong the leases of the actions that this process works on."""
         ...
 
-    async def orphans(self, limit: int) -> tuple[ActionRecord, ...]:
+    async def claim_orphans(self, limit: int) -> tuple[ActionRecord, ...]:
         """Take over actions whose lease has run out: each comes with the new epoch and is this process's now."""
         ...
 
-    async def release(self, action: ActionRecord) -> bool:
+    async def release_lease(self, action: ActionRecord) -> bool:
         """Release an action's lease, so that the next process resumes it at once. Return False if none ever will."""
         ...
 
-    async def overdue(self, limit: int) -> tuple[ActionRecord, ...]:
+    async def list_overdue(self, limit: int) -> tuple[ActionRecord, ...]:
         """Actions that still wait and whose time is over."""
         ...
 
-    async def review(self, action: ActionRecord, record: Record, messages: Sequence[Message] = ()) -> None:
+    async def record_review(self, action: ActionRecord, record: AuditRecord, messages: Sequence[Message] = ()) -> None:
         """Keep who reviewed a break-glass action (`action.reviewed`). Raises Stale if it was reviewed before."""
         ...
 
-    async def note(self, record: Record, request: str = "", messages: Sequence[Message] = ()) -> None:
+    async def append_record(self, record: AuditRecord, request: str = "", messages: Sequence[Message] = ()) -> None:
         """Append a record that belongs to no action, with its messages, atomically. Marks `request` as answered.
 
         Raises Superseded where another process has taken that request over.
         """
         ...
 
-    async def fate(self, fate: RevisionFate) -> None: ...
+    async def record_revision(self, revision_record: RevisionRecord) -> None: ...
 
     async def store_buttons(self, buttons: Sequence[Button], key: str) -> tuple[Button, ...]:
         """Keep the lines behind the buttons of a message; returns them with their ids, the same for the same button."""
         ...
 
 
-def last_fate(fates: Sequence[RevisionFate], revision: str) -> RevisionFate | None:
+def find_last_revision_record(revision_records: Sequence[RevisionRecord], revision: str) -> RevisionRecord | None:
     """Return the latest recorded outcome of a revision."""
-    return next((fate for fate in reversed(fates) if fate.revision == revision), None)
+    return next(
+        (revision_record for revision_record in reversed(revision_records) if revision_record.revision == revision),
+        None,
+    )

@@ -31,15 +31,15 @@ def listing(columns: Sequence[str], rows: Sequence[Sequence[str]], narrow: str, 
     return (table, Note(f"The first {ROWS} of {total}. {narrow}"))
 
 
-def shown(table: ServerTable, *, wide: bool) -> tuple[tuple[str, ...], tuple[tuple[str, ...], ...]]:
+def visible_columns(table: ServerTable, *, wide: bool) -> tuple[tuple[str, ...], tuple[tuple[str, ...], ...]]:
     """Return the columns and rows of a server's table. With `wide`, include the wide columns that have values."""
-    kept = [
-        at
-        for at, column in enumerate(table.columns)
-        if not column.wide or (wide and any(row[at] not in _NOTHING for row in table.rows))
+    indexes = [
+        index
+        for index, column in enumerate(table.columns)
+        if not column.wide or (wide and any(row[index] not in _NOTHING for row in table.rows))
     ]
-    columns = tuple(table.columns[at].name for at in kept)
-    return columns, tuple(tuple([row[at] for at in kept]) for row in table.rows)
+    columns = tuple(table.columns[index].name for index in indexes)
+    return columns, tuple(tuple([row[index] for index in indexes]) for row in table.rows)
 
 
 def column(columns: Sequence[str], row: Sequence[str], name: str) -> str:
@@ -49,16 +49,16 @@ def column(columns: Sequence[str], row: Sequence[str], name: str) -> str:
 
 def cells(columns: Sequence[str], rows: Sequence[Sequence[str]], name: str) -> list[str]:
     """Return `column` of every row."""
-    at = next((at for at, title in enumerate(columns) if title.lower() == name.lower()), None)
-    return ["" if at is None else row[at] for row in rows]
+    index = next((index for index, title in enumerate(columns) if title.lower() == name.lower()), None)
+    return ["" if index is None else row[index] for row in rows]
 
 
-def spoken(kind: ServedKind) -> str:
+def qualified_name(kind: ServedKind) -> str:
     """Return the kind's unambiguous name, `plural.group`: two groups may serve the same plural."""
     group, slash, _ = kind.api_version.partition("/")
     return f"{kind.resource}.{group}" if slash else kind.resource
 
 
-def counted(count: int, noun: str, plural: str = "") -> str:
+def pluralize(count: int, noun: str, plural: str = "") -> str:
     """`1 pod`, `3 pods`, `2 ingresses`."""
     return f"{count} {noun if count == 1 else plural or f'{noun}s'}"

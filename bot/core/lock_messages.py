@@ -4,65 +4,68 @@ from collections.abc import Sequence
 from datetime import datetime
 from typing import Final
 
-from bot.core.args import Where
+from bot.core.args import TypedPlace
 from bot.core.command import Context
 from bot.core.errors import Choice, Refused
-from bot.core.locks import ChangeLock, HoldKind, sentence
-from bot.core.parsing.place_words import place_options
+from bot.core.locks import ChangeLock, LockKind, describe_lock
+from bot.core.parsing.place_words import format_place_options
 from bot.core.plan import Place
 from bot.core.text.tokenizer import quote
 
 ANYWHERE: Final = "*"
 """A namespace that only grants for all namespaces cover: what is said of a whole cluster needs one of them."""
 
-_MOST_NAMED: Final = 4
+_MAX_NAMES: Final = 4
 
 
-def lock_refusal(ctx: Context, holds: Sequence[ChangeLock], now: datetime) -> Refused:
+def build_lock_refusal(ctx: Context, locks: Sequence[ChangeLock], now: datetime) -> Refused:
     """Return the error for a change that is blocked by these locks or freezes (at least one)."""
-    sentences = [sentence(hold, now) for hold in holds]
-    who = dict.fromkeys(who_lifts(ctx, hold) for hold in holds)
-    ways = [choice for hold in holds for choice in next_steps(ctx, hold)]
-    return Refused(f"{'. '.join(sentences)}.", hint=" ".join(("Nothing was changed.", *who)), choices=ways)
+    sentences = [describe_lock(lock, now) for lock in locks]
+    hints = dict.fromkeys(describe_who_can_lift(ctx, lock) for lock in locks)
+    choices = [choice for lock in locks for choice in build_lock_choices(ctx, lock)]
+    return Refused(f"{'. '.join(sentences)}.", hint=" ".join(("Nothing was changed.", *hints)), choices=choices)
 
 
-def who_lifts(ctx: Context, hold: ChangeLock) -> str:
+def describe_who_can_lift(ctx: Context, lock: ChangeLock) -> str:
     """`@carol or @bob can lift it.`: the owner, and the people whom the policy allows it."""
-    names = _lifters(ctx, hold)
-    more = [f"{len(names) - _MOST_NAMED} others"] if len(names) > _MOST_NAMED else []
-    told = [*(f"@{name}" for name in names[:_MOST_NAMED]), *more]
-    return f"{' or '.join([', '.join(told[:-1]), told[-1]] if len(told) > 1 else told)} can lift it."
+    names = _list_who_can_lift(ctx, lock)
+    more = [f"{len(names) - _MAX_NAMES} others"] if len(names) > _MAX_NAMES else []
+    mentions = [*(f"@{name}" for name in names[:_MAX_NAMES]), *more]
+    return f"{' or '.join([', '.join(mentions[:-1]), mentions[-1]] if len(mentions) > 1 else mentions)} can lift it."
 
 
-def next_steps(ctx: Context, hold: ChangeLock) -> tuple[Choice, ...]:
+def build_lock_choices(ctx: Context, lock: ChangeLock) -> tuple[Choice, ...]:
     """Return the buttons to queue behind another person's lock, and to lift it if this person may."""
-    may_lift = ctx.actor.name in _lifters(ctx, hold)
-    if hold.kind is HoldKind.FREEZE:
-        return (Choice("Unfreeze", lifting_line(hold)),) if may_lift else ()
-    lift = (Choice("Unlock", lifting_line(hold)),) if may_lift else ()
-    if ctx.actor.id in (hold.owner.id, *(one.actor.id for one in hold.queue)):
+    may_lift = ctx.actor.name in _list_who_can_lift(ctx, lock)
+    if lock.kind is LockKind.FREEZE:
+        return (Choice("Unfreeze", format_lift_command(lock)),) if may_lift else ()
+    lift = (Choice("Unlock", format_lift_command(lock)),) if may_lift else ()
+    if ctx.actor.id in (lock.owner.id, *(queue_entry.actor.id for queue_entry in lock.queue)):
         return lift
-    return (Choice("Queue behind it", f"lock{_name(hold)} --queue{at(hold.place)}"), *lift)
+    return (
+        Choice("Queue behind it", f"lock{_format_name_argument(lock)} --queue{format_lock_place(lock.place)}"),
+        *lift,
+    )
 
 
-def lifting_line(hold: ChangeLock) -> str:
+def format_lift_command(lock: ChangeLock) -> str:
     """The command line that ends a hold."""
-    if hold.kind is HoldKind.FREEZE:
-        return f"unfreeze {hold.id}{at(hold.place)}"
-    return f"unlock{_name(hold)}{at(hold.place)}"
+    if lock.kind is LockKind.FREEZE:
+        return f"unfreeze {lock.id}{format_lock_place(lock.place)}"
+    return f"unlock{_format_name_argument(lock)}{format_lock_place(lock.place)}"
 
 
-def at(place: Place) -> str:
+def format_lock_place(place: Place) -> str:
     """Return the command options for a place; one without a namespace means the whole cluster."""
-    return place_options(Where(place.cluster, place.namespace, everywhere=not place.namespace))
+    return format_place_options(TypedPlace(place.cluster, place.namespace, everywhere=not place.namespace))
 
 
-def _name(hold: ChangeLock) -> str:
-    return f" {quote(hold.name)}" if hold.name else ""
+def _format_name_argument(lock: ChangeLock) -> str:
+    return f" {quote(lock.name)}" if lock.name else ""
 
 
-def _lifters(ctx: Context, hold: ChangeLock) -> tuple[str, ...]:
-    command = ctx.registry.find("unlock" if hold.kind is HoldKind.LOCK else "unfreeze")
-    place = Place(hold.place.cluster, hold.place.namespace or ANYWHERE)
+def _list_who_can_lift(ctx: Context, lock: ChangeLock) -> tuple[str, ...]:
+    command = ctx.registry.find("unlock" if lock.kind is LockKind.LOCK else "unfreeze")
+    place = Place(lock.place.cluster, lock.place.namespace or ANYWHERE)
     holders = ctx.permissions.holders(command, place) if command else ()
-    return tuple(dict.fromkeys((hold.owner.name, *(holder.name for holder in holders))))
+    return tuple(dict.fromkeys((lock.owner.name, *(holder.name for holder in holders))))

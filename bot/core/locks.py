@@ -5,33 +5,33 @@ database's clock, and an expired lock passes to the next person in its queue.
 """
 
 from collections.abc import Collection, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta
 from enum import StrEnum
 from typing import Final, Protocol, Self
 
 from bot.core import codec
 from bot.core.errors import Stale
-from bot.core.json_values import Json, digest
+from bot.core.json_values import Json, compute_digest, stored_as
 from bot.core.people import Actor
-from bot.core.plan import OURS, Absent, ObjectRef, Place, Precondition, Same, StateWrite, Verb
-from bot.core.text.calendar import Week, format_time, lasting, told_week, zone_named
+from bot.core.plan import INTERNAL_API_VERSION, Absent, ObjectRef, Place, Precondition, StateWrite, Unchanged, Verb
+from bot.core.text.calendar import WeeklyWindow, describe_weekly_window, format_duration, format_time, parse_zone
 
 _EVERYTHING: Final = "*"
 
 
-class HoldKind(StrEnum):
+class LockKind(StrEnum):
     LOCK = "lock"
     FREEZE = "freeze"
 
 
 @dataclass(frozen=True, slots=True)
-class Waiting:
+class QueueEntry:
     """A person in the queue for a lock: why, and for how long they want it."""
 
     actor: Actor
     reason: str
-    length: timedelta
+    duration: timedelta = field(metadata=stored_as("length"))
 
 
 @dataclass(frozen=True, slots=True)
@@ -43,57 +43,61 @@ class ChangeLock:
     """
 
     id: str
-    kind: HoldKind
+    kind: LockKind
     place: Place
     name: str
     owner: Actor
     reason: str
     since: datetime
     until: datetime
-    queue: tuple[Waiting, ...] = ()
+    queue: tuple[QueueEntry, ...] = ()
     workloads: tuple[str, ...] = ()
     zone: str = "UTC"
-    week: Week | None = None
+    week: WeeklyWindow | None = None
     version: int = 0
 
     @property
     def ref(self) -> ObjectRef:
         """The hold as the target of a step."""
-        name = self.id if self.kind is HoldKind.FREEZE else self.name or _EVERYTHING
-        return ObjectRef(self.place.cluster, OURS, self.kind.title(), f"{self.kind}s", self.place.namespace, name)
+        name = self.id if self.kind is LockKind.FREEZE else self.name or _EVERYTHING
+        return ObjectRef(
+            self.place.cluster, INTERNAL_API_VERSION, self.kind.title(), f"{self.kind}s", self.place.namespace, name
+        )
 
     @property
-    def what(self) -> str:
+    def subject(self) -> str:
         """`myapp in prod/shop`, or only the place if all of it is covered."""
         return f"{self.name} in {self.place}" if self.name else str(self.place)
 
     @property
-    def expects(self) -> Same:
+    def precondition(self) -> Unchanged:
         """The precondition that the hold has not been changed, and has not passed to the next in the queue."""
-        seen = [self.version, self.owner.id, "" if self.week else self.until.isoformat()]
-        return Same(self.id, ("version", "owner", "until"), digest(seen))
+        compared = [self.version, self.owner.id, "" if self.week else self.until.isoformat()]
+        return Unchanged(self.id, ("version", "owner", "until"), compute_digest(compared))
 
     @property
-    def ends(self) -> datetime | None:
+    def queue_ends_at(self) -> datetime | None:
         """When the last queued person's turn ends; None for a weekly freeze."""
-        return None if self.week else self.until + sum((one.length for one in self.queue), timedelta())
+        return (
+            None if self.week else self.until + sum((queue_entry.duration for queue_entry in self.queue), timedelta())
+        )
 
-    def at(self, now: datetime) -> Self | None:
+    def as_of(self, now: datetime) -> Self | None:
         """Return the hold at a given time: passed on along the queue if it has expired, None if it is over."""
         if self.week is not None:
-            since, until = self.week.window(zone_named(self.zone), max(now, self.since))
+            since, until = self.week.find_window(parse_zone(self.zone), max(now, self.since))
             return replace(self, since=since, until=until)
         if self.until > now:
             return self
-        return handed_on.at(now) if (handed_on := self.handed_on(self.until)) else None
+        return passed_on.as_of(now) if (passed_on := self.pass_to_next(self.until)) else None
 
-    def handed_on(self, now: datetime) -> Self | None:
+    def pass_to_next(self, now: datetime) -> Self | None:
         """Return the lock with the first person in the queue as its owner; None if the queue is empty."""
         if not self.queue:
             return None
         first, *rest = self.queue
         return replace(
-            self, owner=first.actor, reason=first.reason, since=now, until=now + first.length, queue=tuple(rest)
+            self, owner=first.actor, reason=first.reason, since=now, until=now + first.duration, queue=tuple(rest)
         )
 
     def covers(self, target: ObjectRef, names: Collection[str]) -> bool:
@@ -104,22 +108,22 @@ class ChangeLock:
 
     def overlaps(self, place: Place, names: Collection[str]) -> bool:
         """Return whether the hold covers any of these apps and workloads; without names, anything in the place."""
-        anything = ObjectRef(place.cluster, "", "", "", place.namespace, _EVERYTHING)
-        return self.covers(anything, names or (self.name,))
+        any_object = ObjectRef(place.cluster, "", "", "", place.namespace, _EVERYTHING)
+        return self.covers(any_object, names or (self.name,))
 
 
 @dataclass(frozen=True, slots=True)
-class Kept:
+class StoredLock:
     """A stored hold (None if it has ended) and the action that last wrote it ("" for none)."""
 
-    hold: ChangeLock | None
+    lock: ChangeLock | None
     action: str = ""
 
 
-class HoldsReader(Protocol):
+class LockReader(Protocol):
     """What commands may read. Raises StoreUnavailable."""
 
-    async def standing(self, clusters: Collection[str] = ()) -> tuple[ChangeLock, ...]:
+    async def list_active(self, clusters: Collection[str] = ()) -> tuple[ChangeLock, ...]:
         """Return the active and future holds of these clusters; of all clusters if none is given.
 
         They are evaluated at the database's time, and sorted with the widest scope first.
@@ -127,10 +131,10 @@ class HoldsReader(Protocol):
         ...
 
 
-class Holds(HoldsReader, Protocol):
+class LockStore(LockReader, Protocol):
     """Every method is one transaction. Raises StoreUnavailable."""
 
-    async def kept(self, hold_id: str) -> Kept: ...
+    async def get(self, lock_id: str) -> StoredLock: ...
 
     async def apply(self, write: StateWrite, action_id: str) -> None:
         """Apply one write of an action. Repeating it for the same action does nothing.
@@ -140,103 +144,103 @@ class Holds(HoldsReader, Protocol):
         ...
 
 
-def lock_id(place: Place, name: str) -> str:
+def make_lock_id(place: Place, name: str) -> str:
     """Return the id of a target's lock. It depends only on the target, so the first writer wins."""
     return f"{place}/{name or _EVERYTHING}"
 
 
-def freeze_id(place: Place, since: datetime, until: datetime, actor: Actor) -> str:
+def make_freeze_id(place: Place, since: datetime, until: datetime, actor: Actor) -> str:
     """Return an id that is short enough to type, and stable when the freeze is planned again."""
-    return digest([str(place), since.isoformat(), until.isoformat(), actor.id])[:8]
+    return compute_digest([str(place), since.isoformat(), until.isoformat(), actor.id])[:8]
 
 
-def id_of(write: StateWrite) -> str:
+def get_lock_id(write: StateWrite) -> str:
     target = write.target
-    if target.kind.lower() == HoldKind.FREEZE:
+    if target.kind.lower() == LockKind.FREEZE:
         return target.name
-    return lock_id(target.place, target.name.removeprefix(_EVERYTHING))
+    return make_lock_id(target.place, target.name.removeprefix(_EVERYTHING))
 
 
-def put(hold: ChangeLock, expects: Precondition, *, from_now: bool = False) -> StateWrite:
+def build_put_write(lock: ChangeLock, expects: Precondition, *, from_now: bool = False) -> StateWrite:
     """Return the write that stores a hold. With `from_now` it starts at the database's time of the write."""
     verb = Verb.CREATE if isinstance(expects, Absent) else Verb.PATCH
-    return StateWrite(hold.ref, verb, {"hold": codec.encode(hold), "from_now": from_now}, expects)
+    return StateWrite(lock.ref, verb, {"hold": codec.encode(lock), "from_now": from_now}, expects)
 
 
-def drop(hold: ChangeLock) -> StateWrite:
+def build_delete_write(lock: ChangeLock) -> StateWrite:
     """The write that ends a hold."""
-    return StateWrite(hold.ref, Verb.DELETE, {}, hold.expects)
+    return StateWrite(lock.ref, Verb.DELETE, {}, lock.precondition)
 
 
-def after(write: StateWrite, stands: ChangeLock | None, now: datetime) -> ChangeLock | None:
+def apply_write(write: StateWrite, current: ChangeLock | None, now: datetime) -> ChangeLock | None:
     """Return the hold after a write, or None if the write ends it. Raises Stale if the precondition fails."""
     match write.expects:
-        case Absent() if stands is not None:
-            raise Stale(f"{sentence(stands, now)}.", hint="Another user changed it first. You changed nothing.")
-        case Same() as expected if stands is None or expected != stands.expects:
+        case Absent() if current is not None:
+            raise Stale(f"{describe_lock(current, now)}.", hint="Another user changed it first. You changed nothing.")
+        case Unchanged() as expected if current is None or expected != current.precondition:
             raise Stale(
                 f"The {write.target.kind.lower()} was changed by another user meanwhile.",
                 hint="Nothing was changed. `locks` shows the current state.",
             )
     if write.verb is Verb.DELETE:
         return None
-    hold = wanted(write)
+    lock = decode_lock(write)
     if write.body["from_now"]:
         # A lock has a duration; a freeze has a fixed end time.
-        until = now + (hold.until - hold.since) if hold.kind is HoldKind.LOCK else hold.until
-        hold = replace(hold, since=now, until=until)
-    if hold.week is None and hold.until <= now:
+        until = now + (lock.until - lock.since) if lock.kind is LockKind.LOCK else lock.until
+        lock = replace(lock, since=now, until=until)
+    if lock.week is None and lock.until <= now:
         raise Stale("That end time is in the past.", hint="Nothing was changed. Say a later time.")
-    return hold
+    return lock
 
 
-def wanted(write: StateWrite) -> ChangeLock:
+def decode_lock(write: StateWrite) -> ChangeLock:
     """Decode the hold in a write. Raises ValueError for an unknown format."""
     return codec.decode(ChangeLock, write.body["hold"])
 
 
-def blocking_locks(
-    holds: Sequence[ChangeLock], targets: Sequence[ObjectRef], names: Collection[str], actor: Actor, now: datetime
+def select_blocking_locks(
+    locks: Sequence[ChangeLock], targets: Sequence[ObjectRef], names: Collection[str], actor: Actor, now: datetime
 ) -> tuple[ChangeLock, ...]:
     """Which of the holds stop this person's change of these objects; `names` are the app's and its workloads'.
 
     A lock blocks everyone but its owner; a freeze blocks everyone. Writes to the bot's own state are never blocked, or
     a freeze could not be lifted.
     """
-    objects = [target for target in targets if target.api_version != OURS]
+    objects = [target for target in targets if target.api_version != INTERNAL_API_VERSION]
     return tuple(
-        hold
-        for hold in holds
-        if hold.since <= now < hold.until
-        and not (hold.kind is HoldKind.LOCK and hold.owner.id == actor.id)
-        and any(hold.covers(target, names) for target in objects)
+        lock
+        for lock in locks
+        if lock.since <= now < lock.until
+        and not (lock.kind is LockKind.LOCK and lock.owner.id == actor.id)
+        and any(lock.covers(target, names) for target in objects)
     )
 
 
-def sentence(hold: ChangeLock, now: datetime) -> str:
+def describe_lock(lock: ChangeLock, now: datetime) -> str:
     """`myapp in prod/shop is locked by @carol until 14:00 UTC: database migration`; no full stop."""
-    zone = zone_named(hold.zone)
-    until = format_time(hold.until, zone, now)
-    if hold.kind is HoldKind.LOCK:
-        return f"{hold.what} is locked by @{hold.owner.name} until {until}: {hold.reason}"
-    again = f", {told_week(hold.week, zone)}" if hold.week else ""
-    if hold.since > now:
-        begins = format_time(hold.since, zone, now)
-        return f"{hold.what} will be frozen by @{hold.owner.name} from {begins} until {until}{again}: {hold.reason}"
-    return f"{hold.what} is frozen by @{hold.owner.name} until {until}{again}: {hold.reason}"
+    zone = parse_zone(lock.zone)
+    until = format_time(lock.until, zone, now)
+    if lock.kind is LockKind.LOCK:
+        return f"{lock.subject} is locked by @{lock.owner.name} until {until}: {lock.reason}"
+    recurrence = f", {describe_weekly_window(lock.week, zone)}" if lock.week else ""
+    if lock.since > now:
+        begins = format_time(lock.since, zone, now)
+        return f"{lock.subject} will be frozen by @{lock.owner.name} from {begins} until {until}{recurrence}: {lock.reason}"
+    return f"{lock.subject} is frozen by @{lock.owner.name} until {until}{recurrence}: {lock.reason}"
 
 
-def shown(hold: ChangeLock | None) -> Json | None:
+def preview_fields(lock: ChangeLock | None) -> Json | None:
     """Return a hold's fields for a preview."""
-    if hold is None:
+    if lock is None:
         return None
-    zone = zone_named(hold.zone)
+    zone = parse_zone(lock.zone)
     times: Json = (
-        {"for": lasting(hold.until - hold.since)}
-        if hold.kind is HoldKind.LOCK
-        else {"weekly": told_week(hold.week, zone)}
-        if hold.week
-        else {"from": format_time(hold.since, zone), "until": format_time(hold.until, zone)}
+        {"for": format_duration(lock.until - lock.since)}
+        if lock.kind is LockKind.LOCK
+        else {"weekly": describe_weekly_window(lock.week, zone)}
+        if lock.week
+        else {"from": format_time(lock.since, zone), "until": format_time(lock.until, zone)}
     )
-    queue: Json = {"queue": [f"@{one.actor.name}" for one in hold.queue]} if hold.queue else {}
-    return {"owner": f"@{hold.owner.name}", "reason": hold.reason, **times, **queue}
+    queue: Json = {"queue": [f"@{queue_entry.actor.name}" for queue_entry in lock.queue]} if lock.queue else {}
+    return {"owner": f"@{lock.owner.name}", "reason": lock.reason, **times, **queue}

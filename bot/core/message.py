@@ -37,17 +37,17 @@ class Message:
 
 
 @dataclass(frozen=True, slots=True)
-class Outgoing:
+class OutgoingMessage:
     """A message for a front end to post, or to edit if it has a `handle` (the front end's id of the posted message).
 
-    The first word of a handle identifies the message in its channel. `again` means that an earlier attempt may have
+    The first word of a handle identifies the message in its channel. `may_have_arrived` means that an earlier attempt may have
     arrived.
     """
 
     message: Message
     version: int
     handle: str = ""
-    again: bool = field(default=False, compare=False)
+    may_have_arrived: bool = field(default=False, compare=False)
 
 
 class Outbox(Protocol):
@@ -63,25 +63,25 @@ class Outbox(Protocol):
         """
         ...
 
-    async def due(self, limit: int) -> tuple[Outgoing, ...]:
+    async def claim_due(self, limit: int) -> tuple[OutgoingMessage, ...]:
         """Take messages that no other process is posting, the longest waiting first, under a lease.
 
         New messages of a channel come in order, one at a time. Edits and private messages are not ordered.
         """
         ...
 
-    async def posted(self, outgoing: Outgoing, handle: str) -> None:
+    async def mark_posted(self, outgoing: OutgoingMessage, handle: str) -> None:
         """Mark this version as posted, and store its handle."""
         ...
 
-    async def handle(self, key: str) -> str:
+    async def get_handle(self, key: str) -> str:
         """Return a message's handle; "" if it is unknown or not posted yet."""
         ...
 
-    async def key(self, channel: str, called: str) -> str:
+    async def find_key(self, channel: str, message_id: str) -> str:
         """Return the key for a front end's message id in this channel; "" if the message is not ours."""
         ...
 
-    async def failed(self, outgoing: Outgoing, retry_in: float) -> None:
-        """Schedule a retry after a failed post, and store `handle` and `again` for it."""
+    async def mark_failed(self, outgoing: OutgoingMessage, retry_in: float) -> None:
+        """Schedule a retry after a failed post, and store `get_handle` and `again` for it."""
         ...

@@ -53,37 +53,37 @@ Identity: TypeAlias = Impersonated | KubeconfigUser
 class Directory(Protocol):
     """Finds people. Every method raises `Forbidden` for an unknown person."""
 
-    async def person(self, actor_id: str, *, fresh: bool = False) -> Actor:
+    async def get_person(self, actor_id: str, *, fresh: bool = False) -> Actor:
         """Look up a person. `fresh` bypasses the cache."""
         ...
 
-    async def identity(self, actor: Actor, cluster: str) -> Identity: ...
+    async def get_identity(self, actor: Actor, cluster: str) -> Identity: ...
 
-    async def zone(self, actor: Actor) -> str:
+    async def get_time_zone(self, actor: Actor) -> str:
         """Return the name of the person's time zone, "" where it is not known."""
         ...
 
 
-class TimelyDirectory:
+class TimeoutDirectory:
     """A directory with a timeout: if a lookup takes too long, the request is refused."""
 
-    def __init__(self, directory: Directory, within: timedelta) -> None:
+    def __init__(self, directory: Directory, timeout: timedelta) -> None:
         self._directory = directory
-        self._within = within
+        self._timeout = timeout
 
-    async def person(self, actor_id: str, *, fresh: bool = False) -> Actor:
-        return await self._in_time(self._directory.person(actor_id, fresh=fresh))
+    async def get_person(self, actor_id: str, *, fresh: bool = False) -> Actor:
+        return await self._await_with_timeout(self._directory.get_person(actor_id, fresh=fresh))
 
-    async def identity(self, actor: Actor, cluster: str) -> Identity:
-        return await self._in_time(self._directory.identity(actor, cluster))
+    async def get_identity(self, actor: Actor, cluster: str) -> Identity:
+        return await self._await_with_timeout(self._directory.get_identity(actor, cluster))
 
-    async def zone(self, actor: Actor) -> str:
-        return await self._in_time(self._directory.zone(actor))
+    async def get_time_zone(self, actor: Actor) -> str:
+        return await self._await_with_timeout(self._directory.get_time_zone(actor))
 
-    async def _in_time(self, answer: Awaitable[T]) -> T:
+    async def _await_with_timeout(self, lookup: Awaitable[T]) -> T:
         try:
-            async with asyncio.timeout(self._within.total_seconds()):
-                return await answer
+            async with asyncio.timeout(self._timeout.total_seconds()):
+                return await lookup
         except TimeoutError:
             raise Unavailable(
                 "I cannot find out now who you are: the directory does not answer.",

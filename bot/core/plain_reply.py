@@ -24,43 +24,51 @@ from bot.core.reply import (
 from bot.core.text.sanitize import sanitize
 
 
-def plain_reply(reply: Reply) -> Reply:
+def sanitize_reply(reply: Reply) -> Reply:
     """The reply without escape sequences, controls, and invisible or direction-changing characters."""
-    parts = tuple(reworded(part, sanitize) for part in reply.parts)
+    parts = tuple(map_part_text(part, sanitize) for part in reply.parts)
     return replace(reply, headline=sanitize(reply.headline), place=sanitize(reply.place), parts=parts)
 
 
-def reworded(part: Part, words: Callable[[str], str]) -> Part:
-    """Return the part with `words` applied to each of its texts."""
+def map_part_text(part: Part, transform: Callable[[str], str]) -> Part:
+    """Return the part with `transform` applied to each of its texts."""
     match part:
         case Text(text) | Note(text) | Link(text):
-            return replace(part, text=words(text))
+            return replace(part, text=transform(text))
         case Fields(items):
-            return Fields(tuple((words(label), words(value)) for label, value in items))
+            return Fields(tuple((transform(label), transform(value)) for label, value in items))
         case Bullets(title, lines):
-            return Bullets(words(title), _all(lines, words))
+            return Bullets(transform(title), _map_texts(lines, transform))
         case Table(columns, rows):
-            return replace(part, columns=_all(columns, words), rows=tuple(_all(row, words) for row in rows))
+            return replace(
+                part, columns=_map_texts(columns, transform), rows=tuple(_map_texts(row, transform) for row in rows)
+            )
         case Chart(title, labels, series):
-            return Chart(words(title), _all(labels, words), tuple((words(name), values) for name, values in series))
+            return Chart(
+                transform(title),
+                _map_texts(labels, transform),
+                tuple((transform(name), values) for name, values in series),
+            )
         case Code(text, title, cut):
-            return Code(words(text), words(title), words(cut))
+            return Code(transform(text), transform(title), transform(cut))
         case Diff(title, lines):
-            return Diff(words(title), tuple((sign, words(line)) for sign, line in lines))
+            return Diff(transform(title), tuple((sign, transform(line)) for sign, line in lines))
         case Progress(text=text):
-            return replace(part, text=words(text))
+            return replace(part, text=transform(text))
         case Mention(people, groups, text, members):
-            named, meant = ([replace(one, name=words(one.name)) for one in some] for some in (people, members))
-            return Mention(tuple(named), _all(groups, words), words(text), tuple(meant))
+            new_people, new_members = (
+                [replace(actor, name=transform(actor.name)) for actor in actors] for actors in (people, members)
+            )
+            return Mention(tuple(new_people), _map_texts(groups, transform), transform(text), tuple(new_members))
         case Buttons(items):
-            return Buttons(tuple(_button(button, words) for button in items))
+            return Buttons(tuple(_map_button_text(button, transform) for button in items))
         case _:
             assert_never(part)
 
 
-def _button(button: Button, words: Callable[[str], str]) -> Button:
-    return replace(button, label=words(button.label), line=words(button.line), ask=words(button.ask))
+def _map_button_text(button: Button, transform: Callable[[str], str]) -> Button:
+    return replace(button, label=transform(button.label), line=transform(button.line), ask=transform(button.ask))
 
 
-def _all(texts: tuple[str, ...], words: Callable[[str], str]) -> tuple[str, ...]:
-    return tuple(words(text) for text in texts)
+def _map_texts(texts: tuple[str, ...], transform: Callable[[str], str]) -> tuple[str, ...]:
+    return tuple(transform(text) for text in texts)

@@ -6,15 +6,15 @@ A command returns a Plan; it holds nothing with which it could write.
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from enum import IntEnum, StrEnum
-from typing import Final, Self, TypeAlias
+from typing import ClassVar, Final, Self, TypeAlias
 
-from bot.core.json_values import ADDED
+from bot.core.json_values import ADDED, stored_as
 
 # Command files import these five names from here.
 from bot.core.json_values import Json as Json
 from bot.core.json_values import JsonValue as JsonValue
-from bot.core.json_values import digest as digest
-from bot.core.json_values import pick as pick
+from bot.core.json_values import compute_digest as compute_digest
+from bot.core.json_values import get_path as get_path
 from bot.core.json_values import split_path as split_path
 from bot.core.reply import Mention, Note
 
@@ -54,7 +54,7 @@ class ObjectRef:
     @property
     def is_internal(self) -> bool:
         """Whether the bot stores this object itself, as it does a lock. No cluster has it."""
-        return self.api_version == OURS
+        return self.api_version == INTERNAL_API_VERSION
 
     def __str__(self) -> str:
         return f"{self.kind.lower()}/{self.name}"
@@ -85,19 +85,21 @@ class Absent:
 
 
 @dataclass(frozen=True, slots=True)
-class Same:
+class Unchanged:
     """The object must still be this one (uid), and these fields must still hold what the plan was decided from.
 
     `fields` are paths as `pick` reads them. Neither resourceVersion nor generation is among them: an HPA or a
     flapping pod must not stop a plan, another edit of the same fields must.
     """
 
+    STORED_TAG: ClassVar[str] = "Same"
+
     uid: str
     fields: tuple[str, ...]
     digest: str
 
 
-Precondition: TypeAlias = Absent | Same
+Precondition: TypeAlias = Absent | Unchanged
 
 
 @dataclass(frozen=True, slots=True)
@@ -117,7 +119,7 @@ class ClusterWrite:
 class StateWrite:
     """One write to the bot's own state. The owning module interprets the body (`locks.py` for locks and freezes).
 
-    The target's apiVersion is `OURS`; `expects` is compared with what is kept, in the transaction that writes.
+    The target's apiVersion is `INTERNAL_API_VERSION`; `expects` is compared with what is kept, in the transaction that writes.
     """
 
     target: ObjectRef
@@ -139,7 +141,7 @@ THIS_ACTION: Final = "undo"
 ACTION_ID: Final = "{action}"
 """In the `undo` line of a plan, this is replaced by the id of its action."""
 
-OURS: Final = "steersman.dev/v1"
+INTERNAL_API_VERSION: Final = "steersman.dev/v1"
 """The apiVersion of what the bot itself keeps: no cluster serves it."""
 
 EVERY_APP: Final = "*"
@@ -155,7 +157,7 @@ class Risk(IntEnum):
 
 
 @dataclass(frozen=True, slots=True)
-class Followed:
+class FollowTarget:
     """A workload to watch to its verdict, and the version that the person asked for (for the words only)."""
 
     ref: ObjectRef
@@ -180,16 +182,16 @@ class ObjectChange:
 
 
 @dataclass(frozen=True, slots=True)
-class TakenBack:
+class UndoInfo:
     """What an undo takes back.
 
-    `action` is the id of ours that made the change, "" for another tool's. `makes` is the command whose change the undo
+    `action` is the id of ours that made the change, "" for another tool's. `also_gated_as` is the command whose change the undo
     makes itself: its gates apply. It is empty for the return to the last good version, which has a rule of its own.
     `left` are the names of the revisions that it leaves.
     """
 
     action: str = ""
-    makes: str = ""
+    also_gated_as: str = field(default="", metadata=stored_as("makes"))
     left: tuple[str, ...] = ()
 
 
@@ -197,14 +199,14 @@ class TakenBack:
 class Effect:
     """What a plan does at one place, for the policy and the locks. `actions/effects.py` finds them for every plan.
 
-    `names` are the objects' and their apps'. `gates_of` are the other commands that make such a change: their gates
+    `names` are the objects' and their apps'. `also_gated_as` are the other commands that make such a change: their gates
     apply too. An effect without a namespace takes a grant for the whole cluster.
     """
 
     place: Place
     names: tuple[str, ...]
     risk: Risk
-    gates_of: tuple[str, ...] = ()
+    also_gated_as: tuple[str, ...] = field(default=(), metadata=stored_as("gates_of"))
 
 
 @dataclass(frozen=True, slots=True)
@@ -226,25 +228,25 @@ class Plan:
     `summary` reads as an order without a full stop ("Deploy myapp v2"); `done` as what to say at success
     ("v2 rolled out"). A plan without steps changes nothing and says so in `summary`.
     `undo` is the command line behind the Undo button, empty where there is none. `restores` tells that it goes back to
-    the last good revision and no further: to one that we saw healthy. `told` are people to notify of its success.
+    the last good revision and no further: to one that we saw healthy. `mentions` are people to notify of its success.
 
-    `former` are the fields that it writes and that no revision keeps (replicas, configuration), with what they hold
-    now: they are stored with the action, and its command's `take_back` plans from them. An undo sets `takes_back`.
+    `previous_values` are the fields that it writes and that no revision keeps (replicas, configuration), with what they hold
+    now: they are stored with the action, and its command's `plan_config_undo` plans from them. An undo sets `undoes`.
     `concerns` are workloads that a change of other objects is about (an autoscaler's): their history tells of it.
     """
 
     summary: str
     steps: tuple[Change, ...]
     risk: Risk
-    follow: tuple[Followed, ...] = ()
+    follow: tuple[FollowTarget, ...] = ()
     notes: tuple[Note, ...] = ()
     done: str = ""
     undo: str = ""
     restores: bool = False
-    told: tuple[Mention, ...] = ()
-    former: tuple[ObjectChange, ...] = field(default=(), metadata=ADDED)
-    takes_back: TakenBack | None = field(default=None, metadata=ADDED)
-    gates_of: str = field(default="", metadata=ADDED)
+    mentions: tuple[Mention, ...] = field(default=(), metadata=stored_as("told"))
+    previous_values: tuple[ObjectChange, ...] = field(default=(), metadata={**ADDED, **stored_as("former")})
+    undoes: UndoInfo | None = field(default=None, metadata={**ADDED, **stored_as("takes_back")})
+    also_gated_as: str = field(default="", metadata={**ADDED, **stored_as("gates_of")})
     concerns: tuple[ObjectRef, ...] = field(default=(), metadata=ADDED)
     effects: tuple[Effect, ...] = field(default=(), metadata=ADDED)
     secret_key: str = field(default="", metadata=ADDED)
@@ -257,17 +259,17 @@ class Plan:
 
     def gated_by(self, command: str) -> Self:
         """Return the plan as one of another command too: its gates apply, and but for `deploy` its grant is needed."""
-        return replace(self, gates_of=command)
+        return replace(self, also_gated_as=command)
 
     @property
-    def makes(self) -> str:
+    def equivalent_command(self) -> str:
         """The command whose gates apply beside the plan's own; "" for none."""
-        return self.gates_of or (self.takes_back.makes if self.takes_back else "")
+        return self.also_gated_as or (self.undoes.also_gated_as if self.undoes else "")
 
     @property
     def fingerprint(self) -> str:
         """A hash of the plan's targets, bodies and preconditions (uid, digest of the fields)."""
-        return digest([_canonical(step) for step in self.steps])
+        return compute_digest([_canonicalize_step(step) for step in self.steps])
 
 
 @dataclass(frozen=True, slots=True)
@@ -280,19 +282,19 @@ class Preview:
     """What the objects say about other tools that manage them."""
 
 
-def same(uid: str, manifest: Json, *paths: str) -> Same:
+def expect_unchanged(uid: str, manifest: Json, *paths: str) -> Unchanged:
     """The precondition that these fields still hold what they hold in `manifest`."""
-    return Same(uid, paths, fields_digest(manifest, paths))
+    return Unchanged(uid, paths, fields_digest(manifest, paths))
 
 
 def fields_digest(manifest: Json, paths: Sequence[str]) -> str:
     """Return a hash of an object's values at these paths, to check later that they have not changed."""
-    return digest([[path, pick(manifest, path)] for path in paths])
+    return compute_digest([[path, get_path(manifest, path)] for path in paths])
 
 
-def _canonical(step: Change) -> object:
+def _canonicalize_step(step: Change) -> object:
     expects: object = "absent"
-    if isinstance(step.expects, Same):
+    if isinstance(step.expects, Unchanged):
         expects = [step.expects.uid, list(step.expects.fields), step.expects.digest]
     target = step.target
     return [

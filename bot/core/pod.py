@@ -33,7 +33,7 @@ class Terminated:
 class ContainerState:
     """One container of a pod: at most one of `waiting` and `terminated` is set, neither while it runs.
 
-    `last` is the termination before the current state; `image_id` names what was pulled, "" before that. `running` is
+    `last_termination` is the termination before the current state; `image_id` names what was pulled, "" before that. `running_since` is
     since when it runs. A `sidecar` is an init container that runs as long as its pod; `started` tells that it lets the
     others start. `volumes` are the images that it mounts as volumes: the kubelet reports their troubles as its own.
     """
@@ -44,10 +44,10 @@ class ContainerState:
     restarts: int
     waiting: Waiting | None
     terminated: Terminated | None
-    last: Terminated | None
+    last_termination: Terminated | None
     init: bool = False
     image_id: str = ""
-    running: datetime | None = None
+    running_since: datetime | None = None
     sidecar: bool = False
     started: bool = False
     volumes: tuple[str, ...] = ()
@@ -67,8 +67,8 @@ class Pod:
     `message` tell why it failed. `default_container` is the one that its annotation names for kubectl, "" for none.
 
     `app_kind` and `app` name what the pod belongs to: the Deployment instead of its ReplicaSet, else the controller;
-    "" for a pod of its own. `placed` is when the scheduler last decided on it, `turned` when it became ready or ceased
-    to be. `gone_by` is when a deleted pod should be gone. `disrupted` is why something ends it on purpose
+    "" for a pod of its own. `scheduled_at` is when the scheduler last decided on it, `ready_changed_at` when it became ready or ceased
+    to be. `deletion_deadline` is when a deleted pod should be gone. `disruption_reason` is why something ends it on purpose
     (EvictionByEvictionAPI, PreemptionByScheduler …). `claims` are the volume claims that it mounts.
 
     A compact pod, of which health keeps thousands, has no labels, and its messages are cut to one short line.
@@ -93,10 +93,10 @@ class Pod:
     default_container: str = ""
     app_kind: str = ""
     app: str = ""
-    placed: datetime | None = None
-    turned: datetime | None = None
-    gone_by: datetime | None = None
-    disrupted: str = ""
+    scheduled_at: datetime | None = None
+    ready_changed_at: datetime | None = None
+    deletion_deadline: datetime | None = None
+    disruption_reason: str = ""
     claims: tuple[str, ...] = ()
 
     @property
@@ -137,7 +137,7 @@ class Event:
     combined: bool = False
 
     @property
-    def warning(self) -> bool:
+    def is_warning(self) -> bool:
         return self.type == "Warning"
 
 

@@ -9,7 +9,7 @@ from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from typing import Final, Self, TypeAlias
 
-from bot.core.json_values import ADDED
+from bot.core.json_values import ADDED, stored_as
 from bot.core.people import Actor
 
 
@@ -88,7 +88,7 @@ class Code:
     cut: str = ""
 
 
-class Sign(StrEnum):
+class DiffSign(StrEnum):
     """What a line of a diff is."""
 
     GONE = "-"
@@ -102,7 +102,7 @@ class Diff:
     """The change of one object: `title` names it, each line has its sign."""
 
     title: str
-    lines: tuple[tuple[Sign, str], ...]
+    lines: tuple[tuple[DiffSign, str], ...]
 
 
 @dataclass(frozen=True, slots=True)
@@ -126,11 +126,11 @@ class Style(StrEnum):
 class Draft:
     """A text that a form lets a person edit. `name` is its file's, which tells the format.
 
-    `shown` is the text as it was read, `text` as it is now. Neither holds a secret: each has a placeholder.
+    `original` is the text as it was read, `text` as it is now. Neither holds a secret: each has a placeholder.
     """
 
     name: str
-    shown: str
+    original: str = field(metadata=stored_as("shown"))
     text: str
 
 

@@ -4,7 +4,7 @@ from collections.abc import Collection, Sequence
 from dataclasses import dataclass, field
 from typing import Protocol
 
-from bot.core.json_values import ADDED
+from bot.core.json_values import ADDED, stored_as
 from bot.core.message import Message
 
 
@@ -16,7 +16,7 @@ class Request:
     into its form.
 
     `id` is unique per delivery; `channel` selects the policy's defaults. `route` is opaque data that the front end
-    needs to reply. `about` is the key of the thread's parent message, if any. `among` means that others read the
+    needs to reply. `thread_key` is the key of the thread's parent message, if any. `is_shared` means that others read the
     conversation, so a reply may be private.
     """
 
@@ -26,8 +26,8 @@ class Request:
     text: str = ""
     button: str = ""
     route: str = ""
-    about: str = ""
-    among: bool = False
+    thread_key: str = field(default="", metadata=stored_as("about"))
+    is_shared: bool = field(default=False, metadata=stored_as("among"))
     attachment: str = field(default="", metadata=ADDED)
     """The text of a file that came with the line."""
 
@@ -67,10 +67,10 @@ class Inbox(Protocol):
         """Mark a request as answered, or as taken over by an action."""
         ...
 
-    async def route(self, request_id: str) -> str:
+    async def get_route(self, request_id: str) -> str:
         """The route of a request that was accepted; "" for one that is not known."""
         ...
 
-    async def give_back(self, *request_ids: str) -> None:
+    async def release(self, *request_ids: str) -> None:
         """Release unanswered requests, so that another worker can claim them at once."""
         ...

@@ -6,7 +6,7 @@ from dataclasses import dataclass, replace
 from bot.core.errors import StoreUnavailable, Superseded
 from bot.core.ledger import Ledger
 from bot.core.message import Message, Notice
-from bot.core.plain_reply import plain_reply
+from bot.core.plain_reply import sanitize_reply
 from bot.core.reply import Note, Reply
 from bot.core.request import Conversation
 
@@ -15,14 +15,14 @@ from bot.core.request import Conversation
 class Responder:
     """Sends replies to the conversation of one request, under its key.
 
-    A message about an action's step is built first (`message`), stored in that step's transaction, then delivered. So a
+    A message about an action's step is built first (`build_message`), stored in that step's transaction, then delivered. So a
     step is announced if and only if it happened.
     """
 
     key: str
     channel: str
     actor: str
-    to: Conversation
+    conversation: Conversation
     ledger: Ledger
     requester: str = ""
     """Whose change is told of; "" for what changes nothing."""
@@ -30,24 +30,24 @@ class Responder:
     """What each reply says about the request's line."""
 
     async def __call__(self, reply: Reply) -> None:
-        await self.to.post(await self.message(reply))
+        await self.conversation.post(await self.build_message(reply))
 
     async def reply_privately(self, reply: Reply) -> None:
         """Send a reply that only the requester sees."""
-        await self.to.post(await self.message(reply, private=True))
+        await self.conversation.post(await self.build_message(reply, private=True))
 
-    async def message(self, reply: Reply, *, private: bool = False) -> Message:
-        shown = await with_stored_buttons(plain_reply(reply.plus(*self.notes)), self.key, self.ledger)
-        named = replace(shown, requester="" if private else self.requester)
-        return Message(self.key, self.channel, self.actor, named, private)
+    async def build_message(self, reply: Reply, *, private: bool = False) -> Message:
+        stored_reply = await with_stored_buttons(sanitize_reply(reply.plus(*self.notes)), self.key, self.ledger)
+        attributed = replace(stored_reply, requester="" if private else self.requester)
+        return Message(self.key, self.channel, self.actor, attributed, private)
 
-    async def notice(self, about: str, reply: Reply, kind: Notice) -> Message:
-        """A new message beside the one that is edited, one for each `about`."""
-        key = f"{self.key}~{about}"
-        shown = await with_stored_buttons(plain_reply(reply), key, self.ledger)
-        return Message(key, self.channel, self.actor, shown, notice=kind)
+    async def build_notice(self, key_suffix: str, reply: Reply, kind: Notice) -> Message:
+        """A new message beside the one that is edited, one for each `key_suffix`."""
+        key = f"{self.key}~{key_suffix}"
+        stored_reply = await with_stored_buttons(sanitize_reply(reply), key, self.ledger)
+        return Message(key, self.channel, self.actor, stored_reply, notice=kind)
 
-    def under(self, key: str, channel: str, actor: str) -> "Responder":
+    def for_message(self, key: str, channel: str, actor: str) -> "Responder":
         """Return a responder for another message key."""
         return replace(self, key=key, channel=channel, actor=actor, requester="", notes=())
 
@@ -57,7 +57,7 @@ class Responder:
         They also stay there if another process owns the message, as when a decision edits the requester's card.
         """
         with suppress(StoreUnavailable, Superseded):
-            await self.to.post(message)
+            await self.conversation.post(message)
 
 
 async def with_stored_buttons(reply: Reply, key: str, ledger: Ledger) -> Reply:

@@ -8,11 +8,11 @@ from collections.abc import Iterable
 from typing import Final, assert_never
 
 from bot.core.cluster import Reader, Right
-from bot.core.command import Action, Command, Decision, Verdict, create, delete_, get, list_, patch, watch
-from bot.core.errors import Forbidden, Judge, Unavailable
+from bot.core.command import Action, Command, Decision, DecisionKind, create, delete_, get, list_, patch, watch
+from bot.core.errors import Forbidden, RefusedBy, Unavailable
 from bot.core.plan import Place
-from bot.core.unread import Unread
-from bot.core.workload import WORKLOAD_RESOURCES, Kind, Workload
+from bot.core.unread import RefusedReads
+from bot.core.workload import WORKLOAD_RESOURCES, Workload, WorkloadKind
 
 READING: Final = frozenset({"get", "list", "watch"})
 
@@ -57,7 +57,7 @@ _CLUSTER_WIDE: Final = frozenset(
 )
 
 
-def of_no_namespace(right: Right) -> bool:
+def is_cluster_scoped(right: Right) -> bool:
     """Return whether a right is on a cluster-scoped resource, which a Role cannot grant."""
     return (right.group, right.resource) in _CLUSTER_WIDE
 
@@ -65,7 +65,7 @@ def of_no_namespace(right: Right) -> bool:
 def changes_cluster(command: Command) -> bool:
     """Tell whether a command changes what belongs to the whole cluster, such as a node."""
     writes = (right for right in command.needs if right.verb not in READING)
-    return any(of_no_namespace(right) and right not in WRITE_STORAGE_CLASSES for right in writes)
+    return any(is_cluster_scoped(right) and right not in WRITE_STORAGE_CLASSES for right in writes)
 
 
 def find_granted_place(command: Command, place: Place) -> Place:
@@ -85,82 +85,86 @@ def writes_to_cluster(command: Command) -> bool:
 
 def list_guard_reads(command: Command) -> tuple[Right, ...]:
     """Return the rights with which the pipeline finds the apps that a command's change concerns."""
-    if all(right.verb in READING or of_no_namespace(right) for right in command.needs):
+    if all(right.verb in READING or is_cluster_scoped(right) for right in command.needs):
         return ()
-    written = (right for right in command.needs if right.verb not in READING and right.resource != "pods")
-    used = any(right.group in USED_BY_PODS and not of_no_namespace(right) for right in written)
+    write_rights = (right for right in command.needs if right.verb not in READING and right.resource != "pods")
+    used = any(right.group in USED_BY_PODS and not is_cluster_scoped(right) for right in write_rights)
     running = (list_("pods"), list_("jobs.batch")) if used else ()
     return (*map(list_, WORKLOAD_RESOURCES), list_("cronjobs.batch"), list_("services"), *running)
 
 
-def named_needs(command: Command) -> tuple[Right, ...]:
+def list_required_rights(command: Command) -> tuple[Right, ...]:
     """Return the distinct rights that a command needs regardless of its arguments."""
     optional = (*ANY_KIND, *WRITE_STORAGE_CLASSES, *(command.optional if isinstance(command, Action) else ()))
     return tuple(dict.fromkeys(right for right in command.needs if right not in optional))
 
 
-def for_whom(decision: Decision) -> str:
+def describe_who_may_decide(decision: Decision) -> str:
     """Describe who may use a decision command, such as `approve`. These need no role."""
-    match decision.verdict:
-        case Verdict.CONFIRM | Verdict.CANCEL:
-            who = "the requester of a waiting action"
-        case Verdict.APPROVE | Verdict.DENY:
-            who = "the approvers of a waiting action"
-        case Verdict.REVIEW:
-            who = "reviewers of a break-glass change, other than the person who made it"
+    match decision.kind:
+        case DecisionKind.CONFIRM | DecisionKind.CANCEL:
+            people = "the requester of a waiting action"
+        case DecisionKind.APPROVE | DecisionKind.DENY:
+            people = "the approvers of a waiting action"
+        case DecisionKind.REVIEW:
+            people = "reviewers of a break-glass change, other than the person who made it"
         case _:
-            assert_never(decision.verdict)
-    return f"`{decision.name}` is for {who}; no role is needed."
+            assert_never(decision.kind)
+    return f"`{decision.name}` is for {people}; no role is needed."
 
 
-_AT_ONCE: Final = 8
+_MAX_CONCURRENT_REVIEWS: Final = 8
 
 
-async def refused(reader: Reader, rights: Iterable[Right], namespace: str) -> frozenset[Right]:
+async def find_denied_rights(reader: Reader, rights: Iterable[Right], namespace: str) -> frozenset[Right]:
     """Return the rights that RBAC denies in a namespace; cluster-scoped ones are checked on the cluster.
 
     Admission may still refuse what RBAC allows. The reader's errors propagate.
     """
-    gate = asyncio.Semaphore(_AT_ONCE)
+    semaphore = asyncio.Semaphore(_MAX_CONCURRENT_REVIEWS)
 
-    async def ask(right: Right) -> tuple[Right, bool]:
-        async with gate:
-            answer = await reader.can(right, "" if of_no_namespace(right) else namespace)
+    async def review_right(right: Right) -> tuple[Right, bool]:
+        async with semaphore:
+            answer = await reader.review_access(right, "" if is_cluster_scoped(right) else namespace)
         return right, answer.allowed
 
-    answers = await asyncio.gather(*(ask(right) for right in dict.fromkeys(rights)))
+    answers = await asyncio.gather(*(review_right(right) for right in dict.fromkeys(rights)))
     return frozenset(right for right, allowed in answers if not allowed)
 
 
 async def explain_unlisted(
-    reader: Reader, found: Iterable[Workload], namespace: str, unread: Unread, listed: Iterable[Kind] = ()
+    reader: Reader,
+    workloads: Iterable[Workload],
+    namespace: str,
+    unread: RefusedReads,
+    listed_kinds: Iterable[WorkloadKind] = (),
 ) -> Forbidden | None:
     """Explain what a list of workloads left out: the namespaces that it reported as `unread`, else whole kinds."""
     if unread.namespaces - {""} or (reader.cluster, "namespaces") in unread.refused:
-        return Forbidden(unread.describe(), judge=Judge.CLUSTER)
-    return await unlisted(reader, found, namespace, listed)
+        return Forbidden(unread.describe(), refused_by=RefusedBy.CLUSTER)
+    return await explain_unlisted_kinds(reader, workloads, namespace, listed_kinds)
 
 
-async def unlisted(
-    reader: Reader, found: Iterable[Workload], namespace: str, listed: Iterable[Kind] = ()
+async def explain_unlisted_kinds(
+    reader: Reader, workloads: Iterable[Workload], namespace: str, listed_kinds: Iterable[WorkloadKind] = ()
 ) -> Forbidden | None:
     """Explain which workload kinds this person may not list; None if there are none.
 
-    Lists skip such kinds silently. Kinds that have a result or were `listed` are not checked; "" is the whole cluster.
+    Lists skip such kinds silently. Kinds that have a result or were `listed_kinds` are not checked; "" is the whole cluster.
     """
-    there = {*listed, *(workload.kind for workload in found)}
-    absent = {list_(kind.full_name): kind.resource for kind in Kind if kind not in there}
+    readable_kinds = {*listed_kinds, *(workload.kind for workload in workloads)}
+    absent = {list_(kind.full_name): kind.resource for kind in WorkloadKind if kind not in readable_kinds}
     try:
-        lacking = await refused(reader, absent, namespace)
+        denied = await find_denied_rights(reader, absent, namespace)
     except Unavailable:
         return None
-    if not lacking:
+    if not denied:
         return None
-    kinds = " or ".join(resource for right, resource in absent.items() if right in lacking)
-    rights = ", ".join(str(right) for right in absent if right in lacking)
+    kinds = " or ".join(resource for right, resource in absent.items() if right in denied)
+    rights = ", ".join(str(right) for right in absent if right in denied)
     where = f"in the namespace {namespace}" if namespace else "in the whole cluster"
     return Forbidden(
         f"You may not list {kinds} {'in' if namespace else 'on all of'} {Place(reader.cluster, namespace)}.",
-        judge=Judge.CLUSTER,
+        refused_by=RefusedBy.CLUSTER,
         hint=f"The people who run {reader.cluster} can grant it: {rights} {where}.",
     )

@@ -2,9 +2,9 @@
 
 from dataclasses import dataclass
 
-from bot.core.alerts.store import Alerts, AlertsReader
+from bot.core.alerts.store import AlertsReader, AlertStore
 from bot.core.ledger import Ledger, LedgerReader
-from bot.core.locks import Holds, HoldsReader
+from bot.core.locks import LockReader, LockStore
 from bot.core.samples import NO_SAMPLES, SamplesReader
 from bot.core.schedules.subscriptions import Subscriptions, SubscriptionsReader
 
@@ -17,7 +17,7 @@ class Services:
     """
 
     ledger: LedgerReader
-    locks: HoldsReader
+    locks: LockReader
     subscriptions: SubscriptionsReader
     alerts: AlertsReader
     samples: SamplesReader = NO_SAMPLES
@@ -28,6 +28,6 @@ class WritableServices(Services):
     """The same services as the pipeline has them: it also writes to these."""
 
     ledger: Ledger
-    locks: Holds
+    locks: LockStore
     subscriptions: Subscriptions
-    alerts: Alerts
+    alerts: AlertStore

@@ -6,12 +6,12 @@ from contextvars import ContextVar
 from dataclasses import dataclass, field
 from typing import Final
 
-_MOST_NAMED: Final = 5
-_FIRST: Final = ("deployments", "pods")
+_MAX_NAMES: Final = 5
+_NAMED_FIRST: Final = ("deployments", "pods")
 
 
 @dataclass(slots=True)
-class Unread:
+class RefusedReads:
     """The refused namespaces of each cluster and resource. "" stands for namespaces whose names are unknown."""
 
     refused: dict[tuple[str, str], set[str]] = field(default_factory=dict)
@@ -22,19 +22,19 @@ class Unread:
 
     def describe(self) -> str:
         """Return a sentence for each set of refused namespaces; "" where everything was read."""
-        alike: dict[tuple[str, tuple[str, ...]], list[str]] = {}
+        resources_by_scope: dict[tuple[str, tuple[str, ...]], list[str]] = {}
         for (cluster, resource), namespaces in self.refused.items():
-            alike.setdefault((cluster, tuple(sorted(namespaces - {""}))), []).append(resource)
-        return " ".join(_describe_refusal(*where, resources) for where, resources in sorted(alike.items()))
+            resources_by_scope.setdefault((cluster, tuple(sorted(namespaces - {""}))), []).append(resource)
+        return " ".join(_describe_refusal(*scope, resources) for scope, resources in sorted(resources_by_scope.items()))
 
 
-_collected: Final[ContextVar[Unread | None]] = ContextVar("unread", default=None)
+_collected: Final[ContextVar[RefusedReads | None]] = ContextVar("unread", default=None)
 
 
 @contextmanager
-def collect_unread() -> Iterator[Unread]:
+def collect_unread() -> Iterator[RefusedReads]:
     """Collect what the reads in this block, and in its tasks, leave out. An enclosing block is not told of it."""
-    unread = Unread()
+    unread = RefusedReads()
     token = _collected.set(unread)
     try:
         yield unread
@@ -49,13 +49,13 @@ def report_unread(cluster: str, resource: str, namespaces: Collection[str] = (""
 
 
 def _describe_refusal(cluster: str, namespaces: Collection[str], resources: Iterable[str]) -> str:
-    what = _join_names(sorted(resources, key=lambda resource: (resource not in _FIRST, resource)))
-    where = f" in the namespace{'s' if len(namespaces) > 1 else ''} {_join_names(namespaces)}" if namespaces else ""
-    return f"{cluster} refuses to list {what}{where}."
+    resource_names = _join_names(sorted(resources, key=lambda resource: (resource not in _NAMED_FIRST, resource)))
+    location = f" in the namespace{'s' if len(namespaces) > 1 else ''} {_join_names(namespaces)}" if namespaces else ""
+    return f"{cluster} refuses to list {resource_names}{location}."
 
 
 def _join_names(names: Iterable[str]) -> str:
     words = list(names)
-    if len(words) > _MOST_NAMED + 1:
-        words[_MOST_NAMED:] = [f"{len(words) - _MOST_NAMED} more"]
+    if len(words) > _MAX_NAMES + 1:
+        words[_MAX_NAMES:] = [f"{len(words) - _MAX_NAMES} more"]
     return " and ".join(filter(None, (", ".join(words[:-1]), words[-1])))

@@ -7,7 +7,7 @@ from enum import Enum, Flag, auto
 from typing import Final
 
 from bot.core.json_values import Json
-from bot.core.plan import ClusterWrite, ObjectRef, PatchType, Place, Verb, same
+from bot.core.plan import ClusterWrite, ObjectRef, PatchType, Place, Verb, expect_unchanged
 
 
 class _Trait(Flag):
@@ -25,7 +25,7 @@ class _Trait(Flag):
     """Its controller declares a rollout failed after `spec.progressDeadlineSeconds`."""
 
 
-class Kind(Enum):
+class WorkloadKind(Enum):
     """The kinds that roll out, with their facts. `short` is how people type them (`deploy/web`).
 
     Ask for a fact, not for a member. What no fact expresses is a `match` over all members, which mypy checks.
@@ -56,7 +56,7 @@ class Kind(Enum):
         self.has_deadline = _Trait.DEADLINE in traits
 
     @classmethod
-    def of(cls, kind: str) -> "Kind":
+    def from_api_kind(cls, kind: str) -> "WorkloadKind":
         """By the API's kind, such as "StatefulSet"; raises ValueError for any other."""
         for member in cls:
             if member.kind == kind:
@@ -67,9 +67,9 @@ class Kind(Enum):
         return ObjectRef(place.cluster, self.api_version, self.kind, self.resource, place.namespace, name, subresource)
 
 
-WORKLOAD_KINDS: Final = frozenset(kind.kind for kind in Kind)
-WORKLOAD_API_VERSIONS: Final = frozenset(kind.api_version for kind in Kind)
-WORKLOAD_RESOURCES: Final = tuple(kind.full_name for kind in Kind)
+WORKLOAD_KINDS: Final = frozenset(kind.kind for kind in WorkloadKind)
+WORKLOAD_API_VERSIONS: Final = frozenset(kind.api_version for kind in WorkloadKind)
+WORKLOAD_RESOURCES: Final = tuple(kind.full_name for kind in WorkloadKind)
 
 
 @dataclass(frozen=True, slots=True)
@@ -102,7 +102,7 @@ class Strategy:
 
 
 @dataclass(frozen=True, slots=True)
-class Status:
+class WorkloadStatus:
     """The counters of a workload's status; absent counters are 0.
 
     For a DaemonSet: replicas = desiredNumberScheduled, updated = updatedNumberScheduled, available = numberAvailable,
@@ -118,11 +118,11 @@ class Status:
     update_revision: str = ""
     conditions: tuple[Condition, ...] = ()
 
-    def condition(self, kind: str) -> Condition | None:
+    def find_condition(self, kind: str) -> Condition | None:
         return next((condition for condition in self.conditions if condition.type == kind), None)
 
 
-class Reverts(Enum):
+class RevertTrigger(Enum):
     """What makes an owner revert other changes of its object."""
 
     SYNC = "sync"
@@ -141,7 +141,7 @@ class Owner:
 
     tool: str
     name: str
-    reverts: Reverts
+    revert_trigger: RevertTrigger
 
 
 @dataclass(frozen=True, slots=True)
@@ -161,7 +161,7 @@ class Workload:
     form; `manifest` is the object as the server sent it: opaque, for preconditions, patches and diffs only.
     """
 
-    kind: Kind
+    kind: WorkloadKind
     ref: ObjectRef
     uid: str
     generation: int
@@ -172,7 +172,7 @@ class Workload:
     replicas: int
     containers: tuple[Container, ...]
     strategy: Strategy
-    status: Status
+    status: WorkloadStatus
     paused: bool
     owner: Owner | None
     edits: tuple[Edit, ...]
@@ -194,16 +194,16 @@ class Workload:
         """How a person names it: `deploy/web`."""
         return f"{self.kind.short}/{self.ref.name}"
 
-    def container(self, name: str) -> Container | None:
+    def find_container(self, name: str) -> Container | None:
         return next((container for container in self.containers if container.name == name), None)
 
 
 def patch_workload(workload: Workload, patch: Json, *unchanged_paths: str) -> ClusterWrite:
     """Return the write of a strategic merge patch, which expects the fields at `unchanged_paths` as they are now."""
-    expects = same(workload.uid, workload.manifest, *unchanged_paths)
+    expects = expect_unchanged(workload.uid, workload.manifest, *unchanged_paths)
     # A custom resource takes no strategic patch, and as a merge patch the same body would replace all its containers.
     match workload.kind:
-        case Kind.DEPLOYMENT | Kind.STATEFUL_SET | Kind.DAEMON_SET:
+        case WorkloadKind.DEPLOYMENT | WorkloadKind.STATEFUL_SET | WorkloadKind.DAEMON_SET:
             return ClusterWrite(workload.ref, Verb.PATCH, patch, PatchType.STRATEGIC, expects)
 
 

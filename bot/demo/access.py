@@ -6,14 +6,14 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from urllib.parse import unquote
 
-from bot.demo.objects import Json, name_of
+from bot.demo.objects import Json, get_name
 from bot.demo.status import ApiError, Forbidden, Unauthorized
-from bot.demo.store import Store
+from bot.demo.store import ObjectStore
 
 _RBAC = "rbac.authorization.k8s.io"
 _SERVICE_ACCOUNT = "system:serviceaccount:"
-ANYONE = "system:authenticated"
-NOBODY = "system:unauthenticated"
+AUTHENTICATED = "system:authenticated"
+UNAUTHENTICATED = "system:unauthenticated"
 MASTERS = "system:masters"
 
 
@@ -25,7 +25,7 @@ class User:
     extra: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
 
 
-ANONYMOUS = User("system:anonymous", (NOBODY,))
+ANONYMOUS = User("system:anonymous", (UNAUTHENTICATED,))
 
 
 @dataclass(frozen=True, slots=True)
@@ -46,22 +46,24 @@ class Attributes:
 
 
 @dataclass(frozen=True, slots=True)
-class Decision:
+class AccessDecision:
     allowed: bool
     reason: str = ""
 
 
-def _rule(verbs: Sequence[str], groups: Sequence[str] = (), resources: Sequence[str] = (), **more: object) -> Json:
+def _build_rule(
+    verbs: Sequence[str], groups: Sequence[str] = (), resources: Sequence[str] = (), **more: object
+) -> Json:
     return {"verbs": [*verbs], "apiGroups": [*groups], "resources": [*resources], **more}
 
 
 # What every cluster grants at its start (system:discovery, system:basic-user, system:public-info-viewer).
-_FOR_ANYONE: tuple[Json, ...] = (
-    _rule(["create"], ["authorization.k8s.io"], ["selfsubjectaccessreviews", "selfsubjectrulesreviews"]),
-    _rule(["create"], ["authentication.k8s.io"], ["selfsubjectreviews"]),
+_AUTHENTICATED_RULES: tuple[Json, ...] = (
+    _build_rule(["create"], ["authorization.k8s.io"], ["selfsubjectaccessreviews", "selfsubjectrulesreviews"]),
+    _build_rule(["create"], ["authentication.k8s.io"], ["selfsubjectreviews"]),
     {"verbs": ["get"], "nonResourceURLs": ["/api", "/api/*", "/apis", "/apis/*", "/openapi", "/openapi/*"]},
 )
-_FOR_EVERYBODY: tuple[Json, ...] = (
+_PUBLIC_RULES: tuple[Json, ...] = (
     {"verbs": ["get"], "nonResourceURLs": ["/healthz", "/livez", "/readyz", "/version", "/version/"]},
 )
 
@@ -69,7 +71,7 @@ _FOR_EVERYBODY: tuple[Json, ...] = (
 class Access:
     """One cluster's tokens and its RBAC."""
 
-    def __init__(self, store: Store) -> None:
+    def __init__(self, store: ObjectStore) -> None:
         self._store = store
         self._tokens: dict[str, User] = {}
 
@@ -86,7 +88,7 @@ class Access:
         user = self._tokens.get(token.strip())
         if scheme.lower() != "bearer" or user is None:
             raise Unauthorized("Unauthorized")
-        groups = (*user.groups, *(group for group in (ANYONE,) if group not in user.groups))
+        groups = (*user.groups, *(group for group in (AUTHENTICATED,) if group not in user.groups))
         return User(user.name, groups, user.uid, user.extra)
 
     def impersonate(self, user: User, headers: Sequence[tuple[str, str]]) -> User:
@@ -94,93 +96,104 @@ class Access:
 
         Each of user, group, uid and extra is checked by itself against the verb ``impersonate``. Raises Forbidden.
         """
-        said = [(name.lower(), value) for name, value in headers if name.lower().startswith("impersonate-")]
-        if not said:
+        impersonation_headers = [
+            (name.lower(), value) for name, value in headers if name.lower().startswith("impersonate-")
+        ]
+        if not impersonation_headers:
             return user
-        name = next((value for key, value in said if key == "impersonate-user"), "")
-        groups = tuple(value for key, value in said if key == "impersonate-group")
-        uid = next((value for key, value in said if key == "impersonate-uid"), "")
+        name = next((value for key, value in impersonation_headers if key == "impersonate-user"), "")
+        groups = tuple(value for key, value in impersonation_headers if key == "impersonate-group")
+        uid = next((value for key, value in impersonation_headers if key == "impersonate-uid"), "")
         extra: dict[str, tuple[str, ...]] = {}
-        for key, value in said:
+        for key, value in impersonation_headers:
             if key.startswith("impersonate-extra-"):
-                plain = unquote(key.removeprefix("impersonate-extra-")).lower()
-                extra[plain] = (*extra.get(plain, ()), value)
+                extra_key = unquote(key.removeprefix("impersonate-extra-")).lower()
+                extra[extra_key] = (*extra.get(extra_key, ()), value)
         if not name:
             raise ApiError("Internal Server Error: requested impersonation without impersonating a user")
-        for wanted in _impersonations(name, groups, uid, extra):
-            self.require(user, wanted)
+        for attributes in _iter_impersonation_attributes(name, groups, uid, extra):
+            self.require(user, attributes)
         if name.startswith(_SERVICE_ACCOUNT) and not groups:
             groups = ("system:serviceaccounts", f"system:serviceaccounts:{name.split(':')[2]}")
-        implied = NOBODY if name == ANONYMOUS.name else ANYONE
+        implied = UNAUTHENTICATED if name == ANONYMOUS.name else AUTHENTICATED
         return User(name, groups if implied in groups else (*groups, implied), uid, extra)
 
     # -- what ----------------------------------------------------------------------------------------------------------
 
-    def require(self, user: User, wanted: Attributes) -> None:
+    def require(self, user: User, attributes: Attributes) -> None:
         """Raise Forbidden in the server's words unless RBAC allows it."""
-        decision = self.decide(user, wanted)
+        decision = self.decide(user, attributes)
         if decision.allowed:
             return
         because = f": {decision.reason}" if decision.reason else ""
-        if wanted.path:
-            said = f'forbidden: User "{user.name}" cannot {wanted.verb} path "{wanted.path}"{because}'
-            raise Forbidden(said)
-        where = f' in the namespace "{wanted.namespace}"' if wanted.namespace else " at the cluster scope"
-        qualified = f"{wanted.resource}.{wanted.group}" if wanted.group else wanted.resource
-        subject = f'{qualified} "{wanted.name}"' if wanted.name else qualified
+        if attributes.path:
+            message = f'forbidden: User "{user.name}" cannot {attributes.verb} path "{attributes.path}"{because}'
+            raise Forbidden(message)
+        scope_text = f' in the namespace "{attributes.namespace}"' if attributes.namespace else " at the cluster scope"
+        qualified = f"{attributes.resource}.{attributes.group}" if attributes.group else attributes.resource
+        subject = f'{qualified} "{attributes.name}"' if attributes.name else qualified
         raise Forbidden(
-            f'{subject} is forbidden: User "{user.name}" cannot {wanted.verb} resource "{wanted.full_resource}" in API '
-            f'group "{wanted.group}"{where}{because}',
+            f'{subject} is forbidden: User "{user.name}" cannot {attributes.verb} resource "{attributes.full_resource}" in API '
+            f'group "{attributes.group}"{scope_text}{because}',
             resource=qualified,
-            name=wanted.name,
+            name=attributes.name,
         )
 
-    def decide(self, user: User, wanted: Attributes) -> Decision:
+    def decide(self, user: User, attributes: Attributes) -> AccessDecision:
         if MASTERS in user.groups:
-            return Decision(allowed=True)
+            return AccessDecision(allowed=True)
         missing: list[str] = []
-        for rule, granted_by in self._grants(user, wanted.namespace, missing):
-            if _covers(rule, wanted):
-                return Decision(allowed=True, reason=granted_by)
-        return Decision(allowed=False, reason=f"RBAC: {', '.join(missing)}" if missing else "")
+        for rule, granted_by in self._iter_granted_rules(user, attributes.namespace, missing):
+            if _rule_allows(rule, attributes):
+                return AccessDecision(allowed=True, reason=granted_by)
+        return AccessDecision(allowed=False, reason=f"RBAC: {', '.join(missing)}" if missing else "")
 
-    def rules(self, user: User, namespace: str) -> list[Json]:
+    def list_rules(self, user: User, namespace: str) -> list[Json]:
         """Return every rule that holds for a user in a namespace, as SelfSubjectRulesReview lists them."""
         if MASTERS in user.groups:
-            return [_rule(["*"], ["*"], ["*"]), {"verbs": ["*"], "nonResourceURLs": ["*"]}]
-        return [rule for rule, _ in self._grants(user, namespace, [])]
+            return [_build_rule(["*"], ["*"], ["*"]), {"verbs": ["*"], "nonResourceURLs": ["*"]}]
+        return [rule for rule, _ in self._iter_granted_rules(user, namespace, [])]
 
-    def _grants(self, user: User, namespace: str, missing: list[str]) -> Iterator[tuple[Json, str]]:
-        for rule in _FOR_EVERYBODY:
+    def _iter_granted_rules(self, user: User, namespace: str, missing: list[str]) -> Iterator[tuple[Json, str]]:
+        for rule in _PUBLIC_RULES:
             yield rule, ""
-        if ANYONE in user.groups:
-            for rule in _FOR_ANYONE:
+        if AUTHENTICATED in user.groups:
+            for rule in _AUTHENTICATED_RULES:
                 yield rule, ""
-        bindings = [("ClusterRoleBinding", known) for known in self._store.list(f"clusterrolebindings.{_RBAC}")]
+        bindings = [("ClusterRoleBinding", candidate) for candidate in self._store.list(f"clusterrolebindings.{_RBAC}")]
         if namespace:
-            bindings += [("RoleBinding", known) for known in self._store.list(f"rolebindings.{_RBAC}", namespace)]
+            bindings += [
+                ("RoleBinding", candidate) for candidate in self._store.list(f"rolebindings.{_RBAC}", namespace)
+            ]
         for kind, binding in bindings:
-            subject = next((known for known in binding.get("subjects") or () if _is(known, user, namespace)), None)
+            subject = next(
+                (
+                    candidate
+                    for candidate in binding.get("subjects") or ()
+                    if _matches_subject(candidate, user, namespace)
+                ),
+                None,
+            )
             if subject is None:
                 continue
             role = binding["roleRef"]
             is_local = role["kind"] == "Role"
-            found = self._store.find(
+            role_object = self._store.find(
                 f"{'roles' if is_local else 'clusterroles'}.{_RBAC}", namespace if is_local else "", role["name"]
             )
-            if found is None:
+            if role_object is None:
                 missing.append(f'{role["kind"].lower()}.{_RBAC} "{role["name"]}" not found')
                 continue
-            where = f"/{namespace}" if kind == "RoleBinding" else ""
+            namespace_suffix = f"/{namespace}" if kind == "RoleBinding" else ""
             source = (
-                f'RBAC: allowed by {kind} "{name_of(binding)}{where}" of {role["kind"]} "{role["name"]}" to '
+                f'RBAC: allowed by {kind} "{get_name(binding)}{namespace_suffix}" of {role["kind"]} "{role["name"]}" to '
                 f'{subject["kind"]} "{subject["name"]}"'
             )
-            for rule in found.get("rules") or ():
+            for rule in role_object.get("rules") or ():
                 yield rule, source
 
 
-def _impersonations(
+def _iter_impersonation_attributes(
     name: str, groups: Sequence[str], uid: str, extra: Mapping[str, Sequence[str]]
 ) -> Iterator[Attributes]:
     if name.startswith(_SERVICE_ACCOUNT) and name.count(":") == 3:
@@ -197,7 +210,7 @@ def _impersonations(
             yield Attributes("impersonate", "authentication.k8s.io", "userextras", key, name=value)
 
 
-def _is(subject: Json, user: User, namespace: str) -> bool:
+def _matches_subject(subject: Json, user: User, namespace: str) -> bool:
     match subject.get("kind"):
         case "User":
             return bool(subject["name"] == user.name)
@@ -209,20 +222,20 @@ def _is(subject: Json, user: User, namespace: str) -> bool:
             return False
 
 
-def _covers(rule: Json, wanted: Attributes) -> bool:
+def _rule_allows(rule: Json, attributes: Attributes) -> bool:
     verbs = rule.get("verbs") or ()
-    if "*" not in verbs and wanted.verb not in verbs:
+    if "*" not in verbs and attributes.verb not in verbs:
         return False
-    if wanted.path:
-        return any(_matches_path(known, wanted.path) for known in rule.get("nonResourceURLs") or ())
+    if attributes.path:
+        return any(_matches_path(pattern, attributes.path) for pattern in rule.get("nonResourceURLs") or ())
     groups, resources = rule.get("apiGroups") or (), rule.get("resources") or ()
-    if "*" not in groups and wanted.group not in groups:
+    if "*" not in groups and attributes.group not in groups:
         return False
-    anywhere = f"*/{wanted.subresource}" if wanted.subresource else ""
-    if not {"*", wanted.full_resource, anywhere} & set(resources):
+    anywhere = f"*/{attributes.subresource}" if attributes.subresource else ""
+    if not {"*", attributes.full_resource, anywhere} & set(resources):
         return False
     names = rule.get("resourceNames") or ()
-    return not names or wanted.name in names
+    return not names or attributes.name in names
 
 
 def _matches_path(pattern: str, path: str) -> bool:

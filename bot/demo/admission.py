@@ -8,13 +8,13 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from bot.demo import ownership, quota
-from bot.demo.defaulting import fill
-from bot.demo.kinds import BY_RESOURCE, Kind
-from bot.demo.objects import Json, annotations_of, copied, name_of, namespace_of
-from bot.demo.quantity import value_of
-from bot.demo.schema import conform
+from bot.demo.defaulting import apply_defaults
+from bot.demo.kinds import BY_RESOURCE, ServedKind
+from bot.demo.objects import Json, deep_copy, get_annotations, get_name, get_namespace
+from bot.demo.quantity import parse_quantity
+from bot.demo.schema import conform_to_schema
 from bot.demo.status import BadRequest, Forbidden, NotFound
-from bot.demo.store import Store
+from bot.demo.store import ObjectStore
 from bot.demo.validation import validate
 
 _SERVER_OWNED = (
@@ -22,7 +22,7 @@ _SERVER_OWNED = (
     "deletionTimestamp", "deletionGracePeriodSeconds",
 )  # fmt: skip
 
-IN_USE = "kubernetes.io/pvc-protection"
+PVC_PROTECTION = "kubernetes.io/pvc-protection"
 """The finalizer that keeps a claim for as long as a pod uses it."""
 
 
@@ -34,33 +34,38 @@ class Decoded:
     strict: tuple[str, ...] = ()
 
 
-def decode(kind: Kind, body: Json) -> Decoded:
+def decode(kind: ServedKind, body: Json) -> Decoded:
     """Read an object of a kind; raises BadRequest for another kind or a value of the wrong type."""
-    said = (body.get("apiVersion", kind.api_version), body.get("kind", kind.kind))
-    if said != (kind.api_version, kind.kind):
+    type_meta = (body.get("apiVersion", kind.api_version), body.get("kind", kind.kind))
+    if type_meta != (kind.api_version, kind.kind):
         raise BadRequest(
-            f"the API version in the data ({said[0]}) does not match the expected API version ({kind.api_version})"
-            if said[0] != kind.api_version
-            else f"the kind in the data ({said[1]}) does not match the expected kind ({kind.kind})"
+            f"the API version in the data ({type_meta[0]}) does not match the expected API version ({kind.api_version})"
+            if type_meta[0] != kind.api_version
+            else f"the kind in the data ({type_meta[1]}) does not match the expected kind ({kind.kind})"
         )
     try:
-        conformed = conform(kind.kind, body)
-    except BadRequest as wrong:
-        raise BadRequest(cannot_handle(kind, wrong.message)) from None
+        conformed = conform_to_schema(kind.kind, body)
+    except BadRequest as error:
+        raise BadRequest(describe_decode_error(kind, error.message)) from None
     obj = {"kind": kind.kind, "apiVersion": kind.api_version, **conformed.obj}
     return Decoded(obj, tuple(f'unknown field "{path}"' for path in conformed.unknown))
 
 
-def cannot_handle(kind: Kind, why: str) -> str:
-    return f'{kind.kind} in version "{kind.version}" cannot be handled as a {kind.kind}: {why}'
+def describe_decode_error(kind: ServedKind, reason: str) -> str:
+    return f'{kind.kind} in version "{kind.version}" cannot be handled as a {kind.kind}: {reason}'
 
 
 def create(
-    store: Store, resource: str, body: Json, *, by: ownership.Manager | None = None, dry_run: bool = False
+    store: ObjectStore,
+    resource: str,
+    body: Json,
+    *,
+    manager: ownership.FieldManager | None = None,
+    dry_run: bool = False,
 ) -> Json:
     """Default, validate, admit and store an object as a POST does, and return it; raises ApiError.
 
-    The status and what only the server may set are dropped first. ``by`` owns the fields, defaults included.
+    The status and what only the server may set are dropped first. ``manager`` owns the fields, defaults included.
     """
     kind = BY_RESOURCE[resource]
     obj = decode(kind, body).obj
@@ -68,47 +73,52 @@ def create(
         obj.setdefault("metadata", {}).pop(key, None)
     if "status" in kind.subresources:
         obj.pop("status", None)
-    fill(resource, obj)
-    if by is not None:
-        said = {key: value for key, value in obj.items() if key != "status"}
-        obj["metadata"] = ownership.record_update(kind.kind, None, said, by)["metadata"]
+    apply_defaults(resource, obj)
+    if manager is not None:
+        without_status = {key: value for key, value in obj.items() if key != "status"}
+        obj["metadata"] = ownership.record_update(kind.kind, None, without_status, manager)["metadata"]
     if resource == "jobs.batch" and not obj["spec"]["manualSelector"]:
         _select_own_pods(store, obj)
     if resource == "persistentvolumeclaims":
-        obj["metadata"].setdefault("finalizers", [IN_USE])
+        obj["metadata"].setdefault("finalizers", [PVC_PROTECTION])
     validate(kind, obj)
     if kind.namespaced:
         _check_namespace(store, resource, obj)
-    _complete(store, resource, obj)
-    quota.check(store, resource, obj)
+    _fill_dependent_fields(store, resource, obj)
+    quota.check_quota(store, resource, obj)
     return store.create(resource, obj, dry_run=dry_run)
 
 
 def update(
-    store: Store, resource: str, body: Json, *, by: ownership.Manager | None = None, dry_run: bool = False
+    store: ObjectStore,
+    resource: str,
+    body: Json,
+    *,
+    manager: ownership.FieldManager | None = None,
+    dry_run: bool = False,
 ) -> Json:
     """Default, validate and store a changed object as a PUT does, and return it; raises ApiError.
 
-    ``by`` owns the fields that have changed.
+    ``manager`` owns the fields that have changed.
     """
     kind = BY_RESOURCE[resource]
     obj = decode(kind, body).obj
-    old = store.get(resource, namespace_of(obj), name_of(obj))
+    old = store.get(resource, get_namespace(obj), get_name(obj))
     if resource == "services":
         _keep_addresses(obj, old)
-    fill(resource, obj)
-    if by is not None:
-        given = obj["metadata"].get("managedFields")  # a writer may replace the entries
-        owned = {**old, "metadata": {**old["metadata"], "managedFields": given}} if given else old
-        obj = ownership.record_update(kind.kind, owned, obj, by)
+    apply_defaults(resource, obj)
+    if manager is not None:
+        managed_fields = obj["metadata"].get("managedFields")  # a writer may replace the entries
+        owned = {**old, "metadata": {**old["metadata"], "managedFields": managed_fields}} if managed_fields else old
+        obj = ownership.record_update(kind.kind, owned, obj, manager)
     validate(kind, obj, old)
     if resource == "persistentvolumeclaims":
-        _check_growth(store, obj, old)
-    _complete(store, resource, obj)
+        _check_resize(store, obj, old)
+    _fill_dependent_fields(store, resource, obj)
     return store.update(resource, obj, dry_run=dry_run)
 
 
-def _select_own_pods(store: Store, job: Json) -> None:
+def _select_own_pods(store: ObjectStore, job: Json) -> None:
     """Give a new job's pods labels that only they have, and the selector for them (batch/job/strategy.go).
 
     A job without labels gets those of its pods.
@@ -125,50 +135,52 @@ def _select_own_pods(store: Store, job: Json) -> None:
     matched.setdefault("batch.kubernetes.io/controller-uid", meta["uid"])
 
 
-def _check_namespace(store: Store, resource: str, obj: Json) -> None:
-    namespace = namespace_of(obj)
-    found = store.find("namespaces", "", namespace)
-    if found is None:
-        raise NotFound.named("namespaces", namespace)
-    if found["metadata"].get("deletionTimestamp"):
+def _check_namespace(store: ObjectStore, resource: str, obj: Json) -> None:
+    namespace = get_namespace(obj)
+    namespace_object = store.find("namespaces", "", namespace)
+    if namespace_object is None:
+        raise NotFound.for_object("namespaces", namespace)
+    if namespace_object["metadata"].get("deletionTimestamp"):
         raise Forbidden(
-            f'{resource} "{name_of(obj)}" is forbidden: unable to create new content in namespace {namespace} because '
+            f'{resource} "{get_name(obj)}" is forbidden: unable to create new content in namespace {namespace} because '
             "it is being terminated",
             resource=resource,
-            name=name_of(obj),
+            name=get_name(obj),
         )
 
 
-def _check_growth(store: Store, claim: Json, old: Json) -> None:
+def _check_resize(store: ObjectStore, claim: Json, old: Json) -> None:
     """Refuse a larger size that the claim cannot get (plugin/pkg/admission/storage/persistentvolume/resize)."""
-    size, before = (one["spec"]["resources"]["requests"]["storage"] for one in (claim, old))
-    if value_of(size) <= value_of(before):
+    size, before = (version["spec"]["resources"]["requests"]["storage"] for version in (claim, old))
+    if parse_quantity(size) <= parse_quantity(before):
         return
-    name = name_of(claim)
+    name = get_name(claim)
     storage = store.find("storageclasses.storage.k8s.io", "", old["spec"].get("storageClassName") or "")
     if old.get("status", {}).get("phase") != "Bound":
-        why = "Only bound persistent volume claims can be expanded"
+        reason = "Only bound persistent volume claims can be expanded"
     elif storage is None or not storage.get("allowVolumeExpansion"):
-        why = (
+        reason = (
             "only dynamically provisioned pvc can be resized and the storageclass that provisions the pvc must support "
             "resize"
         )
     else:
         return
     resource = "persistentvolumeclaims"
-    raise Forbidden(f'{resource} "{name}" is forbidden: {why}', resource=resource, name=name)
+    raise Forbidden(f'{resource} "{name}" is forbidden: {reason}', resource=resource, name=name)
 
 
-def _complete(store: Store, resource: str, obj: Json) -> None:
+def _fill_dependent_fields(store: ObjectStore, resource: str, obj: Json) -> None:
     """Fill in what depends on other objects: addresses, ports, the default storage class."""
     if resource == "services":
-        _allocate(store, obj)
+        _allocate_addresses(store, obj)
     if resource == "persistentvolumeclaims" and "storageClassName" not in obj["spec"]:
         key = "storageclass.kubernetes.io/is-default-class"
         classes = store.list("storageclasses.storage.k8s.io")
-        default = next((known for known in classes if annotations_of(known).get(key) == "true"), None)
+        default = next(
+            (storage_class for storage_class in classes if get_annotations(storage_class).get(key) == "true"), None
+        )
         if default is not None:
-            obj["spec"]["storageClassName"] = name_of(default)
+            obj["spec"]["storageClassName"] = get_name(default)
 
 
 def _keep_addresses(obj: Json, old: Json) -> None:
@@ -176,26 +188,32 @@ def _keep_addresses(obj: Json, old: Json) -> None:
     spec, before = obj.setdefault("spec", {}), old["spec"]
     for key in ("clusterIP", "clusterIPs", "ipFamilies", "ipFamilyPolicy"):
         if key in before and spec.get("type") != "ExternalName":
-            spec.setdefault(key, copied(before[key]))
+            spec.setdefault(key, deep_copy(before[key]))
     for port in spec.get("ports") or ():
-        same = (known for known in before.get("ports") or () if known["port"] == port.get("port"))
-        if (known := next(same, None)) is not None and "nodePort" in known and spec.get("type") != "ClusterIP":
-            port.setdefault("nodePort", known["nodePort"])
+        matching_ports = (old_port for old_port in before.get("ports") or () if old_port["port"] == port.get("port"))
+        if (
+            (old_port := next(matching_ports, None)) is not None
+            and "nodePort" in old_port
+            and spec.get("type") != "ClusterIP"
+        ):
+            port.setdefault("nodePort", old_port["nodePort"])
 
 
-def _allocate(store: Store, obj: Json) -> None:
+def _allocate_addresses(store: ObjectStore, obj: Json) -> None:
     spec = obj["spec"]
     others = store.list("services")
     if spec["type"] != "ExternalName" and "clusterIP" not in spec:
-        taken = {known["spec"].get("clusterIP") for known in others}
-        host = next(number for number in range(10, 65000) if f"10.96.{number // 250}.{number % 250 + 1}" not in taken)
+        used_ips = {service["spec"].get("clusterIP") for service in others}
+        host = next(
+            number for number in range(10, 65000) if f"10.96.{number // 250}.{number % 250 + 1}" not in used_ips
+        )
         spec["clusterIP"] = f"10.96.{host // 250}.{host % 250 + 1}"
     if spec.get("clusterIP"):
         spec.setdefault("clusterIPs", [spec["clusterIP"]])
         spec.setdefault("ipFamilies", ["IPv4"])
         spec.setdefault("ipFamilyPolicy", "SingleStack")
     if spec["type"] in {"NodePort", "LoadBalancer"} and spec.get("allocateLoadBalancerNodePorts", True):
-        used = {port.get("nodePort") for known in others for port in known["spec"].get("ports") or ()}
+        used = {port.get("nodePort") for service in others for port in service["spec"].get("ports") or ()}
         free = (number for number in range(30000, 32768) if number not in used)
         for port in spec.get("ports") or ():
             if "nodePort" not in port:

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 
 
 @dataclass(frozen=True, slots=True)
-class Audit:
+class AuditEntry:
     """One answered request. ``impersonated_user`` is "" without impersonation."""
 
     audit_id: str

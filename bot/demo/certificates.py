@@ -14,7 +14,7 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
-_LIFE = timedelta(days=3 * 365)  # either way: a test's clock may stand far from the machine's
+_VALIDITY = timedelta(days=3 * 365)  # either way: a test's clock may stand far from the machine's
 
 
 @dataclass(frozen=True, slots=True)
@@ -25,25 +25,25 @@ class Authority:
     context: ssl.SSLContext
 
 
-def issue(name: str, now: datetime) -> Authority:
+def issue_authority(name: str, now: datetime) -> Authority:
     """Make an authority for one cluster, valid three years either way."""
     ca_key, key = ec.generate_private_key(ec.SECP256R1()), ec.generate_private_key(ec.SECP256R1())
-    ca_name = _name(f"{name} demo CA")
+    ca_name = _build_name(f"{name} demo CA")
     ca = (
-        _builder(ca_name, ca_name, ca_key.public_key(), now)
+        _start_certificate(ca_name, ca_name, ca_key.public_key(), now)
         .add_extension(x509.BasicConstraints(ca=True, path_length=0), critical=True)
         .add_extension(x509.SubjectKeyIdentifier.from_public_key(ca_key.public_key()), critical=False)
-        .add_extension(_usage(is_ca=True), critical=True)
+        .add_extension(_build_key_usage(is_ca=True), critical=True)
         .sign(ca_key, hashes.SHA256())
     )
     names = [x509.DNSName("localhost"), x509.IPAddress(ipaddress.ip_address("127.0.0.1"))]
     certificate = (
-        _builder(_name(f"{name} demo API server"), ca_name, key.public_key(), now)
+        _start_certificate(_build_name(f"{name} demo API server"), ca_name, key.public_key(), now)
         .add_extension(x509.BasicConstraints(ca=False, path_length=None), critical=True)
         .add_extension(x509.SubjectAlternativeName(names), critical=False)
         .add_extension(x509.ExtendedKeyUsage([ExtendedKeyUsageOID.SERVER_AUTH]), critical=False)
         .add_extension(x509.AuthorityKeyIdentifier.from_issuer_public_key(ca_key.public_key()), critical=False)
-        .add_extension(_usage(is_ca=False), critical=True)
+        .add_extension(_build_key_usage(is_ca=False), critical=True)
         .sign(ca_key, hashes.SHA256())
     )
     pem = serialization.Encoding.PEM
@@ -60,11 +60,11 @@ def issue(name: str, now: datetime) -> Authority:
     return Authority(ca.public_bytes(pem).decode(), context)
 
 
-def _name(text: str) -> x509.Name:
+def _build_name(text: str) -> x509.Name:
     return x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, text[:64])])
 
 
-def _builder(
+def _start_certificate(
     subject: x509.Name, issuer: x509.Name, key: ec.EllipticCurvePublicKey, now: datetime
 ) -> x509.CertificateBuilder:
     return (
@@ -73,12 +73,12 @@ def _builder(
         .issuer_name(issuer)
         .public_key(key)
         .serial_number(x509.random_serial_number())
-        .not_valid_before(now - _LIFE)
-        .not_valid_after(now + _LIFE)
+        .not_valid_before(now - _VALIDITY)
+        .not_valid_after(now + _VALIDITY)
     )
 
 
-def _usage(*, is_ca: bool) -> x509.KeyUsage:
+def _build_key_usage(*, is_ca: bool) -> x509.KeyUsage:
     return x509.KeyUsage(
         digital_signature=True,
         content_commitment=False,

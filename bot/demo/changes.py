@@ -13,7 +13,7 @@ EventType = Literal["ADDED", "MODIFIED", "DELETED"]
 
 
 @dataclass(frozen=True, slots=True)
-class Event:
+class StoreEvent:
     """One change. ``previous`` (None when ADDED) lets a watch detect objects that leave its selector."""
 
     type: EventType
@@ -23,16 +23,16 @@ class Event:
     version: int
 
 
-class Subscription:
+class StoreSubscription:
     """The changes from now on, in order; iterate until ``close()``. Never loses one: it buffers without limit."""
 
-    def __init__(self, source: set[Subscription], resource: str | None) -> None:
+    def __init__(self, source: set[StoreSubscription], resource: str | None) -> None:
         self._source = source
         self._resource = resource
-        self._queue: asyncio.Queue[Event | None] = asyncio.Queue()
+        self._queue: asyncio.Queue[StoreEvent | None] = asyncio.Queue()
         source.add(self)
 
-    def offer(self, event: Event) -> None:
+    def publish(self, event: StoreEvent) -> None:
         if self._resource is None or self._resource == event.resource:
             self._queue.put_nowait(event)
 
@@ -40,7 +40,7 @@ class Subscription:
         self._source.discard(self)
         self._queue.put_nowait(None)
 
-    def drain(self) -> Iterator[Event]:
+    def drain(self) -> Iterator[StoreEvent]:
         """Yield what has already happened, without waiting."""
         while not self._queue.empty():
             event = self._queue.get_nowait()
@@ -49,10 +49,10 @@ class Subscription:
                 return
             yield event
 
-    def __aiter__(self) -> AsyncIterator[Event]:
+    def __aiter__(self) -> AsyncIterator[StoreEvent]:
         return self
 
-    async def __anext__(self) -> Event:
+    async def __anext__(self) -> StoreEvent:
         event = await self._queue.get()
         if event is None:
             self._queue.put_nowait(None)  # a further reader gets the end again

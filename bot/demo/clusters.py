@@ -14,16 +14,16 @@ from bot.demo import seed
 from bot.demo.access import MASTERS
 from bot.demo.controllers.control_plane import ControlPlane
 from bot.demo.controllers.logs import ContainerLogs
-from bot.demo.controllers.tempo import Tempo
-from bot.demo.controllers.traffic import level_of
+from bot.demo.controllers.tempo import Delays
+from bot.demo.controllers.traffic import compute_load_level
 from bot.demo.controllers.usage import Measurements
 from bot.demo.faults import set_faults
-from bot.demo.kubeconfig import Entry, write_kubeconfig
+from bot.demo.kubeconfig import KubeconfigEntry, write_kubeconfig
 from bot.demo.objects import Json
 from bot.demo.rights import replace_rights
 from bot.demo.seed_people import BOT, CLUSTERS, PEOPLE
 from bot.demo.server import EmbeddedCluster
-from bot.demo.store import Store
+from bot.demo.store import ObjectStore
 
 if TYPE_CHECKING:
     from collections.abc import AsyncIterator
@@ -32,31 +32,31 @@ ADMIN = "admin"
 """Who may do everything on every cluster of the demo."""
 
 
-class Dial:
+class SettableClock:
     """A clock that can be turned back: it shows a set time, or, released, what the real clock shows."""
 
     def __init__(self, real: Callable[[], datetime]) -> None:
         self._real = real
-        self._set: datetime | None = None
+        self._fixed_time: datetime | None = None
 
     def __call__(self) -> datetime:
-        return self._real() if self._set is None else self._set
+        return self._real() if self._fixed_time is None else self._fixed_time
 
-    def turn(self, moment: datetime) -> None:
-        self._set = moment
+    def set_time(self, time: datetime) -> None:
+        self._fixed_time = time
 
     def release(self) -> None:
-        self._set = None
+        self._fixed_time = None
 
 
-def lived(
-    name: str, tempo: Tempo, dial: Dial, new_uid: Callable[[], str], *, seeded: bool
-) -> tuple[Store, ControlPlane]:
+def replay_history(
+    name: str, delays: Delays, settable_clock: SettableClock, new_uid: Callable[[], str], *, seeded: bool
+) -> tuple[ObjectStore, ControlPlane]:
     """Return a cluster's store and controllers after replaying its history. The clock then shows real time."""
-    store = Store(dial, new_uid)
-    plane = ControlPlane(store, tempo)
-    seed.play(store, plane, name, tempo, dial.turn, apps=seeded)
-    dial.release()
+    store = ObjectStore(settable_clock, new_uid)
+    plane = ControlPlane(store, delays)
+    seed.replay_releases(store, plane, name, delays, settable_clock.set_time, apps=seeded)
+    settable_clock.release()
     return store, plane
 
 
@@ -67,9 +67,9 @@ class DemoClusters:
     """
 
     def __init__(
-        self, *, tempo: Tempo, clock: Callable[[], datetime], new_uid: Callable[[], str], seeded: bool = True
+        self, *, delays: Delays, clock: Callable[[], datetime], new_uid: Callable[[], str], seeded: bool = True
     ) -> None:
-        self._tempo = tempo
+        self._delays = delays
         self._clock = clock
         self._new_uid = new_uid
         self._seeded = seeded
@@ -89,7 +89,7 @@ class DemoClusters:
     async def __aenter__(self) -> Self:
         async with AsyncExitStack() as stack:
             for name in CLUSTERS:
-                await stack.enter_async_context(self._living(name))
+                await stack.enter_async_context(self._run_cluster(name))
             self._stack = stack.pop_all()
         return self
 
@@ -97,16 +97,16 @@ class DemoClusters:
         await self._stack.aclose()
 
     @asynccontextmanager
-    async def _living(self, name: str) -> AsyncIterator[None]:
+    async def _run_cluster(self, name: str) -> AsyncIterator[None]:
         """Run one cluster: replay its history, then start its server and controllers."""
-        dial = Dial(self._clock)
-        store, plane = lived(name, self._tempo, dial, self._new_uid, seeded=self._seeded)
+        settable_clock = SettableClock(self._clock)
+        store, plane = replay_history(name, self._delays, settable_clock, self._new_uid, seeded=self._seeded)
         cluster = EmbeddedCluster(
             name,
-            clock=dial,
+            clock=settable_clock,
             new_uid=self._new_uid,
-            logs=ContainerLogs(dial),
-            metrics=Measurements(dial, lambda: store.list("pods"), partial(level_of, store)),
+            logs=ContainerLogs(settable_clock),
+            metrics=Measurements(settable_clock, lambda: store.list("pods"), partial(compute_load_level, store)),
             store=store,
         )
         async with cluster:
@@ -134,8 +134,15 @@ class DemoClusters:
         person = next((person for person in PEOPLE if person.name == user), None)
         entries = []
         for name, cluster in self._clusters.items():
-            groups = (MASTERS,) if user == ADMIN else person.login(name) if person is not None else ()
+            groups = (MASTERS,) if user == ADMIN else person.get_login_groups(name) if person is not None else ()
             entries.append(
-                Entry(name, cluster.url, cluster.ca_pem, cluster.token(user, groups), user.rpartition(":")[2], "shop")
+                KubeconfigEntry(
+                    name,
+                    cluster.url,
+                    cluster.ca_pem,
+                    cluster.issue_token(user, groups),
+                    user.rpartition(":")[2],
+                    "shop",
+                )
             )
         write_kubeconfig(path, entries)

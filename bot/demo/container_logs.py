@@ -8,17 +8,17 @@ from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
 
 from bot.demo import faults
-from bot.demo.calls import Call
-from bot.demo.objects import Json, moment, name_of
-from bot.demo.sources import Line, LogSource
+from bot.demo.calls import ApiRequest
+from bot.demo.objects import Json, get_name, parse_time
+from bot.demo.sources import LogLineLike, LogSource
 from bot.demo.status import ApiError, BadRequest
-from bot.demo.store import Store
+from bot.demo.store import ObjectStore
 
-_LOOK = 0.5  # seconds between two looks for new lines of a followed log
+_POLL_SECONDS = 0.5  # seconds between two looks for new lines of a followed log
 
 
 @dataclass(frozen=True, slots=True)
-class Wanted:
+class LogOptions:
     """What of a log is asked for; times in the server's clock, ``limit`` in bytes."""
 
     container: str
@@ -30,53 +30,55 @@ class Wanted:
     limit: int | None
 
 
-def read(store: Store, call: Call) -> tuple[Json, Wanted]:
+def parse_log_request(store: ObjectStore, request: ApiRequest) -> tuple[Json, LogOptions]:
     """Return the pod and what is asked of its log.
 
     Raises NotFound, BadRequest in the kubelet's words, and ApiError when the pod's node does not answer.
     """
-    pod = store.get("pods", call.namespace, call.name)
-    container = _container(pod, call.query.get("container", ""))
-    previous = call.flag("previous")
+    pod = store.get("pods", request.namespace, request.name)
+    container = _choose_container(pod, request.query.get("container", ""))
+    previous = request.get_flag("previous")
     if not pod["spec"].get("nodeName"):
-        raise BadRequest(f"pod {call.name} does not have a host assigned")
-    if faults.is_lost(store, pod["spec"]["nodeName"]):
-        at = f"{pod.get('status', {}).get('hostIP', '')}:10250"
-        path = f"https://{at}/containerLogs/{call.namespace}/{call.name}/{container}"
-        raise ApiError(f'Get "{path}": dial tcp {at}: connect: no route to host')
+        raise BadRequest(f"pod {request.name} does not have a host assigned")
+    if faults.is_node_down(store, pod["spec"]["nodeName"]):
+        address = f"{pod.get('status', {}).get('hostIP', '')}:10250"
+        path = f"https://{address}/containerLogs/{request.namespace}/{request.name}/{container}"
+        raise ApiError(f'Get "{path}": dial tcp {address}: connect: no route to host')
     _check_run(pod, container, previous=previous)
-    seconds, exact = call.number("sinceSeconds"), call.query.get("sinceTime")
+    seconds, exact = request.get_int("sinceSeconds"), request.query.get("sinceTime")
     if seconds is not None and exact:
         raise BadRequest("at most one of `sinceTime` or `sinceSeconds` may be specified")
     if seconds is not None and seconds < 1:
         raise BadRequest(f"sinceSeconds: Invalid value: {seconds}: must be greater than 0")
-    tail, limit = call.number("tailLines"), call.number("limitBytes")
+    tail, limit = request.get_int("tailLines"), request.get_int("limitBytes")
     if tail is not None and tail < 0:
         raise BadRequest(f"tailLines: Invalid value: {tail}: must be greater than or equal to 0")
     if limit is not None and limit < 1:
         raise BadRequest(f"limitBytes: Invalid value: {limit}: must be greater than 0")
     try:
-        since = moment(exact) if exact else None
+        since = parse_time(exact) if exact else None
     except ValueError:
         raise BadRequest(f'sinceTime: Invalid value: "{exact}": not an RFC 3339 time') from None
     if seconds is not None:
         since = store.now - timedelta(seconds=seconds)
-    return pod, Wanted(container, previous, call.flag("follow"), call.flag("timestamps"), tail, since, limit)
+    return pod, LogOptions(
+        container, previous, request.get_flag("follow"), request.get_flag("timestamps"), tail, since, limit
+    )
 
 
-def _container(pod: Json, said: str) -> str:
+def _choose_container(pod: Json, requested_name: str) -> str:
     spec = pod["spec"]
     names = [container["name"] for container in spec.get("containers") or ()]
     others = [container["name"] for container in spec.get("initContainers") or ()]
-    if said:
-        if said not in (*names, *others):
-            raise BadRequest(f"container {said} is not valid for pod {name_of(pod)}")
-        return said
+    if requested_name:
+        if requested_name not in (*names, *others):
+            raise BadRequest(f"container {requested_name} is not valid for pod {get_name(pod)}")
+        return requested_name
     if len(names) == 1:
         return str(names[0])
-    listed = f"[{' '.join(names)}]"
+    names_text = f"[{' '.join(names)}]"
     inits = f" or one of the init containers: [{' '.join(others)}]" if others else ""
-    raise BadRequest(f"a container name must be specified for pod {name_of(pod)}, choose one of: {listed}{inits}")
+    raise BadRequest(f"a container name must be specified for pod {get_name(pod)}, choose one of: {names_text}{inits}")
 
 
 _STARTING = {
@@ -88,12 +90,12 @@ _STARTING = {
 def _check_run(pod: Json, container: str, *, previous: bool) -> None:
     """A container that has not run has no log (kubelet, validateContainerLogStatus)."""
     status = pod.get("status") or {}
-    known = [*(status.get("containerStatuses") or ()), *(status.get("initContainerStatuses") or ())]
-    seen = next((one for one in known if one["name"] == container), None)
-    name = name_of(pod)
-    if seen is None:
+    statuses = [*(status.get("containerStatuses") or ()), *(status.get("initContainerStatuses") or ())]
+    container_status = next((entry for entry in statuses if entry["name"] == container), None)
+    name = get_name(pod)
+    if container_status is None:
         raise BadRequest(f'container "{container}" in pod "{name}" is not available')
-    state, last = seen.get("state") or {}, (seen.get("lastState") or {}).get("terminated")
+    state, last = container_status.get("state") or {}, (container_status.get("lastState") or {}).get("terminated")
     if previous and last is None:
         raise BadRequest(f'previous terminated container "{container}" in pod "{name}" not found')
     if previous or "running" in state or "terminated" in state or last is not None:
@@ -102,48 +104,48 @@ def _check_run(pod: Json, container: str, *, previous: bool) -> None:
     raise BadRequest(f'container "{container}" in pod "{name}" is waiting to start: {_STARTING.get(reason, reason)}')
 
 
-def text(lines: Sequence[Line], wanted: Wanted) -> bytes:
+def render_log(lines: Sequence[LogLineLike], options: LogOptions) -> bytes:
     """Return the lines that are asked for, cut at the limit as the kubelet cuts: in the middle of a line if need be."""
-    chosen = [line for line in lines if wanted.since is None or line.at >= wanted.since]
-    if wanted.tail is not None:
-        chosen = chosen[len(chosen) - min(wanted.tail, len(chosen)) :]
-    written = b"".join(_written(chosen, timestamps=wanted.timestamps))
-    return written if wanted.limit is None else written[: wanted.limit]
+    chosen = [line for line in lines if options.since is None or line.at >= options.since]
+    if options.tail is not None:
+        chosen = chosen[len(chosen) - min(options.tail, len(chosen)) :]
+    output = b"".join(_encode_lines(chosen, timestamps=options.timestamps))
+    return output if options.limit is None else output[: options.limit]
 
 
-def _written(lines: Sequence[Line], *, timestamps: bool) -> Iterator[bytes]:
+def _encode_lines(lines: Sequence[LogLineLike], *, timestamps: bool) -> Iterator[bytes]:
     for line in lines:
         at = f"{line.at.astimezone(UTC):%Y-%m-%dT%H:%M:%S}.{line.at.microsecond:06d}000Z " if timestamps else ""
         yield f"{at}{line.text}\n".encode()
 
 
-async def follow(store: Store, source: LogSource, pod: Json, wanted: Wanted) -> AsyncIterator[bytes]:
+async def follow_log(store: ObjectStore, source: LogSource, pod: Json, options: LogOptions) -> AsyncIterator[bytes]:
     """Yield the log and then what comes, until the run has ended or the limit is reached."""
-    space, name, uid = pod["metadata"]["namespace"], name_of(pod), pod["metadata"]["uid"]
-    started = _run(pod, wanted.container)
-    lines = source.lines(pod, wanted.container, previous=wanted.previous)
-    written = text(lines, wanted)
-    yield written
-    left = None if wanted.limit is None else wanted.limit - len(written)
-    seen = lines[-1].at if lines else None
-    while not wanted.previous and (left is None or left > 0):
-        await asyncio.sleep(_LOOK)
-        current = store.find("pods", space, name)
-        if current is None or current["metadata"]["uid"] != uid or _run(current, wanted.container) != started:
+    namespace, name, uid = pod["metadata"]["namespace"], get_name(pod), pod["metadata"]["uid"]
+    started = _identify_run(pod, options.container)
+    lines = source.read_lines(pod, options.container, previous=options.previous)
+    output = render_log(lines, options)
+    yield output
+    bytes_left = None if options.limit is None else options.limit - len(output)
+    last_line_at = lines[-1].at if lines else None
+    while not options.previous and (bytes_left is None or bytes_left > 0):
+        await asyncio.sleep(_POLL_SECONDS)
+        current = store.find("pods", namespace, name)
+        if current is None or current["metadata"]["uid"] != uid or _identify_run(current, options.container) != started:
             return
-        lines = source.lines(current, wanted.container, previous=False)
-        fresh = [line for line in lines if seen is None or line.at > seen]
+        lines = source.read_lines(current, options.container, previous=False)
+        fresh = [line for line in lines if last_line_at is None or line.at > last_line_at]
         if fresh:
-            piece = b"".join(_written(fresh, timestamps=wanted.timestamps))
-            piece = piece if left is None else piece[:left]
+            piece = b"".join(_encode_lines(fresh, timestamps=options.timestamps))
+            piece = piece if bytes_left is None else piece[:bytes_left]
             yield piece
-            left = None if left is None else left - len(piece)
-            seen = fresh[-1].at
+            bytes_left = None if bytes_left is None else bytes_left - len(piece)
+            last_line_at = fresh[-1].at
 
 
-def _run(pod: Json, container: str) -> object:
+def _identify_run(pod: Json, container: str) -> object:
     """Return what tells a container's runs apart; it changes when the run that is followed ends."""
     status = pod.get("status") or {}
-    known = [*(status.get("containerStatuses") or ()), *(status.get("initContainerStatuses") or ())]
-    seen: Json = next((one for one in known if one["name"] == container), {})
-    return seen.get("restartCount"), (seen.get("state") or {}).get("running")
+    statuses = [*(status.get("containerStatuses") or ()), *(status.get("initContainerStatuses") or ())]
+    container_status: Json = next((entry for entry in statuses if entry["name"] == container), {})
+    return container_status.get("restartCount"), (container_status.get("state") or {}).get("running")

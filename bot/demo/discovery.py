@@ -5,7 +5,7 @@ from __future__ import annotations
 from functools import cache
 
 from bot.demo.calls import PATCHES
-from bot.demo.kinds import KINDS, Kind
+from bot.demo.kinds import KINDS, ServedKind
 from bot.demo.objects import Json
 
 VERSION: Json = {
@@ -24,7 +24,7 @@ OPENAPI_V2 = b"\x0a\x032.0"
 """An OpenAPI v2 document without types, in protobuf. kubectl wants one before it sends a list of objects."""
 
 
-def answer(path: str, address: str) -> Json | None:
+def find_document(path: str, address: str) -> Json | None:
     """Return the document at a path, None when there is none. ``address`` is the server's host and port."""
     match path.rstrip("/").split("/")[1:]:
         case ["version"]:
@@ -33,39 +33,43 @@ def answer(path: str, address: str) -> Json | None:
             servers = [{"clientCIDR": "0.0.0.0/0", "serverAddress": address}]
             return {"kind": "APIVersions", "versions": ["v1"], "serverAddressByClientCIDRs": servers}
         case ["apis"]:
-            return {"kind": "APIGroupList", "apiVersion": "v1", "groups": [_group(group) for group in _groups()]}
-        case ["apis", group] if group in _groups():
-            return {"kind": "APIGroup", "apiVersion": "v1", **_group(group)}
+            return {
+                "kind": "APIGroupList",
+                "apiVersion": "v1",
+                "groups": [_build_group(group) for group in _map_group_versions()],
+            }
+        case ["apis", group] if group in _map_group_versions():
+            return {"kind": "APIGroup", "apiVersion": "v1", **_build_group(group)}
         case ["api", version]:
-            return _resources("", version)
+            return _build_resource_list("", version)
         case ["apis", group, version]:
-            return _resources(group, version)
+            return _build_resource_list(group, version)
         case ["openapi", "v2"]:
             return {"swagger": "2.0", "info": {"title": "Kubernetes", "version": VERSION["gitVersion"]}, "paths": {}}
         case ["openapi", "v3"]:
-            return _index()
-        case ["openapi", "v3", *rest] if (base := "/" + "/".join(rest)) in _bases():
-            return _document(base)
+            return _build_openapi_index()
+        case ["openapi", "v3", *rest] if (base := "/" + "/".join(rest)) in _list_base_paths():
+            return _build_openapi_document(base)
         case _:
             return None
 
 
 @cache
-def _groups() -> dict[str, str]:
+def _map_group_versions() -> dict[str, str]:
     return {kind.group: kind.version for kind in KINDS if kind.group}
 
 
 @cache
-def _bases() -> frozenset[str]:
-    return frozenset(kind.base for kind in KINDS)
+def _list_base_paths() -> frozenset[str]:
+    return frozenset(kind.base_path for kind in KINDS)
 
 
-def _group(group: str) -> Json:
-    version = {"groupVersion": f"{group}/{_groups()[group]}", "version": _groups()[group]}
+def _build_group(group: str) -> Json:
+    version = {"groupVersion": f"{group}/{_map_group_versions()[group]}", "version": _map_group_versions()[group]}
     return {"name": group, "versions": [version], "preferredVersion": version}
 
 
-def _resources(group: str, version: str) -> Json | None:
+def _build_resource_list(group: str, version: str) -> Json | None:
     kinds = [kind for kind in KINDS if (kind.group, kind.version) == (group, version)]
     if not kinds:
         return None
@@ -73,19 +77,19 @@ def _resources(group: str, version: str) -> Json | None:
         "kind": "APIResourceList",
         "apiVersion": "v1",
         "groupVersion": kinds[0].api_version,
-        "resources": [entry for kind in kinds for entry in _entries(kind)],
+        "resources": [entry for kind in kinds for entry in _build_entries(kind)],
     }
 
 
 # Subresources that are of another kind than their parent: group, version, kind, verbs.
-_OTHERS = {
+_SUBRESOURCE_KINDS = {
     "scale": ("autoscaling", "v1", "Scale", ["get", "patch", "update"]),
     "eviction": ("policy", "v1", "Eviction", ["create"]),
     "log": ("", "", "Pod", ["get"]),
 }
 
 
-def _entries(kind: Kind) -> list[Json]:
+def _build_entries(kind: ServedKind) -> list[Json]:
     main: Json = {
         "name": kind.plural,
         "singularName": kind.singular,
@@ -93,13 +97,15 @@ def _entries(kind: Kind) -> list[Json]:
         "kind": kind.kind,
         "verbs": list(kind.verbs),
     }
-    if kind.short:
-        main["shortNames"] = list(kind.short)
+    if kind.short_names:
+        main["shortNames"] = list(kind.short_names)
     if kind.categories:
         main["categories"] = list(kind.categories)
     entries = [main]
     for subresource in kind.subresources:
-        group, version, other, verbs = _OTHERS.get(subresource, ("", "", kind.kind, ["get", "patch", "update"]))
+        group, version, other, verbs = _SUBRESOURCE_KINDS.get(
+            subresource, ("", "", kind.kind, ["get", "patch", "update"])
+        )
         entry: Json = {
             "name": f"{kind.plural}/{subresource}",
             "singularName": "",
@@ -116,17 +122,21 @@ def _entries(kind: Kind) -> list[Json]:
 # -- OpenAPI v3: as much as kubectl asks before it writes --------------------------------------------------------------
 
 
-def _index() -> Json:
-    return {"paths": {base[1:]: {"serverRelativeURL": f"/openapi/v3{base}?hash=demo"} for base in sorted(_bases())}}
+def _build_openapi_index() -> Json:
+    return {
+        "paths": {
+            base[1:]: {"serverRelativeURL": f"/openapi/v3{base}?hash=demo"} for base in sorted(_list_base_paths())
+        }
+    }
 
 
-def _document(base: str) -> Json:
+def _build_openapi_document(base: str) -> Json:
     """Return a group's document, with its write operations and their parameters.
 
     kubectl looks up whether a kind takes ``fieldValidation`` and ``dryRun`` (cli-runtime, QueryParamVerifierV3).
     """
     paths: Json = {}
-    for kind in (kind for kind in KINDS if kind.base == base and "patch" in kind.verbs):
+    for kind in (kind for kind in KINDS if kind.base_path == base and "patch" in kind.verbs):
         inside = "/namespaces/{namespace}" if kind.namespaced else ""
         operation = {
             "operationId": f"patch{kind.kind}",

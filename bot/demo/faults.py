@@ -9,42 +9,42 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
-from bot.demo.objects import Json, name_of, namespace_of
-from bot.demo.store import Event, Store
+from bot.demo.objects import Json, get_name, get_namespace
+from bot.demo.store import ObjectStore, StoreEvent
 
-_PLACE = ("kube-system", "demo-faults")
+_CONFIG_MAP = ("kube-system", "demo-faults")
 
 
-def set_faults(store: Store, *, nodes: Sequence[str] = (), images: Sequence[str] = ()) -> None:
+def set_faults(store: ObjectStore, *, nodes: Sequence[str] = (), images: Sequence[str] = ()) -> None:
     """Break these nodes and images, and nothing else; without any, all is well again."""
-    namespace, name = _PLACE
+    namespace, name = _CONFIG_MAP
     body: Json = {
         "apiVersion": "v1",
         "kind": "ConfigMap",
         "metadata": {"namespace": namespace, "name": name},
         "data": {"nodes": " ".join(nodes), "images": " ".join(images)},
     }
-    if store.find("configmaps", *_PLACE) is None:
+    if store.find("configmaps", *_CONFIG_MAP) is None:
         store.create("configmaps", body)
     else:
         store.update("configmaps", body)
 
 
-def is_about_faults(event: Event) -> bool:
-    return event.resource == "configmaps" and (namespace_of(event.object), name_of(event.object)) == _PLACE
+def is_fault_change(event: StoreEvent) -> bool:
+    return event.resource == "configmaps" and (get_namespace(event.object), get_name(event.object)) == _CONFIG_MAP
 
 
-def is_lost(store: Store, node: str) -> bool:
+def is_node_down(store: ObjectStore, node: str) -> bool:
     """Whether a node's machine is gone: its kubelet does nothing and says nothing."""
-    return node in _named(store, "nodes")
+    return node in _list_broken(store, "nodes")
 
 
-def is_unpullable(store: Store, image: str) -> bool:
+def is_unpullable(store: ObjectStore, image: str) -> bool:
     """Whether an image is named: by its name, with or without its path and tag, or by the beginning of its path."""
-    names = map(re.escape, _named(store, "images"))
+    names = map(re.escape, _list_broken(store, "images"))
     return any(re.search(rf"(^|/){name}($|[:@])|^{name}/", image) for name in names)
 
 
-def _named(store: Store, key: str) -> list[str]:
-    found = store.find("configmaps", *_PLACE) or {}
-    return re.findall(r"[^\s,]+", (found.get("data") or {}).get(key, ""))
+def _list_broken(store: ObjectStore, key: str) -> list[str]:
+    config_map = store.find("configmaps", *_CONFIG_MAP) or {}
+    return re.findall(r"[^\s,]+", (config_map.get("data") or {}).get(key, ""))

@@ -13,10 +13,10 @@ from typing import Any
 import msgspec
 
 from bot.demo.objects import Json
-from bot.demo.schema import ANY, ListOf, Shape, Struct, is_atomic, member
+from bot.demo.schema import ANY, ListOf, Shape, Struct, get_member_shape, is_atomic
 
-Path = tuple[str, ...]
-Fields = frozenset[Path]
+FieldPath = tuple[str, ...]
+FieldSet = frozenset[FieldPath]
 
 # What no manager owns (structuredmerge stripMeta) and what the server itself writes.
 _UNOWNED_META = frozenset(
@@ -26,7 +26,7 @@ _UNOWNED_META = frozenset(
 
 
 @dataclass(frozen=True, slots=True)
-class Manager:
+class FieldManager:
     """One entry of managedFields: who, by which operation (Apply or Update), through which subresource."""
 
     name: str
@@ -34,9 +34,9 @@ class Manager:
     api_version: str
     subresource: str = ""
     time: str = ""
-    fields: Fields = frozenset()
+    fields: FieldSet = frozenset()
 
-    def is_same(self, other: Manager) -> bool:
+    def is_same(self, other: FieldManager) -> bool:
         return (self.name, self.operation, self.api_version, self.subresource) == (
             other.name,
             other.operation,
@@ -45,30 +45,30 @@ class Manager:
         )
 
 
-def encoded(value: Any) -> str:
+def encode_value(value: Any) -> str:
     """Write a value as it appears in a path: JSON with sorted keys."""
     return msgspec.json.encode(value, order="sorted").decode()
 
 
-def item_step(shape: ListOf, item: Any) -> str:
+def make_item_step(shape: ListOf, item: Any) -> str:
     """Return the path element of a list's item: by its keys, or by its value in a set."""
     if shape.keys:
         # A key with a default (a port's protocol) counts with its default when it is not said.
         keys = {
             key: item.get(key, "TCP" if key == "protocol" else None) for key in shape.keys if isinstance(item, dict)
         }
-        return "k:" + encoded({key: value for key, value in keys.items() if value is not None})
-    return "v:" + encoded(item)
+        return "k:" + encode_value({key: value for key, value in keys.items() if value is not None})
+    return "v:" + encode_value(item)
 
 
-def _children(shape: Shape, value: Any) -> Iterable[tuple[str, Shape, Any]]:
+def _iter_children(shape: Shape, value: Any) -> Iterable[tuple[str, Shape, Any]]:
     """Yield (step, shape, value) of what is inside a value that is not owned as one piece."""
     if isinstance(value, dict):
         for key, item in value.items():
-            yield f"f:{key}", member(shape, key) or ANY, item
+            yield f"f:{key}", get_member_shape(shape, key) or ANY, item
     elif isinstance(shape, ListOf):
         for item in value:
-            yield item_step(shape, item), shape.item, item
+            yield make_item_step(shape, item), shape.item, item
 
 
 def is_leaf(shape: Shape, value: Any) -> bool:
@@ -76,22 +76,22 @@ def is_leaf(shape: Shape, value: Any) -> bool:
     return is_atomic(shape) or not isinstance(value, dict | list)
 
 
-PART = object()
+HAS_PARTS = object()
 """Stands for a value that has parts of its own: only whether it is there can differ."""
 
 
 @dataclass(frozen=True, slots=True)
-class Said:
+class FieldValues:
     """The fields that an object or applied configuration sets: those that can be owned, and every value by path."""
 
-    fields: Fields
-    values: Mapping[Path, Any]
+    fields: FieldSet
+    values: Mapping[FieldPath, Any]
 
-    def differing(self, other: Said) -> Fields:
+    def find_differing(self, other: FieldValues) -> FieldSet:
         """Return the fields whose value is another one here, or missing there."""
         return frozenset(path for path in self.fields if self.values[path] != other.values.get(path, _ABSENT))
 
-    def changed_from(self, other: Said) -> Fields:
+    def find_changed(self, other: FieldValues) -> FieldSet:
         """Return what an update has changed: of what is new, the structures that hold the fields as well."""
         return frozenset(path for path, value in self.values.items() if value != other.values.get(path, _ABSENT))
 
@@ -99,32 +99,36 @@ class Said:
 _ABSENT = object()
 
 
-def said_by(kind: str, obj: Json) -> Said:
-    fields: set[Path] = set()
-    values: dict[Path, Any] = {}
+def collect_field_values(kind: str, obj: Json) -> FieldValues:
+    fields: set[FieldPath] = set()
+    values: dict[FieldPath, Any] = {}
     for key, value in obj.items():
         if key in {"apiVersion", "kind"}:
             continue
-        said = {name: item for name, item in value.items() if name not in _UNOWNED_META} if key == "metadata" else value
-        _collect(member(Struct(kind), key) or ANY, said, (f"f:{key}",), fields, values)
-    return Said(frozenset(fields), values)
+        ownable = (
+            {name: item for name, item in value.items() if name not in _UNOWNED_META} if key == "metadata" else value
+        )
+        _collect_fields(get_member_shape(Struct(kind), key) or ANY, ownable, (f"f:{key}",), fields, values)
+    return FieldValues(frozenset(fields), values)
 
 
-def _collect(shape: Shape, value: Any, path: Path, fields: set[Path], values: dict[Path, Any]) -> None:
+def _collect_fields(
+    shape: Shape, value: Any, path: FieldPath, fields: set[FieldPath], values: dict[FieldPath, Any]
+) -> None:
     if is_leaf(shape, value):
         fields.add(path)
         values.setdefault(path, value)  # of two items with the same key the first one counts
         return
-    values.setdefault(path, PART)
+    values.setdefault(path, HAS_PARTS)
     if value in ({}, []) and len(path) > 1:
         fields.add(path)
-    for step, inner, item in _children(shape, value):
+    for step, inner, item in _iter_children(shape, value):
         if isinstance(shape, ListOf):
             fields.add((*path, step))
-        _collect(inner, item, (*path, step), fields, values)
+        _collect_fields(inner, item, (*path, step), fields, values)
 
 
-def to_tree(fields: Fields) -> Json:
+def to_tree(fields: FieldSet) -> Json:
     """Write a set as FieldsV1: nested maps, ``.`` for a path that is itself owned above others."""
     tree: Json = {}
     for path in sorted(fields):
@@ -132,32 +136,32 @@ def to_tree(fields: Fields) -> Json:
         for step in path:
             node = node.setdefault(step, {})
         node["."] = {}
-    return _without_lonely_dots(tree)
+    return _drop_leaf_markers(tree)
 
 
-def _without_lonely_dots(tree: Json) -> Json:
+def _drop_leaf_markers(tree: Json) -> Json:
     if set(tree) == {"."}:
         return {}
-    return {key: value if key == "." else _without_lonely_dots(value) for key, value in tree.items()}
+    return {key: value if key == "." else _drop_leaf_markers(value) for key, value in tree.items()}
 
 
-def from_tree(tree: Json) -> Fields:
-    found: set[Path] = set()
+def from_tree(tree: Json) -> FieldSet:
+    paths: set[FieldPath] = set()
 
-    def walk(node: Json, path: Path) -> None:
+    def collect_paths(node: Json, path: FieldPath) -> None:
         if path and (not node or "." in node):
-            found.add(path)
+            paths.add(path)
         for step, inner in node.items():
             if step != ".":
-                walk(inner, (*path, step))
+                collect_paths(inner, (*path, step))
 
-    walk(tree, ())
-    return frozenset(found)
+    collect_paths(tree, ())
+    return frozenset(paths)
 
 
-def managers_of(obj: Json) -> list[Manager]:
+def parse_managers(obj: Json) -> list[FieldManager]:
     return [
-        Manager(
+        FieldManager(
             entry.get("manager", ""),
             entry.get("operation", "Update"),
             entry.get("apiVersion", ""),
@@ -169,7 +173,7 @@ def managers_of(obj: Json) -> list[Manager]:
     ]
 
 
-def with_managers(obj: Json, managers: Iterable[Manager]) -> Json:
+def with_managers(obj: Json, managers: Iterable[FieldManager]) -> Json:
     entries = []
     for manager in managers:
         if not manager.fields:

@@ -6,44 +6,48 @@ from collections.abc import Sequence
 
 import msgspec
 
-from bot.demo.kinds import Kind
-from bot.demo.status import Cause, Invalid
+from bot.demo.kinds import ServedKind
+from bot.demo.status import Invalid, StatusCause
 
 
-class Problems:
+class FieldErrors:
     """The wrong fields of one object, each in the server's sentence."""
 
     def __init__(self) -> None:
-        self.causes: list[Cause] = []
+        self.causes: list[StatusCause] = []
 
     def add(self, path: str, reason: str, message: str) -> None:
-        self.causes.append(Cause(path, reason, message))
+        self.causes.append(StatusCause(path, reason, message))
 
-    def invalid(self, path: str, value: object, why: str) -> None:
-        self.add(path, "FieldValueInvalid", f"Invalid value: {said(value)}: {why}")
+    def add_invalid(self, path: str, value: object, detail: str) -> None:
+        self.add(path, "FieldValueInvalid", f"Invalid value: {format_value(value)}: {detail}")
 
-    def required(self, path: str, why: str = "") -> None:
-        self.add(path, "FieldValueRequired", "Required value" + (f": {why}" if why else ""))
+    def add_required(self, path: str, detail: str = "") -> None:
+        self.add(path, "FieldValueRequired", "Required value" + (f": {detail}" if detail else ""))
 
-    def duplicate(self, path: str, value: object) -> None:
-        self.add(path, "FieldValueDuplicate", f"Duplicate value: {said(value)}")
+    def add_duplicate(self, path: str, value: object) -> None:
+        self.add(path, "FieldValueDuplicate", f"Duplicate value: {format_value(value)}")
 
-    def forbidden(self, path: str, why: str) -> None:
-        self.add(path, "FieldValueForbidden", f"Forbidden: {why}")
+    def add_forbidden(self, path: str, detail: str) -> None:
+        self.add(path, "FieldValueForbidden", f"Forbidden: {detail}")
 
-    def not_found(self, path: str, value: object) -> None:
-        self.add(path, "FieldValueNotFound", f"Not found: {said(value)}")
+    def add_not_found(self, path: str, value: object) -> None:
+        self.add(path, "FieldValueNotFound", f"Not found: {format_value(value)}")
 
-    def unsupported(self, path: str, value: object, supported: Sequence[str]) -> None:
-        listed = ", ".join(f'"{known}"' for known in supported)
-        self.add(path, "FieldValueNotSupported", f"Unsupported value: {said(value)}: supported values: {listed}")
+    def add_unsupported(self, path: str, value: object, supported: Sequence[str]) -> None:
+        supported_text = ", ".join(f'"{choice}"' for choice in supported)
+        self.add(
+            path,
+            "FieldValueNotSupported",
+            f"Unsupported value: {format_value(value)}: supported values: {supported_text}",
+        )
 
     @property
     def text(self) -> str:
-        told = [f"{cause.field}: {cause.message}" if cause.field else cause.message for cause in self.causes]
-        return told[0] if len(told) == 1 else "[" + ", ".join(told) + "]"
+        messages = [f"{cause.field}: {cause.message}" if cause.field else cause.message for cause in self.causes]
+        return messages[0] if len(messages) == 1 else "[" + ", ".join(messages) + "]"
 
-    def raise_for(self, kind: Kind, name: str) -> None:
+    def raise_if_any(self, kind: ServedKind, name: str) -> None:
         """Raise Invalid when there is any problem."""
         if self.causes:
             qualified = f"{kind.kind}.{kind.group}" if kind.group else kind.kind
@@ -56,6 +60,6 @@ class Problems:
             )
 
 
-def said(value: object) -> str:
+def format_value(value: object) -> str:
     """Write a value as Go's field errors do: strings quoted, numbers bare, structures as JSON."""
     return "null" if value is None else msgspec.json.encode(value).decode()

@@ -9,14 +9,14 @@ VERBS = ("create", "delete", "deletecollection", "get", "list", "patch", "update
 
 
 @dataclass(frozen=True, slots=True)
-class Kind:
+class ServedKind:
     """One served kind. ``selectable`` are the fields a field selector may name besides metadata's."""
 
     group: str
     version: str
     plural: str
     kind: str
-    short: tuple[str, ...] = ()
+    short_names: tuple[str, ...] = ()
     namespaced: bool = True
     subresources: tuple[str, ...] = ()
     categories: tuple[str, ...] = ()
@@ -38,7 +38,7 @@ class Kind:
         return f"{self.group}/{self.version}" if self.group else self.version
 
     @property
-    def base(self) -> str:
+    def base_path(self) -> str:
         """The URL of its group and version: ``/api/v1`` or ``/apis/apps/v1``."""
         return f"/apis/{self.group}/{self.version}" if self.group else f"/api/{self.version}"
 
@@ -71,82 +71,82 @@ _POD_FIELDS = frozenset(
     }
 )
 _RBAC = "rbac.authorization.k8s.io"
-_ONCE = ("create",)  # reviews: asked, answered, not kept
+_CREATE_ONLY = ("create",)  # reviews: asked, answered, not kept
 _READ = ("get", "list")
 
-KINDS: tuple[Kind, ...] = (
-    Kind("", "v1", "configmaps", "ConfigMap", ("cm",)),
-    Kind("", "v1", "endpoints", "Endpoints", ("ep",)),
-    Kind("", "v1", "events", "Event", ("ev",), selectable=_EVENT_FIELDS),
-    Kind("", "v1", "limitranges", "LimitRange", ("limits",)),
-    Kind(
+KINDS: tuple[ServedKind, ...] = (
+    ServedKind("", "v1", "configmaps", "ConfigMap", ("cm",)),
+    ServedKind("", "v1", "endpoints", "Endpoints", ("ep",)),
+    ServedKind("", "v1", "events", "Event", ("ev",), selectable=_EVENT_FIELDS),
+    ServedKind("", "v1", "limitranges", "LimitRange", ("limits",)),
+    ServedKind(
         "", "v1", "namespaces", "Namespace", ("ns",), False,
         _STATUS, (), frozenset({"status.phase"}),
         tuple(verb for verb in VERBS if verb != "deletecollection"),
     ),
-    Kind("", "v1", "nodes", "Node", ("no",), False, _STATUS, selectable=frozenset({"spec.unschedulable"})),
-    Kind("", "v1", "persistentvolumeclaims", "PersistentVolumeClaim", ("pvc",), subresources=_STATUS),
-    Kind("", "v1", "persistentvolumes", "PersistentVolume", ("pv",), False, _STATUS),
-    Kind(
+    ServedKind("", "v1", "nodes", "Node", ("no",), False, _STATUS, selectable=frozenset({"spec.unschedulable"})),
+    ServedKind("", "v1", "persistentvolumeclaims", "PersistentVolumeClaim", ("pvc",), subresources=_STATUS),
+    ServedKind("", "v1", "persistentvolumes", "PersistentVolume", ("pv",), False, _STATUS),
+    ServedKind(
         "", "v1", "pods", "Pod", ("po",), True,
         ("eviction", "log", "status"), _ALL, _POD_FIELDS,
     ),
-    Kind("", "v1", "replicationcontrollers", "ReplicationController", ("rc",), True, _SCALED, _ALL),
-    Kind("", "v1", "resourcequotas", "ResourceQuota", ("quota",), subresources=_STATUS),
-    Kind("", "v1", "secrets", "Secret", selectable=frozenset({"type"})),
-    Kind("", "v1", "serviceaccounts", "ServiceAccount", ("sa",)),
-    Kind("", "v1", "services", "Service", ("svc",), True, _STATUS, _ALL, frozenset({"spec.clusterIP", "spec.type"})),
-    Kind("apps", "v1", "controllerrevisions", "ControllerRevision"),
-    Kind("apps", "v1", "daemonsets", "DaemonSet", ("ds",), True, _STATUS, _ALL),
-    Kind("apps", "v1", "deployments", "Deployment", ("deploy",), True, _SCALED, _ALL),
-    Kind("apps", "v1", "replicasets", "ReplicaSet", ("rs",), True, _SCALED, _ALL),
-    Kind("apps", "v1", "statefulsets", "StatefulSet", ("sts",), True, _SCALED, _ALL),
-    Kind("authentication.k8s.io", "v1", "selfsubjectreviews", "SelfSubjectReview", namespaced=False, verbs=_ONCE),
-    Kind(
-        "authorization.k8s.io", "v1", "localsubjectaccessreviews", "LocalSubjectAccessReview", verbs=_ONCE
+    ServedKind("", "v1", "replicationcontrollers", "ReplicationController", ("rc",), True, _SCALED, _ALL),
+    ServedKind("", "v1", "resourcequotas", "ResourceQuota", ("quota",), subresources=_STATUS),
+    ServedKind("", "v1", "secrets", "Secret", selectable=frozenset({"type"})),
+    ServedKind("", "v1", "serviceaccounts", "ServiceAccount", ("sa",)),
+    ServedKind("", "v1", "services", "Service", ("svc",), True, _STATUS, _ALL, frozenset({"spec.clusterIP", "spec.type"})),
+    ServedKind("apps", "v1", "controllerrevisions", "ControllerRevision"),
+    ServedKind("apps", "v1", "daemonsets", "DaemonSet", ("ds",), True, _STATUS, _ALL),
+    ServedKind("apps", "v1", "deployments", "Deployment", ("deploy",), True, _SCALED, _ALL),
+    ServedKind("apps", "v1", "replicasets", "ReplicaSet", ("rs",), True, _SCALED, _ALL),
+    ServedKind("apps", "v1", "statefulsets", "StatefulSet", ("sts",), True, _SCALED, _ALL),
+    ServedKind("authentication.k8s.io", "v1", "selfsubjectreviews", "SelfSubjectReview", namespaced=False, verbs=_CREATE_ONLY),
+    ServedKind(
+        "authorization.k8s.io", "v1", "localsubjectaccessreviews", "LocalSubjectAccessReview", verbs=_CREATE_ONLY
     ),
-    Kind(
+    ServedKind(
         "authorization.k8s.io", "v1", "selfsubjectaccessreviews", "SelfSubjectAccessReview",
-        namespaced=False, verbs=_ONCE,
+        namespaced=False, verbs=_CREATE_ONLY,
     ),
-    Kind(
+    ServedKind(
         "authorization.k8s.io", "v1", "selfsubjectrulesreviews", "SelfSubjectRulesReview",
-        namespaced=False, verbs=_ONCE,
+        namespaced=False, verbs=_CREATE_ONLY,
     ),
-    Kind(
-        "authorization.k8s.io", "v1", "subjectaccessreviews", "SubjectAccessReview", namespaced=False, verbs=_ONCE
+    ServedKind(
+        "authorization.k8s.io", "v1", "subjectaccessreviews", "SubjectAccessReview", namespaced=False, verbs=_CREATE_ONLY
     ),
-    Kind("autoscaling", "v2", "horizontalpodautoscalers", "HorizontalPodAutoscaler", ("hpa",), True, _STATUS, _ALL),
-    Kind(
+    ServedKind("autoscaling", "v2", "horizontalpodautoscalers", "HorizontalPodAutoscaler", ("hpa",), True, _STATUS, _ALL),
+    ServedKind(
         "autoscaling.k8s.io", "v1", "verticalpodautoscalers", "VerticalPodAutoscaler", ("vpa",),
         subresources=_STATUS, is_custom=True,
     ),
-    Kind("batch", "v1", "cronjobs", "CronJob", ("cj",), True, _STATUS, _ALL),
-    Kind("batch", "v1", "jobs", "Job", (), True, _STATUS, _ALL, frozenset({"status.successful"})),
-    Kind("coordination.k8s.io", "v1", "leases", "Lease"),
-    Kind("discovery.k8s.io", "v1", "endpointslices", "EndpointSlice"),
-    Kind("metrics.k8s.io", "v1beta1", "nodes", "NodeMetrics", namespaced=False, verbs=_READ),
-    Kind("metrics.k8s.io", "v1beta1", "pods", "PodMetrics", verbs=_READ),
-    Kind("networking.k8s.io", "v1", "ingressclasses", "IngressClass", namespaced=False),
-    Kind("networking.k8s.io", "v1", "ingresses", "Ingress", ("ing",), subresources=_STATUS),
-    Kind("networking.k8s.io", "v1", "networkpolicies", "NetworkPolicy", ("netpol",)),
-    Kind("policy", "v1", "poddisruptionbudgets", "PodDisruptionBudget", ("pdb",), subresources=_STATUS),
-    Kind(_RBAC, "v1", "clusterrolebindings", "ClusterRoleBinding", namespaced=False),
-    Kind(_RBAC, "v1", "clusterroles", "ClusterRole", namespaced=False),
-    Kind(_RBAC, "v1", "rolebindings", "RoleBinding"),
-    Kind(_RBAC, "v1", "roles", "Role"),
-    Kind("scheduling.k8s.io", "v1", "priorityclasses", "PriorityClass", ("pc",), namespaced=False),
-    Kind("storage.k8s.io", "v1", "storageclasses", "StorageClass", ("sc",), namespaced=False),
+    ServedKind("batch", "v1", "cronjobs", "CronJob", ("cj",), True, _STATUS, _ALL),
+    ServedKind("batch", "v1", "jobs", "Job", (), True, _STATUS, _ALL, frozenset({"status.successful"})),
+    ServedKind("coordination.k8s.io", "v1", "leases", "Lease"),
+    ServedKind("discovery.k8s.io", "v1", "endpointslices", "EndpointSlice"),
+    ServedKind("metrics.k8s.io", "v1beta1", "nodes", "NodeMetrics", namespaced=False, verbs=_READ),
+    ServedKind("metrics.k8s.io", "v1beta1", "pods", "PodMetrics", verbs=_READ),
+    ServedKind("networking.k8s.io", "v1", "ingressclasses", "IngressClass", namespaced=False),
+    ServedKind("networking.k8s.io", "v1", "ingresses", "Ingress", ("ing",), subresources=_STATUS),
+    ServedKind("networking.k8s.io", "v1", "networkpolicies", "NetworkPolicy", ("netpol",)),
+    ServedKind("policy", "v1", "poddisruptionbudgets", "PodDisruptionBudget", ("pdb",), subresources=_STATUS),
+    ServedKind(_RBAC, "v1", "clusterrolebindings", "ClusterRoleBinding", namespaced=False),
+    ServedKind(_RBAC, "v1", "clusterroles", "ClusterRole", namespaced=False),
+    ServedKind(_RBAC, "v1", "rolebindings", "RoleBinding"),
+    ServedKind(_RBAC, "v1", "roles", "Role"),
+    ServedKind("scheduling.k8s.io", "v1", "priorityclasses", "PriorityClass", ("pc",), namespaced=False),
+    ServedKind("storage.k8s.io", "v1", "storageclasses", "StorageClass", ("sc",), namespaced=False),
 )  # fmt: skip
 
-BY_RESOURCE: dict[str, Kind] = {kind.resource: kind for kind in KINDS}
+BY_RESOURCE: dict[str, ServedKind] = {kind.resource: kind for kind in KINDS}
 
 
-def stored() -> Iterable[Kind]:
+def list_stored_kinds() -> Iterable[ServedKind]:
     """Return the kinds whose objects the store keeps (reviews and metrics are only answered)."""
     return (kind for kind in KINDS if "update" in kind.verbs)
 
 
-def find(group: str, version: str, plural: str) -> Kind | None:
+def find_kind(group: str, version: str, plural: str) -> ServedKind | None:
     kind = BY_RESOURCE.get(f"{plural}.{group}" if group else plural)
     return kind if kind is not None and kind.version == version else None

@@ -14,7 +14,7 @@ from bot.demo.objects import Json
 
 
 @dataclass(frozen=True, slots=True)
-class Entry:
+class KubeconfigEntry:
     """One context: its name, the cluster's address, its certificate authority, and the login."""
 
     name: str
@@ -25,7 +25,7 @@ class Entry:
     namespace: str = "default"
 
 
-def write_kubeconfig(path: Path, entries: Sequence[Entry], *, current: str = "") -> None:
+def write_kubeconfig(path: Path, entries: Sequence[KubeconfigEntry], *, current: str = "") -> None:
     """Write a kubeconfig that only its owner can read; the first context is the current one unless ``current`` says."""
     document: Json = {
         "apiVersion": "v1",

@@ -11,11 +11,11 @@ from pathlib import Path
 
 from bot.core.errors import Refused
 
-_ENDS = (signal.SIGHUP, signal.SIGTERM)  # a closed terminal and `kill`: by default nothing would be deleted
+_EXIT_SIGNALS = (signal.SIGHUP, signal.SIGTERM)  # a closed terminal and `kill`: by default nothing would be deleted
 
 
 @contextmanager
-def login_file(path: Path | None) -> Iterator[None]:
+def create_login_file(path: Path | None) -> Iterator[None]:
     """Create an empty file that only its owner can read, and delete it at the end, also after SIGTERM and SIGHUP.
 
     Without a path do nothing. Raises Refused when the file exists already or cannot be created.
@@ -31,21 +31,21 @@ def login_file(path: Path | None) -> Iterator[None]:
     except OSError as error:
         raise Refused(f"{path} cannot be created: {error.strerror}.", hint="Name another file.") from None
 
-    def end(number: int, _frame: object) -> None:
+    def delete_and_exit(number: int, _frame: object) -> None:
         path.unlink(missing_ok=True)
         signal.signal(number, signal.SIG_DFL)
         signal.raise_signal(number)
 
-    before = {number: signal.signal(number, end) for number in _ENDS}
+    previous_handlers = {number: signal.signal(number, delete_and_exit) for number in _EXIT_SIGNALS}
     try:
         yield
     finally:
-        for number, handler in before.items():
+        for number, handler in previous_handlers.items():
             signal.signal(number, handler)
         path.unlink(missing_ok=True)
 
 
-def how_to_use(path: Path | None) -> str:
+def format_usage_hint(path: Path | None) -> str:
     """Return the line that the chat shows under its header; "" without a path."""
     if path is None:
         return ""

@@ -6,59 +6,59 @@ from collections.abc import Iterable
 from typing import Any
 
 from bot.demo import faults
-from bot.demo.calls import Call
+from bot.demo.calls import ApiRequest
 from bot.demo.encoding import encode
-from bot.demo.objects import Json, labels_of, name_of, namespace_of, stamp
-from bot.demo.reading import selection
-from bot.demo.sources import MetricsSource, Usage
+from bot.demo.objects import Json, format_time, get_labels, get_name, get_namespace
+from bot.demo.reading import parse_selection
+from bot.demo.sources import MetricsSource, UsageLike
 from bot.demo.status import NotFound
-from bot.demo.store import Store
+from bot.demo.store import ObjectStore
 
 _WINDOW = "15s"
 
 
-def answer(store: Store, source: MetricsSource, call: Call) -> bytes:
+def serve_metrics(store: ObjectStore, source: MetricsSource, request: ApiRequest) -> bytes:
     """Return PodMetrics or NodeMetrics, one or a list; raises NotFound for what is not measured (yet)."""
-    chosen = selection(call)
-    resource = "pods" if call.kind.plural == "pods" else "nodes"
-    objects = [obj for obj in store.list(resource, chosen.namespace) if chosen.matches(obj)]
-    measured = [metrics for obj in objects if (metrics := _measured(store, source, call, obj)) is not None]
-    if call.name:
+    selection = parse_selection(request)
+    resource = "pods" if request.kind.plural == "pods" else "nodes"
+    objects = [obj for obj in store.list(resource, selection.namespace) if selection.matches(obj)]
+    measured = [metrics for obj in objects if (metrics := _measure_object(store, source, request, obj)) is not None]
+    if request.name:
         if not measured:
-            raise NotFound.named(call.kind.resource, call.name)
-        return encode({"kind": call.kind.kind, "apiVersion": call.kind.api_version, **measured[0]})
+            raise NotFound.for_object(request.kind.resource, request.name)
+        return encode({"kind": request.kind.kind, "apiVersion": request.kind.api_version, **measured[0]})
     return encode(
         {
-            "kind": f"{call.kind.kind}List",
-            "apiVersion": call.kind.api_version,
+            "kind": f"{request.kind.kind}List",
+            "apiVersion": request.kind.api_version,
             "metadata": {"resourceVersion": store.resource_version},
             "items": measured,
         }
     )
 
 
-def _measured(store: Store, source: MetricsSource, call: Call, obj: Json) -> Json | None:
+def _measure_object(store: ObjectStore, source: MetricsSource, request: ApiRequest, obj: Json) -> Json | None:
     """Return the figures of a pod or a node, None when there are none: nothing runs, or its node does not answer."""
-    if faults.is_lost(store, name_of(obj) if call.kind.plural == "nodes" else obj["spec"].get("nodeName", "")):
+    if faults.is_node_down(store, get_name(obj) if request.kind.plural == "nodes" else obj["spec"].get("nodeName", "")):
         return None
-    meta: Json = {"name": name_of(obj), "creationTimestamp": stamp(store.now)}
-    if namespace := namespace_of(obj):
+    meta: Json = {"name": get_name(obj), "creationTimestamp": format_time(store.now)}
+    if namespace := get_namespace(obj):
         meta["namespace"] = namespace
-    if labels := labels_of(obj):
+    if labels := get_labels(obj):
         meta["labels"] = dict(labels)
-    found: Json = {"metadata": meta, "timestamp": stamp(store.now), "window": _WINDOW}
-    if call.kind.plural == "nodes":
-        return {**found, "usage": _amounts(source.node(obj))}
-    containers = source.pod(obj)
+    metrics: Json = {"metadata": meta, "timestamp": format_time(store.now), "window": _WINDOW}
+    if request.kind.plural == "nodes":
+        return {**metrics, "usage": _format_usage(source.measure_node(obj))}
+    containers = source.measure_pod(obj)
     if not containers:
         return None
-    return {**found, "containers": list(_containers(containers.items()))}
+    return {**metrics, "containers": list(_build_container_metrics(containers.items()))}
 
 
-def _containers(usage: Iterable[tuple[str, Usage]]) -> Iterable[dict[str, Any]]:
+def _build_container_metrics(usage: Iterable[tuple[str, UsageLike]]) -> Iterable[dict[str, Any]]:
     for name, used in usage:
-        yield {"name": name, "usage": _amounts(used)}
+        yield {"name": name, "usage": _format_usage(used)}
 
 
-def _amounts(used: Usage) -> Json:
+def _format_usage(used: UsageLike) -> Json:
     return {"cpu": f"{used.cpu}m" if used.cpu else "0", "memory": f"{used.memory // 1024}Ki"}

@@ -2,13 +2,23 @@
 
 from bot.core.plan import Place, Risk
 from bot.core.policy.engine import Policy
-from bot.core.policy.rules import ChannelRule, ClusterRule, Consent, Environment, Gate, Glass, Grant, Person, Role
+from bot.core.policy.rules import (
+    ApprovalRule,
+    BreakGlassRule,
+    ChannelRule,
+    ClusterRule,
+    Environment,
+    Gate,
+    Grant,
+    Person,
+    Role,
+)
 from bot.demo.seed_people import PEOPLE
 
 CHANNEL = "shop"
 
 
-def demo_policy() -> Policy:
+def build_demo_policy() -> Policy:
     """Developers change dev, and prod once an SRE agrees; SREs change both; what is dangerous is confirmed.
 
     eve is a guest.
@@ -31,11 +41,11 @@ def demo_policy() -> Policy:
             Gate(
                 environments=(Environment.PRODUCTION,),
                 from_risk=Risk.CHANGE,
-                consent=Consent(sres, ("sre",)),
+                approval_rule=ApprovalRule(sres, ("sre",)),
                 reason="Changes to production need a second person.",
                 exempt=sres,
             ),
         ),
         channels=(ChannelRule(CHANNEL, Place("dev", "shop")),),
-        glass=(Glass(("alice",)),),
+        break_glass=(BreakGlassRule(("alice",)),),
     )

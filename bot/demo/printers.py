@@ -2,16 +2,16 @@
 
 from __future__ import annotations
 
-from bot.demo.cells import Printer, age, columns
-from bot.demo.objects import name_of
+from bot.demo.cells import Printer, format_age, parse_columns
+from bot.demo.objects import get_name
 from bot.demo.printers_access import ACCESS
 from bot.demo.printers_cluster import CLUSTER
 from bot.demo.printers_workloads import WORKLOADS
 
-_PLAIN = Printer(columns("Name", "Age"), lambda obj, now: [name_of(obj), age(obj, now)])
+_PLAIN = Printer(parse_columns("Name", "Age"), lambda obj, now: [get_name(obj), format_age(obj, now)])
 _PRINTERS: dict[str, Printer] = {**WORKLOADS, **CLUSTER, **ACCESS}
 
 
-def printer_for(resource: str) -> Printer:
+def get_printer(resource: str) -> Printer:
     """Return a kind's printer; name and age for the kinds that have none of their own."""
     return _PRINTERS.get(resource, _PLAIN)

@@ -23,12 +23,12 @@ _FORM = re.compile(r"([+-]?(?:\d+\.?\d*|\.\d+))(Ki|Mi|Gi|Ti|Pi|Ei|[numkMGTPE]|[e
 
 
 @cache
-def value_of(text: str) -> Fraction:
+def parse_quantity(text: str) -> Fraction:
     """Return the exact value in the unit itself (cores, bytes); raises ValueError."""
-    found = _FORM.fullmatch(text)
-    if found is None:
+    matched = _FORM.fullmatch(text)
+    if matched is None:
         raise ValueError(f"not a quantity: {text!r}")
-    number, suffix = Fraction(found[1]), found[2] or ""
+    number, suffix = Fraction(matched[1]), matched[2] or ""
     if suffix in _BINARY:
         return number * _BINARY[suffix]
     if suffix in _DECIMAL:
@@ -37,12 +37,12 @@ def value_of(text: str) -> Fraction:
 
 
 @cache
-def canonical(text: str) -> str:
+def canonicalize_quantity(text: str) -> str:
     """Return the quantity with the largest suffix that needs no fraction, as resource.Quantity's String() does.
 
     The family of suffixes (binary, decimal, exponent) stays. Raises ValueError.
     """
-    value = value_of(text)
+    value = parse_quantity(text)
     if re.search(r"[eE][+-]?\d+$", text):
         return text
     if text.endswith("i") and value.denominator == 1:
@@ -56,12 +56,12 @@ def canonical(text: str) -> str:
     return f"{-(-value * 10**9 // 1)}n"  # finer than a billionth is rounded up
 
 
-def in_bytes(thousandths: int) -> str:
+def format_bytes(thousandths: int) -> str:
     """Return an amount of bytes in binary units, or in thousandths if it is no whole number.
 
     resource.Quantity.CanonicalizeBytes for BinarySI.
     """
-    whole, rest = divmod(thousandths, 1000)
-    if rest or whole < 1024:
-        return canonical(f"{thousandths}m")
-    return canonical(f"{whole // 1024}Ki") if whole % 1024 == 0 else str(whole)
+    whole_bytes, rest = divmod(thousandths, 1000)
+    if rest or whole_bytes < 1024:
+        return canonicalize_quantity(f"{thousandths}m")
+    return canonicalize_quantity(f"{whole_bytes // 1024}Ki") if whole_bytes % 1024 == 0 else str(whole_bytes)

@@ -8,13 +8,13 @@ from dataclasses import dataclass
 
 import msgspec
 
-from bot.demo.calls import Call
-from bot.demo.encoding import Encoder, encode
-from bot.demo.objects import Json, labels_of, name_of, namespace_of
+from bot.demo.calls import ApiRequest
+from bot.demo.encoding import ObjectEncoder, encode
+from bot.demo.objects import Json, get_labels, get_name, get_namespace
 from bot.demo.selectors import FieldSelector, LabelSelector
-from bot.demo.status import ApiError, BadRequest, Cause, Expired
-from bot.demo.store import Store
-from bot.demo.table import Accepted, metadata_list, metadata_only, table
+from bot.demo.status import ApiError, BadRequest, Expired, StatusCause
+from bot.demo.store import ObjectStore
+from bot.demo.table import AcceptedForm, build_metadata_list, build_partial_metadata, build_table
 
 
 @dataclass(frozen=True, slots=True)
@@ -27,25 +27,25 @@ class Selection:
 
     def matches(self, obj: Json) -> bool:
         return (
-            (self.namespace is None or namespace_of(obj) == self.namespace)
-            and self.labels.matches(labels_of(obj))
+            (self.namespace is None or get_namespace(obj) == self.namespace)
+            and self.labels.matches(get_labels(obj))
             and self.fields.matches(obj)
         )
 
     @property
-    def is_whole(self) -> bool:
+    def is_unfiltered(self) -> bool:
         return not self.labels.requirements and not self.fields.terms
 
 
-def selection(call: Call) -> Selection:
+def parse_selection(request: ApiRequest) -> Selection:
     """Read a call's selectors; raises BadRequest."""
-    terms = call.query.get("fieldSelector", "")
-    if call.name:
-        terms = f"metadata.name={call.name}"
+    terms = request.query.get("fieldSelector", "")
+    if request.name:
+        terms = f"metadata.name={request.name}"
     return Selection(
-        call.namespace or None,
-        LabelSelector.parse(call.query.get("labelSelector", "")),
-        FieldSelector.parse(terms, call.kind.selectable),
+        request.namespace or None,
+        LabelSelector.parse(request.query.get("labelSelector", "")),
+        FieldSelector.parse(terms, request.kind.selectable),
     )
 
 
@@ -56,79 +56,81 @@ class TooRecent(ApiError):
     reason = "Timeout"
 
 
-def get(store: Store, encoder: Encoder, call: Call, wanted: Accepted) -> bytes:
-    _check_reached(store, call.number("resourceVersion"))
-    obj = store.get(call.kind.resource, call.namespace, call.name)
-    return shaped(store, encoder, call, obj, wanted)
+def get_object(store: ObjectStore, encoder: ObjectEncoder, request: ApiRequest, accepted: AcceptedForm) -> bytes:
+    _check_reached(store, request.get_int("resourceVersion"))
+    obj = store.get(request.kind.resource, request.namespace, request.name)
+    return encode_as_accepted(store, encoder, request, obj, accepted)
 
 
-def shaped(store: Store, encoder: Encoder, call: Call, obj: Json, wanted: Accepted) -> bytes:
+def encode_as_accepted(
+    store: ObjectStore, encoder: ObjectEncoder, request: ApiRequest, obj: Json, accepted: AcceptedForm
+) -> bytes:
     """Return one object in the form that the client wants."""
-    match wanted.form:
+    match accepted.form:
         case "object":
-            return encoder.whole(call.kind, obj)
+            return encoder.encode_object(request.kind, obj)
         case "metadata":
-            return encode(metadata_only(obj))
+            return encode(build_partial_metadata(obj))
         case "table":
             meta = {"resourceVersion": obj["metadata"].get("resourceVersion", "")}
-            return encode(table(call.kind, [obj], meta, wanted.include, store.now))
+            return encode(build_table(request.kind, [obj], meta, accepted.include, store.now))
 
 
-def list_objects(store: Store, encoder: Encoder, call: Call, wanted: Accepted) -> bytes:
+def list_objects(store: ObjectStore, encoder: ObjectEncoder, request: ApiRequest, accepted: AcceptedForm) -> bytes:
     """Return a list in the form that the client wants; raises BadRequest, Expired (410), TooRecent."""
-    objects, meta = page(store, call)
-    match wanted.form:
+    objects, meta = list_page(store, request)
+    match accepted.form:
         case "object":
-            return encoder.list(call.kind, objects, meta)
+            return encoder.encode_list(request.kind, objects, meta)
         case "metadata":
-            return encode(metadata_list(objects, meta))
+            return encode(build_metadata_list(objects, meta))
         case "table":
-            return encode(table(call.kind, objects, meta, wanted.include, store.now))
+            return encode(build_table(request.kind, objects, meta, accepted.include, store.now))
 
 
-def page(store: Store, call: Call) -> tuple[list[Json], Json]:
+def list_page(store: ObjectStore, request: ApiRequest) -> tuple[list[Json], Json]:
     """Return the objects that a list call asks for, and the list's metadata (resourceVersion, continue, remaining)."""
-    chosen = selection(call)
-    version, start = _snapshot(store, call)
+    selection = parse_selection(request)
+    version, start = _resolve_snapshot(store, request)
     current = int(store.resource_version)
-    resource = call.kind.resource
+    resource = request.kind.resource
     if version == current:
-        objects = store.list(resource, chosen.namespace)
+        objects = store.list(resource, selection.namespace)
     else:
-        objects = [obj for obj in store.list_at(resource, version) if chosen.matches(obj)]
-    if not chosen.is_whole:
-        objects = [obj for obj in objects if chosen.matches(obj)]
+        objects = [obj for obj in store.list_at(resource, version) if selection.matches(obj)]
+    if not selection.is_unfiltered:
+        objects = [obj for obj in objects if selection.matches(obj)]
     if start is not None:
-        objects = [obj for obj in objects if (namespace_of(obj), name_of(obj)) > start]
+        objects = [obj for obj in objects if (get_namespace(obj), get_name(obj)) > start]
     meta: Json = {"resourceVersion": str(version)}
-    limit = call.number("limit") or 0
+    limit = request.get_int("limit") or 0
     if 0 < limit < len(objects):
-        if chosen.is_whole:
+        if selection.is_unfiltered:
             meta["remainingItemCount"] = len(objects) - limit
         objects = objects[:limit]
         last = objects[-1]
-        meta["continue"] = _token(version, namespace_of(last), name_of(last))
+        meta["continue"] = _encode_token(version, get_namespace(last), get_name(last))
     return objects, meta
 
 
-def _snapshot(store: Store, call: Call) -> tuple[int, tuple[str, str] | None]:
+def _resolve_snapshot(store: ObjectStore, request: ApiRequest) -> tuple[int, tuple[str, str] | None]:
     """Return the version that a list shows, and after which object it begins."""
-    token, version = call.query.get("continue", ""), call.number("resourceVersion")
-    match = call.query.get("resourceVersionMatch", "")
+    token, version = request.query.get("continue", ""), request.get_int("resourceVersion")
+    match = request.query.get("resourceVersionMatch", "")
     if match not in {"", "Exact", "NotOlderThan"}:
         raise BadRequest(
             f'resourceVersionMatch: Unsupported value: "{match}": supported values: "Exact", "NotOlderThan"'
         )
-    if match and version is None and call.verb != "watch":
+    if match and version is None and request.verb != "watch":
         raise BadRequest(
             "resourceVersionMatch: Forbidden: resourceVersionMatch is forbidden unless resourceVersion is provided"
         )
     if token:
         if version:
             raise BadRequest("specifying resource version is not allowed when using continue")
-        at, namespace, name = _read_token(token)
+        at, namespace, name = _decode_token(token)
         try:
-            store.since(at)
+            store.list_events_since(at)
         except Expired:
             raise Expired(
                 "The provided continue parameter is too old to display a consistent list result. You can start a new "
@@ -140,27 +142,27 @@ def _snapshot(store: Store, call: Call) -> tuple[int, tuple[str, str] | None]:
         return at, (namespace, name)
     _check_reached(store, version)
     if match == "Exact" and version:
-        store.since(version)
+        store.list_events_since(version)
         return version, None
     return int(store.resource_version), None
 
 
-def _check_reached(store: Store, version: int | None) -> None:
+def _check_reached(store: ObjectStore, version: int | None) -> None:
     current = int(store.resource_version)
     if version is not None and version > current:
-        cause = Cause("", "ResourceVersionTooLarge", "Too large resource version")
+        cause = StatusCause("", "ResourceVersionTooLarge", "Too large resource version")
         raise TooRecent(f"Too large resource version: {version}, current: {current}", causes=[cause], retry_after=1)
 
 
-def _token(version: int, namespace: str, name: str) -> str:
-    said = {"v": "meta.k8s.io/v1", "rv": version, "start": f"{namespace}/{name}"}
-    return urlsafe_b64encode(encode(said)).decode().rstrip("=")
+def _encode_token(version: int, namespace: str, name: str) -> str:
+    payload = {"v": "meta.k8s.io/v1", "rv": version, "start": f"{namespace}/{name}"}
+    return urlsafe_b64encode(encode(payload)).decode().rstrip("=")
 
 
-def _read_token(token: str) -> tuple[int, str, str]:
+def _decode_token(token: str) -> tuple[int, str, str]:
     try:
-        said = msgspec.json.decode(urlsafe_b64decode(token + "=" * (-len(token) % 4)), type=dict[str, str | int])
-        namespace, _, name = str(said["start"]).partition("/")
-        return int(said["rv"]), namespace, name
+        payload = msgspec.json.decode(urlsafe_b64decode(token + "=" * (-len(token) % 4)), type=dict[str, str | int])
+        namespace, _, name = str(payload["start"]).partition("/")
+        return int(payload["rv"]), namespace, name
     except (NotBase64, ValueError, KeyError, msgspec.DecodeError):
         raise BadRequest("continue key is not valid: illegal base64 data or unknown content") from None

@@ -18,8 +18,8 @@ from functools import cache
 from importlib import resources
 from typing import Any, assert_never
 
-from bot.demo.objects import Json, moment
-from bot.demo.quantity import canonical
+from bot.demo.objects import Json, parse_time
+from bot.demo.quantity import canonicalize_quantity
 from bot.demo.status import BadRequest
 
 
@@ -61,7 +61,7 @@ ANY = Scalar("any")
 
 
 @dataclass(frozen=True, slots=True)
-class Type:
+class SchemaType:
     fields: dict[str, Shape]
     required: frozenset[str]
     omits_zero: frozenset[str]
@@ -70,48 +70,48 @@ class Type:
 
 
 @cache
-def types() -> dict[str, Type]:
+def load_types() -> dict[str, SchemaType]:
     """Return the table (read once, on first use)."""
     folder = resources.files("bot.demo")
     text = [folder.joinpath(name).read_text(encoding="utf-8") for name in ("schema.txt", "schema_custom.txt")]
-    found = {}
+    by_name = {}
     for line in "".join(text).splitlines():
         if line.startswith("#"):
             continue
         name, *described = line.split(" ")
         fields = [_FIELD.fullmatch(item) for item in described if item]
-        known = [field for field in fields if field is not None]
-        if len(known) != len(fields):
+        parsed = [field for field in fields if field is not None]
+        if len(parsed) != len(fields):
             raise ValueError(f"schema.txt: cannot read the fields of {name}")
-        found[name.lstrip("^")] = Type(
-            {field["name"]: _shape(field["shape"]) for field in known},
-            frozenset(field["name"] for field in known if field["required"]),
-            frozenset(field["name"] for field in known if field["omits"]),
-            {field["name"]: tuple(map(int, field["number"].split("."))) for field in known if field["number"]},
+        by_name[name.lstrip("^")] = SchemaType(
+            {field["name"]: _parse_shape(field["shape"]) for field in parsed},
+            frozenset(field["name"] for field in parsed if field["required"]),
+            frozenset(field["name"] for field in parsed if field["omits"]),
+            {field["name"]: tuple(map(int, field["number"].split("."))) for field in parsed if field["number"]},
             name.startswith("^"),
         )
-    return found
+    return by_name
 
 
 @cache
-def _shape(text: str) -> Shape:
-    found = _SHAPE.fullmatch(text)
-    if found is None:
+def _parse_shape(text: str) -> Shape:
+    matched = _SHAPE.fullmatch(text)
+    if matched is None:
         raise ValueError(f"schema.txt: cannot read the shape {text!r}")
-    body, atomic = found["body"], found["atomic"] is not None
+    body, atomic = matched["body"], matched["atomic"] is not None
     if body.startswith("["):
-        keys = tuple(found["keys"].split(",")) if found["keys"] else ()
-        return ListOf(_shape(body[1:-1]), keys, found["set"] is not None, found["merge"])
+        keys = tuple(matched["keys"].split(",")) if matched["keys"] else ()
+        return ListOf(_parse_shape(body[1:-1]), keys, matched["set"] is not None, matched["merge"])
     if body.startswith("{"):
-        return MapOf(_shape(body[1:-1]), atomic)
+        return MapOf(_parse_shape(body[1:-1]), atomic)
     return Scalar(body) if body in _SCALARS else Struct(body, atomic)
 
 
-def member(shape: Shape, key: str) -> Shape | None:
+def get_member_shape(shape: Shape, key: str) -> Shape | None:
     """Return the shape of a field or map entry; None when the type has no such field."""
     match shape:
         case Struct():
-            return types()[shape.name].fields.get(key)
+            return load_types()[shape.name].fields.get(key)
         case MapOf():
             return shape.value
         case Scalar("any"):
@@ -123,23 +123,23 @@ def member(shape: Shape, key: str) -> Shape | None:
 
 
 @cache
-def empty(name: str) -> Mapping[str, Any]:
+def build_empty_object(name: str) -> Mapping[str, Any]:
     """Return what Go writes of a new, empty object of a type: structures that are no pointers, and required lists."""
-    known = types()[name]
-    found: dict[str, Any] = {}
-    for key, shape in known.fields.items():
-        if isinstance(shape, Struct) and key in known.omits_zero | known.required:
-            found[key] = empty(shape.name)
-        elif isinstance(shape, ListOf) and key in known.required - known.omits_zero:
-            found[key] = []
-    return found
+    schema_type = load_types()[name]
+    result: dict[str, Any] = {}
+    for key, shape in schema_type.fields.items():
+        if isinstance(shape, Struct) and key in schema_type.omits_zero | schema_type.required:
+            result[key] = build_empty_object(shape.name)
+        elif isinstance(shape, ListOf) and key in schema_type.required - schema_type.omits_zero:
+            result[key] = []
+    return result
 
 
 def is_atomic(shape: Shape) -> bool:
     """Whether apply owns the value as one piece."""
     match shape:
         case Struct():
-            return shape.atomic or types()[shape.name].atomic
+            return shape.atomic or load_types()[shape.name].atomic
         case MapOf():
             return shape.atomic
         case ListOf():
@@ -150,11 +150,11 @@ def is_atomic(shape: Shape) -> bool:
             assert_never(shape)
 
 
-_Where = tuple[str, str]  # a type and the path of a field in it: only an error needs them as one text
+_FieldLocation = tuple[str, str]  # a type and the path of a field in it: only an error needs them as one text
 
 # What Go's decoder calls the type that it wanted.
 _GO = {"str": "string", "int": "int32", "long": "int64", "bool": "bool", "num": "float64", "bytes": "[]uint8"}
-_GO_SEEN = {str: "string", int: "number", float: "number", bool: "bool", list: "array", dict: "object"}
+_GO_JSON_TYPES = {str: "string", int: "number", float: "number", bool: "bool", list: "array", dict: "object"}
 
 
 @dataclass(slots=True)
@@ -165,7 +165,7 @@ class Conformed:
     unknown: list[str] = field(default_factory=list)
 
 
-def conform(kind: str, obj: Json) -> Conformed:
+def conform_to_schema(kind: str, obj: Json) -> Conformed:
     """Drop unknown fields and nulls and write quantities canonically, as decoding into the Go type does.
 
     Raises BadRequest in the words of Go's decoder when a value has the wrong type.
@@ -179,30 +179,30 @@ def conform(kind: str, obj: Json) -> Conformed:
 def _decode(shape: Shape, value: Any, path: str, owner: str, unknown: list[str]) -> Any:
     match shape:
         case Struct():
-            _expect(isinstance(value, dict), value, (owner, path), "v1." + shape.name)
-            known = types()[shape.name]
-            fields = known.fields
-            kept = {}
+            _expect_type(isinstance(value, dict), value, (owner, path), "v1." + shape.name)
+            schema_type = load_types()[shape.name]
+            fields = schema_type.fields
+            result = {}
             for key, item in value.items():
                 if key not in fields:
                     unknown.append(f"{path}{key}")
                 elif item is not None:
                     decoded = _decode(fields[key], item, f"{path}{key}.", shape.name, unknown)
-                    if not (key in known.omits_zero and _is_zero(fields[key], decoded)):
-                        kept[key] = decoded
-            return kept
+                    if not (key in schema_type.omits_zero and _is_zero(fields[key], decoded)):
+                        result[key] = decoded
+            return result
         case MapOf():
-            _expect(isinstance(value, dict), value, (owner, path), "map[string]string")
+            _expect_type(isinstance(value, dict), value, (owner, path), "map[string]string")
             return {
                 key: _decode(shape.value, "" if item is None else item, f"{path}{key}.", owner, unknown)
                 for key, item in value.items()
             }
         case ListOf():
-            _expect(isinstance(value, list), value, (owner, path), "[]" + _item_name(shape.item))
+            _expect_type(isinstance(value, list), value, (owner, path), "[]" + _name_item_type(shape.item))
             stem = path.rstrip(".")
             return [_decode(shape.item, item, f"{stem}[{index}].", owner, unknown) for index, item in enumerate(value)]
         case Scalar():
-            return _scalar(shape.kind, value, (owner, path))
+            return _decode_scalar(shape.kind, value, (owner, path))
         case _:
             assert_never(shape)
 
@@ -219,7 +219,7 @@ def _is_zero(shape: Shape, value: Any) -> bool:
             assert_never(shape)
 
 
-def _item_name(shape: Shape) -> str:
+def _name_item_type(shape: Shape) -> str:
     match shape:
         case Struct():
             return "v1." + shape.name
@@ -231,36 +231,38 @@ def _item_name(shape: Shape) -> str:
             assert_never(shape)
 
 
-def _scalar(kind: str, value: Any, where: _Where) -> Any:
+def _decode_scalar(kind: str, value: Any, location: _FieldLocation) -> Any:
     match kind:
         case "any":
             return value
         case "int" | "long":
-            whole = isinstance(value, int) and not isinstance(value, bool)
-            whole = whole or (isinstance(value, float) and value.is_integer())
-            _expect(whole, value, where, _GO[kind])
+            is_integer = isinstance(value, int) and not isinstance(value, bool)
+            is_integer = is_integer or (isinstance(value, float) and value.is_integer())
+            _expect_type(is_integer, value, location, _GO[kind])
             bits = 31 if kind == "int" else 63
             if not -(2**bits) <= value < 2**bits:
                 raise BadRequest(
-                    f"json: cannot unmarshal number {value} into Go struct field {_go(where)} of type {_GO[kind]}"
+                    f"json: cannot unmarshal number {value} into Go struct field {_format_go_field(location)} of type {_GO[kind]}"
                 )
             return int(value)
         case "bool":
-            _expect(isinstance(value, bool), value, where, "bool")
+            _expect_type(isinstance(value, bool), value, location, "bool")
         case "num":
-            _expect(isinstance(value, int | float) and not isinstance(value, bool), value, where, "float64")
+            _expect_type(isinstance(value, int | float) and not isinstance(value, bool), value, location, "float64")
         case "intstr":
-            _expect(isinstance(value, int | str) and not isinstance(value, bool), value, where, "intstr.IntOrString")
+            _expect_type(
+                isinstance(value, int | str) and not isinstance(value, bool), value, location, "intstr.IntOrString"
+            )
         case "quantity":
-            _expect(isinstance(value, int | float | str), value, where, "resource.Quantity")
+            _expect_type(isinstance(value, int | float | str), value, location, "resource.Quantity")
             try:
-                return canonical(str(value))
+                return canonicalize_quantity(str(value))
             except ValueError:
                 raise BadRequest(
                     "quantities must match the regular expression '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'"
                 ) from None
         case "bytes":
-            _expect(isinstance(value, str), value, where, _GO[kind])
+            _expect_type(isinstance(value, str), value, location, _GO[kind])
             try:
                 b64decode(value, validate=True)
             except ValueError:
@@ -269,50 +271,52 @@ def _scalar(kind: str, value: Any, where: _Where) -> Any:
             if not isinstance(value, str) or not _is_time(value):
                 raise BadRequest(f'parsing time "{value}" as "2006-01-02T15:04:05Z07:00": cannot parse it')
         case _:
-            _expect(isinstance(value, str), value, where, _GO.get(kind, "string"))
+            _expect_type(isinstance(value, str), value, location, _GO.get(kind, "string"))
     return value
 
 
 def _is_time(text: str) -> bool:
     try:
-        return moment(text).tzinfo is not None
+        return parse_time(text).tzinfo is not None
     except ValueError:
         return False
 
 
-def _expect(holds: bool, value: Any, where: _Where, wanted: str) -> None:
-    if not holds:
-        seen = _GO_SEEN.get(type(value), "null")
-        raise BadRequest(f"json: cannot unmarshal {seen} into Go struct field {_go(where)} of type {wanted}")
+def _expect_type(is_valid: bool, value: Any, location: _FieldLocation, expected: str) -> None:
+    if not is_valid:
+        actual = _GO_JSON_TYPES.get(type(value), "null")
+        raise BadRequest(
+            f"json: cannot unmarshal {actual} into Go struct field {_format_go_field(location)} of type {expected}"
+        )
 
 
-def _go(where: _Where) -> str:
+def _format_go_field(location: _FieldLocation) -> str:
     """Name a field as Go's decoder does: the type that holds it, then the way to it without list positions."""
-    owner, path = where
-    way = re.sub(r"\[\d+\]", "", path).rstrip(".")
-    return f"{owner}.{way}"
+    owner, path = location
+    field_path = re.sub(r"\[\d+\]", "", path).rstrip(".")
+    return f"{owner}.{field_path}"
 
 
-def missing(kind: str, obj: Json) -> list[str]:
+def find_missing_fields(kind: str, obj: Json) -> list[str]:
     """Return the paths of required fields that are absent or empty strings; the status is not looked at."""
-    found: list[str] = []
-    _missing(Struct(kind), {key: value for key, value in obj.items() if key != "status"}, "", found)
-    return found
+    paths: list[str] = []
+    _collect_missing(Struct(kind), {key: value for key, value in obj.items() if key != "status"}, "", paths)
+    return paths
 
 
-def _missing(shape: Shape, value: Any, path: str, found: list[str]) -> None:
+def _collect_missing(shape: Shape, value: Any, path: str, paths: list[str]) -> None:
     match shape:
         case Struct(name) if isinstance(value, dict):
-            known = types()[name]
-            found.extend(f"{path}{key}" for key in sorted(known.required) if value.get(key) in (None, ""))
+            schema_type = load_types()[name]
+            paths.extend(f"{path}{key}" for key in sorted(schema_type.required) if value.get(key) in (None, ""))
             for key, item in value.items():
-                if key in known.fields:
-                    _missing(known.fields[key], item, f"{path}{key}.", found)
+                if key in schema_type.fields:
+                    _collect_missing(schema_type.fields[key], item, f"{path}{key}.", paths)
         case MapOf(inner) if isinstance(value, dict):
             for key, item in value.items():
-                _missing(inner, item, f"{path.rstrip('.')}[{key}].", found)
+                _collect_missing(inner, item, f"{path.rstrip('.')}[{key}].", paths)
         case ListOf(inner) if isinstance(value, list):
             for index, item in enumerate(value):
-                _missing(inner, item, f"{path.rstrip('.')}[{index}].", found)
+                _collect_missing(inner, item, f"{path.rstrip('.')}[{index}].", paths)
         case _:
             return

@@ -59,25 +59,25 @@ class GoTypes:
         for file in sorted([*api.glob("*/v*/types*.go"), *machinery.glob("pkg/apis/meta/v1/types*.go")]):
             root, base = (api, "api") if file.is_relative_to(api) else (machinery, "apimachinery")
             package = ".".join(("io.k8s", base, *file.parent.relative_to(root).parts))
-            for found in _GO_TYPE.finditer(file.read_text(encoding="utf-8")):
-                self._bodies[f"{package}.{found[1]}"] = found[2]
+            for matched in _GO_TYPE.finditer(file.read_text(encoding="utf-8")):
+                self._bodies[f"{package}.{matched[1]}"] = matched[2]
 
-    def fields(self, full: str) -> dict[str, GoField]:
-        known: dict[str, GoField] = {}
-        for found in _GO_FIELD.finditer(self._bodies.get(full, "")):
-            if found["name"]:
-                omits = "omitempty" in found["options"] and not found["pointer"]
-                known[found["name"]] = GoField(found["number"], omits)
+    def parse_fields(self, full: str) -> dict[str, GoField]:
+        go_fields: dict[str, GoField] = {}
+        for matched in _GO_FIELD.finditer(self._bodies.get(full, "")):
+            if matched["name"]:
+                omits = "omitempty" in matched["options"] and not matched["pointer"]
+                go_fields[matched["name"]] = GoField(matched["number"], omits)
             else:
-                inlined = self.fields(f"{full.rpartition('.')[0]}.{found['type']}")
-                known |= {
-                    name: GoField(f"{found['number']}.{field.number}", field.omits_zero)
+                inlined = self.parse_fields(f"{full.rpartition('.')[0]}.{matched['type']}")
+                go_fields |= {
+                    name: GoField(f"{matched['number']}.{field.number}", field.omits_zero)
                     for name, field in inlined.items()
                 }
-        return known
+        return go_fields
 
 
-class Reduction:
+class SchemaReducer:
     """The types reachable from the served kinds, under their shortest unambiguous names."""
 
     def __init__(self, definitions: dict[str, Json], go_types: GoTypes) -> None:
@@ -86,7 +86,7 @@ class Reduction:
         self._names: dict[str, str] = {}  # full → short
         self._waiting: list[str] = []
 
-    def lines(self) -> list[str]:
+    def render_lines(self) -> list[str]:
         by_kind = {
             (gvk["group"], gvk["version"], gvk["kind"]): full
             for full, definition in self._definitions.items()
@@ -94,35 +94,35 @@ class Reduction:
         }
         for kind in KINDS:
             if (full := by_kind.get((kind.group, kind.version, kind.kind))) is not None:
-                self._name(full)
+                self._register_type(full)
         for full in _BODIES:
-            self._name(full)
-        found = []
+            self._register_type(full)
+        lines = []
         while self._waiting:
             full = self._waiting.pop()
-            found.append(self._line(full))
-        return sorted(found, key=lambda line: line.lstrip("^"))
+            lines.append(self._render_type(full))
+        return sorted(lines, key=lambda line: line.lstrip("^"))
 
-    def _name(self, full: str) -> str:
+    def _register_type(self, full: str) -> str:
         if full not in self._names:
             group, _, short = full.removeprefix("io.k8s.").rpartition(".")
-            taken = short in self._names.values()
-            self._names[full] = f"{group.split('.')[-2]}.{short}" if taken else short
+            is_taken = short in self._names.values()
+            self._names[full] = f"{group.split('.')[-2]}.{short}" if is_taken else short
             self._waiting.append(full)
         return self._names[full]
 
-    def _line(self, full: str) -> str:
+    def _render_type(self, full: str) -> str:
         definition = self._definitions[full]
         required = set(definition.get("required", ()))
-        go_fields = self._go_types.fields(full)
+        go_fields = self._go_types.parse_fields(full)
         fields = [
-            f"{name}:{self._shape(shape)}{_wire(go_fields.get(name))}{'!' if name in required else ''}"
+            f"{name}:{self._render_shape(shape)}{_render_wire_marks(go_fields.get(name))}{'!' if name in required else ''}"
             for name, shape in sorted(definition.get("properties", {}).items())
         ]
         atomic = "^" if definition.get("x-kubernetes-map-type") == "atomic" else ""
         return f"{atomic}{self._names[full]} {' '.join(fields)}"
 
-    def _shape(self, shape: Json) -> str:
+    def _render_shape(self, shape: Json) -> str:
         strategy = shape.get("x-kubernetes-patch-strategy", "")
         marks = "~" if "retainKeys" in strategy else ""
         if "merge" in strategy.split(",") and shape.get("type") == "array":
@@ -133,20 +133,20 @@ class Reduction:
             full = shape["$ref"].removeprefix("#/definitions/")
             if full in _SCALARS:
                 return _SCALARS[full]
-            return (self._name(full) if self._definitions[full].get("properties") else "any") + marks
+            return (self._register_type(full) if self._definitions[full].get("properties") else "any") + marks
         if shape.get("type") == "array":
             match shape.get("x-kubernetes-list-type"):
                 case "map":
                     marks = "#" + ",".join(shape["x-kubernetes-list-map-keys"]) + marks
                 case "set":
                     marks = "*" + marks
-            return f"[{self._shape(shape['items'])}]{marks}"
+            return f"[{self._render_shape(shape['items'])}]{marks}"
         if "additionalProperties" in shape:
-            return "{" + self._shape(shape["additionalProperties"]) + "}" + marks
+            return "{" + self._render_shape(shape["additionalProperties"]) + "}" + marks
         return {"byte": "bytes", "int64": "long"}.get(shape.get("format", ""), _PLAIN[shape["type"]]) + marks
 
 
-def _wire(field: GoField | None) -> str:
+def _render_wire_marks(field: GoField | None) -> str:
     return "" if field is None else f"={field.number}{'%' if field.omits_zero else ''}"
 
 
@@ -157,7 +157,7 @@ def main() -> None:
     sys.stdout.write(
         f"# Types of Kubernetes {version}; made by bot/demo/schema_import.py; bot/demo/schema.py says how to read it.\n"
     )
-    sys.stdout.write("\n".join(Reduction(document["definitions"], GoTypes(api, machinery)).lines()) + "\n")
+    sys.stdout.write("\n".join(SchemaReducer(document["definitions"], GoTypes(api, machinery)).render_lines()) + "\n")
 
 
 if __name__ == "__main__":

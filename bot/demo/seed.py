@@ -17,13 +17,13 @@ import yaml
 
 from bot.demo import admission
 from bot.demo.controllers.control_plane import ControlPlane
-from bot.demo.controllers.tempo import Tempo
-from bot.demo.kinds import KINDS, Kind
-from bot.demo.objects import Json, annotations_of, copied, name_of, namespace_of, stamp
-from bot.demo.ownership import Manager
-from bot.demo.seed_nodes import node
+from bot.demo.controllers.tempo import Delays
+from bot.demo.kinds import KINDS, ServedKind
+from bot.demo.objects import Json, deep_copy, format_time, get_annotations, get_name, get_namespace
+from bot.demo.ownership import FieldManager
+from bot.demo.seed_nodes import build_node
 from bot.demo.seed_people import CLUSTERS
-from bot.demo.store import Store
+from bot.demo.store import ObjectStore
 
 KUBECTL = "kubectl-client-side-apply"
 _WORKERS: Mapping[str, int] = {"dev": 2, "prod": 3}
@@ -31,7 +31,7 @@ _AGE = timedelta(days=96)  # of the clusters
 
 
 @dataclass(frozen=True, slots=True)
-class Release:
+class SeedRelease:
     """One version of an app and how many days ago it came."""
 
     version: str
@@ -39,90 +39,98 @@ class Release:
 
 
 @dataclass(frozen=True, slots=True)
-class App:
+class SeedApp:
     """One file of ``seeds`` and its releases, oldest first; ``manager`` is who applies it."""
 
     file: str
-    releases: tuple[Release, ...]
+    releases: tuple[SeedRelease, ...]
     manager: str = KUBECTL
     clusters: tuple[str, ...] = CLUSTERS
 
 
 APPS = (
-    App("storefront", (Release("2.7.0", 61), Release("2.8.0", 33), Release("2.8.1", 17)), "argocd-controller"),
-    App("cart", (Release("1.3.2", 47), Release("1.4.0", 12))),
-    App("search", (Release("0.9.4", 40), Release("0.9.5", 26))),
-    App("mailer", (Release("3.0.1", 75),)),
-    App("recommender", (Release("0.1.0", 9),), clusters=("dev",)),
-    App("payments", (Release("2.0.3", 58), Release("2.1.0", 37), Release("2.1.1", 15))),
-    App("db", (Release("16.4", 88), Release("16.6", 20))),
-    App("agent", (Release("3.1.0", 88), Release("3.2.0", 24))),
-    App("grafana", (Release("11.3.0", 52), Release("11.4.0", 29)), "helm"),
-    App("myapp", (Release("v1", 3),)),
+    SeedApp(
+        "storefront",
+        (SeedRelease("2.7.0", 61), SeedRelease("2.8.0", 33), SeedRelease("2.8.1", 17)),
+        "argocd-controller",
+    ),
+    SeedApp("cart", (SeedRelease("1.3.2", 47), SeedRelease("1.4.0", 12))),
+    SeedApp("search", (SeedRelease("0.9.4", 40), SeedRelease("0.9.5", 26))),
+    SeedApp("mailer", (SeedRelease("3.0.1", 75),)),
+    SeedApp("recommender", (SeedRelease("0.1.0", 9),), clusters=("dev",)),
+    SeedApp("payments", (SeedRelease("2.0.3", 58), SeedRelease("2.1.0", 37), SeedRelease("2.1.1", 15))),
+    SeedApp("db", (SeedRelease("16.4", 88), SeedRelease("16.6", 20))),
+    SeedApp("agent", (SeedRelease("3.1.0", 88), SeedRelease("3.2.0", 24))),
+    SeedApp("grafana", (SeedRelease("11.3.0", 52), SeedRelease("11.4.0", 29)), "helm"),
+    SeedApp("myapp", (SeedRelease("v1", 3),)),
 )
 
 
-def play(
-    store: Store,
+def replay_releases(
+    store: ObjectStore,
     plane: ControlPlane,
     cluster: str,
-    tempo: Tempo,
-    turn: Callable[[datetime], None],
+    delays: Delays,
+    set_time: Callable[[datetime], None],
     *,
     apps: bool = True,
 ) -> None:
-    """Replay a cluster's past up to the present; ``turn`` sets the clock that the store reads.
+    """Replay a cluster's past up to the present; ``set_time`` sets the clock that the store reads.
 
     Afterwards the clock stands where it stood before. Without ``apps`` only the cluster itself has a past.
     """
     now = store.now
-    turn(now - _AGE)
+    set_time(now - _AGE)
     for number in range(1, _WORKERS[cluster] + 1):
-        store.create("nodes", node(cluster, number, store.now))
+        store.create("nodes", build_node(cluster, number, store.now))
     for part in ("base", f"rights-{cluster}"):
-        _apply(store, part, "", KUBECTL)
+        _apply_file(store, part, "", KUBECTL)
     if apps:
-        _apply(store, "recommendations", "", KUBECTL)
-    enough = timedelta(seconds=20 * (tempo.pull + tempo.ready))  # for three pods, one after the other
-    past = sorted(_past(cluster, now), key=lambda step: step[0]) if apps else []
-    for when, app, version in past:
-        turn(when)
-        _apply(store, app.file, version, app.manager)
-        plane.loop.settle(when + enough, turn)
+        _apply_file(store, "recommendations", "", KUBECTL)
+    rollout_time = timedelta(seconds=20 * (delays.pull + delays.ready))  # for three pods, one after the other
+    releases = sorted(_iter_releases(cluster, now), key=lambda step: step[0]) if apps else []
+    for when, app, version in releases:
+        set_time(when)
+        _apply_file(store, app.file, version, app.manager)
+        plane.loop.fast_forward(when + rollout_time, set_time)
     # Replay the last minute, so that all periodic state is up to date.
-    turn(now - enough)
-    plane.loop.settle(now, turn)
+    set_time(now - rollout_time)
+    plane.loop.fast_forward(now, set_time)
 
 
-def _past(cluster: str, now: datetime) -> Iterator[tuple[datetime, App, str]]:
+def _iter_releases(cluster: str, now: datetime) -> Iterator[tuple[datetime, SeedApp, str]]:
     """Yield the releases. Each has the same age whenever the demo starts, so it answers alike on every day."""
-    for place, app in enumerate(APPS):
+    for position, app in enumerate(APPS):
         if cluster in app.clusters:
             for release in app.releases:
-                age = timedelta(days=release.days, minutes=3 + 5 * place)
+                age = timedelta(days=release.days, minutes=3 + 5 * position)
                 yield now.replace(microsecond=0) - age, app, release.version
 
 
-def _apply(store: Store, file: str, version: str, manager: str) -> None:
+def _apply_file(store: ObjectStore, file: str, version: str, manager: str) -> None:
     """Create the objects of a file, or update those that have changed, as ``manager`` would by kubectl."""
-    for kind, template in _documents(file, version):
-        known = store.find(kind.resource, namespace_of(template), name_of(template))
-        by = Manager(manager, "Update", kind.api_version, time=stamp(store.now))
-        if known is None:
-            admission.create(store, kind.resource, template, by=by)
+    for kind, template in _iter_documents(file, version):
+        existing = store.find(kind.resource, get_namespace(template), get_name(template))
+        field_manager = FieldManager(manager, "Update", kind.api_version, time=format_time(store.now))
+        if existing is None:
+            admission.create(store, kind.resource, template, manager=field_manager)
         else:
-            notes = {**annotations_of(template), **annotations_of(known)}
-            meta = {**known["metadata"], **template["metadata"], **({"annotations": notes} if notes else {})}
-            admission.update(store, kind.resource, {**template, "metadata": meta}, by=by)
+            annotations = {**get_annotations(template), **get_annotations(existing)}
+            meta = {
+                **existing["metadata"],
+                **template["metadata"],
+                **({"annotations": annotations} if annotations else {}),
+            }
+            admission.update(store, kind.resource, {**template, "metadata": meta}, manager=field_manager)
 
 
-def _documents(file: str, version: str) -> Iterator[tuple[Kind, Json]]:
-    for kind, document in _read(file, version):
-        yield kind, copied(document)
+def _iter_documents(file: str, version: str) -> Iterator[tuple[ServedKind, Json]]:
+    for kind, document in _read_seed_file(file, version):
+        yield kind, deep_copy(document)
 
 
 @cache
-def _read(file: str, version: str) -> tuple[tuple[Kind, Json], ...]:
+def _read_seed_file(file: str, version: str) -> tuple[tuple[ServedKind, Json], ...]:
     """Both clusters have nearly the same past: each file is read once a version."""
     text = Template((resources.files("bot.demo") / "seeds" / f"{file}.yaml").read_text())
     kinds = {(kind.api_version, kind.kind): kind for kind in KINDS}

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from datetime import datetime
 
-from bot.demo.objects import Json, stamp
+from bot.demo.objects import Json, format_time
 
 # What a healthy kubelet tells of its node: condition, status, reason, message.
-HEALTH = (
+HEALTHY_CONDITIONS = (
     ("MemoryPressure", "False", "KubeletHasSufficientMemory", "kubelet has sufficient memory available"),
     ("DiskPressure", "False", "KubeletHasNoDiskPressure", "kubelet has no disk pressure"),
     ("PIDPressure", "False", "KubeletHasSufficientPID", "kubelet has sufficient PID available"),
@@ -15,10 +15,10 @@ HEALTH = (
 )
 
 
-def node(cluster: str, number: int, now: datetime) -> Json:
+def build_node(cluster: str, number: int, now: datetime) -> Json:
     """Return worker ``number`` (from 1) of a cluster: 4 cores, 16 GiB, room for 110 pods."""
     name, zone = f"{cluster}-worker-{number}", "abc"[number % 2]
-    room = {"cpu": "4", "memory": "16Gi", "pods": "110", "ephemeral-storage": "80Gi"}
+    capacity = {"cpu": "4", "memory": "16Gi", "pods": "110", "ephemeral-storage": "80Gi"}
     return {
         "apiVersion": "v1",
         "kind": "Node",
@@ -35,8 +35,8 @@ def node(cluster: str, number: int, now: datetime) -> Json:
         },
         "spec": {"podCIDR": f"10.244.{16 * (number - 1)}.0/20", "podCIDRs": [f"10.244.{16 * (number - 1)}.0/20"]},
         "status": {
-            "capacity": room,
-            "allocatable": {**room, "cpu": "3920m", "memory": "15Gi"},
+            "capacity": capacity,
+            "allocatable": {**capacity, "cpu": "3920m", "memory": "15Gi"},
             "addresses": [
                 {"type": "InternalIP", "address": f"10.0.{number % 2}.{10 + number}"},
                 {"type": "Hostname", "address": name},
@@ -45,12 +45,12 @@ def node(cluster: str, number: int, now: datetime) -> Json:
                 {
                     "type": kind,
                     "status": status,
-                    "lastHeartbeatTime": stamp(now),
-                    "lastTransitionTime": stamp(now),
+                    "lastHeartbeatTime": format_time(now),
+                    "lastTransitionTime": format_time(now),
                     "reason": reason,
                     "message": message,
                 }
-                for kind, status, reason, message in HEALTH
+                for kind, status, reason, message in HEALTHY_CONDITIONS
             ],
             "nodeInfo": {
                 "architecture": "amd64",

@@ -16,24 +16,24 @@ SRE = "steersman:sre"  # changes workloads and nodes, everywhere
 
 
 @dataclass(frozen=True, slots=True)
-class Person:
+class DemoPerson:
     """A person, and their Kubernetes groups by cluster; the user's name is the person's.
 
-    `alone` are the groups of their own login, if it has fewer: some groups are available only through the bot.
+    `login_groups` are the groups of their own login, if it has fewer: some groups are available only through the bot.
     """
 
     name: str
     groups: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
-    alone: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
+    login_groups: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
 
-    def login(self, cluster: str) -> tuple[str, ...]:
+    def get_login_groups(self, cluster: str) -> tuple[str, ...]:
         """The groups of their own login, without the bot."""
-        return self.alone.get(cluster, self.groups.get(cluster, ()))
+        return self.login_groups.get(cluster, self.groups.get(cluster, ()))
 
 
 PEOPLE = (
-    Person("alice", {"dev": (VIEWER, DEPLOYER), "prod": (VIEWER, DEPLOYER)}, alone={"prod": (VIEWER,)}),
-    Person("bob", {"dev": (VIEWER, SRE), "prod": (VIEWER, SRE)}),
-    Person("carol", {"dev": (VIEWER,), "prod": (VIEWER,)}),
-    Person("eve"),  # on no cluster at all
+    DemoPerson("alice", {"dev": (VIEWER, DEPLOYER), "prod": (VIEWER, DEPLOYER)}, login_groups={"prod": (VIEWER,)}),
+    DemoPerson("bob", {"dev": (VIEWER, SRE), "prod": (VIEWER, SRE)}),
+    DemoPerson("carol", {"dev": (VIEWER,), "prod": (VIEWER,)}),
+    DemoPerson("eve"),  # on no cluster at all
 )

@@ -39,14 +39,18 @@ class Requirement:
             case Operator.ABSENT:
                 return value is None
             case Operator.GREATER:
-                return _whole(value) is not None and all((_whole(value) or 0) > int(bound) for bound in self.values)
+                return _parse_int(value) is not None and all(
+                    (_parse_int(value) or 0) > int(bound) for bound in self.values
+                )
             case Operator.LESS:
-                return _whole(value) is not None and all((_whole(value) or 0) < int(bound) for bound in self.values)
+                return _parse_int(value) is not None and all(
+                    (_parse_int(value) or 0) < int(bound) for bound in self.values
+                )
             case _:
                 assert_never(self.operator)
 
 
-def _whole(value: str | None) -> int | None:
+def _parse_int(value: str | None) -> int | None:
     return int(value) if value is not None and re.fullmatch(r"-?\d+", value) else None
 
 
@@ -70,7 +74,7 @@ class LabelSelector:
     def parse(cls, text: str) -> LabelSelector:
         """Read ``a=b,c!=d,e in (f,g),h,!i``; raises BadRequest on anything else."""
         parts = [part.strip() for part in _SPLIT.split(text) if part.strip()]
-        return cls(tuple(_requirement(part) for part in parts))
+        return cls(tuple(_parse_requirement(part) for part in parts))
 
     @classmethod
     def from_object(cls, selector: Json | None) -> LabelSelector:
@@ -80,11 +84,11 @@ class LabelSelector:
             Requirement(key, Operator.IN, frozenset({value}))
             for key, value in (selector.get("matchLabels") or {}).items()
         ]
-        chosen = [
+        expressions = [
             Requirement(term["key"], Operator(term["operator"]), frozenset(term.get("values") or ()))
             for term in selector.get("matchExpressions") or ()
         ]
-        return cls((*exact, *chosen))
+        return cls((*exact, *expressions))
 
     @classmethod
     def from_labels(cls, labels: Mapping[str, str]) -> LabelSelector:
@@ -95,21 +99,25 @@ class LabelSelector:
 _OPERATORS = {"=": Operator.IN, "==": Operator.IN, "!=": Operator.NOT_IN, ">": Operator.GREATER, "<": Operator.LESS}
 
 
-def _requirement(part: str) -> Requirement:
-    if (listed := _SET.fullmatch(part)) is not None:
-        values = frozenset(value.strip() for value in listed[3].split(","))
-        found = Requirement(listed[1], Operator.IN if listed[2] == "in" else Operator.NOT_IN, values)
-    elif (compared := _EQUAL.fullmatch(part)) is not None:
-        found = Requirement(compared[1], _OPERATORS[compared[2]], frozenset({compared[3]}))
+def _parse_requirement(part: str) -> Requirement:
+    if (set_match := _SET.fullmatch(part)) is not None:
+        values = frozenset(value.strip() for value in set_match[3].split(","))
+        requirement = Requirement(set_match[1], Operator.IN if set_match[2] == "in" else Operator.NOT_IN, values)
+    elif (comparison_match := _EQUAL.fullmatch(part)) is not None:
+        requirement = Requirement(
+            comparison_match[1], _OPERATORS[comparison_match[2]], frozenset({comparison_match[3]})
+        )
     elif part.startswith("!"):
-        found = Requirement(part[1:].strip(), Operator.ABSENT)
+        requirement = Requirement(part[1:].strip(), Operator.ABSENT)
     else:
-        found = Requirement(part, Operator.EXISTS)
-    if not _KEY.fullmatch(found.key):
+        requirement = Requirement(part, Operator.EXISTS)
+    if not _KEY.fullmatch(requirement.key):
         raise BadRequest(f'unable to parse requirement: found {part!r}, expected: !, identifier, or "end of string"')
-    if found.operator in {Operator.GREATER, Operator.LESS} and any(_whole(value) is None for value in found.values):
+    if requirement.operator in {Operator.GREATER, Operator.LESS} and any(
+        _parse_int(value) is None for value in requirement.values
+    ):
         raise BadRequest(f"unable to parse requirement: {part!r}: for 'Gt', 'Lt' operators, the value must be a number")
-    return found
+    return requirement
 
 
 @dataclass(frozen=True, slots=True)
@@ -119,27 +127,27 @@ class FieldSelector:
     terms: tuple[tuple[str, bool, str], ...] = ()  # path, must be equal, value
 
     def matches(self, obj: Json) -> bool:
-        return all((_field(obj, path) == value) is equal for path, equal, value in self.terms)
+        return all((_get_field_value(obj, path) == value) is equal for path, equal, value in self.terms)
 
     @classmethod
     def parse(cls, text: str, allowed: frozenset[str]) -> FieldSelector:
         """Read ``a.b=c,d!=e``; raises BadRequest for a field that the kind cannot be selected by."""
         terms = []
         for part in filter(None, (part.strip() for part in text.split(","))):
-            found = re.fullmatch(r"([^=!]+)(==|=|!=)(.*)", part)
-            if found is None:
+            matched = re.fullmatch(r"([^=!]+)(==|=|!=)(.*)", part)
+            if matched is None:
                 raise BadRequest(f"invalid selector: '{part}'; can't understand '{part}'")
-            path = found[1].strip()
+            path = matched[1].strip()
             if path not in allowed and path not in {"metadata.name", "metadata.namespace"}:
                 raise BadRequest(f'Unable to find field selector: "{path}" is not a known field selector')
-            terms.append((path, found[2] != "!=", found[3].strip()))
+            terms.append((path, matched[2] != "!=", matched[3].strip()))
         return cls(tuple(terms))
 
 
 _RENAMED = {"status.successful": "status.succeeded"}  # a job's field has another name in selectors
 
 
-def _field(obj: Json, path: str) -> str:
+def _get_field_value(obj: Json, path: str) -> str:
     value: object = obj
     for step in _RENAMED.get(path, path).split("."):
         value = value.get(step) if isinstance(value, dict) else None

@@ -15,22 +15,22 @@ from aiohttp import web
 
 from bot.demo import discovery, watching
 from bot.demo.access import ANONYMOUS, Access, Attributes, User
-from bot.demo.audit import Audit
-from bot.demo.calls import JSON, read, requested
-from bot.demo.certificates import issue
+from bot.demo.audit import AuditEntry
+from bot.demo.calls import JSON, parse_attributes, parse_request
+from bot.demo.certificates import issue_authority
 from bot.demo.encoding import encode
-from bot.demo.garbage import Collector
+from bot.demo.garbage import GarbageCollector
 from bot.demo.listening import Listener
-from bot.demo.resources import Answer, Resources
+from bot.demo.resources import ApiResponse, ResourceHandler
 from bot.demo.sources import LogSource, MetricsSource
 from bot.demo.status import ApiError, NotFound, TooLarge
-from bot.demo.store import Store
-from bot.demo.table import accepted
+from bot.demo.store import ObjectStore
+from bot.demo.table import parse_accept
 
 _log = logging.getLogger(__name__)
 
-_LARGEST = 3 * 1024 * 1024  # bytes of a request, as the real server's limit
-_AUDITED = 10_000  # requests remembered
+_MAX_BODY_BYTES = 3 * 1024 * 1024  # bytes of a request, as the real server's limit
+_MAX_AUDIT_ENTRIES = 10_000  # requests remembered
 
 
 class EmbeddedCluster:
@@ -47,38 +47,38 @@ class EmbeddedCluster:
         new_uid: Callable[[], str],
         logs: LogSource,
         metrics: MetricsSource,
-        store: Store | None = None,
+        store: ObjectStore | None = None,
     ) -> None:
         self.name = name
-        self.store = store or Store(clock, new_uid)
+        self.store = store or ObjectStore(clock, new_uid)
         self.url = ""
         self.ca_pem = ""
-        self.audit: deque[Audit] = deque(maxlen=_AUDITED)
+        self.audit: deque[AuditEntry] = deque(maxlen=_MAX_AUDIT_ENTRIES)
         self._clock = clock
         self._new_uid = new_uid
         self._access = Access(self.store)
-        self._resources = Resources(self.store, self._access, logs, metrics)
+        self._resources = ResourceHandler(self.store, self._access, logs, metrics)
         self._listener: Listener | None = None
         self._collector: asyncio.Task[None] | None = None
         self._streams: set[asyncio.Task[object]] = set()
 
-    def token(self, user: str, groups: tuple[str, ...] = ()) -> str:
+    def issue_token(self, user: str, groups: tuple[str, ...] = ()) -> str:
         """Register a user and return a bearer token for it."""
         token = f"demo-{self._new_uid()}"
         self._access.register(token, User(user, groups))
         return token
 
     async def __aenter__(self) -> Self:
-        authority = issue(self.name, self._clock())
+        authority = issue_authority(self.name, self._clock())
         self.ca_pem = authority.ca_pem
-        application = web.Application(client_max_size=_LARGEST)
+        application = web.Application(client_max_size=_MAX_BODY_BYTES)
         application.router.add_route("*", "/{path:.*}", self._handle)
         runner = web.AppRunner(application, access_log=None, handler_cancellation=True, shutdown_timeout=1.0)
         await runner.setup()
         self._listener = Listener(runner, tls=authority.context)
         await self._listener.start()
         self.url = self._listener.url
-        self._collector = asyncio.create_task(Collector(self.store).run(), name=f"{self.name}: collector")
+        self._collector = asyncio.create_task(GarbageCollector(self.store).run(), name=f"{self.name}: collector")
         return self
 
     async def __aexit__(
@@ -96,67 +96,69 @@ class EmbeddedCluster:
     async def _handle(self, request: web.Request) -> web.StreamResponse:
         exchange = _Exchange(request, request.headers.get("Audit-ID") or self._new_uid(), request.method.lower())
         try:
-            answer = await self._answer(exchange)
-        except ApiError as refused:
-            answer = Answer(refused.code, encode(refused.as_status()), retry_after=refused.retry_after)
+            answer = await self._dispatch(exchange)
+        except ApiError as error:
+            answer = ApiResponse(error.code, encode(error.as_status()), retry_after=error.retry_after)
         except Exception:  # noqa: BLE001  # the server outlives a fault of ours, and its client hears of it
             _log.exception("%s %s", request.method, request.path_qs)
-            answer = Answer(500, encode(ApiError("Internal error occurred").as_status()))
-        if isinstance(answer, Answer):
-            self._record(exchange, answer.code)
-            return _response(answer, exchange.audit_id)
-        self._record(exchange, 200)
-        return await self._send(exchange, answer)
+            answer = ApiResponse(500, encode(ApiError("Internal error occurred").as_status()))
+        if isinstance(answer, ApiResponse):
+            self._record_audit(exchange, answer.code)
+            return _build_response(answer, exchange.audit_id)
+        self._record_audit(exchange, 200)
+        return await self._send_stream(exchange, answer)
 
-    async def _answer(self, exchange: _Exchange) -> Answer | AsyncIterator[bytes]:
+    async def _dispatch(self, exchange: _Exchange) -> ApiResponse | AsyncIterator[bytes]:
         """Return the one answer of a request, or the lines of a stream; raises ApiError."""
         request = exchange.request
-        exchange.caller = self._access.authenticate(request.headers.get("Authorization"))
-        exchange.user = self._access.impersonate(exchange.caller, list(request.headers.items()))
-        asked = requested(request.method, request.path, request.query)
-        if asked is None:
-            return self._about(request, exchange.user)
-        exchange.verb = asked.verb
-        self._access.require(exchange.user, asked)
-        call = replace(
-            read(request.method, request.path, request.query),
-            body=await self._body(request),
+        exchange.authenticated_user = self._access.authenticate(request.headers.get("Authorization"))
+        exchange.user = self._access.impersonate(exchange.authenticated_user, list(request.headers.items()))
+        attributes = parse_attributes(request.method, request.path, request.query)
+        if attributes is None:
+            return self._serve_non_resource(request, exchange.user)
+        exchange.verb = attributes.verb
+        self._access.require(exchange.user, attributes)
+        api_request = replace(
+            parse_request(request.method, request.path, request.query),
+            body=await self._read_body(request),
             content_type=request.headers.get("Content-Type", JSON),
             accept=request.headers.get("Accept", JSON),
             agent=request.headers.get("User-Agent", ""),
             user=exchange.user,
         )
-        if call.verb == "watch":
-            watch = watching.read(call, accepted(call.accept, call.query.get("includeObject")))
-            return watching.stream(self.store, self._resources.encoder, watch)
-        if call.subresource == "log" and call.flag("follow"):
+        if api_request.verb == "watch":
+            watch = watching.parse_watch(
+                api_request, parse_accept(api_request.accept, api_request.query.get("includeObject"))
+            )
+            return watching.stream_events(self.store, self._resources.encoder, watch)
+        if api_request.subresource == "log" and api_request.get_flag("follow"):
             exchange.media = "text/plain"
-            return self._resources.follow(call)
-        return self._resources.answer(call)
+            return self._resources.follow_log(api_request)
+        return self._resources.handle(api_request)
 
     @staticmethod
-    async def _body(request: web.Request) -> bytes:
+    async def _read_body(request: web.Request) -> bytes:
         try:
             return await request.read()
         except web.HTTPRequestEntityTooLarge:
-            raise TooLarge(f"Request entity too large: limit is {_LARGEST}") from None
+            raise TooLarge(f"Request entity too large: limit is {_MAX_BODY_BYTES}") from None
 
-    def _about(self, request: web.Request, user: User) -> Answer:
+    def _serve_non_resource(self, request: web.Request, user: User) -> ApiResponse:
         """Answer a non-resource path: health and discovery."""
         self._access.require(user, Attributes(request.method.lower(), path=request.path))
         if request.method not in {"GET", "HEAD"}:
             raise NotFound("the server could not find the requested resource")
         if request.path in {"/healthz", "/livez", "/readyz"}:
-            return Answer(200, b"ok", "text/plain")
+            return ApiResponse(200, b"ok", "text/plain")
         if request.path == "/openapi/v2" and "protobuf" in request.headers.get("Accept", ""):
-            return Answer(200, discovery.OPENAPI_V2, "application/octet-stream")
-        document = discovery.answer(request.path, request.host)
+            return ApiResponse(200, discovery.OPENAPI_V2, "application/octet-stream")
+        document = discovery.find_document(request.path, request.host)
         if document is None:
             raise NotFound("the server could not find the requested resource")
-        return Answer(200, encode(document))
+        return ApiResponse(200, encode(document))
 
-    async def _send(self, exchange: _Exchange, pieces: AsyncIterator[bytes]) -> web.StreamResponse:
-        response = web.StreamResponse(headers=_headers(exchange.audit_id))
+    async def _send_stream(self, exchange: _Exchange, pieces: AsyncIterator[bytes]) -> web.StreamResponse:
+        response = web.StreamResponse(headers=_build_headers(exchange.audit_id))
         response.content_type = exchange.media
         task = asyncio.current_task()
         if task is None:
@@ -174,17 +176,17 @@ class EmbeddedCluster:
             self._streams.discard(task)
         return response
 
-    def _record(self, exchange: _Exchange, code: int) -> None:
+    def _record_audit(self, exchange: _Exchange, code: int) -> None:
         request, user = exchange.request, exchange.user
-        is_other = user is not exchange.caller
+        is_impersonated = user is not exchange.authenticated_user
         self.audit.append(
-            Audit(
+            AuditEntry(
                 exchange.audit_id,
                 exchange.verb,
                 request.path_qs,
-                exchange.caller.name,
-                user.name if is_other else "",
-                user.groups if is_other else (),
+                exchange.authenticated_user.name,
+                user.name if is_impersonated else "",
+                user.groups if is_impersonated else (),
                 code,
                 request.headers.get("User-Agent", ""),
                 request.query.get("dryRun") == "All",
@@ -199,25 +201,25 @@ class _Exchange:
     request: web.Request
     audit_id: str
     verb: str
-    caller: User = ANONYMOUS
+    authenticated_user: User = ANONYMOUS
     user: User = ANONYMOUS
     media: str = JSON
 
 
-def _headers(audit_id: str) -> dict[str, str]:
+def _build_headers(audit_id: str) -> dict[str, str]:
     return {"Audit-Id": audit_id, "Cache-Control": "no-cache, private"}
 
 
-def _response(answer: Answer, audit_id: str) -> web.Response:
+def _build_response(answer: ApiResponse, audit_id: str) -> web.Response:
     response = web.Response(
         status=answer.code,
         body=answer.body,
         content_type=answer.media,
-        headers=_headers(audit_id),
+        headers=_build_headers(audit_id),
     )
     for warning in answer.warnings:
-        said = warning.replace("\\", "\\\\").replace('"', '\\"')
-        response.headers.add("Warning", f'299 - "{said}"')
+        escaped = warning.replace("\\", "\\\\").replace('"', '\\"')
+        response.headers.add("Warning", f'299 - "{escaped}"')
     if answer.retry_after is not None:
         response.headers["Retry-After"] = str(answer.retry_after)
     return response

@@ -9,7 +9,7 @@ from typing import Protocol
 from bot.demo.objects import Json
 
 
-class Line(Protocol):
+class LogLineLike(Protocol):
     """One line of a container's log."""
 
     @property
@@ -19,7 +19,7 @@ class Line(Protocol):
 
 
 class LogSource(Protocol):
-    def lines(self, pod: Json, container: str, *, previous: bool) -> Sequence[Line]:
+    def read_lines(self, pod: Json, container: str, *, previous: bool) -> Sequence[LogLineLike]:
         """Return all that the container's run (or the one before it) has written by now, oldest first.
 
         The server has checked that there is such a run, and cuts the lines to what was asked for.
@@ -27,7 +27,7 @@ class LogSource(Protocol):
         ...
 
 
-class Usage(Protocol):
+class UsageLike(Protocol):
     """CPU in thousandths of a core, memory in bytes."""
 
     @property
@@ -37,8 +37,8 @@ class Usage(Protocol):
 
 
 class MetricsSource(Protocol):
-    def pod(self, pod: Json) -> Mapping[str, Usage]:
+    def measure_pod(self, pod: Json) -> Mapping[str, UsageLike]:
         """Return the usage by container name; empty when nothing of the pod runs."""
         ...
 
-    def node(self, node: Json) -> Usage: ...
+    def measure_node(self, node: Json) -> UsageLike: ...

@@ -9,7 +9,7 @@ from bot.demo.objects import Json
 
 
 @dataclass(frozen=True, slots=True)
-class Cause:
+class StatusCause:
     """One field that is wrong: its path (``spec.replicas``), the reason (``FieldValueInvalid``) and the sentence."""
 
     field: str
@@ -30,7 +30,7 @@ class ApiError(Exception):
         resource: str = "",
         kind: str = "",
         name: str = "",
-        causes: Sequence[Cause] = (),
+        causes: Sequence[StatusCause] = (),
         retry_after: int | None = None,
     ) -> None:
         super().__init__(message)
@@ -97,7 +97,7 @@ class NotFound(ApiError):
     reason = "NotFound"
 
     @classmethod
-    def named(cls, resource: str, name: str) -> NotFound:
+    def for_object(cls, resource: str, name: str) -> NotFound:
         return cls(f'{resource} "{name}" not found', resource=resource, name=name)
 
 
@@ -116,7 +116,7 @@ class AlreadyExists(ApiError):
     reason = "AlreadyExists"
 
     @classmethod
-    def named(cls, resource: str, name: str) -> AlreadyExists:
+    def for_object(cls, resource: str, name: str) -> AlreadyExists:
         return cls(f'{resource} "{name}" already exists', resource=resource, name=name)
 
 
@@ -125,16 +125,16 @@ class Conflict(ApiError):
     reason = "Conflict"
 
     @classmethod
-    def on(cls, resource: str, name: str, why: str) -> Conflict:
+    def for_object(cls, resource: str, name: str, detail: str) -> Conflict:
         return cls(
-            f'Operation cannot be fulfilled on {resource} "{name}": {why}',
+            f'Operation cannot be fulfilled on {resource} "{name}": {detail}',
             resource=resource,
             name=name,
         )
 
     @classmethod
-    def stale(cls, resource: str, name: str) -> Conflict:
-        return cls.on(
+    def for_stale_version(cls, resource: str, name: str) -> Conflict:
+        return cls.for_object(
             resource,
             name,
             "the object has been modified; please apply your changes to the latest version and try again",

@@ -11,10 +11,10 @@ from collections.abc import Callable, Sequence
 from datetime import datetime, timedelta
 from hashlib import sha256
 
-from bot.demo.changes import Event as Event  # the store's callers take these from here
-from bot.demo.changes import EventType, Subscription
+from bot.demo.changes import EventType, StoreSubscription
+from bot.demo.changes import StoreEvent as StoreEvent  # the store's callers take these from here
 from bot.demo.objects import Json as Json
-from bot.demo.objects import adopted, annotations_of, copied, labels_of, name_of, namespace_of, stamp
+from bot.demo.objects import copy_changed, deep_copy, format_time, get_annotations, get_labels, get_name, get_namespace
 from bot.demo.selectors import LabelSelector
 from bot.demo.status import AlreadyExists, Conflict, Expired, NotFound
 
@@ -29,18 +29,18 @@ _WITHOUT_GENERATION = frozenset(
     }
 )  # fmt: skip
 
-_TOLD_WITH_A_STATUS = frozenset({"labels", "annotations", "finalizers"})
+_STATUS_WRITABLE_METADATA = frozenset({"labels", "annotations", "finalizers"})
 
 # k8s.io/apimachinery/pkg/util/rand: no vowels, so no words.
 _SUFFIX_LETTERS = "bcdfghjklmnpqrstvwxz2456789"  # pragma: allowlist secret
 
 
-class Store:
+class ObjectStore:
     """One cluster's objects; synchronous, for one event loop, without I/O.
 
     ``resource`` is the plural with its group, as kubectl says it: ``pods``, ``deployments.apps``. A cluster-scoped
     object has the namespace "". What goes in is copied; **what comes out is the stored object itself and must not be
-    changed** (``objects.copied`` first).
+    changed** (``objects.deep_copy`` first).
     """
 
     def __init__(self, clock: Callable[[], datetime], new_uid: Callable[[], str], *, history: int = 4096) -> None:
@@ -50,9 +50,9 @@ class Store:
         self._objects: dict[str, dict[str, dict[str, Json]]] = {}
         self._dependents: dict[str, set[tuple[str, str, str]]] = {}
         self._uids: dict[str, tuple[str, str, str]] = {}
-        self._history: deque[Event] = deque(maxlen=history)
-        self._forgotten = 1
-        self._subscriptions: set[Subscription] = set()
+        self._history: deque[StoreEvent] = deque(maxlen=history)
+        self._compacted_version = 1
+        self._subscriptions: set[StoreSubscription] = set()
 
     @property
     def resource_version(self) -> str:
@@ -69,48 +69,50 @@ class Store:
 
     def get(self, resource: str, namespace: str, name: str) -> Json:
         """Return the stored object; raises NotFound."""
-        found = self.find(resource, namespace, name)
-        if found is None:
-            raise NotFound.named(resource, name)
-        return found
+        obj = self.find(resource, namespace, name)
+        if obj is None:
+            raise NotFound.for_object(resource, name)
+        return obj
 
     def find(self, resource: str, namespace: str, name: str) -> Json | None:
         return self._objects.get(resource, {}).get(namespace, {}).get(name)
 
     def list(self, resource: str, namespace: str | None = None, *, selector: LabelSelector | None = None) -> list[Json]:
         """Return the objects in key order (namespace, name), as etcd does; ``namespace`` None means all of them."""
-        spaces = self._objects.get(resource, {})
-        chosen = sorted(spaces) if namespace is None else [namespace]
-        found = [obj for space in chosen for _, obj in sorted(spaces.get(space, {}).items())]
+        by_namespace = self._objects.get(resource, {})
+        namespaces = sorted(by_namespace) if namespace is None else [namespace]
+        objects = [
+            obj for namespace_name in namespaces for _, obj in sorted(by_namespace.get(namespace_name, {}).items())
+        ]
         if selector is None or not selector.requirements:
-            return found
-        return [obj for obj in found if selector.matches(labels_of(obj))]
+            return objects
+        return [obj for obj in objects if selector.matches(get_labels(obj))]
 
     def list_at(self, resource: str, version: int) -> Sequence[Json]:
         """Return all objects of a resource as they were at an earlier version; raises Expired."""
-        state = {(namespace_of(obj), name_of(obj)): obj for obj in self.list(resource)}
-        for event in reversed(self.since(version)):
+        state = {(get_namespace(obj), get_name(obj)): obj for obj in self.list(resource)}
+        for event in reversed(self.list_events_since(version)):
             if event.resource == resource:
-                key = (namespace_of(event.object), name_of(event.object))
+                key = (get_namespace(event.object), get_name(event.object))
                 if event.previous is None:
                     state.pop(key, None)
                 else:
                     state[key] = event.previous
         return [obj for _, obj in sorted(state.items(), key=lambda entry: entry[0])]
 
-    def resources(self) -> tuple[str, ...]:
+    def list_resources(self) -> tuple[str, ...]:
         """Return the resources that have ever had an object."""
         return tuple(self._objects)
 
-    def by_uid(self, uid: str) -> Json | None:
+    def find_by_uid(self, uid: str) -> Json | None:
         key = self._uids.get(uid)
         return None if key is None else self.find(*key)
 
-    def resource_of(self, uid: str) -> str:
+    def get_resource(self, uid: str) -> str:
         """Return the resource of the object with this uid; raises KeyError when there is none."""
         return self._uids[uid][0]
 
-    def dependents(self, uid: str) -> Sequence[tuple[str, Json]]:
+    def list_dependents(self, uid: str) -> Sequence[tuple[str, Json]]:
         """Return (resource, object) of everything that names this uid among its ownerReferences."""
         keys = sorted(self._dependents.get(uid, ()))
         return [(key[0], self.get(*key)) for key in keys]
@@ -123,18 +125,18 @@ class Store:
         uid and creationTimestamp are kept when given, so that a seed can have a past; requests come without them. A dry
         run returns what would be stored, without a resourceVersion.
         """
-        new: Json = copied(obj)
+        new: Json = deep_copy(obj)
         meta = new.setdefault("metadata", {})
-        namespace = namespace_of(new)
+        namespace = get_namespace(new)
         if not meta.get("name"):
-            meta["name"] = self._generated(resource, namespace, meta.get("generateName", ""))
-        name = name_of(new)
+            meta["name"] = self._generate_name(resource, namespace, meta.get("generateName", ""))
+        name = get_name(new)
         if self.find(resource, namespace, name) is not None:
-            raise AlreadyExists.named(resource, name)
+            raise AlreadyExists.for_object(resource, name)
         if not meta.get("uid"):
             meta["uid"] = self._new_uid()
         if not meta.get("creationTimestamp"):
-            meta["creationTimestamp"] = stamp(self._clock())
+            meta["creationTimestamp"] = format_time(self._clock())
         if resource not in _WITHOUT_GENERATION:
             meta["generation"] = 1
         if dry_run:
@@ -148,17 +150,19 @@ class Store:
         ``subresource`` "" keeps the status and counts the generation when anything but metadata changed; "status" keeps
         all but the status and the metadata's labels, annotations and finalizers. Raises NotFound.
         """
-        namespace, name = namespace_of(obj), name_of(obj)
+        namespace, name = get_namespace(obj), get_name(obj)
         old = self.get(resource, namespace, name)
-        self._check(resource, old, uid=obj["metadata"].get("uid"), rv=obj["metadata"].get("resourceVersion"))
-        new = self._merged(resource, old, adopted(obj, old), subresource)
-        if _same(old, new):
+        self._check_preconditions(
+            resource, old, uid=obj["metadata"].get("uid"), rv=obj["metadata"].get("resourceVersion")
+        )
+        new = self._merge_update(resource, old, copy_changed(obj, old), subresource)
+        if _is_unchanged(old, new):
             return old
         if dry_run:
             return new
         meta = new["metadata"]
-        was_held = _is_held(resource, old) and not _is_held(resource, new)
-        if meta.get("deletionTimestamp") and was_held and not meta.get("deletionGracePeriodSeconds"):
+        lost_finalizers = _has_finalizers(resource, old) and not _has_finalizers(resource, new)
+        if meta.get("deletionTimestamp") and lost_finalizers and not meta.get("deletionGracePeriodSeconds"):
             return self._remove(resource, new)
         return self._put("MODIFIED", resource, new, old)
 
@@ -180,15 +184,15 @@ class Store:
         when the kubelet calls again with ``grace=0``.
         """
         old = self.get(resource, namespace, name)
-        self._check(resource, old, uid=uid, rv=rv)
-        seconds = self._grace(resource, old, grace)
-        if not _is_held(resource, old) and seconds == 0:
-            return old if dry_run else self._remove(resource, copied(old))
-        known = old["metadata"].get("deletionGracePeriodSeconds")
-        if old["metadata"].get("deletionTimestamp") and known is not None and seconds >= known:
+        self._check_preconditions(resource, old, uid=uid, rv=rv)
+        seconds = self._resolve_grace_period(resource, old, grace)
+        if not _has_finalizers(resource, old) and seconds == 0:
+            return old if dry_run else self._remove(resource, deep_copy(old))
+        current_grace = old["metadata"].get("deletionGracePeriodSeconds")
+        if old["metadata"].get("deletionTimestamp") and current_grace is not None and seconds >= current_grace:
             return old  # a grace period can be shortened, never prolonged
-        new = copied(old)
-        new["metadata"]["deletionTimestamp"] = stamp(self._clock() + timedelta(seconds=seconds))
+        new = deep_copy(old)
+        new["metadata"]["deletionTimestamp"] = format_time(self._clock() + timedelta(seconds=seconds))
         new["metadata"]["deletionGracePeriodSeconds"] = seconds
         if not old["metadata"].get("deletionTimestamp") and "generation" in new["metadata"]:
             new["metadata"]["generation"] += 1
@@ -198,24 +202,24 @@ class Store:
 
     # -- following -----------------------------------------------------------------------------------------------------
 
-    def subscribe(self, resource: str | None = None) -> Subscription:
+    def subscribe(self, resource: str | None = None) -> StoreSubscription:
         """Return every change from now on, of all resources or of one."""
-        return Subscription(self._subscriptions, resource)
+        return StoreSubscription(self._subscriptions, resource)
 
-    def since(self, version: int) -> Sequence[Event]:
+    def list_events_since(self, version: int) -> Sequence[StoreEvent]:
         """Return the changes after a resourceVersion; raises Expired when that is further back than the history."""
-        if version < self._forgotten:
-            raise Expired(f"too old resource version: {version} ({self._forgotten})")
+        if version < self._compacted_version:
+            raise Expired(f"too old resource version: {version} ({self._compacted_version})")
         return [event for event in self._history if event.version > version]
 
     def compact(self) -> None:
         """Forget the history, as etcd does every five minutes: older watches and continue tokens then expire."""
         self._history.clear()
-        self._forgotten = self._version
+        self._compacted_version = self._version
 
     # -- inside --------------------------------------------------------------------------------------------------------
 
-    def _generated(self, resource: str, namespace: str, prefix: str) -> str:
+    def _generate_name(self, resource: str, namespace: str, prefix: str) -> str:
         if not prefix:
             raise ValueError("an object needs metadata.name or metadata.generateName")
         while True:
@@ -224,22 +228,30 @@ class Store:
             if self.find(resource, namespace, name) is None:
                 return name
 
-    def _check(self, resource: str, old: Json, *, uid: str | None, rv: str | None) -> None:
-        meta, name = old["metadata"], name_of(old)
+    def _check_preconditions(self, resource: str, old: Json, *, uid: str | None, rv: str | None) -> None:
+        meta, name = old["metadata"], get_name(old)
         if uid and uid != meta["uid"]:
-            why = f"Precondition failed: UID in precondition: {uid}, UID in object meta: {meta['uid']}"
-            raise Conflict.on(resource, name, why)
+            detail = f"Precondition failed: UID in precondition: {uid}, UID in object meta: {meta['uid']}"
+            raise Conflict.for_object(resource, name, detail)
         if rv and rv != meta["resourceVersion"]:
-            raise Conflict.stale(resource, name)
+            raise Conflict.for_stale_version(resource, name)
 
     @staticmethod
-    def _merged(resource: str, old: Json, given: Json, subresource: str) -> Json:
-        meta = {**given["metadata"]}
+    def _merge_update(resource: str, old: Json, incoming: Json, subresource: str) -> Json:
+        meta = {**incoming["metadata"]}
         if subresource == "status":
-            told = {key: meta[key] for key in ("labels", "annotations", "finalizers", "managedFields") if meta.get(key)}
-            kept = {key: item for key, item in old["metadata"].items() if key not in _TOLD_WITH_A_STATUS}
-            return {**old, **({"status": given["status"]} if "status" in given else {}), "metadata": {**kept, **told}}
-        new = {**given, "metadata": meta}
+            updated_meta = {
+                key: meta[key] for key in ("labels", "annotations", "finalizers", "managedFields") if meta.get(key)
+            }
+            preserved_meta = {
+                key: item for key, item in old["metadata"].items() if key not in _STATUS_WRITABLE_METADATA
+            }
+            return {
+                **old,
+                **({"status": incoming["status"]} if "status" in incoming else {}),
+                "metadata": {**preserved_meta, **updated_meta},
+            }
+        new = {**incoming, "metadata": meta}
         if "status" in old:
             new["status"] = old["status"]
         else:
@@ -256,11 +268,11 @@ class Store:
             if key in old["metadata"]:
                 meta[key] = old["metadata"][key]
         meta["resourceVersion"] = old["metadata"]["resourceVersion"]
-        if "generation" in meta and not (_same_but_metadata(old, new) and _same_notes(resource, old, new)):
+        if "generation" in meta and not (_has_same_content(old, new) and _has_same_annotations(resource, old, new)):
             meta["generation"] += 1
         return new
 
-    def _grace(self, resource: str, old: Json, grace: int | None) -> int:
+    def _resolve_grace_period(self, resource: str, old: Json, grace: int | None) -> int:
         if resource != "pods" or not old.get("spec", {}).get("nodeName"):
             return 0
         if old.get("status", {}).get("phase") in {"Succeeded", "Failed"}:
@@ -268,27 +280,27 @@ class Store:
         return int(old["spec"].get("terminationGracePeriodSeconds", 30)) if grace is None else grace
 
     def _put(self, kind: EventType, resource: str, new: Json, old: Json | None) -> Json:
-        key = (resource, namespace_of(new), name_of(new))
+        key = (resource, get_namespace(new), get_name(new))
         self._version += 1
         new["metadata"]["resourceVersion"] = str(self._version)
         self._objects.setdefault(resource, {}).setdefault(key[1], {})[key[2]] = new
         self._uids[new["metadata"]["uid"]] = key
-        self._index(key, old, new)
-        self._publish(Event(kind, resource, new, old, self._version))
+        self._index_owners(key, old, new)
+        self._publish(StoreEvent(kind, resource, new, old, self._version))
         return new
 
     def _remove(self, resource: str, last: Json) -> Json:
-        key = (resource, namespace_of(last), name_of(last))
+        key = (resource, get_namespace(last), get_name(last))
         old = self._objects[resource][key[1]].pop(key[2])
         self._version += 1
         last["metadata"]["resourceVersion"] = str(self._version)
         self._uids.pop(last["metadata"]["uid"], None)
-        self._index(key, old, None)
-        self._publish(Event("DELETED", resource, last, old, self._version))
+        self._index_owners(key, old, None)
+        self._publish(StoreEvent("DELETED", resource, last, old, self._version))
         return last
 
-    def _index(self, key: tuple[str, str, str], old: Json | None, new: Json | None) -> None:
-        before, after = _owners(old), _owners(new)
+    def _index_owners(self, key: tuple[str, str, str], old: Json | None, new: Json | None) -> None:
+        before, after = _get_owner_uids(old), _get_owner_uids(new)
         for uid in before - after:
             self._dependents[uid].discard(key)
             if not self._dependents[uid]:
@@ -296,46 +308,46 @@ class Store:
         for uid in after - before:
             self._dependents.setdefault(uid, set()).add(key)
 
-    def _publish(self, event: Event) -> None:
+    def _publish(self, event: StoreEvent) -> None:
         if len(self._history) == self._history.maxlen:
-            self._forgotten = self._history[0].version
+            self._compacted_version = self._history[0].version
         self._history.append(event)
         for subscription in tuple(self._subscriptions):
-            subscription.offer(event)
+            subscription.publish(event)
 
 
-def _is_held(resource: str, obj: Json) -> bool:
+def _has_finalizers(resource: str, obj: Json) -> bool:
     """Whether finalizers keep a deleted object; a namespace has its own, in the spec."""
     return bool(
         obj["metadata"].get("finalizers") or (resource == "namespaces" and obj.get("spec", {}).get("finalizers"))
     )
 
 
-def _owners(obj: Json | None) -> set[str]:
+def _get_owner_uids(obj: Json | None) -> set[str]:
     return set() if obj is None else {ref["uid"] for ref in obj["metadata"].get("ownerReferences") or ()}
 
 
-def _same_but_metadata(old: Json, new: Json) -> bool:
+def _has_same_content(old: Json, new: Json) -> bool:
     left = {key: value for key, value in old.items() if key not in {"metadata", "status"}}
     right = {key: value for key, value in new.items() if key not in {"metadata", "status"}}
     return left == right
 
 
-def _same_notes(resource: str, old: Json, new: Json) -> bool:
+def _has_same_annotations(resource: str, old: Json, new: Json) -> bool:
     """A Deployment's annotations count as spec, because they go to its ReplicaSets (deployment/strategy.go)."""
-    return resource != "deployments.apps" or annotations_of(old) == annotations_of(new)
+    return resource != "deployments.apps" or get_annotations(old) == get_annotations(new)
 
 
-def _same(old: Json, new: Json) -> bool:
+def _is_unchanged(old: Json, new: Json) -> bool:
     """Return whether two objects are equal, ignoring resource versions and the times in managedFields."""
     ignored = {"resourceVersion", "managedFields"}
     left = {key: value for key, value in old["metadata"].items() if key not in ignored}
     right = {key: value for key, value in new["metadata"].items() if key not in ignored}
-    if left != right or not _same_but_metadata(old, new) or old.get("status") != new.get("status"):
+    if left != right or not _has_same_content(old, new) or old.get("status") != new.get("status"):
         return False
-    return _ownership(old) == _ownership(new)
+    return _list_managed_fields(old) == _list_managed_fields(new)
 
 
-def _ownership(obj: Json) -> list[Json]:
+def _list_managed_fields(obj: Json) -> list[Json]:
     entries = obj["metadata"].get("managedFields") or ()
     return [{key: value for key, value in entry.items() if key != "time"} for entry in entries]

@@ -9,10 +9,10 @@ from __future__ import annotations
 import re
 from collections.abc import Callable
 
-from bot.demo.fields import Problems
-from bot.demo.kinds import Kind
-from bot.demo.objects import Json, name_of
-from bot.demo.schema import missing
+from bot.demo.fields import FieldErrors
+from bot.demo.kinds import ServedKind
+from bot.demo.objects import Json, get_name
+from bot.demo.schema import find_missing_fields
 from bot.demo.selectors import LabelSelector
 from bot.demo.status import Invalid
 from bot.demo.validation_autoscaling import check_autoscaler
@@ -20,35 +20,35 @@ from bot.demo.validation_jobs import check_cron_job, check_job
 from bot.demo.validation_names import check_labels, check_metadata, check_name
 from bot.demo.validation_network import check_ingress, check_service
 from bot.demo.validation_pods import check_pod_spec, check_pod_update
-from bot.demo.validation_storage import check_claim, check_class
+from bot.demo.validation_storage import check_claim, check_storage_class
 
-_KEY_SAID = (
+_KEY_MESSAGE = (
     "a valid config key must consist of alphanumeric characters, '-', '_' or '.' (e.g. 'key.name',  or 'KEY_NAME',  or"
     " 'key-name', regex used for validation is '[-._a-zA-Z0-9]+')"
 )
 
 
-def validate(kind: Kind, new: Json, old: Json | None = None) -> None:
+def validate(kind: ServedKind, new: Json, old: Json | None = None) -> None:
     """Raise Invalid (422) with a cause for every rule that the object breaks; ``old`` is given for an update."""
-    problems = Problems()
+    problems = FieldErrors()
     if old is None:
         check_name(kind, new, problems)
     check_metadata(new, problems)
     # Rules can rely on required fields being present, unless they have their own messages for missing ones.
-    if kind.resource not in _TELL_WHAT_IS_MISSING:
-        for path in missing(kind.kind, new):
+    if kind.resource not in _REPORT_OWN_MISSING_FIELDS:
+        for path in find_missing_fields(kind.kind, new):
             if ".volumes[" not in path:  # they too
-                problems.required(path)
+                problems.add_required(path)
     if not problems.causes and (rule := _RULES.get(kind.resource)) is not None:
         rule(new, old, problems)
-    problems.raise_for(kind, name_of(new))
+    problems.raise_if_any(kind, get_name(new))
 
 
 def validate_replicas(name: str, replicas: object) -> None:
     """Raise Invalid for a Scale whose replicas are no count."""
     if not isinstance(replicas, int) or isinstance(replicas, bool) or replicas < 0:
-        problems = Problems()
-        problems.invalid("spec.replicas", replicas, "must be greater than or equal to 0")
+        problems = FieldErrors()
+        problems.add_invalid("spec.replicas", replicas, "must be greater than or equal to 0")
         raise Invalid(
             f'Scale.autoscaling "{name}" is invalid: {problems.text}',
             resource="Scale.autoscaling", kind="Scale", name=name, causes=problems.causes,
@@ -58,84 +58,86 @@ def validate_replicas(name: str, replicas: object) -> None:
 # -- kinds -------------------------------------------------------------------------------------------------------------
 
 
-def _workload(new: Json, old: Json | None, problems: Problems) -> None:
+def _check_workload(new: Json, old: Json | None, problems: FieldErrors) -> None:
     spec = new["spec"]
     for field in ("replicas", "minReadySeconds", "revisionHistoryLimit", "progressDeadlineSeconds"):
         if (value := spec.get(field)) is not None and value < 0:
-            problems.invalid(f"spec.{field}", value, "must be greater than or equal to 0")
+            problems.add_invalid(f"spec.{field}", value, "must be greater than or equal to 0")
     template = spec["template"]
-    _selector(new, spec, template, problems)
+    _check_selector(new, spec, template, problems)
     if old is not None and old["spec"].get("selector") != spec.get("selector"):
-        problems.invalid("spec.selector", spec.get("selector"), "field is immutable")
+        problems.add_invalid("spec.selector", spec.get("selector"), "field is immutable")
     check_labels(template.get("metadata", {}).get("labels"), "spec.template.labels", problems)
     claims = frozenset(claim["metadata"].get("name", "") for claim in spec.get("volumeClaimTemplates") or ())
     check_pod_spec(template["spec"], "spec.template.spec", problems, claims=claims)
     policy = template["spec"].get("restartPolicy")
     if policy != "Always":
-        problems.unsupported("spec.template.spec.restartPolicy", policy, ("Always",))
+        problems.add_unsupported("spec.template.spec.restartPolicy", policy, ("Always",))
 
 
-def _selector(new: Json, spec: Json, template: Json, problems: Problems) -> None:
+def _check_selector(new: Json, spec: Json, template: Json, problems: FieldErrors) -> None:
     selector = spec.get("selector") or {}
     if not selector.get("matchLabels") and not selector.get("matchExpressions"):
         kind = str(new.get("kind", "")).lower()
-        problems.invalid("spec.selector", selector, f"empty selector is invalid for {kind}")
+        problems.add_invalid("spec.selector", selector, f"empty selector is invalid for {kind}")
         return
     labels = template.get("metadata", {}).get("labels") or {}
     if not LabelSelector.from_object(selector).matches(labels):
-        problems.invalid("spec.template.metadata.labels", labels, "`selector` does not match template `labels`")
+        problems.add_invalid("spec.template.metadata.labels", labels, "`selector` does not match template `labels`")
 
 
-def _deployment(new: Json, old: Json | None, problems: Problems) -> None:
-    _workload(new, old, problems)
+def _check_deployment(new: Json, old: Json | None, problems: FieldErrors) -> None:
+    _check_workload(new, old, problems)
     spec, strategy = new["spec"], new["spec"]["strategy"]
     if strategy["type"] not in {"Recreate", "RollingUpdate"}:
-        whole = {"Type": strategy["type"], "RollingUpdate": None}
-        problems.unsupported("spec.strategy", whole, ("Recreate", "RollingUpdate"))
+        go_strategy = {"Type": strategy["type"], "RollingUpdate": None}
+        problems.add_unsupported("spec.strategy", go_strategy, ("Recreate", "RollingUpdate"))
     if strategy["type"] == "Recreate" and "rollingUpdate" in strategy:
-        said = "may not be specified when strategy `type` is 'Recreate'"
-        problems.forbidden("spec.strategy.rollingUpdate", said)
+        detail = "may not be specified when strategy `type` is 'Recreate'"
+        problems.add_forbidden("spec.strategy.rollingUpdate", detail)
     if strategy["type"] == "RollingUpdate":
-        _budget(strategy["rollingUpdate"], "spec.strategy.rollingUpdate", problems)
+        _check_rolling_update(strategy["rollingUpdate"], "spec.strategy.rollingUpdate", problems)
     if spec.get("progressDeadlineSeconds", 600) <= spec.get("minReadySeconds", 0):
-        problems.invalid(
+        problems.add_invalid(
             "spec.progressDeadlineSeconds", spec["progressDeadlineSeconds"], "must be greater than minReadySeconds"
         )
 
 
 _PERCENT = r"[0-9]{1,9}%"
-_PERCENT_SAID = (
+_PERCENT_MESSAGE = (
     "a valid percent string must be a numeric string followed by an ending '%' (e.g. '1%',  or '93%', regex used for"
     " validation is '[0-9]+%')"
 )
 
 
-def _disruption_budget(new: Json, _old: Json | None, problems: Problems) -> None:
+def _check_disruption_budget(new: Json, _old: Json | None, problems: FieldErrors) -> None:
     spec = new.get("spec") or {}
     if "minAvailable" in spec and "maxUnavailable" in spec:
-        problems.invalid("spec", spec, "minAvailable and maxUnavailable cannot be both set")
+        problems.add_invalid("spec", spec, "minAvailable and maxUnavailable cannot be both set")
     for field in ("minAvailable", "maxUnavailable"):
-        _amount(spec.get(field), f"spec.{field}", problems)
+        _check_int_or_percent(spec.get(field), f"spec.{field}", problems)
 
 
-def _amount(value: object, path: str, problems: Problems) -> int | None:
+def _check_int_or_percent(value: object, path: str, problems: FieldErrors) -> int | None:
     """Return the number of an int-or-percent, or collect what is wrong with it."""
     if isinstance(value, str) and not re.fullmatch(_PERCENT, value):
-        problems.invalid(path, value, _PERCENT_SAID)
+        problems.add_invalid(path, value, _PERCENT_MESSAGE)
     elif isinstance(value, int) and value < 0:
-        problems.invalid(path, value, "must be greater than or equal to 0")
+        problems.add_invalid(path, value, "must be greater than or equal to 0")
     else:
         return int(str(value or 0).rstrip("%"))
     return None
 
 
-def _budget(rolling: Json, path: str, problems: Problems) -> None:
-    unavailable = _amount(rolling.get("maxUnavailable"), f"{path}.maxUnavailable", problems)
-    surge = _amount(rolling.get("maxSurge"), f"{path}.maxSurge", problems)
+def _check_rolling_update(rolling: Json, path: str, problems: FieldErrors) -> None:
+    unavailable = _check_int_or_percent(rolling.get("maxUnavailable"), f"{path}.maxUnavailable", problems)
+    surge = _check_int_or_percent(rolling.get("maxSurge"), f"{path}.maxSurge", problems)
     if isinstance(rolling.get("maxUnavailable"), str) and unavailable is not None and unavailable > 100:
-        problems.invalid(f"{path}.maxUnavailable", rolling["maxUnavailable"], "must not be greater than 100%")
+        problems.add_invalid(f"{path}.maxUnavailable", rolling["maxUnavailable"], "must not be greater than 100%")
     if unavailable == surge == 0:
-        problems.invalid(f"{path}.maxUnavailable", rolling.get("maxUnavailable"), "may not be 0 when `maxSurge` is 0")
+        problems.add_invalid(
+            f"{path}.maxUnavailable", rolling.get("maxUnavailable"), "may not be 0 when `maxSurge` is 0"
+        )
 
 
 _STATEFUL_SET_MAY_CHANGE = (
@@ -144,56 +146,58 @@ _STATEFUL_SET_MAY_CHANGE = (
 )  # fmt: skip
 
 
-def _stateful_set(new: Json, old: Json | None, problems: Problems) -> None:
+def _check_stateful_set(new: Json, old: Json | None, problems: FieldErrors) -> None:
     if old is not None:
         before = {key: value for key, value in old["spec"].items() if key not in _STATEFUL_SET_MAY_CHANGE}
         after = {key: value for key, value in new["spec"].items() if key not in _STATEFUL_SET_MAY_CHANGE}
         if before != after:
-            listed = ", ".join(f"'{field}'" for field in _STATEFUL_SET_MAY_CHANGE[:-1])
-            problems.forbidden(
+            field_names = ", ".join(f"'{field}'" for field in _STATEFUL_SET_MAY_CHANGE[:-1])
+            problems.add_forbidden(
                 "spec",
-                f"updates to statefulset spec for fields other than {listed} and 'minReadySeconds' are forbidden",
+                f"updates to statefulset spec for fields other than {field_names} and 'minReadySeconds' are forbidden",
             )
             return
-    _workload(new, old, problems)
+    _check_workload(new, old, problems)
     strategy = new["spec"]["updateStrategy"]
     if strategy["type"] not in {"RollingUpdate", "OnDelete"}:
-        problems.unsupported("spec.updateStrategy", strategy["type"], ("OnDelete", "RollingUpdate"))
+        problems.add_unsupported("spec.updateStrategy", strategy["type"], ("OnDelete", "RollingUpdate"))
     if (partition := strategy.get("rollingUpdate", {}).get("partition", 0)) < 0:
-        problems.invalid("spec.updateStrategy.rollingUpdate.partition", partition, "must be greater than or equal to 0")
+        problems.add_invalid(
+            "spec.updateStrategy.rollingUpdate.partition", partition, "must be greater than or equal to 0"
+        )
 
 
-def _daemon_set(new: Json, old: Json | None, problems: Problems) -> None:
-    _workload(new, old, problems)
+def _check_daemon_set(new: Json, old: Json | None, problems: FieldErrors) -> None:
+    _check_workload(new, old, problems)
     strategy = new["spec"]["updateStrategy"]
     if strategy["type"] == "RollingUpdate":
-        _budget(strategy["rollingUpdate"], "spec.updateStrategy.rollingUpdate", problems)
+        _check_rolling_update(strategy["rollingUpdate"], "spec.updateStrategy.rollingUpdate", problems)
     elif strategy["type"] != "OnDelete":
-        problems.unsupported("spec.updateStrategy.type", strategy["type"], ("OnDelete", "RollingUpdate"))
+        problems.add_unsupported("spec.updateStrategy.type", strategy["type"], ("OnDelete", "RollingUpdate"))
 
 
-def _pod(new: Json, old: Json | None, problems: Problems) -> None:
+def _check_pod(new: Json, old: Json | None, problems: FieldErrors) -> None:
     if old is None:
         check_pod_spec(new["spec"], "spec", problems)
         for index, container in enumerate(new["spec"]["containers"]):
             if (image := container.get("image", "")) != image.strip():
-                why = "must not have leading or trailing whitespace"
-                problems.invalid(f"spec.containers[{index}].image", image, why)
+                detail = "must not have leading or trailing whitespace"
+                problems.add_invalid(f"spec.containers[{index}].image", image, detail)
     else:
         check_pod_update(new["spec"], old["spec"], problems)
 
 
-def _config_map(new: Json, old: Json | None, problems: Problems) -> None:
+def _check_config_map(new: Json, old: Json | None, problems: FieldErrors) -> None:
     for part in ("data", "binaryData"):
         for key in new.get(part) or {}:
             if not re.fullmatch(r"[-._a-zA-Z0-9]+", key):
-                problems.invalid(f"{part}[{key}]", key, _KEY_SAID)
+                problems.add_invalid(f"{part}[{key}]", key, _KEY_MESSAGE)
     for key in (new.get("data") or {}).keys() & (new.get("binaryData") or {}).keys():
-        problems.invalid(f"data[{key}]", key, "duplicate of key present in binaryData")
+        problems.add_invalid(f"data[{key}]", key, "duplicate of key present in binaryData")
     if sum(len(value) for part in ("data", "binaryData") for value in (new.get(part) or {}).values()) > 1024 * 1024:
         problems.add("[]", "FieldValueTooLong", "Too long: may not be more than 1048576 bytes")
     if old is not None and old.get("immutable") and any(old.get(p) != new.get(p) for p in ("data", "binaryData")):
-        problems.forbidden("data", "field is immutable when `immutable` is set")
+        problems.add_forbidden("data", "field is immutable when `immutable` is set")
 
 
 # What the types of secrets must hold.
@@ -204,43 +208,43 @@ _SECRET_KEYS = {
 }
 
 
-def _secret(new: Json, old: Json | None, problems: Problems) -> None:
-    _config_map(new, old, problems)
+def _check_secret(new: Json, old: Json | None, problems: FieldErrors) -> None:
+    _check_config_map(new, old, problems)
     if old is not None and old.get("type") != new.get("type"):
-        problems.invalid("type", new.get("type"), "field is immutable")
+        problems.add_invalid("type", new.get("type"), "field is immutable")
     for key in _SECRET_KEYS.get(new["type"], ()):
         if key not in (new.get("data") or {}):
-            problems.required(f"data[{key}]")
+            problems.add_required(f"data[{key}]")
 
 
-def _binding(new: Json, old: Json | None, problems: Problems) -> None:
+def _check_binding(new: Json, old: Json | None, problems: FieldErrors) -> None:
     if old is not None and old.get("roleRef") != new.get("roleRef"):
-        problems.invalid("roleRef", new.get("roleRef"), "cannot change roleRef")
+        problems.add_invalid("roleRef", new.get("roleRef"), "cannot change roleRef")
 
 
-_TELL_WHAT_IS_MISSING = frozenset(
+_REPORT_OWN_MISSING_FIELDS = frozenset(
     {
         "horizontalpodautoscalers.autoscaling", "ingresses.networking.k8s.io", "persistentvolumeclaims",
         "storageclasses.storage.k8s.io",
     }
 )  # fmt: skip
 
-_RULES: dict[str, Callable[[Json, Json | None, Problems], None]] = {
-    "deployments.apps": _deployment,
-    "replicasets.apps": _workload,
-    "statefulsets.apps": _stateful_set,
-    "daemonsets.apps": _daemon_set,
+_RULES: dict[str, Callable[[Json, Json | None, FieldErrors], None]] = {
+    "deployments.apps": _check_deployment,
+    "replicasets.apps": _check_workload,
+    "statefulsets.apps": _check_stateful_set,
+    "daemonsets.apps": _check_daemon_set,
     "jobs.batch": check_job,
     "cronjobs.batch": check_cron_job,
-    "pods": _pod,
-    "poddisruptionbudgets.policy": _disruption_budget,
+    "pods": _check_pod,
+    "poddisruptionbudgets.policy": _check_disruption_budget,
     "horizontalpodautoscalers.autoscaling": check_autoscaler,
     "services": check_service,
     "ingresses.networking.k8s.io": check_ingress,
-    "configmaps": _config_map,
-    "secrets": _secret,
+    "configmaps": _check_config_map,
+    "secrets": _check_secret,
     "persistentvolumeclaims": check_claim,
-    "storageclasses.storage.k8s.io": check_class,
-    "rolebindings.rbac.authorization.k8s.io": _binding,
-    "clusterrolebindings.rbac.authorization.k8s.io": _binding,
+    "storageclasses.storage.k8s.io": check_storage_class,
+    "rolebindings.rbac.authorization.k8s.io": _check_binding,
+    "clusterrolebindings.rbac.authorization.k8s.io": _check_binding,
 }

@@ -7,20 +7,20 @@ from dataclasses import dataclass, field
 
 from bot.demo import admission, ownership
 from bot.demo.access import Access, Attributes
-from bot.demo.calls import APPLY, JSON_PATCH, MERGE, STRATEGIC, Call
-from bot.demo.field_sets import Manager
+from bot.demo.calls import APPLY, JSON_PATCH, MERGE, STRATEGIC, ApiRequest
+from bot.demo.field_sets import FieldManager
 from bot.demo.garbage import FOREGROUND, ORPHAN
-from bot.demo.kinds import Kind
-from bot.demo.objects import Json, copied, name_of, namespace_of, stamp
-from bot.demo.patch import json_patch, merge, strategic
-from bot.demo.reading import page
-from bot.demo.schema import conform
+from bot.demo.kinds import ServedKind
+from bot.demo.objects import Json, deep_copy, format_time, get_name, get_namespace
+from bot.demo.patch import apply_json_patch, apply_merge_patch, apply_strategic_patch
+from bot.demo.reading import list_page
+from bot.demo.schema import conform_to_schema
 from bot.demo.status import ApiError, BadRequest, Invalid, NotFound, Unexplained, UnsupportedMediaType
-from bot.demo.store import Store
+from bot.demo.store import ObjectStore
 
 
 @dataclass(slots=True)
-class Written:
+class WriteResponse:
     """The answer to a write: the code, the object (or Status), and warnings for ``Warning`` headers."""
 
     code: int
@@ -28,157 +28,178 @@ class Written:
     warnings: list[str] = field(default_factory=list)
 
 
-class Writer:
+class ObjectWriter:
     """Carries out the writes of one cluster."""
 
-    def __init__(self, store: Store, access: Access) -> None:
+    def __init__(self, store: ObjectStore, access: Access) -> None:
         self._store = store
         self._access = access
 
     # -- POST, PUT -----------------------------------------------------------------------------------------------------
 
-    def create(self, call: Call) -> Written:
+    def create(self, request: ApiRequest) -> WriteResponse:
         """Create an object; raises ApiError."""
-        body = _placed(call, call.document())
-        decoded = admission.decode(call.kind, body)
-        warnings = _strict(call, decoded.strict, lambda why: BadRequest(admission.cannot_handle(call.kind, why)))
-        return Written(201, self._created(call, _without_managers(decoded.obj), self._manager(call)), warnings)
+        body = _with_url_names(request, request.parse_object())
+        decoded = admission.decode(request.kind, body)
+        warnings = _check_unknown_fields(
+            request, decoded.strict, lambda detail: BadRequest(admission.describe_decode_error(request.kind, detail))
+        )
+        return WriteResponse(
+            201, self._create_object(request, _without_managers(decoded.obj), self._build_manager(request)), warnings
+        )
 
-    def update(self, call: Call) -> Written:
+    def update(self, request: ApiRequest) -> WriteResponse:
         """Replace an object or its status; raises ApiError."""
-        body = _placed(call, call.document())
-        decoded = admission.decode(call.kind, body)
-        warnings = _strict(call, decoded.strict, lambda why: BadRequest(admission.cannot_handle(call.kind, why)))
-        old = self._store.get(call.kind.resource, call.namespace, call.name)
-        return Written(200, self._stored(call, old, decoded.obj), warnings)
+        body = _with_url_names(request, request.parse_object())
+        decoded = admission.decode(request.kind, body)
+        warnings = _check_unknown_fields(
+            request, decoded.strict, lambda detail: BadRequest(admission.describe_decode_error(request.kind, detail))
+        )
+        old = self._store.get(request.kind.resource, request.namespace, request.name)
+        return WriteResponse(200, self._store_update(request, old, decoded.obj), warnings)
 
-    def _created(self, call: Call, obj: Json, by: Manager | None = None) -> Json:
-        return admission.create(self._store, call.kind.resource, obj, by=by, dry_run=call.is_dry_run)
+    def _create_object(self, request: ApiRequest, obj: Json, manager: FieldManager | None = None) -> Json:
+        return admission.create(self._store, request.kind.resource, obj, manager=manager, dry_run=request.is_dry_run)
 
-    def _stored(self, call: Call, old: Json, new: Json) -> Json:
+    def _store_update(self, request: ApiRequest, old: Json, new: Json) -> Json:
         """Write ``new`` over ``old``, with the fields that changed owned by the caller."""
-        if call.subresource == "status":
-            new = {**copied(old), **({"status": new["status"]} if "status" in new else {}), "metadata": new["metadata"]}
-        elif "status" in old and "status" in call.kind.subresources:
+        if request.subresource == "status":
+            new = {
+                **deep_copy(old),
+                **({"status": new["status"]} if "status" in new else {}),
+                "metadata": new["metadata"],
+            }
+        elif "status" in old and "status" in request.kind.subresources:
             new = {**new, "status": old["status"]}
         # A write to the object itself may replace the entries; one without any keeps them.
-        given = None if call.subresource else new["metadata"].get("managedFields")
-        managed = given or old["metadata"].get("managedFields")
-        kept = {**new, "metadata": {**new["metadata"], **({"managedFields": managed} if managed else {})}}
-        by = self._manager(call)
-        if call.subresource == "status":
-            owned = ownership.record_update(call.kind.kind, old, kept, by)
-            return self._store.update(call.kind.resource, owned, subresource="status", dry_run=call.is_dry_run)
-        return admission.update(self._store, call.kind.resource, kept, by=by, dry_run=call.is_dry_run)
+        incoming_entries = None if request.subresource else new["metadata"].get("managedFields")
+        managed = incoming_entries or old["metadata"].get("managedFields")
+        with_entries = {**new, "metadata": {**new["metadata"], **({"managedFields": managed} if managed else {})}}
+        manager = self._build_manager(request)
+        if request.subresource == "status":
+            owned = ownership.record_update(request.kind.kind, old, with_entries, manager)
+            return self._store.update(request.kind.resource, owned, subresource="status", dry_run=request.is_dry_run)
+        return admission.update(
+            self._store, request.kind.resource, with_entries, manager=manager, dry_run=request.is_dry_run
+        )
 
-    def _manager(self, call: Call, operation: str = "Update") -> Manager:
-        return Manager(call.manager, operation, call.kind.api_version, call.subresource, stamp(self._store.now))
+    def _build_manager(self, request: ApiRequest, operation: str = "Update") -> FieldManager:
+        return FieldManager(
+            request.manager, operation, request.kind.api_version, request.subresource, format_time(self._store.now)
+        )
 
     # -- PATCH ---------------------------------------------------------------------------------------------------------
 
-    def patch(self, call: Call) -> Written:
+    def patch(self, request: ApiRequest) -> WriteResponse:
         """Patch an object or its status; raises ApiError."""
-        media = call.content_type.partition(";")[0].strip()
+        media = request.content_type.partition(";")[0].strip()
         if media == APPLY:
-            return self._apply(call)
-        if call.query.get("force"):
+            return self._apply(request)
+        if request.query.get("force"):
             raise Invalid(
                 'PatchOptions.meta.k8s.io "" is invalid: force: Forbidden: may not be specified for non-apply patch'
             )
-        old = self._store.get(call.kind.resource, call.namespace, call.name)
-        patched = _placed(call, patched_with(call, media, old))
-        said = _go_map(call.value()) if media == STRATEGIC else ""
+        old = self._store.get(request.kind.resource, request.namespace, request.name)
+        patched = _with_url_names(request, apply_patch(request, media, old))
+        patch_text = _format_go_value(request.parse_body()) if media == STRATEGIC else ""
         try:
-            decoded = admission.decode(call.kind, patched)
-        except BadRequest as wrong:
-            raise _bad_patch(said, wrong.message.partition(": ")[2] or wrong.message) from None
-        warnings = _strict(call, decoded.strict, lambda why: _bad_patch(said, why))
-        return Written(200, self._stored(call, old, decoded.obj), warnings)
+            decoded = admission.decode(request.kind, patched)
+        except BadRequest as error:
+            raise _build_patch_error(patch_text, error.message.partition(": ")[2] or error.message) from None
+        warnings = _check_unknown_fields(request, decoded.strict, lambda detail: _build_patch_error(patch_text, detail))
+        return WriteResponse(200, self._store_update(request, old, decoded.obj), warnings)
 
-    def _apply(self, call: Call) -> Written:
-        if not call.query.get("fieldManager"):
+    def _apply(self, request: ApiRequest) -> WriteResponse:
+        if not request.query.get("fieldManager"):
             raise Invalid(
                 'PatchOptions.meta.k8s.io "" is invalid: fieldManager: Required value: is required for apply patch'
             )
-        config = _placed(call, call.document())
+        config = _with_url_names(request, request.parse_object())
         for key in ("apiVersion", "kind"):
             if not config.get(key):
                 raise BadRequest(f"invalid object: {key} not set")
-        resource = call.kind.resource
-        old = self._store.find(resource, call.namespace, call.name)
+        resource = request.kind.resource
+        old = self._store.find(resource, request.namespace, request.name)
         locked = config["metadata"].pop("resourceVersion", None)
         if old is None and (locked or config["metadata"].get("uid")):
-            raise NotFound.named(resource, call.name)
-        by = self._manager(call, "Apply")
-        ownership.check_applied(call.kind.kind, config, call.kind.api_version)
-        config = {**config, **_typed(call.kind, config)}
-        live = None if old is None else admission.decode(call.kind, old).obj
-        new = ownership.apply(call.kind.kind, resource, live, config, by, force=call.flag("force"))
+            raise NotFound.for_object(resource, request.name)
+        manager = self._build_manager(request, "Apply")
+        ownership.check_applied(request.kind.kind, config, request.kind.api_version)
+        config = {**config, **_canonicalize_config(request.kind, config)}
+        live = None if old is None else admission.decode(request.kind, old).obj
+        new = ownership.apply(request.kind.kind, resource, live, config, manager, force=request.get_flag("force"))
         if old is None:
-            wanted = Attributes("create", call.kind.group, call.kind.plural, namespace=call.namespace)
-            self._access.require(call.user, wanted)
-            return Written(
-                201, self._created(call, {**new, "kind": call.kind.kind, "apiVersion": call.kind.api_version})
+            attributes = Attributes("create", request.kind.group, request.kind.plural, namespace=request.namespace)
+            self._access.require(request.user, attributes)
+            return WriteResponse(
+                201,
+                self._create_object(
+                    request, {**new, "kind": request.kind.kind, "apiVersion": request.kind.api_version}
+                ),
             )
         if locked:
             new["metadata"]["resourceVersion"] = locked
-        if call.subresource == "status":
-            return Written(200, self._store.update(resource, new, subresource="status", dry_run=call.is_dry_run))
-        return Written(200, admission.update(self._store, resource, new, dry_run=call.is_dry_run))
+        if request.subresource == "status":
+            return WriteResponse(
+                200, self._store.update(resource, new, subresource="status", dry_run=request.is_dry_run)
+            )
+        return WriteResponse(200, admission.update(self._store, resource, new, dry_run=request.is_dry_run))
 
     # -- DELETE --------------------------------------------------------------------------------------------------------
 
-    def delete(self, call: Call) -> Written:
+    def delete(self, request: ApiRequest) -> WriteResponse:
         """Delete one object; raises ApiError."""
-        options = _delete_options(call)
-        left = self._delete(call, name_of(self._store.get(call.kind.resource, call.namespace, call.name)), options)
-        if self._store.by_uid(left["metadata"]["uid"]) is not None or call.kind.resource in _RETURNED:
-            return Written(200, left)
-        details: Json = {"name": call.name, "kind": call.kind.plural, "uid": left["metadata"]["uid"]}
-        if call.kind.group:
-            details["group"] = call.kind.group
+        options = _parse_delete_options(request)
+        deleted = self._delete_object(
+            request, get_name(self._store.get(request.kind.resource, request.namespace, request.name)), options
+        )
+        if self._store.find_by_uid(deleted["metadata"]["uid"]) is not None or request.kind.resource in _RETURNED:
+            return WriteResponse(200, deleted)
+        details: Json = {"name": request.name, "kind": request.kind.plural, "uid": deleted["metadata"]["uid"]}
+        if request.kind.group:
+            details["group"] = request.kind.group
         status = {"kind": "Status", "apiVersion": "v1", "metadata": {}, "status": "Success", "details": details}
-        return Written(200, status)
+        return WriteResponse(200, status)
 
-    def delete_collection(self, call: Call) -> Written:
+    def delete_collection(self, request: ApiRequest) -> WriteResponse:
         """Delete what the call's selectors choose; raises ApiError."""
-        options = _delete_options(call)
-        objects, meta = page(self._store, call)
+        options = _parse_delete_options(request)
+        objects, meta = list_page(self._store, request)
         for obj in objects:
-            self._delete(call, name_of(obj), options, namespace=namespace_of(obj))
+            self._delete_object(request, get_name(obj), options, namespace=get_namespace(obj))
         items = [{key: value for key, value in obj.items() if key not in {"kind", "apiVersion"}} for obj in objects]
-        listed = {
-            "kind": f"{call.kind.kind}List",
-            "apiVersion": call.kind.api_version,
+        body = {
+            "kind": f"{request.kind.kind}List",
+            "apiVersion": request.kind.api_version,
             "metadata": meta,
             "items": items,
         }
-        return Written(200, listed)
+        return WriteResponse(200, body)
 
-    def _delete(self, call: Call, name: str, options: Json, *, namespace: str | None = None) -> Json:
-        space, resource = call.namespace if namespace is None else namespace, call.kind.resource
-        wanted = options.get("preconditions") or {}
+    def _delete_object(self, request: ApiRequest, name: str, options: Json, *, namespace: str | None = None) -> Json:
+        target_namespace, resource = request.namespace if namespace is None else namespace, request.kind.resource
+        preconditions = options.get("preconditions") or {}
         policy = options.get("propagationPolicy") or ("Orphan" if options.get("orphanDependents") else "Background")
         if policy not in _FINALIZERS:
-            supported = ", ".join(f'"{known}"' for known in _FINALIZERS)
+            supported = ", ".join(f'"{name_of_policy}"' for name_of_policy in _FINALIZERS)
             raise Invalid(
                 f'DeleteOptions.meta.k8s.io "" is invalid: propagationPolicy: Unsupported value: "{policy}": supported '
                 f"values: {supported}"
             )
-        dry_run = call.is_dry_run or "All" in (options.get("dryRun") or ())
+        dry_run = request.is_dry_run or "All" in (options.get("dryRun") or ())
         finalizer = _FINALIZERS[policy]
         if finalizer and not dry_run:
-            marked = copied(self._store.get(resource, space, name))
+            marked = deep_copy(self._store.get(resource, target_namespace, name))
             finalizers = marked["metadata"].get("finalizers") or []
             if finalizer not in finalizers:
                 marked["metadata"]["finalizers"] = [*finalizers, finalizer]
                 self._store.update(resource, marked)
         return self._store.delete(
             resource,
-            space,
+            target_namespace,
             name,
-            uid=wanted.get("uid"),
-            rv=None if finalizer else wanted.get("resourceVersion"),
+            uid=preconditions.get("uid"),
+            rv=None if finalizer else preconditions.get("resourceVersion"),
             grace=options.get("gracePeriodSeconds"),
             dry_run=dry_run,
         )
@@ -189,33 +210,33 @@ _FINALIZERS = {"Background": "", "Foreground": FOREGROUND, "Orphan": ORPHAN}
 _RETURNED = frozenset({"pods", "persistentvolumeclaims", "persistentvolumes", "serviceaccounts", "services"})
 
 
-def _delete_options(call: Call) -> Json:
-    options = call.document() if call.body else {}
+def _parse_delete_options(request: ApiRequest) -> Json:
+    options = request.parse_object() if request.body else {}
     for key in ("propagationPolicy", "orphanDependents"):
-        if call.query.get(key):
-            options[key] = call.query[key]
-    if (grace := call.number("gracePeriodSeconds")) is not None:
+        if request.query.get(key):
+            options[key] = request.query[key]
+    if (grace := request.get_int("gracePeriodSeconds")) is not None:
         options["gracePeriodSeconds"] = grace
     return options
 
 
-def _placed(call: Call, body: Json) -> Json:
+def _with_url_names(request: ApiRequest, body: Json) -> Json:
     """Return the body with the URL's name and namespace; raises BadRequest if they conflict."""
-    said = body.get("metadata") or {}
-    if not isinstance(said, dict):
-        raise BadRequest(admission.cannot_handle(call.kind, "metadata is not an object"))
-    meta = dict(said)
-    if call.kind.namespaced:
-        meta["namespace"] = meta.get("namespace") or call.namespace
-        if meta["namespace"] != call.namespace:
+    body_meta = body.get("metadata") or {}
+    if not isinstance(body_meta, dict):
+        raise BadRequest(admission.describe_decode_error(request.kind, "metadata is not an object"))
+    meta = dict(body_meta)
+    if request.kind.namespaced:
+        meta["namespace"] = meta.get("namespace") or request.namespace
+        if meta["namespace"] != request.namespace:
             raise BadRequest("the namespace of the provided object does not match the namespace sent on the request")
     else:
         meta.pop("namespace", None)
-    if call.name:
-        meta["name"] = meta.get("name") or call.name
-        if meta["name"] != call.name:
+    if request.name:
+        meta["name"] = meta.get("name") or request.name
+        if meta["name"] != request.name:
             raise BadRequest(
-                f"the name of the object ({meta['name']}) does not match the name on the URL ({call.name})"
+                f"the name of the object ({meta['name']}) does not match the name on the URL ({request.name})"
             )
     return {**body, "metadata": meta}
 
@@ -224,37 +245,39 @@ def _without_managers(obj: Json) -> Json:
     return {**obj, "metadata": {key: value for key, value in obj["metadata"].items() if key != "managedFields"}}
 
 
-def _typed(kind: Kind, config: Json) -> Json:
+def _canonicalize_config(kind: ServedKind, config: Json) -> Json:
     """Return an applied configuration in canonical form; raises Unexplained for a value that cannot be read."""
     try:
-        return conform(kind.kind, config).obj
-    except BadRequest as wrong:
-        called = ownership.called(config, kind.kind, kind.api_version)
-        version = called.partition("; ")[2]
+        return conform_to_schema(kind.kind, config).obj
+    except BadRequest as error:
+        description = ownership.describe_object(config, kind.kind, kind.api_version)
+        version = description.partition("; ")[2]
         raise Unexplained(
-            f"failed to convert new object ({called}) to proper version: unable to convert unstructured object to "
-            f"{version}: {wrong.message}"
+            f"failed to convert new object ({description}) to proper version: unable to convert unstructured object to "
+            f"{version}: {error.message}"
         ) from None
 
 
-def patched_with(call: Call, media: str, old: Json) -> Json:
+def apply_patch(request: ApiRequest, media: str, old: Json) -> Json:
     """Return the object after a JSON, merge or strategic patch; raises BadRequest, Invalid, UnsupportedMediaType."""
     if media == JSON_PATCH:
-        return json_patch(old, call.value())
+        return apply_json_patch(old, request.parse_body())
     if media == MERGE:
-        merged: Json = merge(old, call.document())
+        merged: Json = apply_merge_patch(old, request.parse_object())
         return merged
-    if media == STRATEGIC and not call.kind.is_custom:
-        return strategic(call.kind.kind, old, call.document())
-    known = (JSON_PATCH, MERGE, APPLY) if call.kind.is_custom else (JSON_PATCH, MERGE, STRATEGIC, APPLY)
+    if media == STRATEGIC and not request.kind.is_custom:
+        return apply_strategic_patch(request.kind.kind, old, request.parse_object())
+    supported = (JSON_PATCH, MERGE, APPLY) if request.kind.is_custom else (JSON_PATCH, MERGE, STRATEGIC, APPLY)
     raise UnsupportedMediaType(
-        f"the body of the request was in an unknown format - accepted media types include: {', '.join(known)}"
+        f"the body of the request was in an unknown format - accepted media types include: {', '.join(supported)}"
     )
 
 
-def _strict(call: Call, complaints: tuple[str, ...], refuse: Callable[[str], ApiError]) -> list[str]:
+def _check_unknown_fields(
+    request: ApiRequest, complaints: tuple[str, ...], refuse: Callable[[str], ApiError]
+) -> list[str]:
     """Return the warnings about unknown fields, or raise, as ``fieldValidation`` says (the server's default: Warn)."""
-    match call.query.get("fieldValidation") or "Warn":
+    match request.query.get("fieldValidation") or "Warn":
         case "Ignore":
             return []
         case "Warn":
@@ -265,22 +288,22 @@ def _strict(call: Call, complaints: tuple[str, ...], refuse: Callable[[str], Api
             return []
         case other:
             raise Invalid(
-                f'{call.kind.kind} "" is invalid: fieldValidation: Unsupported value: "{other}": supported values: "", '
+                f'{request.kind.kind} "" is invalid: fieldValidation: Unsupported value: "{other}": supported values: "", '
                 '"Ignore", "Strict", "Warn"'
             )
 
 
-def _bad_patch(said: str, why: str) -> Invalid:
-    return Invalid(f' "" is invalid: patch: Invalid value: "{said}": {why}')
+def _build_patch_error(patch_text: str, detail: str) -> Invalid:
+    return Invalid(f' "" is invalid: patch: Invalid value: "{patch_text}": {detail}')
 
 
-def _go_map(value: object) -> str:
+def _format_go_value(value: object) -> str:
     """Write a value as Go's ``%+v`` does, which is how the server quotes a strategic patch."""
     match value:
         case dict():
-            return "map[" + " ".join(f"{key}:{_go_map(item)}" for key, item in sorted(value.items())) + "]"
+            return "map[" + " ".join(f"{key}:{_format_go_value(item)}" for key, item in sorted(value.items())) + "]"
         case list():
-            return "[" + " ".join(_go_map(item) for item in value) + "]"
+            return "[" + " ".join(_format_go_value(item) for item in value) + "]"
         case None:
             return "<nil>"
         case bool():

@@ -3,9 +3,9 @@
 import msgspec
 
 from bot.core.cluster import Access, Right
-from bot.core.text.sanitize import one_line
+from bot.core.text.sanitize import to_one_line
 from bot.kube.read_client import ReadClient
-from bot.kube.request import Address
+from bot.kube.request import ResourceAddress
 
 
 class _Status(msgspec.Struct, rename="camel", gc=False):
@@ -30,14 +30,14 @@ class _SelfReview(msgspec.Struct, gc=False):
     status: _Login = msgspec.field(default_factory=_Login)
 
 
-async def fetch_user(caller: ReadClient) -> str:
+async def fetch_user(client: ReadClient) -> str:
     """Return the caller's user name, by a SelfSubjectReview. Raises NotFound before Kubernetes 1.28."""
     body = msgspec.json.encode({"apiVersion": "authentication.k8s.io/v1", "kind": "SelfSubjectReview"})
-    asked = Address("authentication.k8s.io/v1", "selfsubjectreviews").request("create", body=body)
-    return (await caller.read(asked, _SelfReview)).status.user_info.username
+    request = ResourceAddress("authentication.k8s.io/v1", "selfsubjectreviews").build_request("create", body=body)
+    return (await client.read(request, _SelfReview)).status.user_info.username
 
 
-async def review(caller: ReadClient, right: Right, namespace: str, name: str) -> Access:
+async def review_access(client: ReadClient, right: Right, namespace: str, name: str) -> Access:
     """A SelfSubjectAccessReview; `namespace` "" asks for the whole cluster.
 
     This checks only RBAC: admission may still refuse, and the rights may change before they are used.
@@ -56,8 +56,8 @@ async def review(caller: ReadClient, right: Right, namespace: str, name: str) ->
         "spec": {"resourceAttributes": {key: value for key, value in attributes.items() if value}},
     }
     # A POST that stores nothing: it may be repeated like a read.
-    asked = Address("authorization.k8s.io/v1", "selfsubjectaccessreviews").request(
+    request = ResourceAddress("authorization.k8s.io/v1", "selfsubjectaccessreviews").build_request(
         "create", body=msgspec.json.encode(body)
     )
-    status = (await caller.read(asked, _Review)).status
-    return Access(status.allowed, one_line(status.reason or status.evaluation_error, 200))
+    status = (await client.read(request, _Review)).status
+    return Access(status.allowed, to_one_line(status.reason or status.evaluation_error, 200))

@@ -6,7 +6,7 @@ from bot.core.errors import NotFound
 from bot.core.workload import Autoscaler, Workload
 from bot.kube.meta import Meta
 from bot.kube.read_client import ReadClient
-from bot.kube.request import Address
+from bot.kube.request import ResourceAddress
 
 
 class _Target(msgspec.Struct, rename="camel", gc=False):
@@ -32,14 +32,14 @@ class _Autoscaler(msgspec.Struct, gc=False):
     status: _Status = msgspec.field(default_factory=_Status)
 
 
-async def read(caller: ReadClient, workload: Workload) -> Autoscaler | None:
+async def find_autoscaler(client: ReadClient, workload: Workload) -> Autoscaler | None:
     """The autoscaler that names the workload as its target, None for none. `minimum` defaults to 1, as in the API."""
-    address = Address("autoscaling/v2", "horizontalpodautoscalers", workload.ref.namespace)
+    address = ResourceAddress("autoscaling/v2", "horizontalpodautoscalers", workload.ref.namespace)
     try:
-        found = await caller.listed(address, _Autoscaler)
+        autoscalers = await client.list_items(address, _Autoscaler)
     except NotFound:
         return None  # a cluster that serves no autoscaling scales nothing by itself
-    for item in found:
+    for item in autoscalers:
         target = item.spec.scale_target_ref
         same_group = target.api_version.partition("/")[0] in (workload.kind.group, "")
         if same_group and (target.kind, target.name) == (workload.kind.kind, workload.name):

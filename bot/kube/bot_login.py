@@ -5,21 +5,21 @@ from collections.abc import Mapping
 import msgspec
 import yaml
 
-from bot.kube.kubeconfig import entry
+from bot.kube.kubeconfig import load_context
 
 
-def bot_kubeconfig(path: str, tokens: Mapping[str, str]) -> str:
+def render_bot_kubeconfig(path: str, tokens: Mapping[str, str]) -> str:
     """Write the contexts that `tokens` names, each with its file, as YAML. Reads files: blocking.
 
     Nothing of the person's own login is copied. Raises NotFound, and Refused for a context that cannot be used.
     """
     clusters = []
     for context in tokens:
-        found = entry(path, context)
-        cluster = {key: value for key, value in msgspec.to_builtins(found.cluster).items() if value}
+        entry = load_context(path, context)
+        cluster = {key: value for key, value in msgspec.to_builtins(entry.cluster).items() if value}
         cluster.pop("extensions", None)
-        if authority := found.cluster.certificate_authority:
-            cluster["certificate-authority"] = str(found.cluster_folder / authority)
+        if authority := entry.cluster.certificate_authority:
+            cluster["certificate-authority"] = str(entry.cluster_folder / authority)
         clusters.append({"name": context, "cluster": cluster})
     document = {
         "apiVersion": "v1",

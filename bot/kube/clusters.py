@@ -7,22 +7,22 @@ from functools import partial
 from types import MappingProxyType
 
 from bot.core.clock import Clock
-from bot.core.cluster import Reach
+from bot.core.cluster import NamespaceScope
 from bot.core.errors import NotFound, SteersmanError
 from bot.core.people import Identity
-from bot.core.text.suggest import did_you_mean, nearest
-from bot.kube.credentials import Source, open_credentials
+from bot.core.text.suggest import find_nearest, format_did_you_mean
+from bot.kube.credentials import ClusterSource, open_credentials
 from bot.kube.discovery import Discovery
 from bot.kube.pod_watch import PodWatch
 from bot.kube.read_client import ReadClient
-from bot.kube.reader import ClusterReader, reader
+from bot.kube.reader import ClusterReader, build_reader
 from bot.kube.transport import AT_ONCE, Transport
-from bot.kube.watch import Pace
+from bot.kube.watch import WatchTimeouts
 from bot.kube.writer import ClusterWriter
 
 
 @dataclass(frozen=True, slots=True)
-class Options:
+class ConnectionOptions:
     """How clusters are called. `deadline` is seconds for one request with its retries; `random` uniform in [0, 1)."""
 
     clock: Clock
@@ -40,9 +40,9 @@ class KubeClusters:
     again, at most every ten seconds, and raises Unavailable with the cause until it succeeds.
     """
 
-    def __init__(self, sources: Mapping[str, Source], options: Options) -> None:
+    def __init__(self, sources: Mapping[str, ClusterSource], options: ConnectionOptions) -> None:
         self._options = options
-        self._pace = Pace(options.clock, options.random)
+        self._timeouts = WatchTimeouts(options.clock, options.random)
         self._transports = {
             name: Transport(
                 name,
@@ -61,29 +61,37 @@ class KubeClusters:
     def names(self) -> tuple[str, ...]:
         return tuple(self._transports)
 
-    def reader(self, cluster: str, identity: Identity, reach: Reach) -> ClusterReader:
+    def get_reader(self, cluster: str, identity: Identity, visible_namespaces: NamespaceScope) -> ClusterReader:
         """Raises NotFound for a cluster that is not configured."""
-        return reader(ReadClient(self._transport(cluster), identity, reach), self._discoveries[cluster], self._pace)
+        return build_reader(
+            ReadClient(self._get_transport(cluster), identity, visible_namespaces),
+            self._discoveries[cluster],
+            self._timeouts,
+        )
 
-    def writer(self, cluster: str, identity: Identity) -> ClusterWriter:
+    def get_writer(self, cluster: str, identity: Identity) -> ClusterWriter:
         """Raises NotFound for a cluster that is not configured."""
-        return ClusterWriter(self._transport(cluster), identity, self._options.manager)
+        return ClusterWriter(self._get_transport(cluster), identity, self._options.manager)
 
-    def bar(self, cluster: str, why: SteersmanError | None) -> None:
-        """Refuse with `why` every call that is made as a person; None opens the cluster again."""
-        self._transport(cluster).barred = why
+    def block(self, cluster: str, error: SteersmanError | None) -> None:
+        """Refuse with `error` every call that is made as a person; None opens the cluster again."""
+        self._get_transport(cluster).refusal = error
 
-    def barred(self, cluster: str) -> SteersmanError | None:
+    def get_block_reason(self, cluster: str) -> SteersmanError | None:
         """Why calls that are made as a person are refused; None where they are not."""
-        return self._transport(cluster).barred
+        return self._get_transport(cluster).refusal
 
-    def pod_watch(self, cluster: str, identity: Identity, reach: Reach, namespace: str = "") -> PodWatch:
+    def create_pod_watch(
+        self, cluster: str, identity: Identity, visible_namespaces: NamespaceScope, namespace: str = ""
+    ) -> PodWatch:
         """All pods within reach, or those of one namespace. Raises NotFound for a cluster that is not configured."""
-        return PodWatch(ReadClient(self._transport(cluster), identity, reach), self._pace, namespace)
+        return PodWatch(
+            ReadClient(self._get_transport(cluster), identity, visible_namespaces), self._timeouts, namespace
+        )
 
     async def open(self) -> None:
         """Open all clusters at once; those that fail are told in `failures`."""
-        opened = await asyncio.gather(*(self._try(transport) for transport in self._transports.values()))
+        opened = await asyncio.gather(*(self._try_open(transport) for transport in self._transports.values()))
         self.failures = MappingProxyType(
             {name: failure for name, failure in zip(self._transports, opened, strict=True) if failure}
         )
@@ -91,24 +99,25 @@ class KubeClusters:
     async def close(self) -> None:
         await asyncio.gather(*(transport.close() for transport in self._transports.values()))
 
-    async def _try(self, transport: Transport) -> SteersmanError | None:
+    async def _try_open(self, transport: Transport) -> SteersmanError | None:
         try:
             await transport.open()
         except SteersmanError as error:
             return error
         return None
 
-    def _transport(self, cluster: str) -> Transport:
+    def _get_transport(self, cluster: str) -> Transport:
         try:
             return self._transports[cluster]
         except KeyError:
-            known = tuple(self._transports)
+            names = tuple(self._transports)
             raise NotFound(
-                f"There is no cluster {cluster!r} here.", hint=did_you_mean(nearest(cluster, known) or known)
+                f"There is no cluster {cluster!r} here.",
+                hint=format_did_you_mean(find_nearest(cluster, names) or names),
             ) from None
 
 
-async def connect(sources: Mapping[str, Source], options: Options) -> KubeClusters:
+async def connect(sources: Mapping[str, ClusterSource], options: ConnectionOptions) -> KubeClusters:
     """The clusters by name, each opened as far as it can be: credentials and TLS, but no request yet."""
     clusters = KubeClusters(sources, options)
     await clusters.open()

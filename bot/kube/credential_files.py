@@ -7,26 +7,26 @@ from pathlib import Path
 from bot.core.errors import Refused
 
 
-def text_of(file: Path) -> str:
+def read_text_file(file: Path) -> str:
     """Return the text of a file. Raises OSError."""
     content = file.read_bytes()
     wide = content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
     return content.decode("utf-16" if wide else "utf-8-sig", "replace")
 
 
-def data_or_file(data: str, file: str, folder: Path, what: str, whose: str) -> str:
+def read_data_or_file(data: str, file: str, folder: Path, label: str, owner: str) -> str:
     """Return what a kubeconfig's `…-data` field holds, else what its file does, else "". Raises Refused."""
     try:
         if data:
             return base64.b64decode("".join(data.split()), validate=True).decode(errors="replace")
-        return text_of(folder / file) if file else ""
+        return read_text_file(folder / file) if file else ""
     except (OSError, ValueError):
         # Not chained: an error of a decoder holds what it could not decode.
-        raise damaged(what, whose) from None
+        raise build_damaged_error(label, owner) from None
 
 
-def damaged(what: str, whose: str) -> Refused:
+def build_damaged_error(label: str, owner: str) -> Refused:
     """Return the error for a file or field that is missing, empty or no credential."""
     return Refused(
-        f"The {what} of the {whose} is missing or damaged.", hint="`kubectl` with the same context says more."
+        f"The {label} of the {owner} is missing or damaged.", hint="`kubectl` with the same context says more."
     )

@@ -15,17 +15,17 @@ from pathlib import Path
 from typing import Final, TypeAlias, assert_never
 
 from bot.core.errors import Refused, SteersmanError
-from bot.kube.credential_files import damaged, data_or_file
-from bot.kube.kubeconfig import Entry, entry
-from bot.kube.logins import Login, account_login, context_login
-from bot.kube.proxies import Proxy, proxy_of
-from bot.kube.tls import Grant, Tls
+from bot.kube.credential_files import build_damaged_error, read_data_or_file
+from bot.kube.kubeconfig import ContextEntry, load_context
+from bot.kube.logins import Login, build_account_login, build_context_login
+from bot.kube.proxies import Proxy, choose_proxy
+from bot.kube.tls import Credential, Tls
 
 Now: TypeAlias = Callable[[], datetime]
 
 _REREAD: Final = timedelta(minutes=1)
-_EARLY: Final = timedelta(minutes=1)
-_AGAIN: Final = timedelta(seconds=10)
+_RENEW_MARGIN: Final = timedelta(minutes=1)
+_RETRY_AFTER: Final = timedelta(seconds=10)
 _ACCOUNT: Final = Path("/var/run/secrets/kubernetes.io/serviceaccount")
 
 
@@ -42,7 +42,7 @@ class InCluster:
     """The service account of the pod that this runs in."""
 
 
-Source: TypeAlias = Kubeconfig | InCluster
+ClusterSource: TypeAlias = Kubeconfig | InCluster
 
 
 @dataclass(frozen=True, slots=True)
@@ -56,7 +56,7 @@ class Server:
 
 
 @dataclass(frozen=True, slots=True)
-class Means:
+class AuthConfig:
     """How the server's certificate is checked, and how the caller logs in."""
 
     tls: Tls
@@ -64,21 +64,21 @@ class Means:
 
 
 class Credentials:
-    """The credentials of one cluster. Call `authorization()` before each request: it renews them and `ssl` when due.
+    """The credentials of one cluster. Call `get_authorization()` before each request: it renews them and `ssl` when due.
 
-    `read` loads the current settings. It is called again after the cluster rejects them, because the kubeconfig may
+    `read_config` loads the current settings. It is called again after the cluster rejects them, because the kubeconfig may
     have changed.
     """
 
     ssl: ssl.SSLContext
 
-    def __init__(self, server: Server, read: Callable[[], Means], now: Now) -> None:
+    def __init__(self, server: Server, read_config: Callable[[], AuthConfig], now: Now) -> None:
         self.server = server
-        self._read = read
-        self._means = read()
+        self._read_config = read_config
+        self._auth_config = read_config()
         self._now = now
         self._lock = asyncio.Lock()
-        self._grant = Grant()
+        self._grant = Credential()
         self._refused = False
         self._expires: datetime | None = None
         self._login_due: datetime | None = now()
@@ -87,7 +87,7 @@ class Credentials:
     def __repr__(self) -> str:
         return f"Credentials({self.server.url})"
 
-    async def authorization(self) -> str:
+    async def get_authorization(self) -> str:
         """Return the Authorization header, "" if a client certificate is used instead.
 
         Raises Unavailable or Refused where the credential has expired and no new one can be had.
@@ -98,12 +98,12 @@ class Credentials:
                     await self._renew_or_keep()
         return self._grant.authorization
 
-    def rejected(self) -> None:
+    def mark_rejected(self) -> None:
         """Log in again before the next request: the cluster answered 401."""
-        self.distrusted()
+        self.mark_untrusted()
         self._login_due = self._expires = self._now()
 
-    def distrusted(self) -> None:
+    def mark_untrusted(self) -> None:
         """Read the certificate authority again before the next request: the cluster's certificate is not trusted."""
         self._refused = True
         self._due = self._now()
@@ -112,21 +112,21 @@ class Credentials:
         """Log in if that is due, and read the files again. Raises Refused or Unavailable."""
         if self._refused:
             with suppress(SteersmanError):  # a kubeconfig that is being written: what we have may do
-                self._means = await asyncio.to_thread(self._read)
+                self._auth_config = await asyncio.to_thread(self._read_config)
             self._refused = False
-        now, grant, means = self._now(), self._grant, self._means
+        now, grant, auth_config = self._now(), self._grant, self._auth_config
         if self._login_due is not None and now >= self._login_due:
-            grant = await means.login.run()
+            grant = await auth_config.login.run()
         try:
-            self.ssl = await asyncio.to_thread(means.tls.context, grant)
+            self.ssl = await asyncio.to_thread(auth_config.tls.get_context, grant)
         except (OSError, ValueError) as error:
             raise Refused(
                 f"The certificates for {self.server.url} cannot be used: one is missing or damaged, or its key is."
             ) from error
         if grant is not self._grant:
             self._grant, self._expires = grant, grant.expires
-            self._login_due = self._next_login(now, grant.expires)
-        reread = now + _REREAD if means.tls.rereads else None
+            self._login_due = self._compute_next_login(now, grant.expires)
+        reread = now + _REREAD if auth_config.tls.rereads else None
         self._due = min((due for due in (self._login_due, reread) if due), default=None)
 
     def _is_due(self) -> bool:
@@ -139,18 +139,18 @@ class Credentials:
             if self._expires and self._now() >= self._expires:
                 raise
             # What we hold is still good: go on with it, and ask again soon instead of at every request.
-            self._due = self._now() + _AGAIN
+            self._due = self._now() + _RETRY_AFTER
 
-    def _next_login(self, now: datetime, expires: datetime | None) -> datetime | None:
+    def _compute_next_login(self, now: datetime, expires: datetime | None) -> datetime | None:
         if expires is None:
-            return now + _REREAD if self._means.login.from_files else None
+            return now + _REREAD if self._auth_config.login.from_files else None
         # A minute early, or a tenth of a short life; but a plugin that prints its cached token until the very end is
         # not run for every request of the last minute.
         life = max(expires - now, timedelta(seconds=1))
-        return now + max(life - min(_EARLY, life / 10), min(life, _AGAIN))
+        return now + max(life - min(_RENEW_MARGIN, life / 10), min(life, _RETRY_AFTER))
 
 
-async def open_credentials(source: Source, now: Now) -> Credentials:
+async def open_credentials(source: ClusterSource, now: Now) -> Credentials:
     """Load what one cluster needs; what blocks runs in a thread.
 
     Raises NotFound for a file or context that is not there, Refused for one that cannot be used safely or at all,
@@ -158,16 +158,16 @@ async def open_credentials(source: Source, now: Now) -> Credentials:
     """
     match source:
         case Kubeconfig(path, context):
-            credentials = await asyncio.to_thread(_of_context, path, context, now)
+            credentials = await asyncio.to_thread(_load_from_context, path, context, now)
         case InCluster():
-            credentials = await asyncio.to_thread(_of_pod, now)
+            credentials = await asyncio.to_thread(_load_in_cluster, now)
         case _:
             assert_never(source)
     await credentials.renew()
     return credentials
 
 
-def _of_pod(now: Now) -> Credentials:
+def _load_in_cluster(now: Now) -> Credentials:
     # Only a bot that runs in a pod pays for loading the package.
     from kubernetes.aio.client import Configuration
     from kubernetes.aio.config import ConfigException
@@ -183,44 +183,44 @@ def _of_pod(now: Now) -> Credentials:
             "This does not run in a pod with a service account.",
             hint="Name a kubeconfig, or mount the account's token.",
         ) from error
-    means = Means(Tls(authority), account_login(token))
+    auth_config = AuthConfig(Tls(authority), build_account_login(token))
     # Never through a proxy: the address belongs to the cluster's own network.
-    return Credentials(Server(str(settings.host)), lambda: means, now)
+    return Credentials(Server(str(settings.host)), lambda: auth_config, now)
 
 
-def _of_context(path: str, context: str, now: Now) -> Credentials:
-    known = entry(path, context)
-    means = _means(known, now)
-    cluster = known.cluster
+def _load_from_context(path: str, context: str, now: Now) -> Credentials:
+    current_entry = load_context(path, context)
+    auth_config = _build_auth_config(current_entry, now)
+    cluster = current_entry.cluster
     server = Server(
         cluster.server.rstrip("/"),
         cluster.tls_server_name or None,
-        proxy_of(cluster.server, cluster.proxy_url, os.environ),
+        choose_proxy(cluster.server, cluster.proxy_url, os.environ),
         compressed=not cluster.disable_compression,
     )
 
-    def read() -> Means:
-        nonlocal known, means
-        found = entry(path, known.context.name)
+    def read_config() -> AuthConfig:
+        nonlocal current_entry, auth_config
+        latest_entry = load_context(path, current_entry.context.name)
         # Keep a login that this process has refreshed, and never send one server's credential to another.
-        changed = (found.cluster, found.user) != (known.cluster, known.user)
-        if changed and found.cluster.server == known.cluster.server:
-            known, means = found, _means(found, now)
-        return means
+        changed = (latest_entry.cluster, latest_entry.user) != (current_entry.cluster, current_entry.user)
+        if changed and latest_entry.cluster.server == current_entry.cluster.server:
+            current_entry, auth_config = latest_entry, _build_auth_config(latest_entry, now)
+        return auth_config
 
-    return Credentials(server, read, now)
+    return Credentials(server, read_config, now)
 
 
-def _means(found: Entry, now: Now) -> Means:
-    cluster, whose = found.cluster, f"context {found.context.name}"
+def _build_auth_config(entry: ContextEntry, now: Now) -> AuthConfig:
+    cluster, owner = entry.cluster, f"context {entry.context.name}"
     data, file = cluster.certificate_authority_data, cluster.certificate_authority
-    authority = data_or_file(data, file, found.cluster_folder, _AUTHORITY, whose)
+    authority = read_data_or_file(data, file, entry.cluster_folder, _AUTHORITY, owner)
     if (data or file) and not authority.strip():
-        raise damaged(_AUTHORITY, whose)
-    trusted = found.cluster_folder / file if file and not data else authority
-    return Means(
+        raise build_damaged_error(_AUTHORITY, owner)
+    trusted = entry.cluster_folder / file if file and not data else authority
+    return AuthConfig(
         Tls(trusted, verify=not cluster.insecure_skip_tls_verify),
-        context_login(found, authority, now),
+        build_context_login(entry, authority, now),
     )
 
 

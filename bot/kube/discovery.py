@@ -10,12 +10,12 @@ import msgspec
 from bot.core.clock import Clock
 from bot.core.cluster import ServedKind
 from bot.core.errors import NotFound, Unavailable
-from bot.core.text.suggest import did_you_mean, nearest
-from bot.kube.fanout import ask_each
+from bot.core.text.suggest import find_nearest, format_did_you_mean
+from bot.kube.fanout import fetch_each
 from bot.kube.read_client import ReadClient
-from bot.kube.request import JSON, Request
+from bot.kube.request import JSON, KubeRequest
 
-_FRESH: Final = timedelta(minutes=5)
+_CACHE_AGE: Final = timedelta(minutes=5)
 _JUST_READ: Final = timedelta(seconds=10)  # reread an older list for an unknown kind, which may be a new CRD
 _AGGREGATED: Final = f"{JSON};g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList,{JSON}"
 
@@ -87,33 +87,33 @@ class Discovery:
         self._clock = clock
         self._lock = asyncio.Lock()
         self._kinds: tuple[ServedKind, ...] = ()
-        self._read: datetime | None = None
+        self._read_at: datetime | None = None
 
-    async def kinds(self, caller: ReadClient, *, newer_than: timedelta = _FRESH) -> tuple[ServedKind, ...]:
+    async def list_kinds(self, client: ReadClient, *, newer_than: timedelta = _CACHE_AGE) -> tuple[ServedKind, ...]:
         """All kinds that are served, the core's first, then in the server's own order of preference."""
         async with self._lock:
-            if self._read is None or self._clock.now() - self._read >= newer_than:
-                self._kinds = await _read_kinds(caller)
-                self._read = self._clock.now()
+            if self._read_at is None or self._clock.now() - self._read_at >= newer_than:
+                self._kinds = await _read_kinds(client)
+                self._read_at = self._clock.now()
             return self._kinds
 
-    async def find(self, caller: ReadClient, word: str) -> ServedKind:
+    async def find_kind(self, client: ReadClient, word: str) -> ServedKind:
         """The kind that a word means. Raises NotFound, with the nearest names."""
-        kinds = await self.kinds(caller)
-        found = _matching(word.strip().lower(), kinds)
-        if found is None:
-            kinds = await self.kinds(caller, newer_than=_JUST_READ)
-            found = _matching(word.strip().lower(), kinds)
-        if found is not None:
-            return found
+        kinds = await self.list_kinds(client)
+        served_kind = _match_kind(word.strip().lower(), kinds)
+        if served_kind is None:
+            kinds = await self.list_kinds(client, newer_than=_JUST_READ)
+            served_kind = _match_kind(word.strip().lower(), kinds)
+        if served_kind is not None:
+            return served_kind
         names = {name for kind in kinds for name in (kind.resource, kind.singular) if name and "list" in kind.verbs}
         raise NotFound(
-            f"{caller.cluster} serves no kind {word!r}.",
-            hint=did_you_mean(nearest(word, names)) or "`kubectl api-resources` lists what is served.",
+            f"{client.cluster} serves no kind {word!r}.",
+            hint=format_did_you_mean(find_nearest(word, names)) or "`kubectl api-resources` lists what is served.",
         )
 
 
-def _matching(word: str, kinds: Sequence[ServedKind]) -> ServedKind | None:
+def _match_kind(word: str, kinds: Sequence[ServedKind]) -> ServedKind | None:
     """The first kind that the word names, by the sort of name before the order of the server, as kubectl's mapper."""
     names: tuple[Callable[[ServedKind], Sequence[str]], ...] = (
         lambda kind: (kind.resource,),
@@ -121,57 +121,61 @@ def _matching(word: str, kinds: Sequence[ServedKind]) -> ServedKind | None:
         lambda kind: kind.short_names,
     )
     name, _, suffix = word.partition(".")
-    for said in names:
+    for get_names in names:
         for kind in kinds:
-            if word in said(kind):
+            if word in get_names(kind):
                 return kind
             group, _, version = kind.api_version.rpartition("/")
-            if suffix and name in said(kind) and suffix in (group, f"{version}.{group}".rstrip(".")):
+            if suffix and name in get_names(kind) and suffix in (group, f"{version}.{group}".rstrip(".")):
                 return kind
     return None
 
 
-async def _read_kinds(caller: ReadClient) -> tuple[ServedKind, ...]:
-    core, named = await ask_each(
-        ("/api", "/apis"), lambda path: caller.read(Request("get", path, path, accept=_AGGREGATED), _Root)
+async def _read_kinds(client: ReadClient) -> tuple[ServedKind, ...]:
+    core, named = await fetch_each(
+        ("/api", "/apis"), lambda path: client.read(KubeRequest("get", path, path, accept=_AGGREGATED), _Root)
     )
-    found = [*await _kinds_of(caller, core), *await _kinds_of(caller, named)]
+    kinds = [*await _expand_root(client, core), *await _expand_root(client, named)]
     # The first version of a kind is the preferred one; a kind that only an older version has is served by that.
     first: dict[tuple[str, str], ServedKind] = {}
-    for kind in found:
+    for kind in kinds:
         first.setdefault((kind.api_version.rpartition("/")[0], kind.resource), kind)
     return tuple(first.values())
 
 
-async def _kinds_of(caller: ReadClient, root: _Root) -> list[ServedKind]:
+async def _expand_root(client: ReadClient, root: _Root) -> list[ServedKind]:
     if root.kind == "APIGroupDiscoveryList":
         return [
-            _aggregated(group.metadata.name, version.version, resource)
+            _convert_aggregated(group.metadata.name, version.version, resource)
             for group in root.items or []
             for version in group.versions or []
             for resource in version.resources or []
             if resource.response_kind
         ]
-    versions = [*(root.versions or []), *(name for group in root.groups or [] for name in _versions(group))]
+    versions = [*(root.versions or []), *(name for group in root.groups or [] for name in _list_versions(group))]
 
-    async def resources(api_version: str) -> list[ServedKind]:
+    async def fetch_resources(api_version: str) -> list[ServedKind]:
         path = f"/apis/{api_version}" if "/" in api_version else f"/api/{api_version}"
         try:
-            listed = await caller.read(Request("get", path, path), _Resources)
+            resource_list = await client.read(KubeRequest("get", path, path), _Resources)
         except (NotFound, Unavailable):
             return []  # an unavailable aggregated API hides only its own kinds
-        return [_listed(api_version, resource) for resource in listed.resources or [] if "/" not in resource.name]
+        return [
+            _convert_listed(api_version, resource)
+            for resource in resource_list.resources or []
+            if "/" not in resource.name
+        ]
 
-    return [kind for kinds in await ask_each(versions, resources) for kind in kinds]
+    return [kind for kinds in await fetch_each(versions, fetch_resources) for kind in kinds]
 
 
-def _versions(group: _Group) -> list[str]:
+def _list_versions(group: _Group) -> list[str]:
     preferred = group.preferred_version.group_version
     others = [version.group_version for version in group.versions or []]
     return list(dict.fromkeys(name for name in (preferred, *others) if name))
 
 
-def _listed(api_version: str, resource: _Resource) -> ServedKind:
+def _convert_listed(api_version: str, resource: _Resource) -> ServedKind:
     return ServedKind(
         api_version=api_version,
         kind=resource.kind,
@@ -183,7 +187,7 @@ def _listed(api_version: str, resource: _Resource) -> ServedKind:
     )
 
 
-def _aggregated(group: str, version: str, resource: _Aggregated) -> ServedKind:
+def _convert_aggregated(group: str, version: str, resource: _Aggregated) -> ServedKind:
     kind = resource.response_kind.kind if resource.response_kind else ""
     return ServedKind(
         api_version=f"{group}/{version}" if group else version,

@@ -11,9 +11,9 @@ import msgspec
 from bot.core.masking import hidden
 from bot.core.pod import Event
 from bot.kube.meta import Meta
-from bot.kube.namespaces import everywhere
+from bot.kube.namespaces import fetch_all_namespaces
 from bot.kube.read_client import ReadClient
-from bot.kube.request import Address, Query
+from bot.kube.request import Query, ResourceAddress
 
 # client-go puts this before the newest message once ten similar events came within ten minutes (tools/record).
 _COMBINED: Final = "(combined from similar events): "
@@ -45,7 +45,7 @@ class _Event(msgspec.Struct, rename="camel", gc=False):
     event_time: datetime | None = None
     series: _Series | None = None
 
-    def value(self) -> Event:
+    def to_event(self) -> Event:
         """`last` is chosen as `kubectl events` does: writers of events.k8s.io leave lastTimestamp null."""
         series = self.series or _Series()
         last = series.last_observed_time or self.last_timestamp or self.event_time or self.metadata.created
@@ -73,15 +73,15 @@ class _Occurrence(msgspec.Struct, frozen=True, gc=False):
 class ClusterEvents:
     """`bot.core.cluster.Events` on a cluster."""
 
-    def __init__(self, caller: ReadClient) -> None:
-        self._caller = caller
+    def __init__(self, client: ReadClient) -> None:
+        self._client = client
 
     async def list(
         self,
         namespace: str | None,
-        about: Sequence[tuple[str, str]] = (),
+        subjects: Sequence[tuple[str, str]] = (),
         *,
-        without: Sequence[str] = (),
+        skip_reasons: Sequence[str] = (),
         warnings: bool = False,
         skip: Callable[[tuple[str, str]], bool] | None = None,
     ) -> tuple[Event, ...]:
@@ -89,51 +89,59 @@ class ClusterEvents:
 
         The API server neither caches nor indexes events: for any selector it reads all of a namespace from etcd.
         """
-        wanted = set(about)
+        subject_set = set(subjects)
         terms = [
-            *_shared("involvedObject.kind", {kind for kind, _ in wanted}),
-            *_shared("involvedObject.name", {name for _, name in wanted}),
-            *(f"reason!={reason}" for reason in without),
+            *_build_selector_term("involvedObject.kind", {kind for kind, _ in subject_set}),
+            *_build_selector_term("involvedObject.name", {name for _, name in subject_set}),
+            *(f"reason!={reason}" for reason in skip_reasons),
             *(["type=Warning"] if warnings else []),
         ]
         query: Query = (("fieldSelector", ",".join(terms)),) if terms else ()
 
-        def kept(item: _Event) -> _Occurrence | None:
+        def convert_matching(item: _Event) -> _Occurrence | None:
             subject = item.involved_object.kind, item.involved_object.name
-            return None if (wanted and subject not in wanted) or (skip and skip(subject)) else _occurrence(item)
+            return (
+                None
+                if (subject_set and subject not in subject_set) or (skip and skip(subject))
+                else _build_occurrence(item)
+            )
 
-        async def inside(where: str) -> Sequence[_Occurrence]:
-            made = await self._caller.made(Address("v1", "events", where), _Event, kept, query=query)
-            return [one for one in made if one]
+        async def list_in_namespace(scope: str) -> Sequence[_Occurrence]:
+            converted = await self._client.map_items(
+                ResourceAddress("v1", "events", scope), _Event, convert_matching, query=query
+            )
+            return [occurrence for occurrence in converted if occurrence]
 
-        found = await (
-            inside(namespace)
+        occurrences = await (
+            list_in_namespace(namespace)
             if namespace
-            else everywhere(self._caller, "events", inside, lambda one: one.event.namespace)
+            else fetch_all_namespaces(
+                self._client, "events", list_in_namespace, lambda occurrence: occurrence.event.namespace
+            )
         )
-        return tuple(sorted(_once(found), key=lambda event: event.last))
+        return tuple(sorted(_merge_repeats(occurrences), key=lambda event: event.last))
 
 
-def _shared(field: str, values: set[str]) -> list[str]:
+def _build_selector_term(field: str, values: set[str]) -> list[str]:
     """Return the term that selects these values. A field selector has no `or`, so there is none for several."""
     return [f"{field}={value}" for value in values] if len(values) == 1 else []
 
 
-def _occurrence(item: _Event) -> _Occurrence:
-    event = item.value()
-    about = (event.namespace, event.kind, event.name, item.involved_object.uid, event.field)
-    return _Occurrence((*about, event.reason, _ATTEMPT.sub("", event.message)), event)
+def _build_occurrence(item: _Event) -> _Occurrence:
+    event = item.to_event()
+    identity = (event.namespace, event.kind, event.name, item.involved_object.uid, event.field)
+    return _Occurrence((*identity, event.reason, _ATTEMPT.sub("", event.message)), event)
 
 
-def _once(found: Iterable[_Occurrence]) -> Iterator[Event]:
+def _merge_repeats(occurrences: Iterable[_Occurrence]) -> Iterator[Event]:
     """Join the events of one cause: each attempt to create a refused pod has a new name, and so an event of its own."""
     causes: dict[tuple[str, ...], list[Event]] = {}
-    for one in found:
-        causes.setdefault(one.cause, []).append(one.event)
-    for alike in causes.values():
-        if len(alike) == 1:
-            yield alike[0]
+    for occurrence in occurrences:
+        causes.setdefault(occurrence.cause, []).append(occurrence.event)
+    for same_cause in causes.values():
+        if len(same_cause) == 1:
+            yield same_cause[0]
             continue
-        newest = max(alike, key=lambda event: event.last)
-        first = min((event.first for event in alike if event.first), default=None)
-        yield replace(newest, first=first, count=sum(event.count for event in alike))
+        newest = max(same_cause, key=lambda event: event.last)
+        first = min((event.first for event in same_cause if event.first), default=None)
+        yield replace(newest, first=first, count=sum(event.count for event in same_cause))

@@ -18,9 +18,9 @@ import msgspec
 
 from bot.core.errors import Refused, Unavailable
 from bot.kube.converting import convert
-from bot.kube.errors import tidy
-from bot.kube.kubeconfig import Cluster, Entry
-from bot.kube.tls import Grant
+from bot.kube.errors import sanitize_text
+from bot.kube.kubeconfig import ClusterSection, ContextEntry
+from bot.kube.tls import Credential
 
 _VERSIONS: Final = ("client.authentication.k8s.io/v1", "client.authentication.k8s.io/v1beta1")
 _LIKE_A_TOKEN = re.compile(r"[A-Za-z0-9+/=_.-]{24,}")
@@ -55,7 +55,7 @@ class _Credential(msgspec.Struct, rename="camel", gc=False):
 
 
 @dataclass(frozen=True, slots=True)
-class Plugin:
+class ExecPlugin:
     """One exec plugin, ready to run. `seconds` is how long it may take."""
 
     context: str
@@ -65,7 +65,7 @@ class Plugin:
     install_hint: str
     seconds: float
 
-    async def run(self) -> Grant:
+    async def run(self) -> Credential:
         """Run the command once. Raises Unavailable where it fails, hangs, or prints no credential."""
         try:
             process = await asyncio.create_subprocess_exec(
@@ -77,90 +77,92 @@ class Plugin:
                 start_new_session=True,
             )
         except (OSError, ValueError) as error:
-            raise self._failed("cannot be started", hint=self.install_hint) from error
+            raise self._build_error("cannot be started", hint=self.install_hint) from error
         try:
             async with asyncio.timeout(self.seconds):
-                printed, complaint = await process.communicate()
+                stdout, stderr = await process.communicate()
         except TimeoutError as error:
-            raise self._failed(f"did not end within {self.seconds:g} s") from error
+            raise self._build_error(f"did not end within {self.seconds:g} s") from error
         finally:
             if process.returncode is None:
                 # Its children too: a helper that waits for a browser would hold the pipes open.
                 os.killpg(process.pid, signal.SIGKILL)
                 await process.wait()
         if process.returncode:
-            last = complaint.decode(errors="replace").strip().rpartition("\n")[2]
-            words = tidy(_LIKE_A_TOKEN.sub("…", last), 200)
-            raise self._failed(f"ended with code {process.returncode}" + (f": {words}" if words else ""))
-        return self._grant(printed)
+            last = stderr.decode(errors="replace").strip().rpartition("\n")[2]
+            words = sanitize_text(_LIKE_A_TOKEN.sub("…", last), 200)
+            raise self._build_error(f"ended with code {process.returncode}" + (f": {words}" if words else ""))
+        return self._parse_credential(stdout)
 
-    def _grant(self, printed: bytes) -> Grant:
+    def _parse_credential(self, stdout: bytes) -> Credential:
         try:
-            credential = msgspec.json.decode(printed, type=_Credential)
+            credential = msgspec.json.decode(stdout, type=_Credential)
         except (msgspec.DecodeError, UnicodeDecodeError):
             # Not chained: the decoder's message may quote what was printed.
-            raise self._failed("did not print a credential") from None
+            raise self._build_error("did not print a credential") from None
         if credential.kind != "ExecCredential" or credential.api_version != self.api_version:
-            raise self._failed(f"printed no ExecCredential of {self.api_version}")
+            raise self._build_error(f"printed no ExecCredential of {self.api_version}")
         status = credential.status or _Status()
         token = (status.token or "").strip()
-        grant = Grant(
+        grant = Credential(
             authorization=f"Bearer {token}" if token else "",
             certificate=status.client_certificate_data or "",
             key=status.client_key_data or "",
             expires=status.expiration_timestamp,
         )
         if bool(grant.certificate) != bool(grant.key) or not (token or grant.certificate):
-            raise self._failed("printed neither a token nor a certificate with its key")
+            raise self._build_error("printed neither a token nor a certificate with its key")
         return grant
 
-    def _failed(self, what: str, *, hint: str = "") -> Unavailable:
+    def _build_error(self, problem: str, *, hint: str = "") -> Unavailable:
         return Unavailable(
-            f"The credential plugin {tidy(Path(self.command[0]).name, 60)} of the context {self.context} {what}.",
-            hint=tidy(hint) or "Run the same kubectl command by hand: it calls this plugin too.",
+            f"The credential plugin {sanitize_text(Path(self.command[0]).name, 60)} of the context {self.context} {problem}.",
+            hint=sanitize_text(hint) or "Run the same kubectl command by hand: it calls this plugin too.",
         )
 
 
-def exec_plugin(found: Entry, authority: str, *, seconds: float) -> Plugin:
+def build_exec_plugin(entry: ContextEntry, authority: str, *, seconds: float) -> ExecPlugin:
     """Return the plugin of a context. `authority` are the certificates (PEM) that its cluster is trusted by.
 
     A command with a slash is relative to the kubeconfig's folder, as kubectl reads it.
     Raises Refused where the section cannot be used.
     """
-    context = found.context.name
+    context = entry.context.name
     try:
-        wanted = convert(found.user.exec, _Exec)
+        config = convert(entry.user.exec, _Exec)
     except msgspec.ValidationError as error:
-        raise Refused(f"The exec section of the context {context} cannot be read: {tidy(str(error))}.") from error
-    if not wanted.command or wanted.api_version not in _VERSIONS:
+        raise Refused(
+            f"The exec section of the context {context} cannot be read: {sanitize_text(str(error))}."
+        ) from error
+    if not config.command or config.api_version not in _VERSIONS:
         raise Refused(
             f"The exec section of the context {context} needs a command and an apiVersion that is known here.",
             hint=f"Known: {', '.join(_VERSIONS)}.",
         )
-    if wanted.interactive_mode == "Always":
+    if config.interactive_mode == "Always":
         raise Refused(
             f"The credential plugin of the context {context} wants a terminal, and Steersman gives it none.",
             hint="Use a service account's token, or a plugin that can log in without asking.",
         )
-    command = str(found.user_folder / wanted.command) if "/" in wanted.command else wanted.command
+    command = str(entry.user_folder / config.command) if "/" in config.command else config.command
     info: dict[str, object] = {"interactive": False}
-    if wanted.provide_cluster_info:
-        info["cluster"] = _cluster_info(found.cluster, authority)
-    asked = {"apiVersion": wanted.api_version, "kind": "ExecCredential", "spec": info}
-    return Plugin(
+    if config.provide_cluster_info:
+        info["cluster"] = _build_cluster_info(entry.cluster, authority)
+    exec_info = {"apiVersion": config.api_version, "kind": "ExecCredential", "spec": info}
+    return ExecPlugin(
         context=context,
-        command=(command, *(wanted.args or [])),
+        command=(command, *(config.args or [])),
         environment={
-            **{variable.name: variable.value for variable in wanted.env or []},
-            "KUBERNETES_EXEC_INFO": msgspec.json.encode(asked).decode(),
+            **{variable.name: variable.value for variable in config.env or []},
+            "KUBERNETES_EXEC_INFO": msgspec.json.encode(exec_info).decode(),
         },
-        api_version=wanted.api_version,
-        install_hint=wanted.install_hint,
+        api_version=config.api_version,
+        install_hint=config.install_hint,
         seconds=seconds,
     )
 
 
-def _cluster_info(cluster: Cluster, authority: str) -> dict[str, object]:
+def _build_cluster_info(cluster: ClusterSection, authority: str) -> dict[str, object]:
     """Return what client-go tells a plugin about the cluster (rest/exec.go), without empty fields, as Go writes it."""
     info = {
         "tls-server-name": cluster.tls_server_name,
@@ -168,6 +170,6 @@ def _cluster_info(cluster: Cluster, authority: str) -> dict[str, object]:
         "certificate-authority-data": base64.b64encode(authority.encode()).decode(),
         "proxy-url": cluster.proxy_url,
         "disable-compression": cluster.disable_compression,
-        "config": cluster.extension("client.authentication.k8s.io/exec"),
+        "config": cluster.find_extension("client.authentication.k8s.io/exec"),
     }
     return {"server": cluster.server, **{name: value for name, value in info.items() if value}}

@@ -12,15 +12,15 @@ Key = TypeVar("Key")
 AT_ONCE: Final = 8
 
 
-async def ask_each(keys: Iterable[Key], ask: Callable[[Key], Awaitable[T]], *, at_once: int = AT_ONCE) -> list[T]:
+async def fetch_each(keys: Iterable[Key], fetch: Callable[[Key], Awaitable[T]], *, at_once: int = AT_ONCE) -> list[T]:
     """Run the requests with limited concurrency, and return the results in key order. The first failure aborts."""
-    seats = asyncio.Semaphore(at_once)
+    semaphore = asyncio.Semaphore(at_once)
 
-    async def one(key: Key) -> T:
-        async with seats:
-            return await ask(key)
+    async def fetch_one(key: Key) -> T:
+        async with semaphore:
+            return await fetch(key)
 
-    tasks = [asyncio.ensure_future(one(key)) for key in keys]
+    tasks = [asyncio.ensure_future(fetch_one(key)) for key in keys]
     try:
         return await asyncio.gather(*tasks)
     finally:
@@ -28,18 +28,18 @@ async def ask_each(keys: Iterable[Key], ask: Callable[[Key], Awaitable[T]], *, a
             task.cancel()
 
 
-async def ask_permitted(
-    keys: Sequence[Key], ask: Callable[[Key], Awaitable[T]], *, at_once: int = AT_ONCE
+async def fetch_permitted(
+    keys: Sequence[Key], fetch: Callable[[Key], Awaitable[T]], *, at_once: int = AT_ONCE
 ) -> list[tuple[Key, T]]:
-    """As `ask_each`, without the keys that are forbidden. Raises Forbidden where all of them are."""
+    """As `fetch_each`, without the keys that are forbidden. Raises Forbidden where all of them are."""
 
-    async def one(key: Key) -> T | Forbidden:
+    async def fetch_one(key: Key) -> T | Forbidden:
         try:
-            return await ask(key)
+            return await fetch(key)
         except Forbidden as error:
             return error
 
-    answers = list(zip(keys, await ask_each(keys, one, at_once=at_once), strict=True))
+    answers = list(zip(keys, await fetch_each(keys, fetch_one, at_once=at_once), strict=True))
     refusals = [answer for _, answer in answers if isinstance(answer, Forbidden)]
     if refusals and len(refusals) == len(answers):
         raise refusals[0]

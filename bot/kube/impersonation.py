@@ -9,7 +9,7 @@ from bot.core.errors import Refused
 from bot.core.people import Identity, Impersonated, KubeconfigUser
 
 
-def impersonation(identity: Identity) -> CIMultiDict[str]:
+def build_impersonation_headers(identity: Identity) -> CIMultiDict[str]:
     """Return an identity's Impersonate-* headers, one per group: a joined header would be read as a single group.
 
     Raises Refused for a name that a header would change on its way: Go trims blanks, so "sre " would arrive as "sre".
@@ -19,18 +19,18 @@ def impersonation(identity: Identity) -> CIMultiDict[str]:
         case KubeconfigUser():
             return headers
         case Impersonated(user, groups, extra):
-            headers.add("Impersonate-User", _clean(user))
+            headers.add("Impersonate-User", _check_name(user))
             for group in groups:
-                headers.add("Impersonate-Group", _clean(group))
+                headers.add("Impersonate-Group", _check_name(group))
             for key, values in extra.items():
                 for value in values:
-                    headers.add(f"Impersonate-Extra-{quote(key.lower(), safe='')}", _clean(value))
+                    headers.add(f"Impersonate-Extra-{quote(key.lower(), safe='')}", _check_name(value))
             return headers
         case _:
             assert_never(identity)
 
 
-def _clean(name: str) -> str:
+def _check_name(name: str) -> str:
     if not name or name != name.strip() or not name.isprintable():
         raise Refused(
             f"The name {name!r} cannot be sent to a cluster.",

@@ -16,14 +16,14 @@ import yaml
 
 from bot.core.errors import NotFound, Refused
 from bot.core.json_values import JsonValue
-from bot.core.text.suggest import nearest
+from bot.core.text.suggest import find_nearest
 from bot.kube.converting import convert
-from bot.kube.errors import tidy
+from bot.kube.errors import sanitize_text
 from bot.kube.proxies import is_loopback, split_address
 
 T = TypeVar("T")
 
-_LARGEST: Final = 16 * 1024 * 1024
+_MAX_FILE_BYTES: Final = 16 * 1024 * 1024
 
 
 class _Extension(msgspec.Struct, gc=False):
@@ -31,7 +31,7 @@ class _Extension(msgspec.Struct, gc=False):
     extension: Any = None
 
 
-class Cluster(msgspec.Struct, rename="kebab", gc=False):
+class ClusterSection(msgspec.Struct, rename="kebab", gc=False):
     """The `cluster` section: where the API server is and how its certificate is checked."""
 
     server: str = ""
@@ -46,7 +46,7 @@ class Cluster(msgspec.Struct, rename="kebab", gc=False):
     def __repr__(self) -> str:
         return f"Cluster({self.server})"
 
-    def extension(self, name: str) -> JsonValue:
+    def find_extension(self, name: str) -> JsonValue:
         """What another program stored here under this name, None for nothing."""
         return next((each.extension for each in self.extensions if each.name == name), None)
 
@@ -56,7 +56,7 @@ class AuthProvider(msgspec.Struct, gc=False):
     config: dict[str, str] = {}
 
 
-class User(msgspec.Struct, rename="kebab", gc=False):
+class UserSection(msgspec.Struct, rename="kebab", gc=False):
     """The `user` section: the caller's credentials."""
 
     token: str = ""
@@ -86,12 +86,12 @@ class _Context(msgspec.Struct, gc=False):
 
 class _NamedCluster(msgspec.Struct, gc=False):
     name: str = ""
-    cluster: Cluster = msgspec.field(default_factory=Cluster)
+    cluster: ClusterSection = msgspec.field(default_factory=ClusterSection)
 
 
 class _NamedUser(msgspec.Struct, gc=False):
     name: str = ""
-    user: User = msgspec.field(default_factory=User)
+    user: UserSection = msgspec.field(default_factory=UserSection)
 
 
 class _NamedContext(msgspec.Struct, gc=False):
@@ -107,7 +107,7 @@ class _File(msgspec.Struct, rename="kebab", gc=False):
 
 
 @dataclass(frozen=True, slots=True)
-class _Placed(Generic[T]):
+class _SectionInFolder(Generic[T]):
     """A section, with the folder that its relative paths begin in."""
 
     section: T
@@ -117,13 +117,13 @@ class _Placed(Generic[T]):
 @dataclass(frozen=True, slots=True)
 class _Merged:
     current: str
-    clusters: dict[str, _Placed[Cluster]]
-    users: dict[str, _Placed[User]]
-    contexts: dict[str, _Placed[_Context]]
+    clusters: dict[str, _SectionInFolder[ClusterSection]]
+    users: dict[str, _SectionInFolder[UserSection]]
+    contexts: dict[str, _SectionInFolder[_Context]]
 
 
 @dataclass(frozen=True, slots=True)
-class Context:
+class KubeContext:
     """One context of a kubeconfig, as a person chooses among them. `namespace` is its own default, "" for none."""
 
     name: str
@@ -134,84 +134,85 @@ class Context:
 
 
 @dataclass(frozen=True, slots=True)
-class Entry:
+class ContextEntry:
     """All that one context names, checked for use. Relative paths of the user begin in `user_folder`."""
 
-    context: Context
-    cluster: Cluster
+    context: KubeContext
+    cluster: ClusterSection
     cluster_folder: Path
-    user: User
+    user: UserSection
     user_folder: Path
 
 
-def contexts(path: str) -> tuple[Context, ...]:
+def list_contexts(path: str) -> tuple[KubeContext, ...]:
     """Return the contexts of a kubeconfig (several files with `:` between, as in KUBECONFIG). Reads files: blocking.
 
     Raises NotFound where no file is there, Refused where one cannot be read.
     """
-    return _contexts(_merged(path))
+    return _build_contexts(_merge_files(path))
 
 
-def entry(path: str, context: str = "") -> Entry:
+def load_context(path: str, context: str = "") -> ContextEntry:
     """Return one context, "" for the current one, checked. Reads files: blocking.
 
     Raises NotFound for an unknown context, and Refused for one that cannot be used safely: without user, cluster or
     credential, with `as:`, or with a credential that would travel unencrypted.
     """
-    merged = _merged(path)
-    wanted = context or merged.current
-    known = {found.name: found for found in _contexts(merged)}
-    if not wanted:
+    merged = _merge_files(path)
+    context_name = context or merged.current
+    by_name = {candidate.name: candidate for candidate in _build_contexts(merged)}
+    if not context_name:
         raise NotFound(
-            "The kubeconfig has no current context.", hint=f"Name one of: {', '.join(known) or 'none is in it'}."
+            "The kubeconfig has no current context.", hint=f"Name one of: {', '.join(by_name) or 'none is in it'}."
         )
-    if wanted not in known:
-        close = nearest(wanted, known)
+    if context_name not in by_name:
+        close = find_nearest(context_name, by_name)
         raise NotFound(
-            f"The kubeconfig has no context {wanted}.",
-            hint=f"Did you mean {', '.join(close)}?" if close else f"It has: {', '.join(known) or 'none'}.",
+            f"The kubeconfig has no context {context_name}.",
+            hint=f"Did you mean {', '.join(close)}?" if close else f"It has: {', '.join(by_name) or 'none'}.",
         )
-    chosen = known[wanted]
-    cluster = _named(merged.clusters, "cluster", chosen.cluster, wanted)
-    user = _named(merged.users, "user", chosen.user, wanted)
-    _refuse_impersonation(user.section, wanted)
-    _refuse_anonymous(user.section, wanted)
-    _refuse_unencrypted(cluster.section, wanted)
-    return Entry(chosen, cluster.section, cluster.folder, user.section, user.folder)
+    kube_context = by_name[context_name]
+    cluster = _get_section(merged.clusters, "cluster", kube_context.cluster, context_name)
+    user = _get_section(merged.users, "user", kube_context.user, context_name)
+    _refuse_impersonation(user.section, context_name)
+    _refuse_anonymous(user.section, context_name)
+    _refuse_unencrypted(cluster.section, context_name)
+    return ContextEntry(kube_context, cluster.section, cluster.folder, user.section, user.folder)
 
 
-def _contexts(merged: _Merged) -> tuple[Context, ...]:
+def _build_contexts(merged: _Merged) -> tuple[KubeContext, ...]:
     return tuple(
-        Context(name, at.section.cluster, at.section.user, at.section.namespace, current=name == merged.current)
+        KubeContext(name, at.section.cluster, at.section.user, at.section.namespace, current=name == merged.current)
         for name, at in merged.contexts.items()
     )
 
 
-def _merged(path: str) -> _Merged:
+def _merge_files(path: str) -> _Merged:
     """Merge the files. One that is missing is skipped, and so is an empty one."""
     merged = _Merged("", {}, {}, {})
-    found = False
+    has_file = False
     for name in dict.fromkeys(filter(None, path.split(os.pathsep))):
         file = Path(name).expanduser()
         try:
             with file.open("rb") as stream:
-                content = stream.read(_LARGEST + 1)
+                content = stream.read(_MAX_FILE_BYTES + 1)
         except FileNotFoundError:
             continue
         except OSError as error:
             raise Refused(
-                f"The kubeconfig {tidy(name)} cannot be read.", hint="Check that it is a file and yours to read."
+                f"The kubeconfig {sanitize_text(name)} cannot be read.",
+                hint="Check that it is a file and yours to read.",
             ) from error
-        found = True
-        read = _read(content, tidy(name))
+        has_file = True
+        parsed = _parse_file(content, sanitize_text(name))
         folder = file.absolute().parent
         merged = _Merged(
-            merged.current or read.current_context,
-            _first(merged.clusters, ((each.name, each.cluster) for each in read.clusters), folder),
-            _first(merged.users, ((each.name, each.user) for each in read.users), folder),
-            _first(merged.contexts, ((each.name, each.context) for each in read.contexts), folder),
+            merged.current or parsed.current_context,
+            _add_new_sections(merged.clusters, ((each.name, each.cluster) for each in parsed.clusters), folder),
+            _add_new_sections(merged.users, ((each.name, each.user) for each in parsed.users), folder),
+            _add_new_sections(merged.contexts, ((each.name, each.context) for each in parsed.contexts), folder),
         )
-    if not found:
+    if not has_file:
         raise NotFound(
             "No kubeconfig was found.",
             hint="Set KUBECONFIG, or name the file with --kubeconfig.",
@@ -219,40 +220,45 @@ def _merged(path: str) -> _Merged:
     return merged
 
 
-def _first(known: dict[str, _Placed[T]], sections: Iterable[tuple[str, T]], folder: Path) -> dict[str, _Placed[T]]:
+def _add_new_sections(
+    existing: dict[str, _SectionInFolder[T]], sections: Iterable[tuple[str, T]], folder: Path
+) -> dict[str, _SectionInFolder[T]]:
     """Add the sections whose names are new: of a later one with the same name nothing is used."""
-    merged = dict(known)
+    merged = dict(existing)
     for name, section in sections:
-        merged.setdefault(name, _Placed(section, folder))
+        merged.setdefault(name, _SectionInFolder(section, folder))
     return merged
 
 
-def _read(content: bytes, name: str) -> _File:
-    if len(content) > _LARGEST:
-        raise Refused(f"{name} is larger than {_LARGEST // 2**20} MiB, so it is not read as a kubeconfig.")
+def _parse_file(content: bytes, name: str) -> _File:
+    if len(content) > _MAX_FILE_BYTES:
+        raise Refused(f"{name} is larger than {_MAX_FILE_BYTES // 2**20} MiB, so it is not read as a kubeconfig.")
     try:
         # From bytes PyYAML knows UTF-16 (what PowerShell writes) and a byte order mark.
         # Of several documents kubectl reads the first.
         value = next(yaml.load_all(content, Loader=yaml.CSafeLoader), None)
-        read = convert(_without_nulls(value) or {}, _File)
+        parsed = convert(_without_nulls(value) or {}, _File)
     except msgspec.ValidationError as error:
         # Says a path and a type, never a value.
-        raise Refused(f"{name} is not a kubeconfig: {tidy(str(error))}.", hint=_VIEW) from None
+        raise Refused(f"{name} is not a kubeconfig: {sanitize_text(str(error))}.", hint=_VIEW_HINT) from None
     except yaml.MarkedYAMLError as error:
         # Not chained: a parser's message quotes the file, and there are credentials in it.
         mark = error.problem_mark or error.context_mark
         line = f" (line {mark.line + 1})" if mark else ""
-        raise Refused(f"{name} is not a kubeconfig: it is not YAML{line}.", hint=_VIEW) from None
+        raise Refused(f"{name} is not a kubeconfig: it is not YAML{line}.", hint=_VIEW_HINT) from None
     except (yaml.YAMLError, UnicodeDecodeError, ValueError, RecursionError):
-        raise Refused(f"{name} is not a kubeconfig: it is not YAML.", hint=_VIEW) from None
-    for what, sections in (("context", read.contexts), ("cluster", read.clusters), ("user", read.users)):
+        raise Refused(f"{name} is not a kubeconfig: it is not YAML.", hint=_VIEW_HINT) from None
+    for section_kind, sections in (("context", parsed.contexts), ("cluster", parsed.clusters), ("user", parsed.users)):
         for each, times in Counter(section.name for section in sections).most_common(1):
             if times > 1:
-                raise Refused(f"{name} names the {what} {tidy(each, 100)} twice.", hint="Remove or rename one of them.")
-    return read
+                raise Refused(
+                    f"{name} names the {section_kind} {sanitize_text(each, 100)} twice.",
+                    hint="Remove or rename one of them.",
+                )
+    return parsed
 
 
-_VIEW: Final = "`kubectl config view` says where."
+_VIEW_HINT: Final = "`kubectl config view` says where."
 
 
 def _without_nulls(value: Any) -> Any:
@@ -260,9 +266,9 @@ def _without_nulls(value: Any) -> Any:
     match value:
         case dict():
             return {
-                key: given if key == "extension" else _without_nulls(given)
-                for key, given in value.items()
-                if given is not None
+                key: item_value if key == "extension" else _without_nulls(item_value)
+                for key, item_value in value.items()
+                if item_value is not None
             }
         case list():
             return [_without_nulls(item) for item in value]
@@ -270,7 +276,9 @@ def _without_nulls(value: Any) -> Any:
             return value
 
 
-def _named(sections: dict[str, _Placed[T]], singular: str, name: str, context: str) -> _Placed[T]:
+def _get_section(
+    sections: dict[str, _SectionInFolder[T]], singular: str, name: str, context: str
+) -> _SectionInFolder[T]:
     if not name:
         raise Refused(f"The context {context} names no {singular}.", hint="`kubectl config set-context` adds it.")
     if name not in sections:
@@ -278,7 +286,7 @@ def _named(sections: dict[str, _Placed[T]], singular: str, name: str, context: s
     return sections[name]
 
 
-def _refuse_impersonation(user: User, context: str) -> None:
+def _refuse_impersonation(user: UserSection, context: str) -> None:
     if user.impersonated or user.as_uid or user.as_groups or user.as_user_extra:
         raise Refused(
             f"The context {context} impersonates another user (`as:`). Steersman does that itself, for each request.",
@@ -286,7 +294,7 @@ def _refuse_impersonation(user: User, context: str) -> None:
         )
 
 
-def _refuse_anonymous(user: User, context: str) -> None:
+def _refuse_anonymous(user: UserSection, context: str) -> None:
     credentials: Sequence[object] = (
         user.token,
         user.token_file,
@@ -309,7 +317,7 @@ def _refuse_anonymous(user: User, context: str) -> None:
         )
 
 
-def _refuse_unencrypted(cluster: Cluster, context: str) -> None:
+def _refuse_unencrypted(cluster: ClusterSection, context: str) -> None:
     server = split_address(cluster.server)
     if server is None or server.scheme not in {"http", "https"}:
         raise Refused(f"The cluster of the context {context} has no usable server address.")

@@ -12,13 +12,13 @@ from pathlib import Path
 from typing import Final
 
 from bot.core.errors import Refused
-from bot.kube.credential_files import damaged, data_or_file
-from bot.kube.exec_plugin import exec_plugin
-from bot.kube.kubeconfig import Entry
-from bot.kube.oidc import Oidc
-from bot.kube.tls import Grant
+from bot.kube.credential_files import build_damaged_error, read_data_or_file
+from bot.kube.exec_plugin import build_exec_plugin
+from bot.kube.kubeconfig import ContextEntry
+from bot.kube.oidc import OidcLogin
+from bot.kube.tls import Credential
 
-SECONDS: Final = 20.0
+LOGIN_SECONDS: Final = 20.0
 """How long a program or a login provider may take."""
 
 
@@ -29,61 +29,63 @@ class Login:
     With `from_files` it only reads files that others renew, so it runs often, not only before expiry.
     """
 
-    run: Callable[[], Awaitable[Grant]]
+    run: Callable[[], Awaitable[Credential]]
     from_files: bool = False
 
 
-def context_login(found: Entry, authority: str, now: Callable[[], datetime]) -> Login:
+def build_context_login(entry: ContextEntry, authority: str, now: Callable[[], datetime]) -> Login:
     """Return the login of a context whose cluster has this certificate authority (PEM). Raises Refused."""
-    user, name = found.user, found.context.name
+    user, name = entry.user, entry.context.name
     header = user.token or user.token_file or user.username
     if user.exec and not (header or user.client_certificate or user.client_certificate_data):
-        return Login(exec_plugin(found, authority, seconds=SECONDS).run)
+        return Login(build_exec_plugin(entry, authority, seconds=LOGIN_SECONDS).run)
     if user.auth_provider and not header:
-        return Login(Oidc(name, user.auth_provider.config, now, seconds=SECONDS).run)
+        return Login(OidcLogin(name, user.auth_provider.config, now, seconds=LOGIN_SECONDS).run)
 
-    async def read() -> Grant:
-        return await asyncio.to_thread(_read, found)
+    async def read() -> Credential:
+        return await asyncio.to_thread(_read_credential, entry)
 
     return Login(read, from_files=bool(user.token_file or user.client_certificate or user.client_key))
 
 
-def account_login(token: Path) -> Login:
+def build_account_login(token: Path) -> Login:
     """Return the login of a pod's service account, whose token is renewed in its file."""
 
-    def read() -> Grant:
-        return Grant(_bearer(data_or_file("", token.name, token.parent, "token", _ACCOUNT).strip(), _ACCOUNT))
+    def read() -> Credential:
+        return Credential(
+            _format_bearer(read_data_or_file("", token.name, token.parent, "token", _ACCOUNT).strip(), _ACCOUNT)
+        )
 
-    async def run() -> Grant:
+    async def run() -> Credential:
         return await asyncio.to_thread(read)
 
     return Login(run, from_files=True)
 
 
-def _read(found: Entry) -> Grant:
-    user, folder, whose = found.user, found.user_folder, f"context {found.context.name}"
-    certificate = data_or_file(
-        user.client_certificate_data, user.client_certificate, folder, "client certificate", whose
+def _read_credential(entry: ContextEntry) -> Credential:
+    user, folder, owner = entry.user, entry.user_folder, f"context {entry.context.name}"
+    certificate = read_data_or_file(
+        user.client_certificate_data, user.client_certificate, folder, "client certificate", owner
     )
-    key = data_or_file(user.client_key_data, user.client_key, folder, "client key", whose)
+    key = read_data_or_file(user.client_key_data, user.client_key, folder, "client key", owner)
     # The file wins: the token beside it is a copy from when the kubeconfig was written.
-    token = (data_or_file("", user.token_file, folder, "token", whose) if user.token_file else user.token).strip()
+    token = (read_data_or_file("", user.token_file, folder, "token", owner) if user.token_file else user.token).strip()
     if token:
-        return Grant(_bearer(token, whose), certificate, key)
+        return Credential(_format_bearer(token, owner), certificate, key)
     if user.username:
         password = base64.b64encode(f"{user.username}:{user.password}".encode()).decode()
-        return Grant(f"Basic {password}", certificate, key)
+        return Credential(f"Basic {password}", certificate, key)
     if not certificate:
         raise Refused(
-            f"The {whose} has no credential: the cluster would see an anonymous caller.",
+            f"The {owner} has no credential: the cluster would see an anonymous caller.",
             hint="Its token or token file is empty.",
         )
-    return Grant("", certificate, key)
+    return Credential("", certificate, key)
 
 
-def _bearer(token: str, whose: str) -> str:
+def _format_bearer(token: str, owner: str) -> str:
     if not token or not token.isascii() or not token.isprintable() or " " in token:  # no header may hold it
-        raise damaged("token", whose)
+        raise build_damaged_error("token", owner)
     return f"Bearer {token}"
 
 

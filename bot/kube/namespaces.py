@@ -10,79 +10,83 @@ import msgspec
 
 from bot.core.errors import Forbidden
 from bot.core.unread import report_unread
-from bot.kube.fanout import AT_ONCE, ask_permitted
+from bot.kube.fanout import AT_ONCE, fetch_permitted
 from bot.kube.meta import Meta
 from bot.kube.read_client import ReadClient
-from bot.kube.request import Address
+from bot.kube.request import ResourceAddress
 
 T = TypeVar("T")
 
 # From the API server's cache, some milliseconds old: it would wait up to a tenth of a second for the very newest
 # (KEP-2340), and nearly every question begins here.
-_OF_A_MOMENT_AGO: Final = (("resourceVersion", "0"),)
+_FROM_CACHE: Final = (("resourceVersion", "0"),)
 
 
 class _Namespace(msgspec.Struct, gc=False):
     metadata: Meta
 
 
-async def namespaces(caller: ReadClient) -> tuple[str, ...]:
+async def list_namespaces(client: ReadClient) -> tuple[str, ...]:
     """Sorted. Where they may not be listed: those that the reach spells out, whether they exist or not.
 
     Raises Forbidden where they may not be listed and the reach has nothing but patterns.
     """
-    names, _ = await _find_namespaces(caller)
+    names, _ = await _find_namespaces(client)
     return names
 
 
-async def list_namespaces_to_read(caller: ReadClient) -> tuple[str, ...]:
+async def list_namespaces_to_read(client: ReadClient) -> tuple[str, ...]:
     """As `namespaces`, for a read of them all: it is reported as partial where some of their names are unknown."""
-    names, complete = await _find_namespaces(caller)
+    names, complete = await _find_namespaces(client)
     if not complete:
-        report_unread(caller.cluster, "namespaces")
+        report_unread(client.cluster, "namespaces")
     return names
 
 
-async def _find_namespaces(caller: ReadClient) -> tuple[tuple[str, ...], bool]:
+async def _find_namespaces(client: ReadClient) -> tuple[tuple[str, ...], bool]:
     """Return the namespaces within reach, and whether these are all."""
     try:
-        found = await caller.listed(Address("v1", "namespaces"), _Namespace, query=_OF_A_MOMENT_AGO)
+        items = await client.list_items(ResourceAddress("v1", "namespaces"), _Namespace, query=_FROM_CACHE)
     except Forbidden:
-        if not caller.reach.names:
+        if not client.visible_namespaces.names:
             raise
-        return tuple(sorted(set(caller.reach.names))), caller.reach.names == caller.reach.patterns
-    return tuple(sorted(item.metadata.name for item in found if caller.reach.covers(item.metadata.name))), True
+        return tuple(
+            sorted(set(client.visible_namespaces.names))
+        ), client.visible_namespaces.names == client.visible_namespaces.patterns
+    return tuple(
+        sorted(item.metadata.name for item in items if client.visible_namespaces.covers(item.metadata.name))
+    ), True
 
 
-async def ask_namespaces(
-    caller: ReadClient,
+async def fetch_per_namespace(
+    client: ReadClient,
     resource: str,
     names: Sequence[str],
-    ask: Callable[[str], Awaitable[T]],
+    fetch: Callable[[str], Awaitable[T]],
     *,
     at_once: int = AT_ONCE,
 ) -> list[tuple[str, T]]:
     """Ask in each namespace, and report those that are refused. Raises Forbidden where all of them are."""
-    found = await ask_permitted(names, ask, at_once=at_once)
-    report_unread(caller.cluster, resource, set(names) - {name for name, _ in found})
-    return found
+    results = await fetch_permitted(names, fetch, at_once=at_once)
+    report_unread(client.cluster, resource, set(names) - {name for name, _ in results})
+    return results
 
 
-async def everywhere(
-    caller: ReadClient, resource: str, ask: Callable[[str], Awaitable[Sequence[T]]], namespace_of: Callable[[T], str]
+async def fetch_all_namespaces(
+    client: ReadClient, resource: str, fetch: Callable[[str], Awaitable[Sequence[T]]], get_namespace: Callable[[T], str]
 ) -> list[T]:
-    """What `ask` finds in all namespaces within reach; it is asked with a namespace, or with "" for all at once.
+    """What `fetch` finds in all namespaces within reach; it is asked with a namespace, or with "" for all at once.
 
     One request where the reach has a pattern and the person's rights cover the cluster; else one for each namespace,
     without those that are closed to the person, which are reported. Raises Forbidden where nothing of it may be read.
     """
-    if len(caller.reach.names) < len(caller.reach.patterns):
+    if len(client.visible_namespaces.names) < len(client.visible_namespaces.patterns):
         try:
-            return [item for item in await ask("") if caller.reach.covers(namespace_of(item))]
+            return [item for item in await fetch("") if client.visible_namespaces.covers(get_namespace(item))]
         except Forbidden:
-            names = await list_namespaces_to_read(caller)
+            names = await list_namespaces_to_read(client)
             if not names:
                 raise
     else:
-        names = tuple(sorted(set(caller.reach.names)))
-    return [item for _, items in await ask_namespaces(caller, resource, names, ask) for item in items]
+        names = tuple(sorted(set(client.visible_namespaces.names)))
+    return [item for _, items in await fetch_per_namespace(client, resource, names, fetch) for item in items]

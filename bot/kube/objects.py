@@ -6,15 +6,15 @@ from typing import Any, Final, TypeVar
 
 from bot.core.cluster import ServedKind, ServerTable, TableColumn
 from bot.core.errors import NotFound
-from bot.core.json_values import Json, pick
+from bot.core.json_values import Json, get_path
 from bot.core.plan import ObjectRef
 from bot.kube import tables
 from bot.kube.discovery import Discovery
-from bot.kube.namespaces import ask_namespaces, everywhere, list_namespaces_to_read
+from bot.kube.namespaces import fetch_all_namespaces, fetch_per_namespace, list_namespaces_to_read
 from bot.kube.read_client import ReadClient
-from bot.kube.request import Address
+from bot.kube.request import ResourceAddress
 from bot.kube.secret_metadata import metadata_only, with_keys
-from bot.kube.watch import Pace, versions
+from bot.kube.watch import WatchTimeouts, watch_object
 
 T = TypeVar("T")
 
@@ -26,83 +26,87 @@ _TABLES_AT_ONCE: Final = 32
 class ClusterObjects:
     """`bot.core.cluster.Objects` on a cluster."""
 
-    def __init__(self, caller: ReadClient, discovery: Discovery, pace: Pace) -> None:
-        self._caller = caller
+    def __init__(self, client: ReadClient, discovery: Discovery, timeouts: WatchTimeouts) -> None:
+        self._client = client
         self._discovery = discovery
-        self._pace = pace
+        self._timeouts = timeouts
 
-    async def kinds(self) -> tuple[ServedKind, ...]:
-        return await self._discovery.kinds(self._caller)
+    async def list_kinds(self) -> tuple[ServedKind, ...]:
+        return await self._discovery.list_kinds(self._client)
 
     async def find_kind(self, word: str) -> ServedKind:
-        return await self._discovery.find(self._caller, word)
+        return await self._discovery.find_kind(self._client, word)
 
-    async def table(
+    async def fetch_table(
         self, kind: ServedKind, namespace: str | None, *, name: str = "", selector: str = "", fields: str = ""
     ) -> ServerTable:
         query = [(key, value) for key, value in (("labelSelector", selector), ("fieldSelector", fields)) if value]
         if not kind.namespaced or namespace:
-            where = namespace or "" if kind.namespaced else ""
-            return await tables.read(
-                self._caller, Address(kind.api_version, kind.resource, where), name=name, query=query
+            scope = namespace or "" if kind.namespaced else ""
+            return await tables.read_table(
+                self._client, ResourceAddress(kind.api_version, kind.resource, scope), name=name, query=query
             )
 
-        async def inside(where: str) -> ServerTable | None:
+        async def read_namespace(scope: str) -> ServerTable | None:
             try:
-                address = Address(kind.api_version, kind.resource, where)
-                return await tables.read(self._caller, address, name=name, query=query)
+                address = ResourceAddress(kind.api_version, kind.resource, scope)
+                return await tables.read_table(self._client, address, name=name, query=query)
             except NotFound:
                 if name:
                     return None  # the named object is not in this namespace
                 raise
 
         # Rows without objects have no namespace, so one table is requested per namespace.
-        names = await list_namespaces_to_read(self._caller)
-        found = await ask_namespaces(self._caller, kind.resource, names, inside, at_once=_TABLES_AT_ONCE)
-        full = [(where, table) for where, table in found if table and table.rows]
+        names = await list_namespaces_to_read(self._client)
+        results = await fetch_per_namespace(self._client, kind.resource, names, read_namespace, at_once=_TABLES_AT_ONCE)
+        full = [(scope, table) for scope, table in results if table and table.rows]
         if name and not full:
-            raise NotFound(f"There is no {kind.resource}/{name} on {self._caller.cluster}.")
+            raise NotFound(f"There is no {kind.resource}/{name} on {self._client.cluster}.")
         columns = next((table.columns for _, table in full), ())
         return ServerTable(
             (TableColumn("Namespace", wide=False), *columns),
-            tuple((where, *row) for where, table in full for row in table.rows),
+            tuple((scope, *row) for scope, table in full for row in table.rows),
         )
 
-    async def names(self, kind: ServedKind, namespace: str) -> tuple[str, ...]:
-        table = await self.table(kind, namespace)
+    async def list_names(self, kind: ServedKind, namespace: str) -> tuple[str, ...]:
+        table = await self.fetch_table(kind, namespace)
         at = next((index for index, column in enumerate(table.columns) if column.name.lower() == "name"), None)
         return () if at is None else tuple(row[at] for row in table.rows)
 
     async def get(self, ref: ObjectRef) -> Json:
-        return await self._caller.read(Address.of(ref).request("get", ref.name, ref.subresource), dict[str, Any])
+        return await self._client.read(
+            ResourceAddress.from_ref(ref).build_request("get", ref.name, ref.subresource), dict[str, Any]
+        )
 
     async def watch(self, ref: ObjectRef) -> AsyncIterator[Json]:
-        async with aclosing(versions(self._caller, Address.of(ref), ref.name, self._pace)) as stream:
+        async with aclosing(
+            watch_object(self._client, ResourceAddress.from_ref(ref), ref.name, self._timeouts)
+        ) as stream:
             async for manifest in stream:
                 if manifest is not None:
                     yield manifest
 
-    async def secret(self, ref: ObjectRef) -> Json:
-        request = metadata_only(Address.of(ref).request("get", ref.name))
-        return with_keys(await self._caller.read(request, dict[str, Any]))
+    async def get_masked_secret(self, ref: ObjectRef) -> Json:
+        request = metadata_only(ResourceAddress.from_ref(ref).build_request("get", ref.name))
+        return with_keys(await self._client.read(request, dict[str, Any]))
 
-    async def each(
-        self, kind: ServedKind, namespace: str | None, make: Callable[[Json], T], *, fields: str = ""
+    async def map_objects(
+        self, kind: ServedKind, namespace: str | None, convert: Callable[[Json], T], *, fields: str = ""
     ) -> tuple[T, ...]:
         query = [("fieldSelector", fields)] if fields else []
 
-        async def inside(where: str) -> list[tuple[str, T]]:
-            address = Address(kind.api_version, kind.resource, where)
-            return await self._caller.made(
-                address, dict[str, Any], lambda item: (_namespace(item), make(item)), query=query
+        async def read_namespace(scope: str) -> list[tuple[str, T]]:
+            address = ResourceAddress(kind.api_version, kind.resource, scope)
+            return await self._client.map_items(
+                address, dict[str, Any], lambda item: (_get_namespace(item), convert(item)), query=query
             )
 
         if not kind.namespaced or namespace:
-            found = await inside(namespace or "" if kind.namespaced else "")
+            results = await read_namespace(namespace or "" if kind.namespaced else "")
         else:
-            found = await everywhere(self._caller, kind.resource, inside, lambda pair: pair[0])
-        return tuple(made for _, made in found)
+            results = await fetch_all_namespaces(self._client, kind.resource, read_namespace, lambda pair: pair[0])
+        return tuple(value for _, value in results)
 
 
-def _namespace(manifest: Json) -> str:
-    return str(pick(manifest, "metadata.namespace") or "")
+def _get_namespace(manifest: Json) -> str:
+    return str(get_path(manifest, "metadata.namespace") or "")

@@ -17,11 +17,11 @@ import aiohttp
 import msgspec
 
 from bot.core.errors import Refused, Unavailable
-from bot.kube.credential_files import data_or_file
-from bot.kube.errors import tidy
-from bot.kube.proxies import is_loopback, proxy_of, split_address
-from bot.kube.socks import connector, way
-from bot.kube.tls import Grant, Tls
+from bot.kube.credential_files import read_data_or_file
+from bot.kube.errors import sanitize_text
+from bot.kube.proxies import choose_proxy, is_loopback, split_address
+from bot.kube.socks import build_connector, build_proxy_arguments
+from bot.kube.tls import Credential, Tls
 
 T = TypeVar("T")
 
@@ -41,7 +41,7 @@ class _Tokens(msgspec.Struct, gc=False):
     refresh_token: str = ""
 
 
-class Oidc:
+class OidcLogin:
     """One login. `config` is the provider's section in the kubeconfig; `seconds` is how long a refresh may take."""
 
     def __init__(self, context: str, config: Mapping[str, str], now: Callable[[], datetime], *, seconds: float) -> None:
@@ -52,16 +52,16 @@ class Oidc:
         self._id_token = config.get("id-token", "")
         self._refresh_token = config.get("refresh-token", "")
 
-    async def run(self) -> Grant:
+    async def run(self) -> Credential:
         """Return the present token, or a new one where it has expired.
 
         Raises Refused where a login by hand is needed, Unavailable where the provider does not answer.
         """
-        if not self._id_token or self._expires(self._id_token) <= self._now() + _SKEW:
+        if not self._id_token or self._read_expiry(self._id_token) <= self._now() + _SKEW:
             await self._refresh()
-        return Grant(f"Bearer {self._id_token}", expires=self._expires(self._id_token))
+        return Credential(f"Bearer {self._id_token}", expires=self._read_expiry(self._id_token))
 
-    def _expires(self, token: str) -> datetime:
+    def _read_expiry(self, token: str) -> datetime:
         """Read when a token ends, which its middle part says."""
         try:
             _, claims, _ = token.split(".")
@@ -85,29 +85,29 @@ class Oidc:
             form["client_id"] = client
         try:
             async with asyncio.timeout(self._seconds):
-                provider = await self._ask(f"{issuer.rstrip('/')}/.well-known/openid-configuration", _Provider)
-                tokens = await self._ask(provider.token_endpoint, _Tokens, form, headers)
+                provider = await self._fetch_json(f"{issuer.rstrip('/')}/.well-known/openid-configuration", _Provider)
+                tokens = await self._fetch_json(provider.token_endpoint, _Tokens, form, headers)
         except (aiohttp.ClientError, OSError, ValueError, msgspec.DecodeError) as error:
             # Not chained: an answer that cannot be read may hold tokens.
             status = f" (HTTP {error.status})" if isinstance(error, aiohttp.ClientResponseError) else ""
             raise Unavailable(
-                f"The login of the context {self._context} has expired, and {tidy(issuer, 100)} gives no new "
+                f"The login of the context {self._context} has expired, and {sanitize_text(issuer, 100)} gives no new "
                 f"token{status}.",
                 hint="Log in again, as you do for kubectl.",
             ) from None
         self._id_token = tokens.id_token
         self._refresh_token = tokens.refresh_token or self._refresh_token
 
-    async def _ask(
+    async def _fetch_json(
         self, url: str, kind: type[T], form: Mapping[str, str] | None = None, headers: Mapping[str, str] | None = None
     ) -> T:
         address = split_address(url)
         if address is None or (address.scheme != "https" and not is_loopback(address.hostname or "")):
             raise ValueError("tokens are sent over https only")
-        proxy = proxy_of(url, "", os.environ)
-        trusted = await asyncio.to_thread(self._trusted)
+        proxy = choose_proxy(url, "", os.environ)
+        trusted = await asyncio.to_thread(self._build_tls_context)
         async with (
-            aiohttp.ClientSession(connector=connector(proxy), raise_for_status=True) as session,
+            aiohttp.ClientSession(connector=build_connector(proxy), raise_for_status=True) as session,
             session.request(
                 "GET" if form is None else "POST",
                 url,
@@ -115,12 +115,12 @@ class Oidc:
                 headers=headers,
                 ssl=trusted,
                 allow_redirects=form is None,
-                **way(proxy),
+                **build_proxy_arguments(proxy),
             ) as answer,
         ):
             return msgspec.json.decode(await answer.read(), type=kind)
 
-    def _trusted(self) -> ssl.SSLContext:
+    def _build_tls_context(self) -> ssl.SSLContext:
         data, file = (self._config.get(f"idp-certificate-authority{end}", "") for end in ("-data", ""))
-        whose = f"login provider of the context {self._context}"
-        return Tls(data_or_file(data, file, Path(), "certificate authority", whose)).context(Grant())
+        owner = f"login provider of the context {self._context}"
+        return Tls(read_data_or_file(data, file, Path(), "certificate authority", owner)).get_context(Credential())

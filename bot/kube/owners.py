@@ -3,10 +3,10 @@
 import msgspec
 
 from bot.core.objects.owners import find_owner
-from bot.core.workload import Kind, Owner
+from bot.core.workload import Owner, WorkloadKind
 from bot.kube.meta import ManagedMeta
 
 
-def owner(kind: Kind, meta: ManagedMeta) -> Owner | None:
+def find_workload_owner(kind: WorkloadKind, meta: ManagedMeta) -> Owner | None:
     """Return what manages a workload, None for nothing."""
     return find_owner(kind.api_version, kind.kind, msgspec.to_builtins(meta))

@@ -14,8 +14,18 @@ from bot.core.errors import SteersmanError
 from bot.core.pod import STARTING_REASONS, Pod
 from bot.kube.pods import RawPod, decode_pod
 from bot.kube.read_client import ReadClient
-from bot.kube.request import Address
-from bot.kube.watch import Alive, Anew, Broken, Collection, Lost, Pace, Seen, Whole, changes
+from bot.kube.request import ResourceAddress
+from bot.kube.watch import (
+    Bookmark,
+    Collection,
+    Deleted,
+    Disconnected,
+    RelistStarted,
+    Synced,
+    Upserted,
+    WatchTimeouts,
+    watch_collection,
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -33,12 +43,14 @@ class PodChange:
             return False
         lost = before is not None and before.ready and not now.ready
         return (
-            lost or now.restarts > (before.restarts if before else 0) or _waits(now) > (_waits(before) if before else 0)
+            lost
+            or now.restarts > (before.restarts if before else 0)
+            or _count_stuck_containers(now) > (_count_stuck_containers(before) if before else 0)
         )
 
 
 @dataclass(frozen=True, slots=True)
-class AllKnown:
+class PodsSynced:
     """All pods have been reported: at the start, and after each restart of the watch."""
 
     @property
@@ -46,28 +58,31 @@ class AllKnown:
         return False
 
 
-def _waits(pod: Pod) -> int:
+def _count_stuck_containers(pod: Pod) -> int:
     """Count the containers that wait because of a problem, not for normal startup."""
-    return sum(one.waiting is not None and one.waiting.reason not in STARTING_REASONS for one in pod.containers)
+    return sum(
+        container.waiting is not None and container.waiting.reason not in STARTING_REASONS
+        for container in pod.containers
+    )
 
 
-PodNews: TypeAlias = PodChange | AllKnown
+PodWatchEvent: TypeAlias = PodChange | PodsSynced
 
 
 class PodWatch:
-    """The pods of one namespace, or of a whole cluster where it is "", by uid. They live while `news` is iterated.
+    """The pods of one namespace, or of a whole cluster where it is "", by uid. They live while `iter_updates` is iterated.
 
     Outside the caller's reach nothing is kept.
     """
 
-    def __init__(self, caller: ReadClient, pace: Pace, namespace: str = "") -> None:
-        self._caller = caller
-        self._pace = pace
+    def __init__(self, client: ReadClient, timeouts: WatchTimeouts, namespace: str = "") -> None:
+        self._client = client
+        self._timeouts = timeouts
         self._namespace = namespace
         self._pods: dict[str, Pod] = {}
         self._synced = False
-        self._heard: datetime | None = None
-        self._trouble: SteersmanError | None = None
+        self._last_event_at: datetime | None = None
+        self._error: SteersmanError | None = None
 
     @property
     def pods(self) -> Mapping[str, Pod]:
@@ -80,60 +95,60 @@ class PodWatch:
         return self._synced
 
     @property
-    def heard(self) -> datetime | None:
-        """When the cluster last sent anything. A working watch receives something at least every `Pace.seconds`."""
-        return self._heard
+    def last_event_at(self) -> datetime | None:
+        """When the cluster last sent anything. A working watch receives something at least every `WatchTimeouts.seconds`."""
+        return self._last_event_at
 
     @property
-    def trouble(self) -> SteersmanError | None:
+    def error(self) -> SteersmanError | None:
         """Why the connection is down, None while it works. Until it works again the pods may be outdated."""
-        return self._trouble
+        return self._error
 
-    async def news(self) -> AsyncGenerator[PodNews, None]:
+    async def iter_updates(self) -> AsyncGenerator[PodWatchEvent, None]:
         """Yield each change once, after updating `pods`. Never ends by itself.
 
         Survives resets, 410, silence, malformed data and outages. Raises Forbidden, NotFound and Invalid as
-        `watch.changes` does. One iteration at a time.
+        `watch.watch_collection` does. One iteration at a time.
         """
-        everything = Collection(Address("v1", "pods", self._namespace), RawPod, streamed=True)
+        collection = Collection(ResourceAddress("v1", "pods", self._namespace), RawPod, streamed=True)
         missing: set[str] = set()
-        async with aclosing(changes(self._caller, everything, self._pace)) as stream:
+        async with aclosing(watch_collection(self._client, collection, self._timeouts)) as stream:
             async for change in stream:
-                if isinstance(change, Broken):
-                    self._trouble = change.error
+                if isinstance(change, Disconnected):
+                    self._error = change.error
                     continue
-                if not isinstance(change, Anew):
-                    self._heard, self._trouble = self._pace.clock.now(), None
+                if not isinstance(change, RelistStarted):
+                    self._last_event_at, self._error = self._timeouts.clock.now(), None
                 match change:
-                    case Anew():
+                    case RelistStarted():
                         missing = set(self._pods)
-                    case Seen(item) if self._caller.reach.covers(item.metadata.namespace):
+                    case Upserted(item) if self._client.visible_namespaces.covers(item.metadata.namespace):
                         pod = decode_pod(item, compact=True)
                         missing.discard(pod.uid)
-                        if news := self._keep(pod):
-                            yield news
-                    case Lost(item):
-                        if news := self._drop(item.metadata.uid):
-                            yield news
-                    case Whole():
+                        if update := self._store_pod(pod):
+                            yield update
+                    case Deleted(item):
+                        if update := self._drop_pod(item.metadata.uid):
+                            yield update
+                    case Synced():
                         for uid in missing:
-                            if news := self._drop(uid):
-                                yield news
+                            if update := self._drop_pod(uid):
+                                yield update
                         missing.clear()
                         self._synced = True
-                        yield AllKnown()
-                    case Seen() | Alive():
+                        yield PodsSynced()
+                    case Upserted() | Bookmark():
                         pass
                     case _:
                         assert_never(change)
 
-    def _keep(self, pod: Pod) -> PodChange | None:
+    def _store_pod(self, pod: Pod) -> PodChange | None:
         before = self._pods.get(pod.uid)
         if pod == before:
             return None
         self._pods[pod.uid] = pod
         return PodChange(before, pod)
 
-    def _drop(self, uid: str) -> PodChange | None:
+    def _drop_pod(self, uid: str) -> PodChange | None:
         before = self._pods.pop(uid, None)
         return PodChange(before, None) if before else None

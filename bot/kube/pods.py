@@ -11,20 +11,20 @@ import msgspec
 
 from bot.core.errors import Invalid, NotFound, Refused, SteersmanError
 from bot.core.masking import hidden
-from bot.core.objects.log_lines import newest_lines
+from bot.core.objects.log_lines import keep_newest_lines
 from bot.core.objects.revisions import TEMPLATE_HASH
 from bot.core.pod import ContainerState, LogRequest, Pod, Terminated, Waiting
-from bot.core.rollouts.faults import trim
+from bot.core.rollouts.faults import trim_message
 from bot.core.text.sanitize import sanitize
 from bot.kube.meta import DEFAULT_CONTAINER, Meta
-from bot.kube.namespaces import everywhere
+from bot.kube.namespaces import fetch_all_namespaces
 from bot.kube.read_client import ReadClient
-from bot.kube.request import Address
+from bot.kube.request import ResourceAddress
 
 # The kubelet cuts a log after its first `limitBytes`, so of long lines it would send the oldest. An answer of that size
 # was cut: fewer lines are asked for then.
-_MOST: Final = 1024 * 1024
-_FEWER: Final = 4
+_MAX_LOG_BYTES: Final = 1024 * 1024
+_TAIL_DIVISOR: Final = 4
 _NO_LABELS: Final[Mapping[str, str]] = MappingProxyType({})
 
 
@@ -122,65 +122,72 @@ class RawPod(msgspec.Struct, gc=False):
 class ClusterPods:
     """`bot.core.cluster.Pods` on a cluster."""
 
-    def __init__(self, caller: ReadClient) -> None:
-        self._caller = caller
+    def __init__(self, client: ReadClient) -> None:
+        self._client = client
 
     async def list(self, namespace: str, selector: str = "") -> tuple[Pod, ...]:
         if not namespace:
             raise ValueError("pods are listed in one namespace: without one, it would be all of them")
         query = (("labelSelector", selector),) if selector else ()
-        return tuple(await self._caller.made(Address("v1", "pods", namespace), RawPod, decode_pod, query=query))
+        return tuple(
+            await self._client.map_items(ResourceAddress("v1", "pods", namespace), RawPod, decode_pod, query=query)
+        )
 
     async def list_compact(self, namespace: str | None) -> tuple[Pod, ...]:
         async def list_in(namespace: str) -> tuple[Pod, ...]:
-            address = Address("v1", "pods", namespace)
-            return tuple(await self._caller.made(address, RawPod, partial(decode_pod, compact=True)))
+            address = ResourceAddress("v1", "pods", namespace)
+            return tuple(await self._client.map_items(address, RawPod, partial(decode_pod, compact=True)))
 
         if namespace:
             return await list_in(namespace)
-        return tuple(await everywhere(self._caller, "pods", list_in, lambda pod: pod.namespace))
+        return tuple(await fetch_all_namespaces(self._client, "pods", list_in, lambda pod: pod.namespace))
 
     async def get(self, namespace: str, name: str) -> Pod:
-        return decode_pod(await self._caller.read(Address("v1", "pods", namespace).request("get", name), RawPod))
+        return decode_pod(
+            await self._client.read(ResourceAddress("v1", "pods", namespace).build_request("get", name), RawPod)
+        )
 
-    async def logs(self, namespace: str, request: LogRequest) -> str:
+    async def read_logs(self, namespace: str, request: LogRequest) -> str:
         """The newest lines, at most `limit` characters of them, as plain text.
 
         Raises NotFound for a container or a previous run that is not there, Refused where it has not started yet.
         """
         lines = request.tail
-        while len(body := await self._log(namespace, request, lines)) >= _MOST and lines > 1:
-            lines = max(lines // _FEWER, 1)
-        return newest_lines(sanitize(body.decode(errors="replace")), request.limit)
+        while len(body := await self._fetch_log(namespace, request, lines)) >= _MAX_LOG_BYTES and lines > 1:
+            lines = max(lines // _TAIL_DIVISOR, 1)
+        return keep_newest_lines(sanitize(body.decode(errors="replace")), request.limit)
 
-    async def _log(self, namespace: str, request: LogRequest, lines: int) -> bytes:
-        query = [("container", request.container), ("tailLines", str(lines)), ("limitBytes", str(_MOST))]
+    async def _fetch_log(self, namespace: str, request: LogRequest, lines: int) -> bytes:
+        query = [("container", request.container), ("tailLines", str(lines)), ("limitBytes", str(_MAX_LOG_BYTES))]
         if request.previous:
             query.append(("previous", "true"))
         if request.since is not None:
             query.append(("sinceSeconds", str(request.since)))
         if request.timestamps:
             query.append(("timestamps", "true"))
-        asked = Address("v1", "pods", namespace).request("get", request.pod, "log", query=query, accept="*/*")
+        api_request = ResourceAddress("v1", "pods", namespace).build_request(
+            "get", request.pod, "log", query=query, accept="*/*"
+        )
         try:
-            return await self._caller.raw(asked)
+            return await self._client.read_bytes(api_request)
         except Invalid as error:
-            raise _log_error(error, request) from error
+            raise _translate_log_error(error, request) from error
 
 
-def _log_error(error: Invalid, request: LogRequest) -> SteersmanError:
+def _translate_log_error(error: Invalid, request: LogRequest) -> SteersmanError:
     """Tell apart what the API server calls a bad request (kubelet, `validateContainerLogStatus`)."""
-    said = error.message
-    if "previous terminated container" in said:
+    message = error.message
+    if "previous terminated container" in message:
         return NotFound(f"The container {request.container} of {request.pod} has no previous run.")
-    if "is not valid for pod" in said:
+    if "is not valid for pod" in message:
         return NotFound(f"The pod {request.pod} has no container {request.container}.")
-    if said.endswith("is terminated"):
+    if message.endswith("is terminated"):
         return NotFound(f"The log of {request.container} in {request.pod} is gone: its node no longer has it.")
-    if "is waiting to start" in said or "is not available" in said:
-        why = said.rpartition("is waiting to start")[2].lstrip(": ")
+    if "is waiting to start" in message or "is not available" in message:
+        reason = message.rpartition("is waiting to start")[2].lstrip(": ")
         return Refused(
-            f"The container {request.container} of {request.pod} has not started yet" + (f": {why}." if why else ".")
+            f"The container {request.container} of {request.pod} has not started yet"
+            + (f": {reason}." if reason else ".")
         )
     return error
 
@@ -207,29 +214,29 @@ def decode_pod(raw: RawPod, *, compact: bool = False) -> Pod:
         owner=intern(meta.controller.name) if meta.controller else "",
         labels=_NO_LABELS if compact else meta.labels or {},
         containers=(
-            *_states(spec.containers, status.container_statuses, images, redact, init=False),
-            *_states(spec.init_containers, status.init_container_statuses, images, redact, init=True),
+            *_build_container_states(spec.containers, status.container_statuses, images, redact, init=False),
+            *_build_container_states(spec.init_containers, status.init_container_statuses, images, redact, init=True),
         ),
         ready=ready.status == "True",
         deleting=meta.deletion_timestamp is not None,
-        unschedulable=_missing(scheduled, redact, "Unschedulable", "SchedulerError"),
+        unschedulable=_get_unmet_message(scheduled, redact, "Unschedulable", "SchedulerError"),
         reason=intern(status.reason),
         message=redact(status.message),
         scheduling_gates=tuple(gate.name for gate in spec.scheduling_gates or []),
-        readiness_gates=_missing(ready, redact, "ReadinessGatesNotReady"),
+        readiness_gates=_get_unmet_message(ready, redact, "ReadinessGatesNotReady"),
         default_container=intern((meta.annotations or {}).get(DEFAULT_CONTAINER, "")),
         app_kind=intern(app_kind),
         app=intern(app),
-        placed=scheduled.last_transition_time,
-        turned=ready.last_transition_time,
-        gone_by=meta.deletion_timestamp,
-        disrupted=intern(disruption.reason) if disruption.status == "True" else "",
+        scheduled_at=scheduled.last_transition_time,
+        ready_changed_at=ready.last_transition_time,
+        deletion_deadline=meta.deletion_timestamp,
+        disruption_reason=intern(disruption.reason) if disruption.status == "True" else "",
         claims=tuple(intern(claim.claim_name) for claim in claims if claim and claim.claim_name),
     )
 
 
 def _shorten_and_redact(message: str) -> str:
-    return hidden(trim(message)) if message else ""
+    return hidden(trim_message(message)) if message else ""
 
 
 def _find_app(meta: Meta) -> tuple[str, str]:
@@ -246,14 +253,14 @@ def _find_app(meta: Meta) -> tuple[str, str]:
     return owner.kind, owner.name
 
 
-def _missing(condition: Condition, redact: Callable[[str], str], *reasons: str) -> str:
+def _get_unmet_message(condition: Condition, redact: Callable[[str], str], *reasons: str) -> str:
     """The words of a condition that is not met for one of these reasons; else ""."""
     if condition.status != "False" or condition.reason not in reasons:
         return ""
     return intern(redact(condition.message) or condition.reason)
 
 
-def _states(
+def _build_container_states(
     containers: list[_Container] | None,
     statuses: list[ContainerStatus] | None,
     images: Mapping[str, str],
@@ -262,32 +269,32 @@ def _states(
     init: bool,
 ) -> tuple[ContainerState, ...]:
     """One state per container, also for those that the kubelet has not reported on yet."""
-    known = {status.name: status for status in statuses or []}
-    found = []
+    status_by_name = {status.name: status for status in statuses or []}
+    states = []
     for container in containers or []:
-        status = known.get(container.name) or ContainerStatus()
+        status = status_by_name.get(container.name) or ContainerStatus()
         waiting, terminated = status.state.waiting, status.state.terminated
-        found.append(
+        states.append(
             ContainerState(
                 name=intern(container.name),
                 image=intern(container.image),
                 ready=status.ready,
                 restarts=status.restart_count,
                 waiting=Waiting(intern(waiting.reason), redact(waiting.message.strip())) if waiting else None,
-                terminated=_ended(terminated, redact),
-                last=_ended(status.last_state.terminated, redact),
+                terminated=_convert_terminated(terminated, redact),
+                last_termination=_convert_terminated(status.last_state.terminated, redact),
                 init=init,
                 image_id=intern(status.image_id),
-                running=status.state.running.started_at if status.state.running else None,
+                running_since=status.state.running.started_at if status.state.running else None,
                 sidecar=init and container.restart_policy == "Always",
                 started=status.started is True,
                 volumes=tuple(images[mount.name] for mount in container.volume_mounts or [] if mount.name in images),
             )
         )
-    return tuple(found)
+    return tuple(states)
 
 
-def _ended(state: _Terminated | None, redact: Callable[[str], str]) -> Terminated | None:
+def _convert_terminated(state: _Terminated | None, redact: Callable[[str], str]) -> Terminated | None:
     if state is None:
         return None
     return Terminated(intern(state.reason), state.exit_code, redact(state.message), state.finished_at, state.started_at)

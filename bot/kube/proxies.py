@@ -30,19 +30,19 @@ class Proxy:
         return self.url.startswith("socks")
 
 
-def proxy_of(server: str, chosen: str, environment: Mapping[str, str]) -> Proxy | None:
-    """Return the proxy for a server's address. `chosen` is the kubeconfig's `proxy-url`, which no NO_PROXY overrules.
+def choose_proxy(server: str, proxy_url: str, environment: Mapping[str, str]) -> Proxy | None:
+    """Return the proxy for a server's address. `proxy_url` is the kubeconfig's `proxy-url`, which no NO_PROXY overrules.
 
     Raises Refused for a proxy that cannot be used.
     """
-    if chosen:
-        return _checked(chosen, "proxy-url")
+    if proxy_url:
+        return _parse_proxy(proxy_url, "proxy-url")
     address = urlsplit(server)
     name = f"{address.scheme.upper()}_PROXY"
-    value = _either(environment, name)
-    if not value or _is_direct(address, _either(environment, "NO_PROXY")):
+    value = _get_env_var(environment, name)
+    if not value or _is_direct(address, _get_env_var(environment, "NO_PROXY")):
         return None
-    return _checked(value if "://" in value else f"http://{value}", name)
+    return _parse_proxy(value if "://" in value else f"http://{value}", name)
 
 
 def split_address(address: str) -> SplitResult | None:
@@ -62,11 +62,11 @@ def is_loopback(host: str) -> bool:
         return host == "localhost"
 
 
-def _either(environment: Mapping[str, str], name: str) -> str:
+def _get_env_var(environment: Mapping[str, str], name: str) -> str:
     return environment.get(name) or environment.get(name.lower()) or ""
 
 
-def _checked(url: str, setting: str) -> Proxy:
+def _parse_proxy(url: str, setting: str) -> Proxy:
     address = split_address(url)
     if address is None or address.scheme not in _SCHEMES:
         raise Refused(f"`{setting}` is not the address of an http, https or socks5 proxy.")
@@ -80,15 +80,15 @@ def _is_direct(server: SplitResult, exceptions: str) -> bool:
     host = server.hostname or ""
     port = server.port or _PORTS.get(server.scheme, 0)
     return is_loopback(host) or any(
-        _excepts(exception.strip().lower(), host, port) for exception in exceptions.split(",")
+        _matches_no_proxy(exception.strip().lower(), host, port) for exception in exceptions.split(",")
     )
 
 
-def _excepts(exception: str, host: str, port: int) -> bool:
+def _matches_no_proxy(exception: str, host: str, port: int) -> bool:
     """Whether one entry of NO_PROXY means this server: `*`, a network, or an address or domain with or without port."""
     if exception == "*":
         return True
-    address = _address(host)
+    address = _parse_ip(host)
     if "/" in exception:
         try:
             network = ipaddress.ip_network(exception, strict=False)
@@ -101,12 +101,12 @@ def _excepts(exception: str, host: str, port: int) -> bool:
     if not name or (only and only != str(port)):
         return False
     if address is not None:
-        return _address(name.strip("[]")) == address
+        return _parse_ip(name.strip("[]")) == address
     domain = name[1:] if name.startswith("*.") else name
     return host == domain or host.endswith(domain if domain.startswith(".") else f".{domain}")
 
 
-def _address(host: str) -> ipaddress.IPv4Address | ipaddress.IPv6Address | None:
+def _parse_ip(host: str) -> ipaddress.IPv4Address | ipaddress.IPv6Address | None:
     try:
         return ipaddress.ip_address(host)
     except ValueError:

@@ -3,15 +3,15 @@
 from dataclasses import dataclass
 
 from bot.core.cluster import Access, Right
-from bot.kube.access import fetch_user, review
+from bot.kube.access import fetch_user, review_access
 from bot.kube.discovery import Discovery
 from bot.kube.events import ClusterEvents
 from bot.kube.metrics import ClusterMetrics
-from bot.kube.namespaces import namespaces
+from bot.kube.namespaces import list_namespaces
 from bot.kube.objects import ClusterObjects
 from bot.kube.pods import ClusterPods
 from bot.kube.read_client import ReadClient
-from bot.kube.watch import Pace
+from bot.kube.watch import WatchTimeouts
 from bot.kube.workloads import ClusterWorkloads
 
 
@@ -25,26 +25,26 @@ class ClusterReader:
     objects: ClusterObjects
     events: ClusterEvents
     metrics: ClusterMetrics
-    _caller: ReadClient
+    _client: ReadClient
 
-    async def namespaces(self) -> tuple[str, ...]:
-        return await namespaces(self._caller)
+    async def list_namespaces(self) -> tuple[str, ...]:
+        return await list_namespaces(self._client)
 
-    async def can(self, right: Right, namespace: str, name: str = "") -> Access:
-        return await review(self._caller, right, namespace, name)
+    async def review_access(self, right: Right, namespace: str, name: str = "") -> Access:
+        return await review_access(self._client, right, namespace, name)
 
     async def fetch_user(self) -> str:
-        return await fetch_user(self._caller)
+        return await fetch_user(self._client)
 
 
-def reader(caller: ReadClient, discovery: Discovery, pace: Pace) -> ClusterReader:
+def build_reader(client: ReadClient, discovery: Discovery, timeouts: WatchTimeouts) -> ClusterReader:
     """Return the reader of one cluster for one caller. It is cheap, so each request gets its own."""
     return ClusterReader(
-        cluster=caller.cluster,
-        workloads=ClusterWorkloads(caller, pace),
-        pods=ClusterPods(caller),
-        objects=ClusterObjects(caller, discovery, pace),
-        events=ClusterEvents(caller),
-        metrics=ClusterMetrics(caller),
-        _caller=caller,
+        cluster=client.cluster,
+        workloads=ClusterWorkloads(client, timeouts),
+        pods=ClusterPods(client),
+        objects=ClusterObjects(client, discovery, timeouts),
+        events=ClusterEvents(client),
+        metrics=ClusterMetrics(client),
+        _client=client,
     )

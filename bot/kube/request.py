@@ -22,7 +22,7 @@ Query = Sequence[tuple[str, str]]
 
 
 @dataclass(frozen=True, slots=True)
-class Request:
+class KubeRequest:
     """One request. `verb` is RBAC's; `resource` is said as RBAC says it ("deployments.apps/scale").
 
     `changes` is true if it may modify the cluster: such a request is never repeated here, and a lost answer leaves it
@@ -52,7 +52,7 @@ class Request:
 
 
 @dataclass(frozen=True, slots=True)
-class Response:
+class KubeResponse:
     """A 2xx answer. `warnings` are the texts of its `Warning: 299` headers."""
 
     body: bytes
@@ -60,7 +60,7 @@ class Response:
 
 
 @dataclass(frozen=True, slots=True)
-class Address:
+class ResourceAddress:
     """Where a kind of object is served: a collection, or all namespaces of it where `namespace` is empty."""
 
     api_version: str
@@ -68,16 +68,16 @@ class Address:
     namespace: str = ""
 
     @classmethod
-    def of(cls, ref: ObjectRef) -> Self:
+    def from_ref(cls, ref: ObjectRef) -> Self:
         return cls(ref.api_version, ref.resource, ref.namespace)
 
     @property
     def path(self) -> str:
         root = "/apis" if "/" in self.api_version else "/api"
-        inside = f"/namespaces/{_segment(self.namespace)}" if self.namespace else ""
-        return f"{root}/{self.api_version}{inside}/{_segment(self.resource)}"
+        inside = f"/namespaces/{_quote_segment(self.namespace)}" if self.namespace else ""
+        return f"{root}/{self.api_version}{inside}/{_quote_segment(self.resource)}"
 
-    def request(
+    def build_request(
         self,
         verb: str,
         name: str = "",
@@ -89,7 +89,7 @@ class Address:
         accept: str = JSON,
         audit: str = "",
         changes: bool = False,
-    ) -> Request:
+    ) -> KubeRequest:
         """A request to the collection or to one object of it.
 
         Raises ValueError where a name is missing (an object's verb on a path without a name reaches the whole
@@ -99,12 +99,12 @@ class Address:
             raise ValueError(f"{verb} {self.resource} with the name {name!r}")
         path = self.path
         if name:
-            path += f"/{_segment(name)}"
+            path += f"/{_quote_segment(name)}"
         if subresource:
-            path += f"/{_segment(subresource)}"
+            path += f"/{_quote_segment(subresource)}"
         group = self.api_version.rpartition("/")[0]
         resource = f"{self.resource}.{group}" if group else self.resource
-        return Request(
+        return KubeRequest(
             verb=verb,
             path=path,
             resource=f"{resource}/{subresource}" if subresource else resource,
@@ -119,7 +119,7 @@ class Address:
         )
 
 
-def _segment(text: str) -> str:
+def _quote_segment(text: str) -> str:
     if text in {"", ".", ".."}:
         raise ValueError(f"{text!r} cannot stand in a path")
     return quote(text, safe="")

@@ -12,7 +12,7 @@ from bot.core.masking import hidden
 from bot.core.workload import Revision, Workload
 from bot.kube.meta import Meta
 from bot.kube.read_client import ReadClient
-from bot.kube.request import Address
+from bot.kube.request import ResourceAddress
 from bot.kube.templates import Template
 
 _NUMBER: Final = "deployment.kubernetes.io/revision"
@@ -44,25 +44,25 @@ class _ControllerRevision(msgspec.Struct, gc=False):
     data: _Data = msgspec.field(default_factory=_Data)
 
 
-async def read(caller: ReadClient, workload: Workload) -> tuple[Revision, ...]:
+async def list_revisions(client: ReadClient, workload: Workload) -> tuple[Revision, ...]:
     """The revisions that the workload controls, lowest number first."""
     resource = "replicasets" if workload.kind.has_replica_sets else "controllerrevisions"
-    address = Address("apps/v1", resource, workload.ref.namespace)
-    manifests = await caller.objects(address, query=(("labelSelector", workload.selector),))
+    address = ResourceAddress("apps/v1", resource, workload.ref.namespace)
+    manifests = await client.list_manifests(address, query=(("labelSelector", workload.selector),))
     try:
-        found = [_revision(workload, manifest) for manifest in manifests]
+        revisions = [_convert_revision(workload, manifest) for manifest in manifests]
     except msgspec.ValidationError as error:
-        raise Unavailable(f"{caller.cluster} sent {resource} that cannot be read.") from error
-    return tuple(sorted((item for item in found if item), key=lambda item: (item.number, item.created, item.name)))
+        raise Unavailable(f"{client.cluster} sent {resource} that cannot be read.") from error
+    return tuple(sorted((item for item in revisions if item), key=lambda item: (item.number, item.created, item.name)))
 
 
-def _revision(workload: Workload, manifest: dict[str, Any]) -> Revision | None:
+def _convert_revision(workload: Workload, manifest: dict[str, Any]) -> Revision | None:
     """None for what another workload controls, and for a ReplicaSet whose number is no number, as in kubectl."""
     if workload.kind.has_replica_sets:
         replica_set = msgspec.convert(manifest, _ReplicaSet)
         meta = replica_set.metadata
         text = (meta.annotations or {}).get(_NUMBER, "0")
-        if not _controls(workload, meta) or not text.removeprefix("-").isdecimal():
+        if not _is_controlled_by(workload, meta) or not text.removeprefix("-").isdecimal():
             return None
         return Revision(
             number=int(text),
@@ -78,7 +78,7 @@ def _revision(workload: Workload, manifest: dict[str, Any]) -> Revision | None:
         )
     controlled = msgspec.convert(manifest, _ControllerRevision)
     meta = controlled.metadata
-    if not _controls(workload, meta):
+    if not _is_controlled_by(workload, meta):
         return None
     return Revision(
         number=controlled.revision,
@@ -92,5 +92,5 @@ def _revision(workload: Workload, manifest: dict[str, Any]) -> Revision | None:
     )
 
 
-def _controls(workload: Workload, meta: Meta) -> bool:
+def _is_controlled_by(workload: Workload, meta: Meta) -> bool:
     return meta.controller is not None and meta.controller.uid == workload.uid

@@ -12,19 +12,19 @@ from yarl import URL
 from bot.kube.proxies import Proxy
 
 
-class Way(TypedDict, total=False):
+class ProxyArguments(TypedDict, total=False):
     """The HTTP proxy arguments of a request."""
 
     proxy: str
     proxy_headers: Mapping[str, str]
 
 
-def connector(proxy: Proxy | None) -> aiohttp.TCPConnector:
+def build_connector(proxy: Proxy | None) -> aiohttp.TCPConnector:
     """Return a connector without a limit. It knows a SOCKS proxy; an http proxy is named by each request (`way`)."""
     return _SocksConnector(proxy) if proxy and proxy.socks else aiohttp.TCPConnector(limit=0)
 
 
-def way(proxy: Proxy | None) -> Way:
+def build_proxy_arguments(proxy: Proxy | None) -> ProxyArguments:
     """Return what a request through this proxy needs, for `ClientSession.request`."""
     if proxy is None or proxy.socks:
         return {}
@@ -34,7 +34,7 @@ def way(proxy: Proxy | None) -> Way:
     return {"proxy": proxy.url, "proxy_headers": {"Proxy-Authorization": login}}
 
 
-class _Unresolved(AbstractResolver):
+class _PassThroughResolver(AbstractResolver):
     """Leaves DNS to the proxy, which is often the only one that can resolve the name."""
 
     async def resolve(
@@ -53,7 +53,7 @@ class _SocksConnector(aiohttp.TCPConnector):
     """
 
     def __init__(self, proxy: Proxy) -> None:
-        super().__init__(limit=0, resolver=_Unresolved())
+        super().__init__(limit=0, resolver=_PassThroughResolver())
         self._proxy = proxy
 
     async def _wrap_create_connection(
@@ -72,11 +72,11 @@ class _SocksConnector(aiohttp.TCPConnector):
         host, port = address.host or "", address.port or 1080
         socks = Socks(ProxyType.SOCKS5, host, port, self._proxy.user or None, self._proxy.password or None, rdns=True)
         try:
-            through = await socks.connect(req.url.raw_host or "", req.port or 443, timeout=timeout.sock_connect)
+            proxied_socket = await socks.connect(req.url.raw_host or "", req.port or 443, timeout=timeout.sock_connect)
         except ProxyTimeoutError as error:
             raise aiohttp.ConnectionTimeoutError from error
         except (OSError, ProxyError) as error:
             cause = error if isinstance(error, OSError) else OSError(None, str(error))
             at_proxy = req.connection_key._replace(host=host, port=port)
             raise aiohttp.ClientProxyConnectionError(at_proxy, cause) from error
-        return await self._wrap_existing_connection(*args, req=req, timeout=timeout, sock=through, **kwargs)
+        return await self._wrap_existing_connection(*args, req=req, timeout=timeout, sock=proxied_socket, **kwargs)

@@ -8,10 +8,10 @@ import msgspec
 from bot.core.cluster import ServerTable, TableColumn
 from bot.core.errors import Expired
 from bot.core.masking import hidden
-from bot.core.text.sanitize import one_line
+from bot.core.text.sanitize import to_one_line
 from bot.kube.meta import ListMeta, Meta
-from bot.kube.read_client import PAGE, ReadClient
-from bot.kube.request import JSON, Address, Query
+from bot.kube.read_client import PAGE_SIZE, ReadClient
+from bot.kube.request import JSON, Query, ResourceAddress
 
 _ACCEPT: Final = f"{JSON};as=Table;v=v1;g=meta.k8s.io,{JSON}"
 _LONGEST_CELL: Final = 400
@@ -41,55 +41,62 @@ class _Answer(msgspec.Struct, rename="camel", gc=False):
     items: list[_Object] | None = None
 
 
-async def read(caller: ReadClient, address: Address, *, name: str = "", query: Query = ()) -> ServerTable:
+async def read_table(client: ReadClient, address: ResourceAddress, *, name: str = "", query: Query = ()) -> ServerTable:
     """The table of a collection (page by page), or of one object where `name` is given."""
-    asked: Query = (*query, ("includeObject", "None"))
+    table_query: Query = (*query, ("includeObject", "None"))
     if name:
-        return _table(await caller.read(address.request("get", name, query=asked, accept=_ACCEPT), _Answer))
+        return _convert_table(
+            await client.read(address.build_request("get", name, query=table_query, accept=_ACCEPT), _Answer)
+        )
     pages: list[ServerTable] = []
     token = ""
     while True:
-        step = (("limit", PAGE), ("continue", token)) if token else (("limit", PAGE),)
+        step = (("limit", PAGE_SIZE), ("continue", token)) if token else (("limit", PAGE_SIZE),)
         try:
-            page = await caller.read(address.request("list", query=(*asked, *step), accept=_ACCEPT), _Answer)
+            page = await client.read(
+                address.build_request("list", query=(*table_query, *step), accept=_ACCEPT), _Answer
+            )
         except Expired:
             if not token:
                 raise
-            return _table(await caller.read(address.request("list", query=asked, accept=_ACCEPT), _Answer))
-        pages.append(_table(page))
+            return _convert_table(
+                await client.read(address.build_request("list", query=table_query, accept=_ACCEPT), _Answer)
+            )
+        pages.append(_convert_table(page))
         token = page.metadata.next
         if not token:
-            return ServerTable(pages[0].columns, tuple(row for one in pages for row in one.rows))
+            return ServerTable(pages[0].columns, tuple(row for page in pages for row in page.rows))
 
 
-def _table(page: _Answer) -> ServerTable:
+def _convert_table(page: _Answer) -> ServerTable:
     if page.kind != "Table":
-        rows = [(item.metadata.name, _stamp(item)) for item in page.items or []]
+        rows = [(item.metadata.name, _format_created(item)) for item in page.items or []]
         return ServerTable((TableColumn("Name", wide=False), TableColumn("Created", wide=False)), tuple(rows))
     columns = tuple(TableColumn(column.name, wide=column.priority > 0) for column in page.column_definitions or [])
-    text = cache(_cell)  # apart from the names, a table repeats a few words
+    text = cache(_format_cell)  # apart from the names, a table repeats a few words
     cells = (
-        [text(cell) if isinstance(cell, str) else _cell(cell) for cell in row.cells or []] for row in page.rows or []
+        [text(cell) if isinstance(cell, str) else _format_cell(cell) for cell in row.cells or []]
+        for row in page.rows or []
     )
     return ServerTable(columns, tuple(map(tuple, cells)))
 
 
-def _stamp(item: _Object) -> str:
+def _format_created(item: _Object) -> str:
     created = item.metadata.creation_timestamp
     return created.isoformat() if created else ""
 
 
-def _cell(cell: object) -> str:
+def _format_cell(cell: object) -> str:
     match cell:
         case None:
             return ""
         case bool():
             return "true" if cell else "false"
         case str():
-            return one_line(hidden(cell), _LONGEST_CELL)
+            return to_one_line(hidden(cell), _LONGEST_CELL)
         case int():
             return str(cell)
         case float():
             return f"{cell:g}"
         case _:
-            return one_line(hidden(msgspec.json.encode(cell).decode()), _LONGEST_CELL)
+            return to_one_line(hidden(msgspec.json.encode(cell).decode()), _LONGEST_CELL)

@@ -10,7 +10,7 @@ class _Container(msgspec.Struct, rename="camel", gc=False):
     name: str = ""
     image: str = ""
 
-    def value(self, *, init: bool) -> Container:
+    def to_container(self, *, init: bool) -> Container:
         return Container(self.name, self.image, init)
 
 
@@ -37,6 +37,6 @@ class Template(msgspec.Struct, gc=False):
     def containers(self) -> tuple[Container, ...]:
         """The containers, then the init containers."""
         return (
-            *(container.value(init=False) for container in self.spec.containers or []),
-            *(container.value(init=True) for container in self.spec.init_containers or []),
+            *(container.to_container(init=False) for container in self.spec.containers or []),
+            *(container.to_container(init=True) for container in self.spec.init_containers or []),
         )

@@ -13,23 +13,32 @@ from typing import Any, Final, Generic, TypeAlias, TypeVar, assert_never
 import msgspec
 
 from bot.core.clock import Clock
-from bot.core.errors import Expired, Forbidden, Invalid, Judge, NotFound, SteersmanError, TooManyRequests, Unavailable
-from bot.kube.errors import Status, refusal, unreadable
+from bot.core.errors import (
+    Expired,
+    Forbidden,
+    Invalid,
+    NotFound,
+    RefusedBy,
+    SteersmanError,
+    TooManyRequests,
+    Unavailable,
+)
+from bot.kube.errors import Status, build_unreadable_error, translate_status
 from bot.kube.meta import Page
 from bot.kube.read_client import ReadClient
-from bot.kube.request import Address, Query
+from bot.kube.request import Query, ResourceAddress
 
 T = TypeVar("T")
 
 _LONGEST_PAUSE: Final = 30.0
 # An API server that has just started answers before it has read its roles, and refuses all requests until then.
-_WAKING: Final = timedelta(seconds=10)
+_STARTUP_GRACE: Final = timedelta(seconds=10)
 _INITIAL_EVENTS_END: Final = "k8s.io/initial-events-end"
 _STREAMED_LIST: Final = (("sendInitialEvents", "true"), ("resourceVersionMatch", "NotOlderThan"))
 
 
 @dataclass(frozen=True, slots=True)
-class Pace:
+class WatchTimeouts:
     """The timeouts of a watch.
 
     `seconds` is how long the server is asked to keep a watch open. `silence` is how long a connection may be idle
@@ -51,19 +60,19 @@ class Collection(Generic[T]):
     never in memory. If the server does not support that, they are listed page by page.
     """
 
-    address: Address
+    address: ResourceAddress
     shape: type[T]
     query: Query = ()
     streamed: bool = False
 
 
 @dataclass(frozen=True, slots=True)
-class Anew:
-    """A full listing starts: a `Seen` for each object follows, then `Whole`."""
+class RelistStarted:
+    """A full listing starts: a `Upserted` for each object follows, then `Synced`."""
 
 
 @dataclass(frozen=True, slots=True)
-class Seen(Generic[T]):
+class Upserted(Generic[T]):
     """An object as it is now: listed, added or changed. The same one may come twice."""
 
     object: T
@@ -71,7 +80,7 @@ class Seen(Generic[T]):
 
 
 @dataclass(frozen=True, slots=True)
-class Lost(Generic[T]):
+class Deleted(Generic[T]):
     """An object as it was when it was deleted."""
 
     object: T
@@ -79,36 +88,36 @@ class Lost(Generic[T]):
 
 
 @dataclass(frozen=True, slots=True)
-class Whole:
-    """The listing is complete: objects not seen since `Anew` no longer exist."""
+class Synced:
+    """The listing is complete: objects not seen since `RelistStarted` no longer exist."""
 
     version: str
 
 
 @dataclass(frozen=True, slots=True)
-class Alive:
+class Bookmark:
     """Nothing changed, and the server said so. `version` may be empty."""
 
     version: str
 
 
 @dataclass(frozen=True, slots=True)
-class Broken:
+class Disconnected:
     """The connection failed and is being retried. Known data may be stale until the next event."""
 
     error: SteersmanError
 
 
-Change: TypeAlias = Anew | Seen[T] | Lost[T] | Whole | Alive | Broken
+WatchEvent: TypeAlias = RelistStarted | Upserted[T] | Deleted[T] | Synced | Bookmark | Disconnected
 
 
-class _Mark(msgspec.Struct, rename="camel", gc=False):
+class _VersionMeta(msgspec.Struct, rename="camel", gc=False):
     resource_version: str = ""
     annotations: dict[str, str] | None = None
 
 
 class _Versioned(msgspec.Struct, gc=False):
-    metadata: _Mark = msgspec.field(default_factory=_Mark)
+    metadata: _VersionMeta = msgspec.field(default_factory=_VersionMeta)
 
 
 class _Head(msgspec.Struct, gc=False):
@@ -122,37 +131,39 @@ class _Event(msgspec.Struct, Generic[T], gc=False):
     object: T
 
 
-async def versions(
-    caller: ReadClient, address: Address, name: str, pace: Pace
+async def watch_object(
+    client: ReadClient, address: ResourceAddress, name: str, timeouts: WatchTimeouts
 ) -> AsyncGenerator[dict[str, Any] | None, None]:
     """One object now and after each change, each version once; None when it is gone, and then no more.
 
     Raises as `changes` does.
     """
-    one = Collection(address, dict[str, Any], (("fieldSelector", f"metadata.name={name}"),))
-    last, there = "", False
-    async with aclosing(changes(caller, one, pace)) as stream:
+    collection = Collection(address, dict[str, Any], (("fieldSelector", f"metadata.name={name}"),))
+    last, exists = "", False
+    async with aclosing(watch_collection(client, collection, timeouts)) as stream:
         async for change in stream:
             match change:
-                case Anew():
-                    there = False
-                case Seen(manifest, version):
-                    there = True
+                case RelistStarted():
+                    exists = False
+                case Upserted(manifest, version):
+                    exists = True
                     if version != last:
                         last = version
                         yield manifest
-                case Whole() if there:
+                case Synced() if exists:
                     pass
-                case Lost() | Whole():
+                case Deleted() | Synced():
                     yield None
                     return
-                case Alive() | Broken():
+                case Bookmark() | Disconnected():
                     pass
                 case _:
                     assert_never(change)
 
 
-async def changes(caller: ReadClient, watched: Collection[T], pace: Pace) -> AsyncGenerator[Change[T], None]:
+async def watch_collection(
+    client: ReadClient, watched: Collection[T], timeouts: WatchTimeouts
+) -> AsyncGenerator[WatchEvent[T], None]:
     """Yield the existing objects, then every change, without end.
 
     A broken stream is resumed. Everything is listed again after a 410, after an attempt without events, or if the
@@ -164,23 +175,23 @@ async def changes(caller: ReadClient, watched: Collection[T], pace: Pace) -> Asy
     quiet = 0  # attempts in a row that ended soon and without a sign of life
     refused: datetime | None = None  # when the refusals began
     while True:
-        pause, began, heard, resumed = 0.0, pace.clock.now(), False, version
+        pause, began, has_events, resumed = 0.0, timeouts.clock.now(), False, version
         try:
-            async with aclosing(_attempt(caller, watched, version, pace, streamed=streamed)) as attempt:
+            async with aclosing(_watch_once(client, watched, version, timeouts, streamed=streamed)) as attempt:
                 async for change in attempt:
                     match change:
-                        case Whole():
-                            version, heard, refused = change.version, True, None
-                        case Seen() | Lost() | Alive() if version:
-                            version, heard, refused = change.version or version, True, None
+                        case Synced():
+                            version, has_events, refused = change.version, True, None
+                        case Upserted() | Deleted() | Bookmark() if version:
+                            version, has_events, refused = change.version or version, True, None
                             quiet = 0
                         case _:  # the versions of listed objects are not resume points
                             pass
                     yield change
             # A server that ends the stream before the listing is complete does not support streamed lists.
             streamed = streamed and bool(version)
-            yield Alive(version)
-            if resumed and not heard and await _counts_from_before(caller, watched, version):
+            yield Bookmark(version)
+            if resumed and not has_events and await _is_cluster_behind(client, watched, version):
                 version = ""
         except NotFound:
             raise
@@ -191,87 +202,87 @@ async def changes(caller: ReadClient, watched: Collection[T], pace: Pace) -> Asy
             continue
         except Forbidden as error:
             refused = refused or began
-            if error.judge is Judge.POLICY or pace.clock.now() - refused >= _WAKING:
+            if error.refused_by is RefusedBy.POLICY or timeouts.clock.now() - refused >= _STARTUP_GRACE:
                 raise
-            yield Broken(error)
+            yield Disconnected(error)
         except Unavailable as error:
-            if isinstance(error, Expired) or not heard:
+            if isinstance(error, Expired) or not has_events:
                 version = ""
             if isinstance(error, TooManyRequests):
                 pause = error.retry_after
-            yield Broken(error)
-        lasted = (pace.clock.now() - began).total_seconds()
-        quiet = 0 if lasted > pace.seconds / 2 else quiet + 1
+            yield Disconnected(error)
+        lasted = (timeouts.clock.now() - began).total_seconds()
+        quiet = 0 if lasted > timeouts.seconds / 2 else quiet + 1
         backoff = min(2.0 ** max(quiet - 1, 0), _LONGEST_PAUSE)
-        await pace.clock.sleep(max(pause, backoff) * (1 + pace.random() / 4))
+        await timeouts.clock.sleep(max(pause, backoff) * (1 + timeouts.random() / 4))
 
 
-async def _counts_from_before(caller: ReadClient, watched: Collection[T], version: str) -> bool:
+async def _is_cluster_behind(client: ReadClient, watched: Collection[T], version: str) -> bool:
     """Return whether the cluster is behind this version. A watch from there would stay silent without an error.
 
     Versions of one resource are numbers that grow (KEP-5504). Where they are not, nothing proves that they grow.
     """
-    request = watched.address.request("list", query=(*watched.query, ("limit", "1")))
-    now = (await caller.read(request, Page[msgspec.Raw])).metadata.resource_version
+    request = watched.address.build_request("list", query=(*watched.query, ("limit", "1")))
+    now = (await client.read(request, Page[msgspec.Raw])).metadata.resource_version
     return not (now.isdecimal() and version.isdecimal() and int(now) >= int(version))
 
 
-async def _attempt(
-    caller: ReadClient, watched: Collection[T], version: str, pace: Pace, *, streamed: bool
-) -> AsyncGenerator[Change[T], None]:
+async def _watch_once(
+    client: ReadClient, watched: Collection[T], version: str, timeouts: WatchTimeouts, *, streamed: bool
+) -> AsyncGenerator[WatchEvent[T], None]:
     """Run one watch connection, after listing the objects if there is no version to resume from."""
     if not version:
-        yield Anew()
+        yield RelistStarted()
         if not streamed:
-            async with aclosing(caller.pages(watched.address, query=watched.query)) as pages:
+            async with aclosing(client.iter_pages(watched.address, query=watched.query)) as pages:
                 async for page in pages:
-                    async for item in caller.items(page, watched.shape, watched.address):
-                        yield Seen(item, _version(item))
+                    async for item in client.decode_items(page, watched.shape, watched.address):
+                        yield Upserted(item, _get_version(item))
                     version = page.metadata.resource_version
-            yield Whole(version)
+            yield Synced(version)
     since = (("resourceVersion", version),) if version else _STREAMED_LIST
-    request = watched.address.request(
+    request = watched.address.build_request(
         "watch",
         query=(
             *watched.query,
             ("watch", "true"),
             ("allowWatchBookmarks", "true"),
             *since,
-            ("timeoutSeconds", str(pace.seconds)),
+            ("timeoutSeconds", str(timeouts.seconds)),
         ),
     )
     decoder = msgspec.json.Decoder(_Event[watched.shape])  # type: ignore[name-defined]  # made at run time
-    async with aclosing(caller.lines(request, silence=pace.silence)) as lines:
+    async with aclosing(client.stream_lines(request, silence=timeouts.silence)) as lines:
         async for line in lines:
             if not line.strip():
                 continue
             try:
-                told = _read(line, decoder)
+                event = _decode_event(line, decoder)
             except (msgspec.DecodeError, UnicodeDecodeError):
-                raise unreadable(caller.cluster, request) from None
-            if isinstance(told, Status):
-                raise refusal(told, request, caller.identity, cluster=caller.cluster)
-            yield told
+                raise build_unreadable_error(client.cluster, request) from None
+            if isinstance(event, Status):
+                raise translate_status(event, request, client.identity, cluster=client.cluster)
+            yield event
 
 
-def _read(line: bytes, decoder: msgspec.json.Decoder[_Event[T]]) -> Change[T] | Status:
+def _decode_event(line: bytes, decoder: msgspec.json.Decoder[_Event[T]]) -> WatchEvent[T] | Status:
     """What an event says; a Status where it tells a failure. Raises msgspec.DecodeError."""
     head = msgspec.json.decode(line, type=_Head)
-    mark = head.object.metadata
+    meta = head.object.metadata
     match head.type:
         case "ADDED" | "MODIFIED":
-            return Seen(decoder.decode(line).object, mark.resource_version)
+            return Upserted(decoder.decode(line).object, meta.resource_version)
         case "DELETED":
-            return Lost(decoder.decode(line).object, mark.resource_version)
-        case "BOOKMARK" if _INITIAL_EVENTS_END in (mark.annotations or ()):
-            return Whole(mark.resource_version)
+            return Deleted(decoder.decode(line).object, meta.resource_version)
+        case "BOOKMARK" if _INITIAL_EVENTS_END in (meta.annotations or ()):
+            return Synced(meta.resource_version)
         case "ERROR":
             return msgspec.json.decode(line, type=_Event[Status]).object
         case _:
-            return Alive(mark.resource_version)
+            return Bookmark(meta.resource_version)
 
 
-def _version(item: object) -> str:
+def _get_version(item: object) -> str:
     """The version of a listed object, whatever it was read as."""
     try:
         return msgspec.convert(item, _Versioned, from_attributes=True).metadata.resource_version

@@ -24,17 +24,17 @@ class Member:
     role: str
 
 
-def first_policy(clusters: Mapping[str, Environment], people: Sequence[Member]) -> str:
+def write_first_policy(clusters: Mapping[str, Environment], people: Sequence[Member]) -> str:
     """Write a policy for these people on all namespaces of these clusters, as YAML with comments.
 
     A change of production needs another admin, as soon as there are two; until then the requester confirms it.
     """
-    held = {role: [person.id for person in people if person.role == role] for role in ROLES}
-    admins = held["admin"]
+    ids_by_role = {role: [person.id for person in people if person.role == role] for role in ROLES}
+    admins = ids_by_role["admin"]
     gates = ["{risk: danger, confirm: true, reason: This change is risky.}"]
-    consent = f"ask: {{people: {_list(admins)}, within: 30m}}" if len(admins) > 1 else "confirm: true"
+    approval = f"ask: {{people: {_format_list(admins)}, within: 30m}}" if len(admins) > 1 else "confirm: true"
     if Environment.PRODUCTION in clusters.values():
-        gates.append(f"{{environments: [production], risk: change, {consent}, reason: This changes production.}}")
+        gates.append(f"{{environments: [production], risk: change, {approval}, reason: This changes production.}}")
     return "\n".join(
         [
             "# Who may do what, where. `steersman policy check policy.yaml` says what is wrong with it, and",
@@ -47,15 +47,18 @@ def first_policy(clusters: Mapping[str, Environment], people: Sequence[Member]) 
             *(f"  {json.dumps(name)}: {{environment: {kind.value}}}" for name, kind in clusters.items()),
             "",
             "people: # under the member id that Slack shows in a profile",
-            *(f"  {one.id}: {{name: {json.dumps(one.name)}, user: {json.dumps(one.name)}}}" for one in people),
+            *(
+                f"  {member.id}: {{name: {json.dumps(member.name)}, user: {json.dumps(member.name)}}}"
+                for member in people
+            ),
             "",
             "roles:",
             *(f"  {role}: {{commands: {commands}}}" for role, commands in ROLES.items()),
             "",
             "grants:",
             *(
-                f'  - {{people: {_list(ids)}, role: {role}, clusters: ["*"], namespaces: ["*"]}}'
-                for role, ids in held.items()
+                f'  - {{people: {_format_list(ids)}, role: {role}, clusters: ["*"], namespaces: ["*"]}}'
+                for role, ids in ids_by_role.items()
                 if ids
             ),
             "",
@@ -66,5 +69,5 @@ def first_policy(clusters: Mapping[str, Environment], people: Sequence[Member]) 
     )
 
 
-def _list(ids: Sequence[str]) -> str:
+def _format_list(ids: Sequence[str]) -> str:
     return f"[{', '.join(ids)}]"

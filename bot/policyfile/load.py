@@ -9,13 +9,13 @@ from bot.core.plan import Place, Risk
 from bot.core.policy.engine import Policy
 from bot.core.policy.rules import (
     AlertRule,
+    ApprovalRule,
     AppRule,
+    BreakGlassRule,
     ChannelRule,
     ClusterRule,
-    Consent,
     DigestRule,
     Gate,
-    Glass,
     Grant,
     Group,
     Person,
@@ -23,34 +23,34 @@ from bot.core.policy.rules import (
     UserGroup,
 )
 from bot.core.severity import Severity
-from bot.policyfile.models import AskPart, Danger, GatePart, PolicyShape, is_user_group
+from bot.policyfile.models import ApprovalPart, GatePart, PolicyShape, RiskLevel, is_user_group
 from bot.policyfile.problem import BadPolicy
-from bot.policyfile.references import READS, check, everybody
-from bot.policyfile.validation_messages import problems
-from bot.policyfile.yaml_reader import Document, read
+from bot.policyfile.references import READS, check_references, list_member_ids
+from bot.policyfile.validation_messages import translate_errors
+from bot.policyfile.yaml_reader import YamlDocument, read_policy_yaml
 
-_RISKS = {Danger.LOW: Risk.LOW, Danger.CHANGE: Risk.CHANGE, Danger.DANGER: Risk.DANGER}
+_RISKS = {RiskLevel.LOW: Risk.LOW, RiskLevel.CHANGE: Risk.CHANGE, RiskLevel.DANGER: Risk.DANGER}
 
 
-def load(raw: bytes, registry: CommandRegistry) -> Policy:
+def load_policy(raw: bytes, registry: CommandRegistry) -> Policy:
     """Read a policy. Its commands are those of the registry. Raises BadPolicy with every problem and its line."""
-    document = read(raw)
+    document = read_policy_yaml(raw)
     try:
         shape = PolicyShape.model_validate(document.value)
     except ValidationError as error:
-        raise BadPolicy(problems(error, PolicyShape, document)) from error
-    if found := list(check(shape, document, registry)):
-        raise BadPolicy(found)
-    return _policy(shape, document)
+        raise BadPolicy(translate_errors(error, PolicyShape, document)) from error
+    if errors := list(check_references(shape, document, registry)):
+        raise BadPolicy(errors)
+    return _build_policy(shape, document)
 
 
-def schema() -> str:
+def build_schema() -> str:
     """The JSON schema of the file, as editors read it."""
-    made = {"$schema": "https://json-schema.org/draft/2020-12/schema", **PolicyShape.model_json_schema()}
-    return json.dumps(made, indent=2, ensure_ascii=False) + "\n"
+    json_schema = {"$schema": "https://json-schema.org/draft/2020-12/schema", **PolicyShape.model_json_schema()}
+    return json.dumps(json_schema, indent=2, ensure_ascii=False) + "\n"
 
 
-def _policy(shape: PolicyShape, document: Document) -> Policy:
+def _build_policy(shape: PolicyShape, document: YamlDocument) -> Policy:
     return Policy(
         name=shape.name,
         mode=shape.identity,
@@ -61,10 +61,16 @@ def _policy(shape: PolicyShape, document: Document) -> Policy:
             for name, part in shape.roles.items()
         ),
         grants=tuple(
-            Grant(everybody(shape, part), part.role, part.clusters, part.namespaces, document.line(("grants", at)))
+            Grant(
+                list_member_ids(shape, part),
+                part.role,
+                part.clusters,
+                part.namespaces,
+                document.find_line(("grants", at)),
+            )
             for at, part in enumerate(shape.grants)
         ),
-        gates=tuple(_gate(shape, part, document.line(("gates", at))) for at, part in enumerate(shape.gates)),
+        gates=tuple(_build_gate(shape, part, document.find_line(("gates", at))) for at, part in enumerate(shape.gates)),
         channels=tuple(ChannelRule(key, Place(at.cluster, at.namespace)) for key, at in shape.channels.items()),
         digests=tuple(
             DigestRule(key, Place(at.cluster, at.namespace), at.digest)
@@ -85,34 +91,36 @@ def _policy(shape: PolicyShape, document: Document) -> Policy:
             for member in members
             if is_user_group(member)
         ),
-        glass=tuple(
-            Glass(everybody(shape, part), part.clusters, part.namespaces, document.line(("break-glass", at)))
+        break_glass=tuple(
+            BreakGlassRule(
+                list_member_ids(shape, part), part.clusters, part.namespaces, document.find_line(("break-glass", at))
+            )
             for at, part in enumerate(shape.break_glass)
         ),
     )
 
 
-def _gate(shape: PolicyShape, part: GatePart, line: int) -> Gate:
+def _build_gate(shape: PolicyShape, part: GatePart, line: int) -> Gate:
     return Gate(
         clusters=part.clusters,
         commands=part.commands,
         from_risk=_RISKS[part.risk],
-        consent=_consent(shape, part.ask) if part.ask else None,
+        approval_rule=_build_approval_rule(shape, part.ask) if part.ask else None,
         reason=part.reason,
         environments=part.environments,
         namespaces=part.namespaces,
         apps=part.apps,
-        exempt=everybody(shape, part.exempt) if part.exempt else (),
+        exempt=list_member_ids(shape, part.exempt) if part.exempt else (),
         line=line,
     )
 
 
-def _consent(shape: PolicyShape, part: AskPart) -> Consent:
-    return Consent(
-        approvers=everybody(shape, part),
+def _build_approval_rule(shape: PolicyShape, part: ApprovalPart) -> ApprovalRule:
+    return ApprovalRule(
+        approvers=list_member_ids(shape, part),
         groups=part.groups,
         quorum=part.quorum,
         within=part.within,
         reason=part.reason is not None,
-        undo_alone=everybody(shape, part.undo_alone) if part.undo_alone else (),
+        undo_alone=list_member_ids(shape, part.undo_alone) if part.undo_alone else (),
     )

@@ -17,7 +17,7 @@ from bot.core.errors import UsageError
 from bot.core.policy.rules import GROUP_PREFIX, NOBODY, OBSERVER, Environment, Mode
 from bot.core.schedules.schedule import Schedule
 from bot.core.schedules.typed import parse_schedule
-from bot.core.text.tokenizer import visible
+from bot.core.text.tokenizer import strip_invisible
 
 _RESERVED: Final = ("system:", GROUP_PREFIX)
 _NAMESPACES: Final = re.compile(r"[a-z0-9*]([-a-z0-9*]*[a-z0-9*])?", re.ASCII)
@@ -30,50 +30,50 @@ _KIND: Final = re.compile(r"[a-z0-9]+(\.[a-z0-9]([-a-z0-9.]*[a-z0-9])?)?", re.AS
 T = TypeVar("T")
 
 
-def _matching(pattern: re.Pattern[str], complaint: str, longest: int = 253) -> AfterValidator:
+def _require_pattern(pattern: re.Pattern[str], complaint: str, max_length: int = 253) -> AfterValidator:
     def check(text: str) -> str:
-        if len(text) > longest or not pattern.fullmatch(text):
+        if len(text) > max_length or not pattern.fullmatch(text):
             raise ValueError(complaint)
         return text
 
     return AfterValidator(check)
 
 
-def _plain(text: str) -> str:
-    if not text.strip() or text != text.strip() or visible(text) != text or not text.isprintable():
+def _check_plain_line(text: str) -> str:
+    if not text.strip() or text != text.strip() or strip_invisible(text) != text or not text.isprintable():
         raise ValueError("must be one line of visible text, without spaces around it")
     return text
 
 
-def _word(text: str) -> str:
-    if any(letter.isspace() for letter in _plain(text)):
+def _check_single_word(text: str) -> str:
+    if any(letter.isspace() for letter in _check_plain_line(text)):
         raise ValueError("must be one word")
     return text
 
 
-def _unreserved(text: str) -> str:
+def _check_unreserved(text: str) -> str:
     if reserved := next((start for start in _RESERVED if text.lower().startswith(start)), ""):
         owner = "Kubernetes" if reserved == "system:" else "the bot"
         raise ValueError(f"begins with `{reserved}`, which is reserved to {owner}")
     return text
 
 
-def _not_the_bots(text: str) -> str:
+def _check_not_builtin_role(text: str) -> str:
     if text in (OBSERVER, NOBODY):
         raise ValueError("is the name of a role of the bot itself")
     return text
 
 
-def _shown(text: str) -> str:
+def _check_not_secrets(text: str) -> str:
     if text.partition(".")[0] == "secrets":
         raise ValueError("may not be shown: nobody is given Secrets to read")
     return text
 
 
-def _each_once(items: tuple[T, ...]) -> tuple[T, ...]:
-    twice = next((item for at, item in enumerate(items) if item in items[:at]), None)
-    if twice is not None:
-        raise ValueError(f"names `{twice}` twice")
+def _check_unique(items: tuple[T, ...]) -> tuple[T, ...]:
+    duplicate = next((item for at, item in enumerate(items) if item in items[:at]), None)
+    if duplicate is not None:
+        raise ValueError(f"names `{duplicate}` twice")
     return items
 
 
@@ -82,44 +82,52 @@ def is_user_group(member: str) -> bool:
     return _USER_GROUP.fullmatch(member) is not None
 
 
-def _listed(said: object) -> object:
+def _wrap_user_group(value: object) -> object:
     """Accept a single user group in place of a list."""
-    return (said,) if isinstance(said, str) and is_user_group(said) else said
+    return (value,) if isinstance(value, str) and is_user_group(value) else value
 
 
-def _schedule(said: object) -> Schedule:
+def _parse_schedule(value: object) -> Schedule:
     try:
-        return parse_schedule(said if isinstance(said, str) else "")
+        return parse_schedule(value if isinstance(value, str) else "")
     except UsageError as error:
         raise ValueError(f"is not a valid schedule. {error.message} {error.hint}".strip()) from error
 
 
-def _bearable(length: timedelta) -> timedelta:
+def _check_approval_timeout(length: timedelta) -> timedelta:
     if not timedelta(minutes=1) <= length <= timedelta(days=7):
         raise ValueError("must be from 1m to 7d")
     return length
 
 
-_ONCE: Final = (Field(min_length=1), AfterValidator(_each_once))
+_ONCE: Final = (Field(min_length=1), AfterValidator(_check_unique))
 _PATTERN: Final = "may hold `*` as a wildcard, and otherwise only what such a name may hold"
 
-Line = Annotated[str, Field(max_length=300), AfterValidator(_plain)]
-PersonId = Annotated[str, Field(max_length=128), AfterValidator(_word)]
-User = Annotated[str, Field(max_length=253), AfterValidator(_word), AfterValidator(_unreserved)]
+Line = Annotated[str, Field(max_length=300), AfterValidator(_check_plain_line)]
+PersonId = Annotated[str, Field(max_length=128), AfterValidator(_check_single_word)]
+User = Annotated[str, Field(max_length=253), AfterValidator(_check_single_word), AfterValidator(_check_unreserved)]
 RoleName = Annotated[
-    str, Field(max_length=50), AfterValidator(_unreserved), AfterValidator(label), AfterValidator(_not_the_bots)
+    str,
+    Field(max_length=50),
+    AfterValidator(_check_unreserved),
+    AfterValidator(label),
+    AfterValidator(_check_not_builtin_role),
 ]
-Namespaces = Annotated[str, _matching(_NAMESPACES, _PATTERN, 63)]
-Clusters = Annotated[str, _matching(_CLUSTERS, _PATTERN)]
-Apps = Annotated[str, _matching(_APPS, _PATTERN)]
-Commands = Annotated[str, _matching(_COMMANDS, _PATTERN)]
-Kind = Annotated[str, _matching(_KIND, "must be a kind as `certificates.cert-manager.io`"), AfterValidator(_shown)]
+Namespaces = Annotated[str, _require_pattern(_NAMESPACES, _PATTERN, 63)]
+Clusters = Annotated[str, _require_pattern(_CLUSTERS, _PATTERN)]
+Apps = Annotated[str, _require_pattern(_APPS, _PATTERN)]
+Commands = Annotated[str, _require_pattern(_COMMANDS, _PATTERN)]
+KindName = Annotated[
+    str, _require_pattern(_KIND, "must be a kind as `certificates.cert-manager.io`"), AfterValidator(_check_not_secrets)
+]
 When = Annotated[
     Schedule,
-    BeforeValidator(_schedule),
+    BeforeValidator(_parse_schedule),
     WithJsonSchema({"type": "string", "examples": ["weekdays 09:00 Europe/Berlin", 'cron "0 9 * * 1-5"']}),
 ]
-Within = Annotated[Duration, AfterValidator(_bearable), WithJsonSchema({"type": "string", "examples": ["30m", "1d"]})]
+Within = Annotated[
+    Duration, AfterValidator(_check_approval_timeout), WithJsonSchema({"type": "string", "examples": ["30m", "1d"]})
+]
 
 
 _People = Annotated[tuple[PersonId, ...], Field(min_length=1, description="People by their ids.")]
@@ -128,11 +136,11 @@ Members = Annotated[
     tuple[PersonId, ...],
     Field(strict=False),
     *_ONCE,
-    BeforeValidator(_listed, json_schema_input_type=_People | _UserGroup),
+    BeforeValidator(_wrap_user_group, json_schema_input_type=_People | _UserGroup),
 ]
 
 
-class Danger(StrEnum):
+class RiskLevel(StrEnum):
     """How much an action may do: `low`, `change` (most of them), or `danger` (takes something out of service)."""
 
     LOW = "low"
@@ -168,20 +176,20 @@ class RolePart(_Part):
     commands: Annotated[tuple[Commands, ...], Field(strict=False), *_ONCE]
 
 
-class WhoPart(_Part):
+class PeoplePart(_Part):
     """People by their ids, and groups of them; at least one."""
 
     people: Annotated[tuple[PersonId, ...], Field(strict=False), *_ONCE] = ()
     groups: Annotated[tuple[Label, ...], Field(strict=False), *_ONCE] = ()
 
     @model_validator(mode="after")
-    def _somebody(self) -> Self:
+    def _check_not_empty(self) -> Self:
         if not self.people and not self.groups:
             raise ValueError("names no one: add `people` or `groups`")
         return self
 
 
-class GrantPart(WhoPart):
+class GrantPart(PeoplePart):
     """These people and groups hold this role on these clusters, in these namespaces."""
 
     role: RoleName
@@ -189,7 +197,7 @@ class GrantPart(WhoPart):
     namespaces: Annotated[tuple[Namespaces, ...], Field(strict=False), *_ONCE]
 
 
-class AskPart(WhoPart):
+class ApprovalPart(PeoplePart):
     """Who must approve: a quorum of these people. The requester never counts, under any of their accounts."""
 
     quorum: Annotated[int, Field(ge=1, le=10, description="How many must approve.")] = 1
@@ -198,7 +206,7 @@ class AskPart(WhoPart):
     )
     reason: Annotated[Literal["required"] | None, Field(description="The requester must give a --reason.")] = None
     undo_alone: Annotated[
-        WhoPart | None,
+        PeoplePart | None,
         Field(alias="undo-alone", description="Who may go back to the last good revision without approval."),
     ] = None
 
@@ -208,7 +216,7 @@ class GatePart(_Part):
 
     reason: Line
     confirm: Literal[True] | None = None
-    ask: AskPart | None = None
+    ask: ApprovalPart | None = None
     clusters: Annotated[tuple[Clusters, ...], Field(strict=False), *_ONCE] = ("*",)
     environments: Annotated[tuple[Annotated[Environment, Field(strict=False)], ...], Field(strict=False), *_ONCE] = (
         tuple(Environment)
@@ -218,17 +226,17 @@ class GatePart(_Part):
     apps: Annotated[tuple[Apps, ...], Field(strict=False, description="Apps or their workloads, by name."), *_ONCE] = (
         "*",
     )
-    risk: Annotated[Danger, Field(strict=False, description="The lowest risk it covers.")] = Danger.LOW
-    exempt: Annotated[WhoPart | None, Field(description="Who is exempt from it.")] = None
+    risk: Annotated[RiskLevel, Field(strict=False, description="The lowest risk it covers.")] = RiskLevel.LOW
+    exempt: Annotated[PeoplePart | None, Field(description="Who is exempt from it.")] = None
 
     @model_validator(mode="after")
-    def _one_outcome(self) -> Self:
+    def _check_one_outcome(self) -> Self:
         if (self.confirm is None) == (self.ask is None):
             raise ValueError("must say either `confirm: true` or `ask`")
         return self
 
 
-class GlassPart(WhoPart):
+class BreakGlassPart(PeoplePart):
     """These people and groups may act at once here, with --break-glass, where others would have to approve."""
 
     clusters: Annotated[tuple[Clusters, ...], Field(strict=False), *_ONCE]
@@ -250,7 +258,7 @@ class ChannelPart(_Part):
     mention: Annotated[Label | None, Field(description="The group that critical alerts notify.")] = None
 
     @model_validator(mode="after")
-    def _mentioned_by_alerts(self) -> Self:
+    def _check_mention(self) -> Self:
         if self.mention and not self.alerts:
             raise ValueError("has a `mention` but no alerts: add `alerts: critical` or `alerts: warning`")
         return self
@@ -276,7 +284,7 @@ class PolicyShape(_Part):
     roles: Annotated[Mapping[RoleName, RolePart], Field(min_length=1)]
     grants: Annotated[tuple[GrantPart, ...], Field(strict=False, min_length=1)]
     gates: Annotated[tuple[GatePart, ...], Field(strict=False)] = ()
-    break_glass: Annotated[tuple[GlassPart, ...], Field(strict=False, alias="break-glass")] = ()
+    break_glass: Annotated[tuple[BreakGlassPart, ...], Field(strict=False, alias="break-glass")] = ()
     channels: Mapping[PersonId, ChannelPart] = {}
     apps: Mapping[Name, AppPart] = {}
-    kinds: Annotated[tuple[Kind, ...], Field(strict=False), AfterValidator(_each_once)] = ()
+    kinds: Annotated[tuple[KindName, ...], Field(strict=False), AfterValidator(_check_unique)] = ()

@@ -5,11 +5,11 @@ from dataclasses import dataclass
 
 from bot.core.errors import SteersmanError
 
-_MOST_TOLD = 20
+_MAX_LISTED = 20
 
 
 @dataclass(frozen=True, slots=True, order=True)
-class Problem:
+class PolicyProblem:
     """One thing that is wrong. `line` counts from 1; 0 where no line is to blame."""
 
     line: int
@@ -22,8 +22,8 @@ class Problem:
 class BadPolicy(SteersmanError):
     """The file is refused as a whole; `problems` are sorted by line, and the message has the first of them."""
 
-    def __init__(self, problems: Iterable[Problem]) -> None:
+    def __init__(self, problems: Iterable[PolicyProblem]) -> None:
         self.problems = tuple(sorted(set(problems)))
-        lines = [f"  {problem}" for problem in self.problems[:_MOST_TOLD]]
-        more = [f"  and {len(self.problems) - _MOST_TOLD} more"] if len(self.problems) > _MOST_TOLD else []
+        lines = [f"  {problem}" for problem in self.problems[:_MAX_LISTED]]
+        more = [f"  and {len(self.problems) - _MAX_LISTED} more"] if len(self.problems) > _MAX_LISTED else []
         super().__init__("\n".join(["The policy is refused.", *lines, *more]))

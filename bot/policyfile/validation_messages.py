@@ -6,12 +6,12 @@ from typing import Any, Final, TypeAlias
 from pydantic import BaseModel, ValidationError
 from pydantic_core import ErrorDetails
 
-from bot.core.text.suggest import did_you_mean, listed, nearest
-from bot.policyfile.problem import Problem
-from bot.policyfile.yaml_reader import Document, Path
+from bot.core.text.suggest import find_nearest, format_did_you_mean, join_names
+from bot.policyfile.problem import PolicyProblem
+from bot.policyfile.yaml_reader import Path, YamlDocument
 
 _Schema: TypeAlias = Mapping[str, Any]  # JSON, as pydantic makes it
-_SAYINGS: Final[Mapping[str, str]] = {
+_MESSAGES: Final[Mapping[str, str]] = {
     "missing": "is missing",
     "string_type": "must be text; put it in quotes",
     "too_short": "must not be empty",
@@ -26,20 +26,22 @@ _SAYINGS: Final[Mapping[str, str]] = {
 }
 
 
-def problems(error: ValidationError, model: type[BaseModel], document: Document) -> Iterator[Problem]:
+def translate_errors(error: ValidationError, model: type[BaseModel], document: YamlDocument) -> Iterator[PolicyProblem]:
     """Each complaint as a sentence that begins with the key, on the line where the key stands."""
     schema = model.model_json_schema()
     for detail in error.errors(include_url=False, include_context=True):
         path: Path = tuple(step for step in detail["loc"] if step != "[key]")
         if detail["type"] == "missing":
-            yield Problem(document.line(path[:-1]), f"{_where(path)} is missing")
+            yield PolicyProblem(document.find_line(path[:-1]), f"{_format_path(path)} is missing")
         elif detail["type"] == "extra_forbidden":
-            yield Problem(document.line(path), f"{_where(path)} is not a key here. {_keys(path, schema)}")
+            yield PolicyProblem(
+                document.find_line(path), f"{_format_path(path)} is not a key here. {_suggest_keys(path, schema)}"
+            )
         else:
-            yield Problem(document.line(path), f"{_where(path)} {_saying(detail)}")
+            yield PolicyProblem(document.find_line(path), f"{_format_path(path)} {_describe_error(detail)}")
 
 
-def _saying(detail: ErrorDetails) -> str:
+def _describe_error(detail: ErrorDetails) -> str:
     kind, context = detail["type"], detail.get("ctx", {})
     match kind:
         case "value_error":
@@ -51,30 +53,30 @@ def _saying(detail: ErrorDetails) -> str:
         case "less_than_equal":
             return f"must be {context['le']} or less"
         case _:
-            return _SAYINGS.get(kind, f"is wrong: {detail['msg'].lower()}")
+            return _MESSAGES.get(kind, f"is wrong: {detail['msg'].lower()}")
 
 
-def _where(path: Path) -> str:
+def _format_path(path: Path) -> str:
     """`grants[2].role` for a path; the file itself without one."""
-    said = ""
+    formatted = ""
     for step in path:
-        said += f"[{step + 1}]" if isinstance(step, int) else f"{'.' if said else ''}{step}"
-    return f"`{said}`" if said else "the policy"
+        formatted += f"[{step + 1}]" if isinstance(step, int) else f"{'.' if formatted else ''}{step}"
+    return f"`{formatted}`" if formatted else "the policy"
 
 
-def _keys(path: Path, schema: _Schema) -> str:
-    known = _fields(schema, path[:-1])
-    near = nearest(str(path[-1]), known, limit=1)
-    return did_you_mean(near) or f"There are {listed(known)}."
+def _suggest_keys(path: Path, schema: _Schema) -> str:
+    allowed = _list_allowed_keys(schema, path[:-1])
+    near = find_nearest(str(path[-1]), allowed, limit=1)
+    return format_did_you_mean(near) or f"There are {join_names(allowed)}."
 
 
-def _fields(schema: _Schema, path: Path) -> tuple[str, ...]:
+def _list_allowed_keys(schema: _Schema, path: Path) -> tuple[str, ...]:
     """The keys that may stand at a path: by the schema, which knows what is in mappings and lists."""
-    here = schema
+    node = schema
     for step in path:
-        inside = here.get("properties", {})
-        here = inside[step] if step in inside else here.get("items") or here.get("additionalProperties", {})
-        here = next((one for one in here.get("anyOf", ()) if "$ref" in one), here)
-        if "$ref" in here:
-            here = schema["$defs"][here["$ref"].rpartition("/")[2]]
-    return tuple(here.get("properties", {}))
+        inside = node.get("properties", {})
+        node = inside[step] if step in inside else node.get("items") or node.get("additionalProperties", {})
+        node = next((option for option in node.get("anyOf", ()) if "$ref" in option), node)
+        if "$ref" in node:
+            node = schema["$defs"][node["$ref"].rpartition("/")[2]]
+    return tuple(node.get("properties", {}))

@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 from typing import Final
 
-IN_NAMESPACES: Final[Mapping[str, tuple[str, ...]]] = {
+NAMESPACED_KINDS: Final[Mapping[str, tuple[str, ...]]] = {
     "": (
         "configmaps",
         "endpoints",
@@ -28,7 +28,7 @@ IN_NAMESPACES: Final[Mapping[str, tuple[str, ...]]] = {
 }
 """By API group. The workloads are added from `bot.core.workload.Kind`."""
 
-OF_CLUSTERS: Final[Mapping[str, tuple[str, ...]]] = {
+CLUSTER_KINDS: Final[Mapping[str, tuple[str, ...]]] = {
     "": ("namespaces", "nodes", "persistentvolumes"),
     "metrics.k8s.io": ("nodes",),
     "networking.k8s.io": ("ingressclasses",),

@@ -11,11 +11,11 @@ from dataclasses import dataclass
 from typing import Final
 
 from bot.core.cluster import Right
-from bot.core.json_values import Json, items, mapping, text
+from bot.core.json_values import Json, get_items, get_mapping, get_text
 from bot.core.policy.rules import GROUP_PREFIX
 from bot.rbac.gaps import list_rights
-from bot.rbac.manifests import IMPERSONATOR, MANAGED, PRINTED_FOR, Account, Manifest
-from bot.rbac.report import Granted
+from bot.rbac.manifests import IMPERSONATOR, MANAGED, PRINTED_FOR, Account, RbacManifest
+from bot.rbac.report import RbacObjects
 
 _CLUSTER_PART: Final = ":cluster"
 
@@ -46,36 +46,38 @@ class Leftovers:
     """Bindings that give rights to a group of the policy, and that are not this installation's to remove."""
 
 
-def find_leftovers(granted: Granted, printed: Sequence[Manifest], account: Account) -> Leftovers:
+def find_leftovers(rbac_objects: RbacObjects, printed: Sequence[RbacManifest], account: Account) -> Leftovers:
     """Compare a cluster's roles and bindings with what `steersman rbac` prints for an account."""
-    roles = _index("clusterrole", granted.cluster_roles) | _index("role", granted.roles)
-    bindings = _index("clusterrolebinding", granted.cluster_role_bindings)
-    bindings |= _index("rolebinding", granted.role_bindings)
-    wanted = {_identify(text(manifest.body, "kind").lower(), manifest.body): manifest.body for manifest in printed}
+    roles = _index_by_name("clusterrole", rbac_objects.cluster_roles) | _index_by_name("role", rbac_objects.roles)
+    bindings = _index_by_name("clusterrolebinding", rbac_objects.cluster_role_bindings)
+    bindings |= _index_by_name("rolebinding", rbac_objects.role_bindings)
+    expected = {
+        _identify(get_text(manifest.body, "kind").lower(), manifest.body): manifest.body for manifest in printed
+    }
     shared = _find_shared_names(roles, bindings, account)
-    ours = {name for name, body in (roles | bindings).items() if _is_ours(body, account, shared)}
+    own_names = {name for name, body in (roles | bindings).items() if _is_own_object(body, account, shared)}
 
     stale = {
         name: subjects
         for name, binding in bindings.items()
-        if name in ours and name not in wanted and _name_group(name.name) in (subjects := _list_groups(binding))
+        if name in own_names and name not in expected and _name_group(name.name) in (subjects := _list_groups(binding))
     }
     unbound = {name for name, subjects in stale.items() if len(subjects) == 1}
     used = {_find_role(name, binding) for name, binding in bindings.items() if name not in unbound}
-    unused = {name for name in roles if name in ours and name not in wanted and name not in used}
+    unused = {name for name in roles if name in own_names and name not in expected and name not in used}
     surplus = {
         name: tuple(right for right in list_rights(roles[name]) if right not in needed)
-        for name in sorted(ours & roles.keys() & wanted.keys())
-        for needed in [set(list_rights(wanted[name]))]
+        for name in sorted(own_names & roles.keys() & expected.keys())
+        for needed in [set(list_rights(expected[name]))]
     }
-    groups = {group for body in wanted.values() for group in _list_groups(body) if group}
+    groups = {group for body in expected.values() for group in _list_groups(body) if group}
     return Leftovers(
         too_wide=tuple((name, rights) for name, rights in surplus.items() if rights),
         unneeded=tuple(sorted(unbound | unused)),
         joined=tuple((name, stale[name].index(_name_group(name.name))) for name in sorted(stale.keys() - unbound)),
         foreign=tuple(
             name
-            for name in sorted(bindings.keys() - wanted.keys() - stale.keys())
+            for name in sorted(bindings.keys() - expected.keys() - stale.keys())
             if groups.intersection(_list_groups(bindings[name]))
         ),
     )
@@ -99,13 +101,13 @@ def write_removals(leftovers: Leftovers, context: str) -> Iterator[str]:
         yield write_command(name.namespace, "patch", f"{name.kind}/{name.name}", "--type=json", "-p", json.dumps(patch))
 
 
-def _is_ours(body: Json, account: Account, shared: Collection[str]) -> bool:
+def _is_own_object(body: Json, account: Account, shared: Collection[str]) -> bool:
     """Tell whether this installation printed an object and no other uses it. Earlier versions named no account."""
-    name = text(body, "metadata.name")
+    name = get_text(body, "metadata.name")
     return (
         _is_managed(body)
         and (name.startswith(GROUP_PREFIX) or name == IMPERSONATOR)
-        and mapping(body, "metadata.annotations").get(PRINTED_FOR, str(account)) == str(account)
+        and get_mapping(body, "metadata.annotations").get(PRINTED_FOR, str(account)) == str(account)
         and _name_group(name) not in shared
     )
 
@@ -115,9 +117,9 @@ def _find_shared_names(roles: dict[RbacName, Json], bindings: dict[RbacName, Jso
     shared = set()
     for name, binding in bindings.items():
         accounts = {
-            Account(text(subject, "namespace"), text(subject, "name"))
-            for subject in items(binding, "subjects")
-            if text(subject, "kind") == "ServiceAccount"
+            Account(get_text(subject, "namespace"), get_text(subject, "name"))
+            for subject in get_items(binding, "subjects")
+            if get_text(subject, "kind") == "ServiceAccount"
         }
         if accounts - {account}:
             role = _find_role(name, binding)
@@ -128,7 +130,7 @@ def _find_shared_names(roles: dict[RbacName, Json], bindings: dict[RbacName, Jso
 
 
 def _is_managed(body: Json) -> bool:
-    return MANAGED.items() <= mapping(body, "metadata.labels").items()
+    return MANAGED.items() <= get_mapping(body, "metadata.labels").items()
 
 
 def _name_group(name: str) -> str:
@@ -138,17 +140,20 @@ def _name_group(name: str) -> str:
 
 def _list_groups(binding: Json) -> list[str]:
     """Return one entry for each subject: its name if it is a group, else ""."""
-    return [text(subject, "name") if text(subject, "kind") == "Group" else "" for subject in items(binding, "subjects")]
+    return [
+        get_text(subject, "name") if get_text(subject, "kind") == "Group" else ""
+        for subject in get_items(binding, "subjects")
+    ]
 
 
 def _find_role(name: RbacName, binding: Json) -> RbacName:
-    kind = text(binding, "roleRef.kind").lower()
-    return RbacName(name.namespace if kind == "role" else "", kind, text(binding, "roleRef.name"))
+    kind = get_text(binding, "roleRef.kind").lower()
+    return RbacName(name.namespace if kind == "role" else "", kind, get_text(binding, "roleRef.name"))
 
 
 def _identify(kind: str, body: Json) -> RbacName:
-    return RbacName(text(body, "metadata.namespace"), kind, text(body, "metadata.name"))
+    return RbacName(get_text(body, "metadata.namespace"), kind, get_text(body, "metadata.name"))
 
 
-def _index(kind: str, bodies: Sequence[Json]) -> dict[RbacName, Json]:
+def _index_by_name(kind: str, bodies: Sequence[Json]) -> dict[RbacName, Json]:
     return {_identify(kind, body): body for body in bodies}

@@ -5,27 +5,29 @@ from typing import Final
 
 from bot.core.cluster import Right
 from bot.core.command import CommandRegistry, get, list_, watch
-from bot.core.health.checks.reading import READ
-from bot.core.health.reading import SEEN
+from bot.core.health.checks.reading import INVENTORY_RIGHTS
+from bot.core.health.reading import SNAPSHOT_RIGHTS
 from bot.core.json_values import Json
 from bot.core.policy.engine import Policy
 from bot.core.policy.rules import Role
-from bot.core.rights import ANY_KIND, PODS, READING, REVISIONS, list_guard_reads, of_no_namespace
-from bot.core.workload import WORKLOAD_RESOURCES, Kind
-from bot.rbac.kinds import IN_NAMESPACES, OF_CLUSTERS
+from bot.core.rights import ANY_KIND, PODS, READING, REVISIONS, is_cluster_scoped, list_guard_reads
+from bot.core.workload import WORKLOAD_RESOURCES, WorkloadKind
+from bot.rbac.kinds import CLUSTER_KINDS, NAMESPACED_KINDS
 
 _ALERT_DETAILS: Final = (*map(get, WORKLOAD_RESOURCES), *REVISIONS, *PODS)
 _SHOW_WORKLOADS: Final = (
     *(verb(resource) for resource in WORKLOAD_RESOURCES for verb in (get, list_)),
-    *(get(f"{kind.full_name}/scale") for kind in Kind if kind.scalable),
+    *(get(f"{kind.full_name}/scale") for kind in WorkloadKind if kind.scalable),
 )
 """To add the cause and the last log lines to an alert. They are read as the person who typed `alerts here`."""
 
-OBSERVED: Final = frozenset((*SEEN, *READ, *_ALERT_DETAILS, watch("pods")))
+OBSERVER_RIGHTS: Final = frozenset((*SNAPSHOT_RIGHTS, *INVENTORY_RIGHTS, *_ALERT_DETAILS, watch("pods")))
 """The observer's rights: for digests, samples, the daily checks and alerts. `doctor` lists roles and bindings too."""
 
 
-def rights_of(role: Role, policy: Policy, registry: CommandRegistry, namespaces: Collection[str]) -> frozenset[Right]:
+def collect_role_rights(
+    role: Role, policy: Policy, registry: CommandRegistry, namespaces: Collection[str]
+) -> frozenset[Right]:
     """Return what a role's commands need in these namespaces, with the kinds of `get` and `show` spelled out.
 
     `namespaces` are names and patterns. Only a role for all of them changes what belongs to the whole cluster, such as
@@ -36,34 +38,34 @@ def rights_of(role: Role, policy: Policy, registry: CommandRegistry, namespaces:
     rights = {right for command in covered for right in command.needs if right not in ANY_KIND}
     rights |= {right for command in covered for right in list_guard_reads(command)}
     if any(right in ANY_KIND for command in covered for right in command.needs):
-        rights |= {*_shown(IN_NAMESPACES), *_SHOW_WORKLOADS}
+        rights |= {*_list_read_rights(NAMESPACED_KINDS), *_SHOW_WORKLOADS}
         rights |= {verb(kind) for kind in policy.kinds for verb in (get, list_)}
-        rights |= set(_shown(OF_CLUSTERS)) if patterns else set()
+        rights |= set(_list_read_rights(CLUSTER_KINDS)) if patterns else set()
     if any(command.name == "alerts here" for command in covered):
         rights |= set(_ALERT_DETAILS)
     changes = "*" in namespaces
-    return frozenset(right for right in rights if changes or right.verb in READING or not of_no_namespace(right))
+    return frozenset(right for right in rights if changes or right.verb in READING or not is_cluster_scoped(right))
 
 
-def rules(rights: Iterable[Right], verb: str = "{}") -> list[Json]:
+def build_rules(rights: Iterable[Right], verb: str = "{}") -> list[Json]:
     """RBAC rules; `verb` words each verb (`impersonate-on:user-info:{}`)."""
     verbs: dict[tuple[str, str], set[str]] = {}
     for right in rights:
         name = f"{right.resource}/{right.subresource}" if right.subresource else right.resource
         verbs.setdefault((right.group, name), set()).add(verb.format(right.verb))
-    together: dict[tuple[str, tuple[str, ...]], list[str]] = {}
-    for (group, name), said in sorted(verbs.items()):
-        together.setdefault((group, tuple(sorted(said))), []).append(name)
-    return [rule(group, names, said) for (group, said), names in sorted(together.items())]
+    grouped: dict[tuple[str, tuple[str, ...]], list[str]] = {}
+    for (group, name), resource_verbs in sorted(verbs.items()):
+        grouped.setdefault((group, tuple(sorted(resource_verbs))), []).append(name)
+    return [build_rule(group, names, resource_verbs) for (group, resource_verbs), names in sorted(grouped.items())]
 
 
-def rule(group: str, resources: Sequence[str], verbs: Sequence[str], names: Sequence[str] = ()) -> Json:
+def build_rule(group: str, resources: Sequence[str], verbs: Sequence[str], names: Sequence[str] = ()) -> Json:
     """One rule; without `names` it holds for all of the resources."""
     only: Json = {"resourceNames": list(names)} if names else {}
     return {"apiGroups": [group], "resources": list(resources), **only, "verbs": list(verbs)}
 
 
-def _shown(kinds: Mapping[str, tuple[str, ...]]) -> Iterable[Right]:
+def _list_read_rights(kinds: Mapping[str, tuple[str, ...]]) -> Iterable[Right]:
     for group, resources in kinds.items():
         for resource in resources:
             yield Right("get", group, resource)

@@ -6,20 +6,20 @@ from typing import Final
 
 import yaml
 
-from bot.rbac.manifests import Manifest
+from bot.rbac.manifests import RbacManifest
 
 _WIDTH: Final = 120
 
 
-def text(manifests: Sequence[Manifest], title: str) -> str:
+def render_manifests(manifests: Sequence[RbacManifest], title: str) -> str:
     """A stream of documents for `kubectl apply -f -`, with a title on top."""
     documents = [
-        _comment(one.note)
-        + yaml.safe_dump(one.body, sort_keys=False, default_flow_style=None, width=_WIDTH, allow_unicode=True)
-        for one in manifests
+        _format_comment(manifest.note)
+        + yaml.safe_dump(manifest.body, sort_keys=False, default_flow_style=None, width=_WIDTH, allow_unicode=True)
+        for manifest in manifests
     ]
-    return _comment(title) + "---\n".join(documents)
+    return _format_comment(title) + "---\n".join(documents)
 
 
-def _comment(note: str) -> str:
+def _format_comment(note: str) -> str:
     return "".join(f"# {line}\n" for line in textwrap.wrap(note, _WIDTH - 2))

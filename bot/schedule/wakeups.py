@@ -14,7 +14,7 @@ from typing import Final
 from apscheduler.schedulers.asyncio import AsyncIOScheduler
 from apscheduler.triggers.interval import IntervalTrigger
 
-_ALIGNED: Final = datetime(2024, 1, 1, tzinfo=UTC)
+_ALIGNMENT_ORIGIN: Final = datetime(2024, 1, 1, tzinfo=UTC)
 
 
 @dataclass(frozen=True, slots=True)
@@ -22,12 +22,12 @@ class Job:
     """Work to repeat, such as every minute at its beginning. It never overlaps with itself."""
 
     name: str
-    every: timedelta
+    interval: timedelta
     run: Callable[[], Awaitable[None]]
 
 
 @asynccontextmanager
-async def repeating(jobs: Sequence[Job], report: Callable[[str, Exception], None]) -> AsyncIterator[None]:
+async def run_periodically(jobs: Sequence[Job], report: Callable[[str, Exception], None]) -> AsyncIterator[None]:
     """Repeat jobs while the block runs; at its end wait for those that run, which are cancelled.
 
     A job's exceptions go to `report`, and the job stays scheduled.
@@ -35,7 +35,7 @@ async def repeating(jobs: Sequence[Job], report: Callable[[str, Exception], None
     running: set[asyncio.Task[None]] = set()
 
     async def run(job: Job) -> None:
-        task = asyncio.ensure_future(_reported(job, report))
+        task = asyncio.ensure_future(_run_and_report(job, report))
         running.add(task)
         task.add_done_callback(running.discard)
         with suppress(asyncio.CancelledError):  # at a stop; APScheduler would log it as an error
@@ -45,7 +45,9 @@ async def repeating(jobs: Sequence[Job], report: Callable[[str, Exception], None
     # Without these it would drop a run that begins a second late.
     scheduler = AsyncIOScheduler(timezone=UTC, job_defaults={"coalesce": True, "misfire_grace_time": None})
     for job in jobs:
-        trigger = IntervalTrigger(seconds=round(job.every.total_seconds()), start_date=_ALIGNED, timezone=UTC)
+        trigger = IntervalTrigger(
+            seconds=round(job.interval.total_seconds()), start_date=_ALIGNMENT_ORIGIN, timezone=UTC
+        )
         scheduler.add_job(run, trigger, args=[job], name=job.name)
     scheduler.start()
     try:
@@ -57,7 +59,7 @@ async def repeating(jobs: Sequence[Job], report: Callable[[str, Exception], None
         await asyncio.gather(*running, return_exceptions=True)
 
 
-async def _reported(job: Job, report: Callable[[str, Exception], None]) -> None:
+async def _run_and_report(job: Job, report: Callable[[str, Exception], None]) -> None:
     try:
         await job.run()
     except Exception as error:  # noqa: BLE001 - one bad run must not end the others

@@ -20,19 +20,19 @@ from yarl import URL
 from bot.core.errors import Refused, SteersmanError, TimedOut, TooManyRequests, Unavailable
 from bot.core.json_values import Json
 
-API: Final = "https://slack.com/api/"
+API_URL: Final = "https://slack.com/api/"
 _REPLY_ORIGIN: Final = "https://hooks.slack.com"
 _FILES_ORIGIN: Final = "https://files.slack.com"
 
 # docs.slack.dev/reference/methods/chat.postMessage: some of these may come although the message was posted.
-_DOUBTFUL: Final = frozenset({"internal_error", "fatal_error", "service_unavailable", "request_timeout"})
-_LOGIN: Final = frozenset(
+_UNKNOWN_OUTCOME_CODES: Final = frozenset({"internal_error", "fatal_error", "service_unavailable", "request_timeout"})
+_AUTH_ERROR_CODES: Final = frozenset(
     {
         *("account_inactive", "access_denied", "invalid_auth", "not_allowed_token_type", "not_authed"),
         *("org_login_required", "team_access_not_granted", "token_expired", "token_revoked"),
     }
 )
-_RATE: Final = frozenset({"ratelimited", "rate_limited", "message_limit_exceeded"})
+_RATE_LIMIT_CODES: Final = frozenset({"ratelimited", "rate_limited", "message_limit_exceeded"})
 _RETRY_AFTER: Final = 10.0  # seconds, where Slack does not say how long
 
 
@@ -44,7 +44,7 @@ class SlackRefusal(SteersmanError):
         self.code = code
 
 
-class SlackBroke(TimedOut):
+class SlackInternalError(TimedOut):
     """Slack had an internal error. The call may have taken effect, and a retry may fail the same way."""
 
 
@@ -56,67 +56,67 @@ class SlackApi:
 
     def __init__(
         self,
-        asking: AsyncWebClient,
-        posting: AsyncWebClient,
+        retrying_client: AsyncWebClient,
+        single_try_client: AsyncWebClient,
         session: aiohttp.ClientSession,
         reply_origins: Collection[str],
     ) -> None:
-        self._asking = asking
-        self._posting = posting
+        self._retrying_client = retrying_client
+        self._single_try_client = single_try_client
         self._session = session
         self._reply_origins = frozenset(reply_origins)
 
     async def call(self, method: str, **arguments: object) -> Json:
         """Call an idempotent method, which is safe to retry."""
-        return await _called(self._asking, method, arguments)
+        return await _call_method(self._retrying_client, method, arguments)
 
     async def call_once(self, method: str, **arguments: object) -> Json:
         """Call a method that is not idempotent, without retries."""
-        return await _called(self._posting, method, arguments)
+        return await _call_method(self._single_try_client, method, arguments)
 
-    async def reply(self, url: str, content: Mapping[str, object]) -> None:
+    async def post_to_response_url(self, url: str, content: Mapping[str, object]) -> None:
         """Post to a response URL; one that leads elsewhere than to Slack is refused, and nothing is sent there."""
-        if not self._leads_to_slack(url):
+        if not self._is_slack_url(url):
             raise SlackRefusal("a response URL", "not Slack's own")
         try:
-            async with self._session.post(url, json=content, allow_redirects=False) as answer:
-                await _replied(answer)
+            async with self._session.post(url, json=content, allow_redirects=False) as response:
+                await _check_response(response)
         except (aiohttp.ClientError, TimeoutError) as error:
-            raise _unanswered("a response URL", error) from error
+            raise _translate_network_error("a response URL", error) from error
 
     async def upload(self, url: str, content: bytes) -> None:
         """Send the bytes of a file to the address that Slack gave for them."""
         try:
-            async with self._session.post(url, data=content) as answer:
-                if answer.status >= 500:
-                    raise Unavailable(f"Slack did not take a file (status {answer.status}).")
-                if answer.status != 200:
-                    raise SlackRefusal("a file", str(answer.status))
+            async with self._session.post(url, data=content) as response:
+                if response.status >= 500:
+                    raise Unavailable(f"Slack did not take a file (status {response.status}).")
+                if response.status != 200:
+                    raise SlackRefusal("a file", str(response.status))
         except (aiohttp.ClientError, TimeoutError) as error:
             raise Unavailable("Slack did not take a file.") from error
 
-    async def download(self, url: str, most: int) -> bytes:
+    async def download(self, url: str, max_bytes: int) -> bytes:
         """Read a file of at most so many bytes that was shared with the bot; the token goes to Slack only."""
-        if not self._leads_to_slack(url):
+        if not self._is_slack_url(url):
             raise SlackRefusal("a file", "not Slack's own")
         content = b""
-        login = {"Authorization": f"Bearer {self._asking.token}"}
+        auth_header = {"Authorization": f"Bearer {self._retrying_client.token}"}
         try:
-            async with self._session.get(url, headers=login, allow_redirects=False) as answer:
-                if answer.status != 200:  # without the scope Slack leads to its login page
+            async with self._session.get(url, headers=auth_header, allow_redirects=False) as response:
+                if response.status != 200:  # without the scope Slack leads to its login page
                     raise Refused(
                         "I may not read files here.",
                         hint="Add the scope files:read to the app (`steersman manifest` has all) and install it again.",
                     )
-                async for piece in answer.content.iter_any():
-                    content += piece
-                    if len(content) > most:
-                        raise Refused("This file is too large.", hint=f"I read at most {most:,} bytes.")
+                async for chunk in response.content.iter_any():
+                    content += chunk
+                    if len(content) > max_bytes:
+                        raise Refused("This file is too large.", hint=f"I read at most {max_bytes:,} bytes.")
         except (aiohttp.ClientError, TimeoutError) as error:
             raise Unavailable("Slack did not give me the file.", hint="Send it again in a moment.") from error
         return content
 
-    def _leads_to_slack(self, url: str) -> bool:
+    def _is_slack_url(self, url: str) -> bool:
         try:
             return str(URL(url).origin()) in self._reply_origins | {_FILES_ORIGIN}
         except ValueError:
@@ -124,56 +124,60 @@ class SlackApi:
 
 
 @asynccontextmanager
-async def web(
-    token: str, *, within: timedelta, base_url: str = API, reply_origins: Collection[str] = (_REPLY_ORIGIN,)
+async def open_slack_api(
+    token: str, *, timeout: timedelta, base_url: str = API_URL, reply_origins: Collection[str] = (_REPLY_ORIGIN,)
 ) -> AsyncIterator[SlackApi]:
-    """A client with this bot token. Each call answers or fails `within` a time, twice that where it is repeated.
+    """A client with this bot token. Each call answers or fails `timeout` a time, twice that where it is repeated.
 
     A proxy of the environment is used, and NO_PROXY is honoured.
     """
     # If the logger has no level, the SDK logs every message and ticket.
     logger = logging.getLogger("steersman.slack")
     logger.setLevel(logging.WARNING)
-    limits = aiohttp.ClientTimeout(total=within.total_seconds())
-    async with aiohttp.ClientSession(timeout=limits, trust_env=True, cookie_jar=aiohttp.DummyCookieJar()) as session:
+    client_timeout = aiohttp.ClientTimeout(total=timeout.total_seconds())
+    async with aiohttp.ClientSession(
+        timeout=client_timeout, trust_env=True, cookie_jar=aiohttp.DummyCookieJar()
+    ) as session:
 
-        def client(*, repeats: bool) -> AsyncWebClient:
-            handlers = [AsyncConnectionErrorRetryHandler(1), AsyncServerErrorRetryHandler(1)] if repeats else []
-            made = AsyncWebClient(token, base_url, session=session, logger=logger, retry_handlers=handlers)
-            made.proxy = None  # the session handles proxies and NO_PROXY
-            return made
+        def build_client(*, retries: bool) -> AsyncWebClient:
+            handlers = [AsyncConnectionErrorRetryHandler(1), AsyncServerErrorRetryHandler(1)] if retries else []
+            web_client = AsyncWebClient(token, base_url, session=session, logger=logger, retry_handlers=handlers)
+            web_client.proxy = None  # the session handles proxies and NO_PROXY
+            return web_client
 
-        yield SlackApi(client(repeats=True), client(repeats=False), session, reply_origins)
+        yield SlackApi(build_client(retries=True), build_client(retries=False), session, reply_origins)
 
 
-async def _called(client: AsyncWebClient, method: str, arguments: Mapping[str, object]) -> Json:
+async def _call_method(client: AsyncWebClient, method: str, arguments: Mapping[str, object]) -> Json:
     try:
         # As a form: not every method takes JSON, and every one takes a form with JSON in it.
-        answer = await client.api_call(method, data={name: _written(value) for name, value in arguments.items()})
+        response = await client.api_call(
+            method, data={name: _encode_argument(value) for name, value in arguments.items()}
+        )
     except SlackApiError as error:
-        raise _refused(method, error) from error
+        raise _translate_api_error(method, error) from error
     except (aiohttp.ClientError, TimeoutError, SlackClientError, ValueError, AttributeError) as error:
-        raise _unanswered(method, error) from error  # the last two: no JSON, where the SDK expects some
-    return answer.data if isinstance(answer.data, dict) else {}
+        raise _translate_network_error(method, error) from error  # the last two: no JSON, where the SDK expects some
+    return response.data if isinstance(response.data, dict) else {}
 
 
-def _written(value: object) -> str:
+def _encode_argument(value: object) -> str:
     return value if isinstance(value, str) else json.dumps(value, ensure_ascii=False)
 
 
-def _refused(method: str, error: SlackApiError) -> SteersmanError:
+def _translate_api_error(method: str, error: SlackApiError) -> SteersmanError:
     response = error.response
     status = int(getattr(response, "status_code", None) or getattr(response, "status", None) or 0)
     data = getattr(response, "data", None)
     body = data if isinstance(data, dict) else {}
     code = str(body.get("error", ""))
-    if status == 429 or code in _RATE:
-        return _too_many(getattr(response, "headers", {}))
-    if code in _DOUBTFUL:
-        return SlackBroke(f"Slack had an error in {method}: {code}.")
+    if status == 429 or code in _RATE_LIMIT_CODES:
+        return _build_rate_limit_error(getattr(response, "headers", {}))
+    if code in _UNKNOWN_OUTCOME_CODES:
+        return SlackInternalError(f"Slack had an error in {method}: {code}.")
     if status >= 500 or not code:
         return TimedOut(f"Slack did not say whether {method} was done (status {status}).")
-    if code in _LOGIN:
+    if code in _AUTH_ERROR_CODES:
         return Unavailable(f"Slack rejects my token: {code}.", hint="Look at the bot token and where it is installed.")
     if code == "missing_scope":
         hint = "Add it to the app (`steersman manifest` has all), then install the app again."
@@ -181,22 +185,22 @@ def _refused(method: str, error: SlackApiError) -> SteersmanError:
     return SlackRefusal(method, code)
 
 
-async def _replied(answer: aiohttp.ClientResponse) -> None:
-    if answer.status == 200:
+async def _check_response(response: aiohttp.ClientResponse) -> None:
+    if response.status == 200:
         return
-    if answer.status == 429:
-        raise _too_many(answer.headers)
-    if answer.status >= 500:
-        raise TimedOut(f"Slack did not say whether it showed an answer (status {answer.status}).")
-    text = (await answer.text(errors="replace")).strip()
+    if response.status == 429:
+        raise _build_rate_limit_error(response.headers)
+    if response.status >= 500:
+        raise TimedOut(f"Slack did not say whether it showed an answer (status {response.status}).")
+    text = (await response.text(errors="replace")).strip()
     try:
         code = str(json.loads(text)["error"])
     except (ValueError, KeyError, TypeError):
-        code = text[:100] or str(answer.status)
+        code = text[:100] or str(response.status)
     raise SlackRefusal("a response URL", code)
 
 
-def _too_many(headers: Mapping[str, str]) -> TooManyRequests:
+def _build_rate_limit_error(headers: Mapping[str, str]) -> TooManyRequests:
     try:
         seconds = float(headers.get("Retry-After", ""))
     except ValueError:
@@ -204,7 +208,7 @@ def _too_many(headers: Mapping[str, str]) -> TooManyRequests:
     return TooManyRequests("Slack's rate limit is reached.", retry_after=min(max(seconds, 0.1), 3600.0))
 
 
-def _unanswered(method: str, error: Exception) -> SteersmanError:
+def _translate_network_error(method: str, error: Exception) -> SteersmanError:
     if isinstance(error, aiohttp.ClientConnectorError):
         return Unavailable(f"Slack cannot be reached for {method}.", hint="Check the network and the proxy.")
     return TimedOut(f"Slack did not say whether {method} was done.")

@@ -5,29 +5,29 @@ from dataclasses import replace
 from datetime import timedelta
 from typing import Final
 
-from bot.core.actions.replies import error_reply
+from bot.core.actions.replies import build_error_reply
 from bot.core.clock import Clock
 from bot.core.command import Action, CommandRegistry
 from bot.core.errors import SteersmanError
-from bot.core.ledger import Ledger, Record, Span, State
+from bot.core.ledger import ActionState, AuditQuery, AuditRecord, Ledger
 from bot.core.people import Actor, Directory
-from bot.core.plain_reply import plain_reply
+from bot.core.plain_reply import sanitize_reply
 from bot.core.plan import Place
 from bot.core.policy.engine import Policy
 from bot.core.reply import Buttons, Fields, Note, Reply, Text, Tone
 from bot.core.requests.permissions import PolicyPermissions
 from bot.core.requests.visible_ledger import VisibleLedger, restrict_ledger
 from bot.core.responder import with_stored_buttons
-from bot.core.text.durations import ago
+from bot.core.text.durations import format_ago
 from bot.slack.api_client import SlackApi
-from bot.slack.render.views import home
+from bot.slack.render.views import build_home_view
 
-_MOST_WAITING: Final = 200
-_CARDS: Final = 5
-_UNDER_WAY: Final = 20
+_MAX_PENDING: Final = 200
+_MAX_CARDS: Final = 5
+_MAX_RUNNING: Final = 20
 _LONGEST_FOLLOW: Final = timedelta(days=1)  # the most that STEERSMAN_FOLLOW_LIMIT_SECONDS allows
-_RECORDS: Final = 1000
-_ENDINGS: Final = frozenset(state.value.upper() for state in State if state.final)
+_MAX_RECORDS: Final = 1000
+_FINAL_KINDS: Final = frozenset(state.value.upper() for state in ActionState if state.is_final)
 
 
 class HomeTab:
@@ -35,7 +35,7 @@ class HomeTab:
 
     def __init__(
         self,
-        web: SlackApi,
+        api: SlackApi,
         directory: Directory,
         ledger: Ledger,
         policy: Callable[[], Policy],
@@ -43,7 +43,7 @@ class HomeTab:
         clock: Clock,
         prefix: str,
     ) -> None:
-        self._web = web
+        self._api = api
         self._directory = directory
         self._ledger = ledger
         self._policy = policy
@@ -53,76 +53,99 @@ class HomeTab:
 
     async def publish(self, person: str) -> None:
         """Publish a person's Home tab. It names what cannot be read now. Errors of `SlackApi` propagate."""
-        sections = [plain_reply(section) for section in await self._sections(person)]
-        await self._web.call("views.publish", user_id=person, view=home(sections))
+        sections = [sanitize_reply(section) for section in await self._build_sections(person)]
+        await self._api.call("views.publish", user_id=person, view=build_home_view(sections))
 
-    async def _sections(self, person: str) -> Sequence[Reply]:
+    async def _build_sections(self, person: str) -> Sequence[Reply]:
         try:
-            actor = await self._directory.person(person)
+            actor = await self._directory.get_person(person)
             permissions = PolicyPermissions(self._policy(), actor, self._registry)
             ledger = restrict_ledger(self._ledger, permissions.policy, actor, self._registry)
-            waiting = await self._waiting(ledger, permissions)
-            return [*waiting, await self._under_way(ledger), self._abilities(permissions)]
+            waiting = await self._build_approval_cards(ledger, permissions)
+            return [*waiting, await self._describe_running_actions(ledger), self._describe_permissions(permissions)]
         except SteersmanError as error:
-            return [error_reply(error)]
+            return [build_error_reply(error)]
 
-    def _abilities(self, permissions: PolicyPermissions) -> Reply:
+    def _describe_permissions(self, permissions: PolicyPermissions) -> Reply:
         """Describe what the person may change: one line per cluster, because phones cannot show a table."""
         policy, actor = self._policy(), permissions.actor
-        changing = [command for command in self._registry if isinstance(command, Action)]
+        action_commands = [command for command in self._registry if isinstance(command, Action)]
         help_line = Text(f"Type `{self._prefix} help` anywhere, or write to me under Messages.")
-        facts: list[tuple[str, str]] = []
-        for cluster in policy.clusters_of(actor):
-            rulings = [(one.name, permissions.ruling(one, Place(cluster, ""))) for one in changing]
-            freely = ", ".join(name for name, ruling in rulings if ruling.allowed and not ruling.words)
-            bound = ", ".join(name for name, ruling in rulings if ruling.allowed and ruling.words)
-            lines = (freely, f"with approval or confirmation: {bound}" if bound else "")
-            facts.append(
-                (f"{cluster} ({policy.environment(cluster).value})", "\n".join(filter(None, lines)) or "read only")
+        rows: list[tuple[str, str]] = []
+        for cluster in policy.list_clusters(actor):
+            permissions_by_name = [
+                (command.name, permissions.permission_for(command, Place(cluster, ""))) for command in action_commands
+            ]
+            unrestricted = ", ".join(
+                name for name, permission in permissions_by_name if permission.allowed and not permission.words
             )
-        if not facts:
+            gated = ", ".join(
+                name for name, permission in permissions_by_name if permission.allowed and permission.words
+            )
+            lines = (unrestricted, f"with approval or confirmation: {gated}" if gated else "")
+            rows.append(
+                (f"{cluster} ({policy.get_environment(cluster).value})", "\n".join(filter(None, lines)) or "read only")
+            )
+        if not rows:
             return Reply(f"Hello {actor.name}. You hold no role yet.", parts=(help_line,))
-        return Reply("What you may change:", parts=(Fields(tuple(facts)), help_line))
+        return Reply("What you may change:", parts=(Fields(tuple(rows)), help_line))
 
-    async def _waiting(self, ledger: VisibleLedger, permissions: PolicyPermissions) -> Sequence[Reply]:
+    async def _build_approval_cards(self, ledger: VisibleLedger, permissions: PolicyPermissions) -> Sequence[Reply]:
         """Show the first pending approvals as cards with buttons, and list the rest by name."""
-        pending = await ledger.pending(_MOST_WAITING)
-        waiting = [one for one in pending if permissions.may_approve(one)]
-        if not waiting and len(pending) >= _MOST_WAITING:
-            return [Reply(f"None of the oldest {_MOST_WAITING} requests waits for you. `approvals` reads more.")]
+        pending = await ledger.list_pending(_MAX_PENDING)
+        waiting = [action_record for action_record in pending if permissions.may_approve(action_record)]
+        if not waiting and len(pending) >= _MAX_PENDING:
+            return [Reply(f"None of the oldest {_MAX_PENDING} requests waits for you. `approvals` reads more.")]
         if not waiting:
             return [Reply("Nothing waits for your approval.", Tone.GOOD)]
-        shown = [await self._pressable(permissions.card(one), permissions.actor) for one in waiting[:_CARDS]]
-        if rest := waiting[_CARDS:]:
-            lines = "\n".join(f"{one.summary} in {one.place}: `approvals {one.id}`" for one in rest)
-            shown.append(Reply(f"{len(rest)} more wait for your approval.", Tone.WAIT, (Text(lines),)))
-        return shown
+        cards = [
+            await self._keep_pressable_buttons(permissions.card(action_record), permissions.actor)
+            for action_record in waiting[:_MAX_CARDS]
+        ]
+        if rest := waiting[_MAX_CARDS:]:
+            lines = "\n".join(
+                f"{action_record.summary} in {action_record.place}: `approvals {action_record.id}`"
+                for action_record in rest
+            )
+            cards.append(Reply(f"{len(rest)} more wait for your approval.", Tone.WAIT, (Text(lines),)))
+        return cards
 
-    async def _pressable(self, card: Reply, actor: Actor) -> Reply:
+    async def _keep_pressable_buttons(self, card: Reply, actor: Actor) -> Reply:
         """Keep only the buttons that this person may press, and store them."""
-        theirs = tuple(
-            Buttons(tuple(one for one in part.items if one.only in ("", actor.id)))
+        parts = tuple(
+            Buttons(tuple(button for button in part.items if button.only in ("", actor.id)))
             if isinstance(part, Buttons)
             else part
             for part in card.parts
         )
-        return await with_stored_buttons(replace(card, parts=theirs), f"home-{actor.id}", self._ledger)
+        return await with_stored_buttons(replace(card, parts=parts), f"home-{actor.id}", self._ledger)
 
-    async def _under_way(self, ledger: VisibleLedger) -> Reply:
+    async def _describe_running_actions(self, ledger: VisibleLedger) -> Reply:
         now = self._clock.now()
-        records = await ledger.records(Span(since=now - _LONGEST_FOLLOW, limit=_RECORDS))
-        started: dict[str, Record] = {}
+        records = await ledger.list_records(AuditQuery(since=now - _LONGEST_FOLLOW, limit=_MAX_RECORDS))
+        started: dict[str, AuditRecord] = {}
         for record in records:
             if record.kind == "STARTED":
                 started[record.action] = record
-            elif record.kind in _ENDINGS:
+            elif record.kind in _FINAL_KINDS:
                 started.pop(record.action, None)
-        seen = list(started.values())
-        cut = (Note(f"Only the newest {_RECORDS:,} records were read.", Tone.WARN),) if len(records) >= _RECORDS else ()
-        if not seen:
-            where = "" if ledger.visibility.is_unlimited else " where you may read"
-            return Reply(f"Nothing is under way{where}.", Tone.PLAIN if cut or where else Tone.GOOD, cut)
-        newest = list(reversed(seen[-_UNDER_WAY:]))
-        lines = [f"`{one.line}` in {one.place}, by @{one.actor.name}, {ago(one.at, now)}" for one in newest]
-        rest = f"\nand {len(seen) - len(newest)} more" if len(seen) > len(newest) else ""
-        return Reply("Under way now:", Tone.WAIT, (Text("\n".join(lines) + rest), *cut))
+        running = list(started.values())
+        limit_notes = (
+            (Note(f"Only the newest {_MAX_RECORDS:,} records were read.", Tone.WARN),)
+            if len(records) >= _MAX_RECORDS
+            else ()
+        )
+        if not running:
+            scope_text = "" if ledger.visibility.is_unlimited else " where you may read"
+            return Reply(
+                f"Nothing is under way{scope_text}.",
+                Tone.PLAIN if limit_notes or scope_text else Tone.GOOD,
+                limit_notes,
+            )
+        newest = list(reversed(running[-_MAX_RUNNING:]))
+        lines = [
+            f"`{audit_record.line}` in {audit_record.place}, by @{audit_record.actor.name}, {format_ago(audit_record.at, now)}"
+            for audit_record in newest
+        ]
+        rest = f"\nand {len(running) - len(newest)} more" if len(running) > len(newest) else ""
+        return Reply("Under way now:", Tone.WAIT, (Text("\n".join(lines) + rest), *limit_notes))

@@ -10,7 +10,7 @@ from bot.core.errors import UsageError
 from bot.core.json_values import Json
 from bot.slack.receive.http import PATH
 from bot.slack.receive.payloads import INVESTIGATE
-from bot.slack.scopes import NEEDED, OPTIONAL
+from bot.slack.scopes import OPTIONAL_SCOPES, REQUIRED_SCOPES
 
 EVENTS: Final = (
     "app_home_opened",
@@ -22,19 +22,19 @@ EVENTS: Final = (
     "tokens_revoked",
 )
 
-_NEW_APP: Final = "https://api.slack.com/apps?new_app=1&manifest_json="
-_SHOWN_FIRST: Final = ("deploy", "why", "undo", "help")  # in the hint: what a newcomer tries
+_NEW_APP_URL: Final = "https://api.slack.com/apps?new_app=1&manifest_json="
+_HINT_COMMANDS: Final = ("deploy", "why", "undo", "help")  # in the hint: what a newcomer tries
 
 
-def manifest(registry: CommandRegistry, command: str, address: str = "") -> Json:
+def build_manifest(registry: CommandRegistry, command: str, address: str = "") -> Json:
     """The manifest for this slash command.
 
     `address` is where Slack reaches the bot ("https://bot.example.com"); "" for Socket Mode. Raises UsageError for one
     that Slack does not take.
     """
-    at = f"{_checked(address)}{PATH}" if address else ""
-    url: Json = {"url": at} if at else {}
-    request_url: Json = {"request_url": at} if at else {}
+    events_url = f"{_validate_address(address)}{PATH}" if address else ""
+    url: Json = {"url": events_url} if events_url else {}
+    request_url: Json = {"request_url": events_url} if events_url else {}
     return {
         "_metadata": {"major_version": 1, "minor_version": 1},
         "display_information": {
@@ -58,7 +58,7 @@ def manifest(registry: CommandRegistry, command: str, address: str = "") -> Json
                 {
                     "command": command,
                     "description": "Look at and change what runs on Kubernetes",
-                    "usage_hint": " | ".join(_examples(registry)),
+                    "usage_hint": " | ".join(_list_examples(registry)),
                     "should_escape": False,
                     **url,
                 }
@@ -72,7 +72,9 @@ def manifest(registry: CommandRegistry, command: str, address: str = "") -> Json
                 }
             ],
         },
-        "oauth_config": {"scopes": {"bot": sorted(NEEDED | set(OPTIONAL)), "bot_optional": sorted(OPTIONAL)}},
+        "oauth_config": {
+            "scopes": {"bot": sorted(REQUIRED_SCOPES | set(OPTIONAL_SCOPES)), "bot_optional": sorted(OPTIONAL_SCOPES)}
+        },
         "settings": {
             "event_subscriptions": {"bot_events": list(EVENTS), **request_url},
             "interactivity": {"is_enabled": True, **request_url},
@@ -83,24 +85,24 @@ def manifest(registry: CommandRegistry, command: str, address: str = "") -> Json
     }
 
 
-def written(made: Json) -> str:
+def format_manifest(app_manifest: Json) -> str:
     """The manifest as a file."""
-    return json.dumps(made, indent=2, ensure_ascii=False) + "\n"
+    return json.dumps(app_manifest, indent=2, ensure_ascii=False) + "\n"
 
 
-def link(made: Json) -> str:
+def build_create_app_url(app_manifest: Json) -> str:
     """Where a browser opens Slack's own page with this manifest filled in."""
-    return f"{_NEW_APP}{quote(json.dumps(made, separators=(',', ':')), safe='')}"
+    return f"{_NEW_APP_URL}{quote(json.dumps(app_manifest, separators=(',', ':')), safe='')}"
 
 
-def _examples(registry: CommandRegistry) -> Iterator[str]:
-    for name in _SHOWN_FIRST:
+def _list_examples(registry: CommandRegistry) -> Iterator[str]:
+    for name in _HINT_COMMANDS:
         command = registry.find(name)
         if command is not None:
             yield command.examples[0] if command.examples else name
 
 
-def _checked(address: str) -> str:
+def _validate_address(address: str) -> str:
     parts = urlsplit(address)
     if parts.scheme != "https" or not parts.hostname or parts.query or parts.fragment or parts.path not in ("", "/"):
         raise UsageError(

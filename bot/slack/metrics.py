@@ -9,8 +9,8 @@ from prometheus_client.registry import Collector
 
 from bot.slack.send.counters import SendCounters
 
-_ACK: Final = (0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 2.0, 3.0)  # Slack waits for three seconds
-_GAP: Final = (0.05, 0.1, 0.25, 0.5, 1.0, 2.5, 5.0, 15.0, 60.0)
+_ACK_BUCKETS: Final = (0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 2.0, 3.0)  # Slack waits for three seconds
+_RECONNECT_BUCKETS: Final = (0.05, 0.1, 0.25, 0.5, 1.0, 2.5, 5.0, 15.0, 60.0)
 
 
 class SlackMetrics:
@@ -26,7 +26,7 @@ class SlackMetrics:
         self.ready_to_acknowledge = Histogram(
             "steersman_slack_ack_seconds",
             "From receipt until it could be acknowledged.",
-            buckets=_ACK,
+            buckets=_ACK_BUCKETS,
             registry=registry,
         )
         self.unacknowledged = Counter(
@@ -41,10 +41,10 @@ class SlackMetrics:
             "Sockets that Slack counts for the app, over all processes; more than yours: another bot uses the app.",
             registry=registry,
         )
-        self.gap = Histogram(
+        self.reconnect_time = Histogram(
             "steersman_slack_reconnect_seconds",
             "From the loss of a socket until the next.",
-            buckets=_GAP,
+            buckets=_RECONNECT_BUCKETS,
             registry=registry,
         )
 
@@ -52,12 +52,12 @@ class SlackMetrics:
 class SendCollector(Collector):
     """Exposes the send counters at scrape time."""
 
-    def __init__(self, tally: SendCounters) -> None:
-        self._tally = tally
+    def __init__(self, counters: SendCounters) -> None:
+        self._counters = counters
 
     def collect(self) -> Iterator[Metric]:
         """One counter with a label for each event."""
         counter = CounterMetricFamily("steersman_slack_sent", "Events while sending to Slack.", labels=["event"])
-        for event, count in self._tally.counts.items():
+        for event, count in self._counters.counts.items():
             counter.add_metric([event.value], count)
         yield counter

@@ -5,10 +5,10 @@ from enum import StrEnum
 from typing import Self
 
 from bot.core import codec
-from bot.core.json_values import ADDED
+from bot.core.json_values import ADDED, stored_as
 
 
-class Way(StrEnum):
+class Source(StrEnum):
     """How a request came from Slack."""
 
     COMMAND = "command"
@@ -29,7 +29,7 @@ class Route:
     five times within half an hour. `group`: it was said in a group direct message, where apps cannot write.
     """
 
-    way: Way
+    source: Source = field(metadata=stored_as("way"))
     user: str
     channel: str = ""
     thread: str = ""
@@ -37,10 +37,10 @@ class Route:
     reply_url: str = ""
     group: bool = field(default=False, metadata=ADDED)
 
-    def written(self) -> str:
+    def to_json(self) -> str:
         return codec.dumps(self)
 
     @classmethod
-    def read(cls, text: str) -> Self:
+    def from_json(cls, text: str) -> Self:
         """Parse a stored route. Raises ValueError for an unknown format."""
         return codec.loads(cls, text)

@@ -4,7 +4,7 @@ from collections.abc import Mapping
 from types import MappingProxyType
 from typing import Final
 
-NEEDED: Final = frozenset(
+REQUIRED_SCOPES: Final = frozenset(
     {
         "app_mentions:read",
         "channels:read",
@@ -18,7 +18,7 @@ NEEDED: Final = frozenset(
     }
 )
 
-OPTIONAL: Final[Mapping[str, str]] = MappingProxyType(
+OPTIONAL_SCOPES: Final[Mapping[str, str]] = MappingProxyType(
     {
         "usergroups:read": "the policy can name people only, no user groups of Slack",
         "channels:history": "I cannot check whether a message arrived, so it may be posted twice",

@@ -9,50 +9,52 @@ from bot.core.clock import Clock
 
 V = TypeVar("V")
 
-_MANY: Final = 10_000
+_CLEANUP_THRESHOLD: Final = 10_000
 
 
 class TtlCache(Generic[V]):
-    """Caches the results of `ask` by key. Its exceptions reach all waiting callers and are not cached."""
+    """Caches the results of `fetch` by key. Its exceptions reach all waiting callers and are not cached."""
 
-    def __init__(self, ask: Callable[[str], Awaitable[V]], clock: Clock, keep: timedelta) -> None:
-        self._ask = ask
+    def __init__(self, fetch: Callable[[str], Awaitable[V]], clock: Clock, ttl: timedelta) -> None:
+        self._fetch = fetch
         self._clock = clock
-        self._keep = keep
-        self._kept: dict[str, tuple[datetime, V]] = {}
-        self._asking: dict[str, tuple[datetime, asyncio.Task[V]]] = {}
+        self._ttl = ttl
+        self._entries: dict[str, tuple[datetime, V]] = {}
+        self._lookups: dict[str, tuple[datetime, asyncio.Task[V]]] = {}
 
-    async def get(self, key: str, keep: timedelta | None = None) -> V:
-        """Return the cached value if it is younger than `keep`, else fetch it. With 0 it is always fetched."""
-        now, keep = self._clock.now(), self._keep if keep is None else keep
-        if (kept := self._kept.get(key)) and now - kept[0] < keep:
-            return kept[1]
-        if (begun := self._asking.get(key)) and now - begun[0] < keep:
-            asking = begun[1]
+    async def get(self, key: str, ttl: timedelta | None = None) -> V:
+        """Return the cached value if it is younger than `ttl`, else fetch it. With 0 it is always fetched."""
+        now, ttl = self._clock.now(), self._ttl if ttl is None else ttl
+        if (entry := self._entries.get(key)) and now - entry[0] < ttl:
+            return entry[1]
+        if (running := self._lookups.get(key)) and now - running[0] < ttl:
+            lookup = running[1]
         else:
-            asking = asyncio.create_task(self._answer(key, now), name=f"look up {key}")
-            self._asking[key] = now, asking
-            asking.add_done_callback(lambda task: self._answered(key, task))
-        return await asyncio.shield(asking)  # a cancelled caller must not cancel the shared call
+            lookup = asyncio.create_task(self._fetch_and_store(key, now), name=f"look up {key}")
+            self._lookups[key] = now, lookup
+            lookup.add_done_callback(lambda task: self._on_lookup_done(key, task))
+        return await asyncio.shield(lookup)  # a cancelled caller must not cancel the shared call
 
     def forget(self, key: str) -> None:
         """Forget a key, because its answer has changed."""
-        self._kept.pop(key, None)
-        self._asking.pop(key, None)
+        self._entries.pop(key, None)
+        self._lookups.pop(key, None)
 
-    async def _answer(self, key: str, asked: datetime) -> V:
-        answer = await self._ask(key)
-        if self._newest(key) is asyncio.current_task():
-            if len(self._kept) >= _MANY:
-                self._kept = {one: kept for one, kept in self._kept.items() if asked - kept[0] < self._keep}
-            self._kept[key] = (asked, answer)
-        return answer
+    async def _fetch_and_store(self, key: str, requested_at: datetime) -> V:
+        value = await self._fetch(key)
+        if self._get_running_lookup(key) is asyncio.current_task():
+            if len(self._entries) >= _CLEANUP_THRESHOLD:
+                self._entries = {
+                    one: entry for one, entry in self._entries.items() if requested_at - entry[0] < self._ttl
+                }
+            self._entries[key] = (requested_at, value)
+        return value
 
-    def _newest(self, key: str) -> "asyncio.Task[V] | None":
-        return self._asking[key][1] if key in self._asking else None
+    def _get_running_lookup(self, key: str) -> "asyncio.Task[V] | None":
+        return self._lookups[key][1] if key in self._lookups else None
 
-    def _answered(self, key: str, task: "asyncio.Task[V]") -> None:
-        if self._newest(key) is task:
-            del self._asking[key]
+    def _on_lookup_done(self, key: str, task: "asyncio.Task[V]") -> None:
+        if self._get_running_lookup(key) is task:
+            del self._lookups[key]
         if not task.cancelled():
             task.exception()  # the caller may have gone meanwhile

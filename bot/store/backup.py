@@ -17,12 +17,12 @@ from bot.core.clock import Clock
 from bot.core.errors import StoreUnavailable
 from bot.store import sqlite
 from bot.store.database import NO_DEADLINES, Database
-from bot.store.engine import must_exist, open_store, sqlite_path
-from bot.store.error_messages import translated
+from bot.store.engine import find_sqlite_path, open_store, require_file
+from bot.store.error_messages import translate_errors
 from bot.store.sqlite_copies import check_log, copy_file
 from bot.store.tables import chain_head, metadata
 
-_AT_ONCE: Final = 1_000  # rows
+_BATCH_SIZE: Final = 1_000  # rows
 
 
 async def back_up(url: str, file: Path, clock: Clock) -> str:
@@ -30,19 +30,19 @@ async def back_up(url: str, file: Path, clock: Clock) -> str:
 
     Raises StoreUnavailable.
     """
-    path = sqlite_path(url)
-    with translated(str(file)):
+    path = find_sqlite_path(url)
+    with translate_errors(str(file)):
         if path is not None:
-            must_exist(path)
+            require_file(path)
             check_log(path)
             await asyncio.to_thread(copy_file, path, file)
             return str(path)
         with TemporaryDirectory(prefix=".backup-", dir=file.parent) as folder:
-            made = Path(folder, "copy.db")
-            async with _opened(url, clock, readonly=True) as source:
-                async with _opened(f"sqlite:///{made}", clock) as target:
+            temporary_copy = Path(folder, "copy.db")
+            async with _open_database(url, clock, readonly=True) as source:
+                async with _open_database(f"sqlite:///{temporary_copy}", clock) as target:
                     await _copy_rows(source, target)
-                copy_file(made, file)
+                copy_file(temporary_copy, file)
                 return source.name
 
 
@@ -52,39 +52,39 @@ async def restore(file: Path, url: str, clock: Clock) -> tuple[str, Path | None]
     Returns the database's name and where the SQLite file is that was there. Raises StoreUnavailable; then the database
     is as it was.
     """
-    path = sqlite_path(url)
-    with translated(str(file)):
+    path = find_sqlite_path(url)
+    with translate_errors(str(file)):
         check_log(file)
         if path is not None:
             path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
         with TemporaryDirectory(prefix=".restore-", dir=path and path.parent) as folder:
             copy = Path(folder, "copy.db")
             await asyncio.to_thread(copy_file, file, copy)
-            async with _opened(f"sqlite:///{copy}", clock) as source:  # which also upgrades it
+            async with _open_database(f"sqlite:///{copy}", clock) as source:  # which also upgrades it
                 if path is None:
-                    async with _opened(url, clock) as target:
+                    async with _open_database(url, clock) as target:
                         await _copy_rows(source, target)
                         return target.name, None
-            return str(path), _replace(path, copy, f"{clock.now():%Y%m%d_%H%M%S}")
+            return str(path), _replace_file(path, copy, f"{clock.now():%Y%m%d_%H%M%S}")
 
 
-def _replace(path: Path, copy: Path, now: str) -> Path | None:
+def _replace_file(path: Path, copy: Path, now: str) -> Path | None:
     """Put a file in the place of another one, which is kept with its log. Returns where that is, if there was one."""
-    with sqlite.claimed(path, shared=False):
+    with sqlite.claim_file(path, shared=False):
         old = path.with_name(f"{path.stem}_before_restore_{now}{path.suffix}")
-        held = path.stat().st_size > 0
-        if held:
+        has_content = path.stat().st_size > 0
+        if has_content:
             path.rename(old)
         for suffix in ("-wal", "-shm"):  # SQLite would read a log that is left as that of the new file
             with suppress(FileNotFoundError):
                 Path(f"{path}{suffix}").rename(f"{old}{suffix}")
         copy.replace(path)
-        return old if held else None
+        return old if has_content else None
 
 
 async def _copy_rows(source: Database, target: Database) -> None:
     """Copy all tables of one moment into an empty database, in one transaction."""
-    async with source.snapshot() as old, target.write(patient=True) as new:
+    async with source.snapshot() as old, target.write(no_deadline=True) as new:
         if target.engine.dialect.name == "postgresql":
             await new.execute(text(NO_DEADLINES))
         for table in metadata.sorted_tables:
@@ -97,19 +97,19 @@ async def _copy_rows(source: Database, target: Database) -> None:
                 )
             columns = [column for column in table.columns if column.computed is None]
             rows = await old.stream(select(*columns))
-            async for some in rows.mappings().partitions(_AT_ONCE):
-                await new.execute(insert(table), [dict(row) for row in some])
+            async for batch in rows.mappings().partitions(_BATCH_SIZE):
+                await new.execute(insert(table), [dict(row) for row in batch])
             if target.engine.dialect.name == "postgresql" and (counter := table.autoincrement_column) is not None:
-                await new.execute(_continue_numbers(table, counter))
+                await new.execute(_advance_sequence(table, counter))
 
 
-def _continue_numbers(table: Table, column: Column[Any]) -> Select[Any]:
+def _advance_sequence(table: Table, column: Column[Any]) -> Select[Any]:
     """Advance PostgreSQL's sequences past the copied rows."""
     return select(func.setval(func.pg_get_serial_sequence(table.name, column.name), func.max(column)))
 
 
 @asynccontextmanager
-async def _opened(url: str, clock: Clock, *, readonly: bool = False) -> AsyncIterator[Database]:
+async def _open_database(url: str, clock: Clock, *, readonly: bool = False) -> AsyncIterator[Database]:
     opening = open_store(url, owner="backup", lease=timedelta(), outbox=False, clock=clock, readonly=readonly)
     async with opening as store:
         yield store.audit.database

@@ -11,34 +11,34 @@ from typing import Final
 from sqlalchemy import URL, make_url, update
 from sqlalchemy.exc import ArgumentError
 
-from bot.core.alerts.store import Alerts
+from bot.core.alerts.store import AlertStore
 from bot.core.clock import Clock
 from bot.core.errors import StoreUnavailable
 from bot.core.ledger import Ledger
-from bot.core.locks import Holds
+from bot.core.locks import LockStore
 from bot.core.message import Outbox
 from bot.core.request import Inbox
-from bot.core.samples import Samples
+from bot.core.samples import SampleStore
 from bot.core.schedules.leases import Leases
 from bot.core.schedules.subscriptions import Subscriptions
 from bot.core.services import WritableServices
 from bot.store import postgres, schema, sqlite, sqlite_copies, tables
-from bot.store.alerts import SqlAlerts
-from bot.store.audit import Audit
-from bot.store.database import Database, Event
-from bot.store.error_messages import translated
+from bot.store.alerts import SqlAlertStore
+from bot.store.audit import AuditChain
+from bot.store.database import CommitEvent, Database
+from bot.store.error_messages import translate_errors
 from bot.store.inbox import SqlInbox
 from bot.store.leases import SqlLeases
 from bot.store.ledger import SqlLedger
-from bot.store.locks import SqlHolds
+from bot.store.locks import SqlLockStore
 from bot.store.outbox import SqlOutbox
 from bot.store.pruning import prune
-from bot.store.pulse import Waiting, take_pulse
-from bot.store.samples import SqlSamples
+from bot.store.pulse import Backlog, check_health
+from bot.store.samples import SqlSampleStore
 from bot.store.subscriptions import SqlSubscriptions
 from bot.store.write_queue import WriteQueue
 
-_SHAPES: Final = "It looks like sqlite:////folder/file.db or postgresql://user:[password]@host/name."
+_URL_HINT: Final = "It looks like sqlite:////folder/file.db or postgresql://user:[password]@host/name."
 
 
 @dataclass(frozen=True, slots=True)
@@ -46,24 +46,24 @@ class Store:
     """All stores on one database, each behind its own Protocol."""
 
     ledger: Ledger
-    holds: Holds
+    locks: LockStore
     subscriptions: Subscriptions
-    alerts: Alerts
+    alerts: AlertStore
     leases: Leases
-    samples: Samples
+    samples: SampleStore
     inbox: Inbox
     outbox: Outbox
-    audit: Audit
+    audit: AuditChain
     database: str
     """Where it is, and whether it is new or was upgraded, for the start screen."""
-    pulse: Callable[[], Awaitable[Waiting]]
+    check_health: Callable[[], Awaitable[Backlog]]
     """Make sure that it can be written, and count what waits. Raises StoreUnavailable."""
     prune: Callable[[timedelta], Awaitable[int]]
     """Delete answered requests, posted messages and buttons that are older; returns how many rows."""
 
     @property
     def services(self) -> WritableServices:
-        return WritableServices(self.ledger, self.holds, self.subscriptions, self.alerts, self.samples)
+        return WritableServices(self.ledger, self.locks, self.subscriptions, self.alerts, self.samples)
 
 
 @asynccontextmanager
@@ -76,106 +76,110 @@ async def open_store(
     clock: Clock,
     readonly: bool = False,
     shared: bool = False,
-    within: timedelta = timedelta(seconds=10),
-    notice: Callable[[Event], None] = lambda _: None,
+    timeout: timedelta = timedelta(seconds=10),
+    on_commit: Callable[[CommitEvent], None] = lambda _: None,
 ) -> AsyncIterator[Store]:
     """Open the database at an address, made and brought to the newest schema where it needs to be.
 
     `owner` names this process and no other, past ones included; `lease` is how long it may be silent before others take
-    its work up; without `outbox` (a console) the messages of a step are not kept. `within` is the deadline of each
+    its work up; without `outbox` (a console) the messages of a step are not kept. `timeout` is the deadline of each
     transaction. `readonly` changes nothing and takes no lock. `shared` lets several processes of one machine use a
-    SQLite file, as they always may a PostgreSQL. `notice` is told what this process committed. Raises StoreUnavailable
+    SQLite file, as they always may a PostgreSQL. `on_commit` is told what this process committed. Raises StoreUnavailable
     with a hint.
     """
-    address = _parsed(url)
-    turn: WriteQueue | None = None
-    mark: Callable[[], None] | None = None
+    address = _parse_url(url)
+    write_queue: WriteQueue | None = None
+    mark_in_use: Callable[[], None] | None = None
     save = postgres.save_before_upgrade
     with ExitStack() as claims:
         match address.get_backend_name():
             case "sqlite":
-                path = _path(address)
+                path = _get_file_path(address)
                 name = str(path)
-                with translated(name):
+                with translate_errors(name):
                     if readonly:
-                        must_exist(path)
+                        require_file(path)
                     else:
-                        claims.enter_context(sqlite.claimed(path, shared=shared))
+                        claims.enter_context(sqlite.claim_file(path, shared=shared))
                     sqlite_copies.check_log(path)
                     if not readonly and not shared:
-                        mark = claims.enter_context(sqlite_copies.log_merged_at_end(path))
+                        mark_in_use = claims.enter_context(sqlite_copies.merge_log_on_exit(path))
                 save = partial(sqlite_copies.save_before_upgrade, path)
-                engine = sqlite.engine(path, readonly=readonly)
-                turn = WriteQueue(partial(sqlite.alone, path)) if shared else WriteQueue()
+                engine = sqlite.create_engine(path, readonly=readonly)
+                write_queue = WriteQueue(partial(sqlite.exclude_other_writers, path)) if shared else WriteQueue()
             case "postgresql" | "postgres":
                 hosts = address.host or " or ".join(address.normalized_query.get("host", ())) or "this machine"
                 name = f"{address.database or ''} on {hosts}".strip()
-                engine = postgres.engine(address, readonly=readonly, within=within)
+                engine = postgres.create_engine(address, readonly=readonly, timeout=timeout)
             case other:
-                raise StoreUnavailable(f"Steersman keeps things in SQLite or PostgreSQL, not in {other}.", hint=_SHAPES)
+                raise StoreUnavailable(
+                    f"Steersman keeps things in SQLite or PostgreSQL, not in {other}.", hint=_URL_HINT
+                )
         try:
-            database = Database(engine, name, owner, lease, within, clock, turn, notice)
-            done = ""
+            database = Database(engine, name, owner, lease, timeout, clock, write_queue, on_commit)
+            migration_note = ""
             if readonly:
-                await schema.check(database)
+                await schema.check_version(database)
             else:
-                done = await schema.migrate(database, save)
-                if mark:
-                    await _free_the_dead(database)
-                    mark()
-            yield store_on(database, outbox=outbox, done=done)
+                migration_note = await schema.migrate(database, save)
+                if mark_in_use:
+                    await _expire_old_leases(database)
+                    mark_in_use()
+            yield build_store(database, outbox=outbox, migration_note=migration_note)
         finally:
             await engine.dispose()
 
 
-def store_on(database: Database, *, outbox: bool, done: str = "") -> Store:
+def build_store(database: Database, *, outbox: bool, migration_note: str = "") -> Store:
     """Build the stores on an open database."""
     path = Path(database.name) if database.engine.dialect.name == "sqlite" else None
-    ledger = SqlLedger(database, announces=outbox)
+    ledger = SqlLedger(database, stores_messages=outbox)
     return Store(
         ledger,
-        SqlHolds(database),
+        SqlLockStore(database),
         SqlSubscriptions(database),
-        SqlAlerts(database),
+        SqlAlertStore(database),
         SqlLeases(database),
-        SqlSamples(database),
+        SqlSampleStore(database),
         SqlInbox(database),
         SqlOutbox(database),
-        Audit(database),
-        f"{database.name} ({done})" if done else database.name,
-        partial(take_pulse, database, path),
+        AuditChain(database),
+        f"{database.name} ({migration_note})" if migration_note else database.name,
+        partial(check_health, database, path),
         partial(prune, database),
     )
 
 
-def sqlite_path(url: str) -> Path | None:
+def find_sqlite_path(url: str) -> Path | None:
     """The file of a SQLite address, None for a server. Raises StoreUnavailable for an address that cannot be read."""
-    address = _parsed(url)
-    return _path(address) if address.get_backend_name() == "sqlite" else None
+    address = _parse_url(url)
+    return _get_file_path(address) if address.get_backend_name() == "sqlite" else None
 
 
-async def _free_the_dead(database: Database) -> None:
+async def _expire_old_leases(database: Database) -> None:
     """End the leases of earlier processes: only one process at a time uses this file, so they are gone."""
     async with database.write() as transaction:
         for table in (tables.actions, tables.inbox, tables.outbox, tables.slots, tables.leases):
-            await transaction.execute(update(table).where(table.c.lease_until > 0).values(lease_until=tables.RAN_OUT))
+            await transaction.execute(
+                update(table).where(table.c.lease_until > 0).values(lease_until=tables.LEASE_EXPIRED)
+            )
 
 
-def _parsed(url: str) -> URL:
+def _parse_url(url: str) -> URL:
     try:
         return make_url(url)
     except (ArgumentError, ValueError):
         # Not even as the cause: its message repeats the address, and a password with it.
-        raise StoreUnavailable("The address of the database cannot be read.", hint=_SHAPES) from None
+        raise StoreUnavailable("The address of the database cannot be read.", hint=_URL_HINT) from None
 
 
-def _path(address: URL) -> Path:
+def _get_file_path(address: URL) -> Path:
     if not address.database or address.database == ":memory:":
-        raise StoreUnavailable("The address of the database names no file.", hint=_SHAPES)
+        raise StoreUnavailable("The address of the database names no file.", hint=_URL_HINT)
     return Path(address.database).expanduser().absolute()
 
 
-def must_exist(path: Path) -> None:
+def require_file(path: Path) -> None:
     """Raise StoreUnavailable where there is no file."""
     if not path.exists():
         hint = "Steersman makes it when it first starts. Is STEERSMAN_DATABASE_URL the one that it runs with?"

@@ -3,7 +3,7 @@
 from sqlalchemy import or_, update
 
 from bot.store.database import Database
-from bot.store.tables import FREE, leases
+from bot.store.tables import LEASE_FREE, leases
 
 
 class SqlLeases:
@@ -12,20 +12,20 @@ class SqlLeases:
     def __init__(self, database: Database) -> None:
         self._database = database
 
-    async def hold(self, job: str) -> bool:
+    async def acquire(self, job: str) -> bool:
         database = self._database
-        mine = {"owner": database.owner, "lease_until": database.until}
+        own_lease = {"owner": database.owner, "lease_until": database.lease_end}
         free = or_(leases.c.owner == database.owner, leases.c.lease_until <= database.now)
-        taken = (
+        claim = (
             database.insert(leases)
-            .values(job=job, **mine)
-            .on_conflict_do_update(index_elements=[leases.c.job], set_=mine, where=free)
+            .values(job=job, **own_lease)
+            .on_conflict_do_update(index_elements=[leases.c.job], set_=own_lease, where=free)
             .returning(leases.c.job)
         )
         async with database.write() as transaction:
-            return (await transaction.execute(taken)).first() is not None
+            return (await transaction.execute(claim)).first() is not None
 
     async def release(self, job: str) -> None:
-        mine = update(leases).where(leases.c.job == job, leases.c.owner == self._database.owner)
+        own_lease = update(leases).where(leases.c.job == job, leases.c.owner == self._database.owner)
         async with self._database.write() as transaction:
-            await transaction.execute(mine.values(lease_until=FREE))
+            await transaction.execute(own_lease.values(lease_until=LEASE_FREE))

@@ -9,12 +9,12 @@ from sqlalchemy.ext.asyncio import AsyncConnection
 
 from bot.core.codec import dumps
 from bot.core.errors import Superseded
-from bot.core.message import Message, Outgoing
+from bot.core.message import Message, OutgoingMessage
 from bot.store import inbox
 from bot.store.database import Database
-from bot.store.tables import FREE, RAN_OUT, actions, micros, outbox
+from bot.store.tables import LEASE_EXPIRED, LEASE_FREE, actions, outbox, to_micros
 
-_AGAIN: Final = -1  # in `due` while a process holds it: the last holder never reported its result
+_MAY_HAVE_ARRIVED: Final = -1  # in `due` while a process holds it: the last holder never reported its result
 
 
 class SqlOutbox:
@@ -29,11 +29,11 @@ class SqlOutbox:
 
     async def post(self, message: Message) -> None:
         async with self._database.write() as transaction:
-            if await self._superseded(transaction, message.key):
+            if await self._is_superseded(transaction, message.key):
                 raise Superseded("Another process has taken over the work behind this message.")
-            await put(self._database, transaction, [message])
+            await put_messages(self._database, transaction, [message])
 
-    async def _superseded(self, transaction: AsyncConnection, key: str) -> bool:
+    async def _is_superseded(self, transaction: AsyncConnection, key: str) -> bool:
         """Return whether another process was the last holder.
 
         That counts even if it has finished: its text is final.
@@ -41,10 +41,10 @@ class SqlOutbox:
         newest = select(actions.c.owner).where(actions.c.request == key).order_by(actions.c.seq.desc()).limit(1)
         owner = (await transaction.execute(newest.with_for_update(read=True))).scalar()
         if owner is None:
-            owner = await inbox.owner(transaction, key)
+            owner = await inbox.find_owner(transaction, key)
         return owner not in (None, self._database.owner)
 
-    async def due(self, limit: int) -> tuple[Outgoing, ...]:
+    async def claim_due(self, limit: int) -> tuple[OutgoingMessage, ...]:
         database = self._database
         before = outbox.alias("before")
         ahead = exists().where(
@@ -57,50 +57,50 @@ class SqlOutbox:
         free = and_(
             outbox.c.position.is_not(null()), outbox.c.lease_until <= database.now, outbox.c.due <= database.now, ~ahead
         )
-        again = {"due": case((outbox.c.lease_until != FREE, _AGAIN), else_=0)}
+        changes = {"due": case((outbox.c.lease_until != LEASE_FREE, _MAY_HAVE_ARRIVED), else_=0)}
         async with database.write() as transaction:
-            rows = await database.take(transaction, outbox, free, outbox.c.position, limit, again)
+            rows = await database.claim_rows(transaction, outbox, free, outbox.c.position, limit, changes)
         rows.sort(key=lambda row: (int(row.position), int(row.seq)))
         return tuple(
-            Outgoing(message, int(row.version), row.handle, again=int(row.due) == _AGAIN)
-            for row, message in database.readable(Message, rows)
+            OutgoingMessage(message, int(row.version), row.handle, may_have_arrived=int(row.due) == _MAY_HAVE_ARRIVED)
+            for row, message in database.decode_rows(Message, rows)
         )
 
-    async def posted(self, outgoing: Outgoing, handle: str) -> None:
+    async def mark_posted(self, outgoing: OutgoingMessage, handle: str) -> None:
         newest = outbox.c.version == outgoing.version
         async with self._database.write() as transaction:
-            row = update(outbox).where(self._mine(outgoing))
-            end = case((newest, null()), else_=_end())
-            out = await transaction.execute(row.values(handle=handle, position=end, due=0, lease_until=FREE))
-            if not out.rowcount:
+            row = update(outbox).where(self._match_own_row(outgoing))
+            end = case((newest, null()), else_=_select_next_position())
+            result = await transaction.execute(row.values(handle=handle, position=end, due=0, lease_until=LEASE_FREE))
+            if not result.rowcount:
                 # Another process has taken over, and our post may have overwritten its newer text. So post it again.
-                again = update(outbox).where(outbox.c.key == outgoing.message.key)
-                place = func.coalesce(outbox.c.position, _end())
-                await transaction.execute(again.values(version=outbox.c.version + 1, position=place))
+                requeue = update(outbox).where(outbox.c.key == outgoing.message.key)
+                place = func.coalesce(outbox.c.position, _select_next_position())
+                await transaction.execute(requeue.values(version=outbox.c.version + 1, position=place))
 
-    async def handle(self, key: str) -> str:
+    async def get_handle(self, key: str) -> str:
         """Return a message's handle; "" if it is unknown or not posted yet."""
         async with self._database.read() as connection:
             return (await connection.execute(select(outbox.c.handle).where(outbox.c.key == key))).scalar() or ""
 
-    async def key(self, channel: str, called: str) -> str:
-        begins = outbox.c.handle.startswith(f"{called} ", autoescape=True)
+    async def find_key(self, channel: str, message_id: str) -> str:
+        has_prefix = outbox.c.handle.startswith(f"{message_id} ", autoescape=True)
         async with self._database.read() as connection:
-            row = select(outbox.c.key).where(outbox.c.channel == channel, begins).limit(1)
+            row = select(outbox.c.key).where(outbox.c.channel == channel, has_prefix).limit(1)
             return (await connection.execute(row)).scalar() or ""
 
-    async def failed(self, outgoing: Outgoing, retry_in: float) -> None:
-        due = self._database.now + micros(timedelta(seconds=retry_in))
+    async def mark_failed(self, outgoing: OutgoingMessage, retry_in: float) -> None:
+        due = self._database.now + to_micros(timedelta(seconds=retry_in))
         async with self._database.write() as transaction:
-            row = update(outbox).where(self._mine(outgoing))
-            lease = RAN_OUT if outgoing.again else FREE
+            row = update(outbox).where(self._match_own_row(outgoing))
+            lease = LEASE_EXPIRED if outgoing.may_have_arrived else LEASE_FREE
             await transaction.execute(row.values(handle=outgoing.handle, due=due, lease_until=lease))
 
-    def _mine(self, outgoing: Outgoing) -> ColumnElement[bool]:
+    def _match_own_row(self, outgoing: OutgoingMessage) -> ColumnElement[bool]:
         return and_(outbox.c.key == outgoing.message.key, outbox.c.owner == self._database.owner)
 
 
-async def put(database: Database, transaction: AsyncConnection, messages: Iterable[Message]) -> None:
+async def put_messages(database: Database, transaction: AsyncConnection, messages: Iterable[Message]) -> None:
     """Replace the texts of messages; where the text is the same, nothing is to be posted."""
     for message in messages:
         new = database.insert(outbox).values(
@@ -109,7 +109,7 @@ async def put(database: Database, transaction: AsyncConnection, messages: Iterab
             queue="" if message.private else message.channel,
             version=1,
             handle="",
-            position=_end(),
+            position=_select_next_position(),
             due=0,
             owner="",
             lease_until=0,
@@ -131,7 +131,7 @@ async def put(database: Database, transaction: AsyncConnection, messages: Iterab
         await transaction.execute(newer)
 
 
-def _end() -> ColumnElement[int]:
+def _select_next_position() -> ColumnElement[int]:
     """Return the position behind all waiting messages."""
     waiting = outbox.alias("waiting")
     return select(func.coalesce(func.max(waiting.c.position), 0) + 1).scalar_subquery()

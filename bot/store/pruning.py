@@ -8,38 +8,40 @@ from typing import Final
 
 from sqlalchemy import ColumnElement, Table, delete, select
 
-from bot.core.samples import SAMPLES_KEPT
+from bot.core.samples import SAMPLE_RETENTION
 from bot.store.database import Database
 from bot.store.inbox import DONE
-from bot.store.tables import alert_messages, alert_settings, buttons, inbox, micros, outbox, samples, slots
+from bot.store.tables import alert_messages, alert_settings, buttons, inbox, outbox, samples, slots, to_micros
 
-_AT_ONCE: Final = 1_000  # rows per transaction, so that others can write in between
+_BATCH_SIZE: Final = 1_000  # rows per transaction, so that others can write in between
 
 
-async def prune(database: Database, older: timedelta) -> int:
+async def prune(database: Database, max_age: timedelta) -> int:
     """Delete what nobody touched for so long; returns how many rows. Raises StoreUnavailable."""
-    before = database.now - micros(older)
-    gone = await _delete(database, inbox, inbox.c.id, (inbox.c.state == DONE, inbox.c.touched < before))
-    gone += await _delete(database, outbox, outbox.c.key, (outbox.c.position.is_(None), outbox.c.touched < before))
-    gone += await _delete(database, buttons, buttons.c.id, (buttons.c.touched < before,))
+    before = database.now - to_micros(max_age)
+    deleted = await _delete_in_batches(database, inbox, inbox.c.id, (inbox.c.state == DONE, inbox.c.touched < before))
+    deleted += await _delete_in_batches(
+        database, outbox, outbox.c.key, (outbox.c.position.is_(None), outbox.c.touched < before)
+    )
+    deleted += await _delete_in_batches(database, buttons, buttons.c.id, (buttons.c.touched < before,))
     async with database.write() as transaction:
-        too_old = database.now - micros(SAMPLES_KEPT)
-        gone += (await transaction.execute(delete(samples).where(samples.c.hour < too_old))).rowcount
-    gone += await _delete(database, alert_messages, alert_messages.c.key, (alert_messages.c.at < before,))
-    over = (alert_settings.c.ends > 0, alert_settings.c.ends < before)
-    gone += await _delete(database, alert_settings, alert_settings.c.id, over)
+        too_old = database.now - to_micros(SAMPLE_RETENTION)
+        deleted += (await transaction.execute(delete(samples).where(samples.c.hour < too_old))).rowcount
+    deleted += await _delete_in_batches(database, alert_messages, alert_messages.c.key, (alert_messages.c.at < before,))
+    has_ended = (alert_settings.c.ends > 0, alert_settings.c.ends < before)
+    deleted += await _delete_in_batches(database, alert_settings, alert_settings.c.id, has_ended)
     async with database.write() as transaction:  # a subscription knows its newest slot itself
-        return gone + (await transaction.execute(delete(slots).where(slots.c.at < before))).rowcount
+        return deleted + (await transaction.execute(delete(slots).where(slots.c.at < before))).rowcount
 
 
-async def _delete(
-    database: Database, table: Table, key: ColumnElement[str], which: tuple[ColumnElement[bool], ...]
+async def _delete_in_batches(
+    database: Database, table: Table, key: ColumnElement[str], conditions: tuple[ColumnElement[bool], ...]
 ) -> int:
-    gone = 0
+    deleted = 0
     while True:
-        some = select(key).where(*which).limit(_AT_ONCE)
+        batch = select(key).where(*conditions).limit(_BATCH_SIZE)
         async with database.write() as transaction:
-            rows = (await transaction.execute(delete(table).where(key.in_(some)))).rowcount
-        gone += rows
-        if rows < _AT_ONCE:
-            return gone
+            rows = (await transaction.execute(delete(table).where(key.in_(batch)))).rowcount
+        deleted += rows
+        if rows < _BATCH_SIZE:
+            return deleted

@@ -7,35 +7,35 @@ from typing import Final
 
 from sqlalchemy import func, select
 
-from bot.core.ledger import State
+from bot.core.ledger import ActionState
 from bot.store.database import Database
 from bot.store.disk import check_disk
-from bot.store.error_messages import unavailable
+from bot.store.error_messages import build_unavailable_error
 from bot.store.inbox import DONE
-from bot.store.tables import FREE, actions, inbox, leases
+from bot.store.tables import LEASE_FREE, actions, inbox, leases
 
-_ROW: Final = "pulse"
-_LEAST_SPACE: Final = 10_000_000  # bytes
+_HEALTH_JOB: Final = "pulse"
+_MIN_FREE_BYTES: Final = 10_000_000  # bytes
 
 
 @dataclass(frozen=True, slots=True)
-class Waiting:
+class Backlog:
     """How many actions wait for an approval, and how long the oldest request has waited for its answer."""
 
     approvals: int = 0
     oldest_request: timedelta = timedelta()
 
 
-async def take_pulse(database: Database, path: Path | None) -> Waiting:
+async def check_health(database: Database, path: Path | None) -> Backlog:
     """Write a row, and count what waits; `path` is a SQLite file. Raises StoreUnavailable."""
-    if path is not None and not check_disk(path, _LEAST_SPACE):
-        cure = "Restart Steersman with a backup (`steersman restore`): what it writes now is lost when it stops."
-        raise unavailable(str(path), "was deleted or moved while Steersman uses it", cure)
-    mine = {"owner": database.owner, "lease_until": FREE}
-    beat = database.insert(leases).values(job=_ROW, **mine)
-    approvals = select(func.count()).where(actions.c.state == State.PENDING.value)
+    if path is not None and not check_disk(path, _MIN_FREE_BYTES):
+        hint = "Restart Steersman with a backup (`steersman restore`): what it writes now is lost when it stops."
+        raise build_unavailable_error(str(path), "was deleted or moved while Steersman uses it", hint)
+    own_lease = {"owner": database.owner, "lease_until": LEASE_FREE}
+    probe = database.insert(leases).values(job=_HEALTH_JOB, **own_lease)
+    approvals = select(func.count()).where(actions.c.state == ActionState.PENDING.value)
     oldest = select(database.now - func.min(inbox.c.touched)).where(inbox.c.state != DONE)
     async with database.write() as transaction:
-        await transaction.execute(beat.on_conflict_do_update(index_elements=[leases.c.job], set_=mine))
+        await transaction.execute(probe.on_conflict_do_update(index_elements=[leases.c.job], set_=own_lease))
         waited = (await transaction.execute(oldest)).scalar() or 0
-        return Waiting((await transaction.execute(approvals)).scalar_one(), timedelta(microseconds=max(0, waited)))
+        return Backlog((await transaction.execute(approvals)).scalar_one(), timedelta(microseconds=max(0, waited)))

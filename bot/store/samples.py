@@ -7,23 +7,23 @@ from sqlalchemy import select
 from bot.core.codec import dumps
 from bot.core.samples import SampledHour
 from bot.store.database import Database
-from bot.store.tables import micros, samples
+from bot.store.tables import samples, to_micros
 
 
-class SqlSamples:
+class SqlSampleStore:
     """`bot.core.samples.Samples` on a database."""
 
     def __init__(self, database: Database) -> None:
         self._database = database
 
-    async def hours(self, cluster: str, since: datetime) -> tuple[SampledHour, ...]:
-        wanted = select(samples).where(samples.c.cluster == cluster, samples.c.hour >= micros(since))
+    async def list_hours(self, cluster: str, since: datetime) -> tuple[SampledHour, ...]:
+        query = select(samples).where(samples.c.cluster == cluster, samples.c.hour >= to_micros(since))
         async with self._database.read() as connection:
-            rows = (await connection.execute(wanted.order_by(samples.c.hour))).all()
-        return tuple(hour for _, hour in self._database.readable(SampledHour, rows))
+            rows = (await connection.execute(query.order_by(samples.c.hour))).all()
+        return tuple(hour for _, hour in self._database.decode_rows(SampledHour, rows))
 
-    async def keep(self, hour: SampledHour) -> None:
-        row = {"cluster": hour.cluster, "hour": micros(hour.hour), "content": dumps(hour)}
+    async def save_hour(self, hour: SampledHour) -> None:
+        row = {"cluster": hour.cluster, "hour": to_micros(hour.hour), "content": dumps(hour)}
         new = self._database.insert(samples).values(row)
         newest = {"content": new.excluded.content}
         async with self._database.write() as transaction:

@@ -13,7 +13,7 @@ from sqlalchemy.ext.asyncio import AsyncConnection
 
 from bot.core.errors import StoreUnavailable
 
-_OURS: Final = int.from_bytes(b"Strs")
+_APPLICATION_ID: Final = int.from_bytes(b"Strs")
 """The `application_id` of a file whose write-ahead log is moved into it when Steersman closes it.
 
 Its `user_version` is the file's own number on its disk, which a copy does not have.
@@ -27,8 +27,8 @@ def check_log(path: Path) -> None:
     with path.open("rb") as file:
         header = file.read(72)
     # https://sqlite.org/fileformat.html: the version to write with is 2 for a file with a log.
-    logged, marks = header[18:19] == b"\2", (int.from_bytes(header[68:72]), int.from_bytes(header[60:64]))
-    if logged and marks[0] == _OURS and marks != _marks(path):
+    uses_wal, marks = header[18:19] == b"\2", (int.from_bytes(header[68:72]), int.from_bytes(header[60:64]))
+    if uses_wal and marks[0] == _APPLICATION_ID and marks != _compute_marks(path):
         log = f"{path.name}-wal"
         raise StoreUnavailable(
             f"The database {path} was copied while it was in use, without {log}: its newest changes are missing.",
@@ -38,15 +38,15 @@ def check_log(path: Path) -> None:
 
 
 @contextmanager
-def log_merged_at_end(path: Path) -> Iterator[Callable[[], None]]:
+def merge_log_on_exit(path: Path) -> Iterator[Callable[[], None]]:
     """Move the log into the file when its one process closes it. Enter it before the engine connects.
 
     The yielded function marks the file as in use, so that `check_log` can tell an incomplete copy from a closed file.
     """
 
-    def mark() -> None:
+    def mark_in_use() -> None:
         with suppress(sqlite3.OperationalError):  # another program is in the way: then copies are not checked
-            names, marks = ("application_id", "user_version"), _marks(path)
+            names, marks = ("application_id", "user_version"), _compute_marks(path)
             if tuple(connection.execute(f"PRAGMA {name}").fetchone()[0] for name in names) != marks:
                 for name, value in zip(names, marks, strict=True):
                     connection.execute(f"PRAGMA {name} = {value}")
@@ -54,14 +54,14 @@ def log_merged_at_end(path: Path) -> Iterator[Callable[[], None]]:
 
     with closing(sqlite3.connect(path, isolation_level=None)) as connection:
         try:
-            yield mark
+            yield mark_in_use
         finally:
             with suppress(sqlite3.Error):  # a reader is connected, or the disk is full: the log stays beside the file
                 connection.execute("PRAGMA journal_mode = DELETE")
 
 
-def _marks(path: Path) -> tuple[int, int]:
-    return _OURS, path.stat().st_ino & 0x7FFF_FFFF
+def _compute_marks(path: Path) -> tuple[int, int]:
+    return _APPLICATION_ID, path.stat().st_ino & 0x7FFF_FFFF
 
 
 def copy_file(source: Path, target: Path) -> None:

@@ -24,35 +24,35 @@ from sqlalchemy.engine import Dialect
 
 _EPOCH: Final = datetime(1970, 1, 1, tzinfo=UTC)
 
-FREE: Final = 0
+LEASE_FREE: Final = 0
 """In `lease_until`: no process holds the row, and the last one reported its result."""
-RAN_OUT: Final = -1
+LEASE_EXPIRED: Final = -1
 """In `lease_until`: nobody holds the row, and nobody knows how far its last holder came."""
 
 
-def micros(span: datetime | timedelta) -> int:
+def to_micros(time: datetime | timedelta) -> int:
     """A moment, or a duration, as the columns hold it."""
-    return (span - _EPOCH if isinstance(span, datetime) else span) // timedelta(microseconds=1)
+    return (time - _EPOCH if isinstance(time, datetime) else time) // timedelta(microseconds=1)
 
 
-def moment(stored: int) -> datetime:
+def from_micros(stored: int) -> datetime:
     """A moment from a column."""
     return _EPOCH + timedelta(microseconds=stored)
 
 
-def plain(text: str) -> str:
+def escape_for_database(text: str) -> str:
     """Text that a database can hold: PostgreSQL takes no NUL, and neither takes a lone surrogate."""
     return text.replace("\0", "\N{REPLACEMENT CHARACTER}").encode(errors="replace").decode()
 
 
-class Words(TypeDecorator[str]):
+class EscapedText(TypeDecorator[str]):
     """A column type for untrusted text."""
 
     impl = Text
     cache_ok = True
 
     def process_bind_param(self, value: str | None, dialect: Dialect) -> str | None:
-        return value and plain(value)
+        return value and escape_for_database(value)
 
 
 # SQLite auto-increments only columns of type INTEGER.
@@ -68,12 +68,12 @@ metadata = MetaData(
 )
 
 
-def _touched() -> Column[int]:
+def _build_touched_column() -> Column[int]:
     """When it was last written: old rows are deleted (`pruning.py`)."""
     return Column("touched", BigInteger, nullable=False, server_default="0", index=True)
 
 
-def _held() -> tuple[Column[str], Column[int]]:
+def _build_lease_columns() -> tuple[Column[str], Column[int]]:
     """Return the lease columns: the owner and the expiry."""
     return Column("owner", String, nullable=False), Column("lease_until", BigInteger, nullable=False)
 
@@ -82,13 +82,13 @@ actions = Table(
     "actions",
     metadata,
     Column("seq", _COUNTER, primary_key=True),
-    Column("id", Words, nullable=False, unique=True),
-    Column("request", Words, nullable=False, index=True),
-    Column("card", Words, nullable=False, server_default="", index=True),
+    Column("id", EscapedText, nullable=False, unique=True),
+    Column("request", EscapedText, nullable=False, index=True),
+    Column("card", EscapedText, nullable=False, server_default="", index=True),
     Column("state", String, nullable=False),
     Column("created", BigInteger, nullable=False),
     Column("epoch", BigInteger, nullable=False),
-    *_held(),
+    *_build_lease_columns(),
     Column("expires", BigInteger, nullable=False, server_default="0"),
     Column("review_due", BigInteger, nullable=False, server_default="0", index=True),
     Column("content", Text, nullable=False),
@@ -110,9 +110,9 @@ audit = Table(
     metadata,
     Column("seq", _COUNTER, primary_key=True, autoincrement=False),
     Column("at", BigInteger, nullable=False, index=True),
-    Column("actor", Words, nullable=False),
-    Column("cluster", Words, nullable=False),
-    Column("namespace", Words, nullable=False),
+    Column("actor", EscapedText, nullable=False),
+    Column("cluster", EscapedText, nullable=False),
+    Column("namespace", EscapedText, nullable=False),
     Column("content", Text, nullable=False),
     Column("hash", String, nullable=False),
     Column("action", Text, Computed("content")),
@@ -130,21 +130,21 @@ chain_head = Table(
 )
 """One row, locked by each append to the audit until its commit, so that the chain never forks."""
 
-fates = Table(
+revision_records = Table(
     "fates",
     metadata,
     Column("seq", _COUNTER, primary_key=True),
-    Column("uid", Words, nullable=False, index=True),
+    Column("uid", EscapedText, nullable=False, index=True),
     Column("content", Text, nullable=False),
 )
 
-holds = Table(
+locks = Table(
     "holds",
     metadata,
-    Column("id", Words, primary_key=True),
-    Column("cluster", Words, nullable=False, index=True),
+    Column("id", EscapedText, primary_key=True),
+    Column("cluster", EscapedText, nullable=False, index=True),
     Column("version", BigInteger, nullable=False),
-    Column("action", Words, nullable=False),
+    Column("action", EscapedText, nullable=False),
     Column("ends", BigInteger, nullable=False, index=True),
     Column("content", Text, nullable=False),
 )
@@ -153,9 +153,9 @@ holds = Table(
 subscriptions = Table(
     "subscriptions",
     metadata,
-    Column("id", Words, primary_key=True),
+    Column("id", EscapedText, primary_key=True),
     Column("version", BigInteger, nullable=False),
-    Column("action", Words, nullable=False),
+    Column("action", EscapedText, nullable=False),
     Column("posted", BigInteger, nullable=False),
     Column("content", Text, nullable=False),
 )
@@ -164,11 +164,11 @@ subscriptions = Table(
 slots = Table(
     "slots",
     metadata,
-    Column("subscription", Words, primary_key=True),
+    Column("subscription", EscapedText, primary_key=True),
     Column("at", BigInteger, primary_key=True, autoincrement=False),
     Column("state", String, nullable=False),
     Column("epoch", BigInteger, nullable=False),
-    *_held(),
+    *_build_lease_columns(),
     Index(None, "at"),
 )
 """A row for each time at which a subscription was due: of many processes one can claim it."""
@@ -176,15 +176,15 @@ slots = Table(
 leases = Table(
     "leases",
     metadata,
-    Column("job", Words, primary_key=True),
-    *_held(),
+    Column("job", EscapedText, primary_key=True),
+    *_build_lease_columns(),
 )
 """Who does the jobs that one process does for all."""
 
 samples = Table(
     "samples",
     metadata,
-    Column("cluster", Words, primary_key=True),
+    Column("cluster", EscapedText, primary_key=True),
     Column("hour", BigInteger, primary_key=True, autoincrement=False),
     Column("content", Text, nullable=False),
 )
@@ -193,7 +193,7 @@ samples = Table(
 alert_states = Table(
     "alert_states",
     metadata,
-    Column("cluster", Words, primary_key=True),
+    Column("cluster", EscapedText, primary_key=True),
     Column("version", BigInteger, nullable=False),
     Column("content", Text, nullable=False),
 )
@@ -202,9 +202,9 @@ alert_states = Table(
 alert_settings = Table(
     "alert_settings",
     metadata,
-    Column("id", Words, primary_key=True),
+    Column("id", EscapedText, primary_key=True),
     Column("version", BigInteger, nullable=False),
-    Column("action", Words, nullable=False),
+    Column("action", EscapedText, nullable=False),
     Column("ends", BigInteger, nullable=False, index=True),
     Column("content", Text, nullable=False),
 )
@@ -213,8 +213,8 @@ alert_settings = Table(
 alert_messages = Table(
     "alert_messages",
     metadata,
-    Column("key", Words, primary_key=True),
-    Column("channel", Words, nullable=False),
+    Column("key", EscapedText, primary_key=True),
+    Column("channel", EscapedText, nullable=False),
     Column("at", BigInteger, nullable=False, index=True),
     Index(None, "channel", "at"),
 )
@@ -223,8 +223,8 @@ alert_messages = Table(
 buttons = Table(
     "buttons",
     metadata,
-    Column("id", Words, primary_key=True),
-    _touched(),
+    Column("id", EscapedText, primary_key=True),
+    _build_touched_column(),
     Column("content", Text, nullable=False),
 )
 
@@ -232,10 +232,10 @@ inbox = Table(
     "inbox",
     metadata,
     Column("seq", _COUNTER, primary_key=True),
-    Column("id", Words, nullable=False, unique=True),
+    Column("id", EscapedText, nullable=False, unique=True),
     Column("state", String, nullable=False),
-    *_held(),
-    _touched(),
+    *_build_lease_columns(),
+    _build_touched_column(),
     Column("content", Text, nullable=False),
     Index(None, "state", "seq"),
 )
@@ -244,15 +244,15 @@ outbox = Table(
     "outbox",
     metadata,
     Column("seq", _COUNTER, primary_key=True),
-    Column("key", Words, nullable=False, unique=True),
-    Column("channel", Words, nullable=False),
-    Column("queue", Words, nullable=False, server_default=""),
+    Column("key", EscapedText, nullable=False, unique=True),
+    Column("channel", EscapedText, nullable=False),
+    Column("queue", EscapedText, nullable=False, server_default=""),
     Column("version", BigInteger, nullable=False),
-    Column("handle", Words, nullable=False),
+    Column("handle", EscapedText, nullable=False),
     Column("position", BigInteger, index=True),
     Column("due", BigInteger, nullable=False),
-    *_held(),
-    _touched(),
+    *_build_lease_columns(),
+    _build_touched_column(),
     Column("content", Text, nullable=False),
     Index(None, "channel"),
     Index(None, "queue", "position"),

@@ -7,39 +7,39 @@ from contextlib import AbstractAsyncContextManager, asynccontextmanager, nullcon
 
 
 class WriteQueue:
-    """Admits one writer at a time, in order. Each also enters `alone`, the lock between processes."""
+    """Admits one writer at a time, in order. Each also enters `process_lock`, the lock between processes."""
 
-    def __init__(self, alone: Callable[[], AbstractAsyncContextManager[None]] = nullcontext) -> None:
-        self._alone = alone
-        self._taken = False
+    def __init__(self, process_lock: Callable[[], AbstractAsyncContextManager[None]] = nullcontext) -> None:
+        self._process_lock = process_lock
+        self._busy = False
         self._urgent: deque[asyncio.Future[None]] = deque()
-        self._patient: deque[asyncio.Future[None]] = deque()
+        self._normal: deque[asyncio.Future[None]] = deque()
 
     @asynccontextmanager
-    async def taken(self, *, urgent: bool) -> AsyncIterator[None]:
+    async def acquire(self, *, urgent: bool) -> AsyncIterator[None]:
         """Hold the queue during the block. `urgent` writes go before all others that wait."""
-        if self._taken:
-            mine = asyncio.get_running_loop().create_future()
-            (self._urgent if urgent else self._patient).append(mine)
+        if self._busy:
+            waiter = asyncio.get_running_loop().create_future()
+            (self._urgent if urgent else self._normal).append(waiter)
             try:
-                await mine
+                await waiter
             except asyncio.CancelledError:
-                if not mine.cancelled():  # the turn was granted just as the wait was cancelled
-                    self._pass_on()
+                if not waiter.cancelled():  # the turn was granted just as the wait was cancelled
+                    self._wake_next()
                 raise
-        self._taken = True
+        self._busy = True
         try:
-            async with self._alone():
+            async with self._process_lock():
                 yield
         finally:
-            self._pass_on()
+            self._wake_next()
 
-    def _pass_on(self) -> None:
+    def _wake_next(self) -> None:
         """Hand the turn directly to the next waiter, so that no newcomer can jump the queue."""
-        for queue in (self._urgent, self._patient):
+        for queue in (self._urgent, self._normal):
             while queue:
-                following = queue.popleft()
-                if not following.done():
-                    following.set_result(None)
+                next_waiter = queue.popleft()
+                if not next_waiter.done():
+                    next_waiter.set_result(None)
                     return
-        self._taken = False
+        self._busy = False

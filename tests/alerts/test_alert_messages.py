@@ -4,46 +4,50 @@ import re
 from dataclasses import replace
 from datetime import timedelta
 
-from rigs.assessed_health import Objects, app
-from rigs.chat import as_text, labels
-from rigs.observed_cluster import HOUR, MINUTE, Observed
+from rigs.assessed_health import Objects, create_app
+from rigs.chat import as_text, get_labels
+from rigs.observed_cluster import HOUR, MINUTE, ObservedCluster
 from rigs.virtual_cluster import DEPLOYMENTS, PODS, SETS
 
 from bot.core import codec
-from bot.core.alerts.incident import Change
+from bot.core.alerts.incident import PrecedingChange
 from bot.core.alerts.settings import Acknowledgement
-from bot.core.alerts.telling import Card
-from bot.core.health.alerting.message import card_reply, line_reply
+from bot.core.alerts.telling import IncidentCard
+from bot.core.health.alerting.message import render_card, render_thread_update
 from bot.core.plan import Place
 from bot.core.reply import Link
 from bot.demo.faults import set_faults
 
 
-def running(*names: str) -> Observed:
-    seen = Observed()
+def running(*names: str) -> ObservedCluster:
+    seen = ObservedCluster()
     for name in names:
-        app(seen.lab, name, f"{name}:v1")
-    seen.lab.wait(HOUR)
+        create_app(seen.cluster, name, f"{name}:v1")
+    seen.cluster.wait(HOUR)
     return seen
 
 
-def texts(seen: Observed, channel: str = "ops") -> list[str]:
+def texts(seen: ObservedCluster, channel: str = "ops") -> list[str]:
     """Return the messages of a channel as they are now."""
-    keys = dict.fromkeys(one.key for one in seen.tellings if isinstance(one, Card) and one.channel == channel)
-    return [as_text(card_reply(seen.newest(key), seen.lab.now)) for key in keys]
+    keys = dict.fromkeys(
+        notification.key
+        for notification in seen.notifications
+        if isinstance(notification, IncidentCard) and notification.channel == channel
+    )
+    return [as_text(render_card(seen.newest(key), seen.cluster.now)) for key in keys]
 
 
 def test_a_message_has_the_cause_the_change_before_it_and_buttons_that_are_commands() -> None:
     seen = running("web")
     seen.alerts()
-    seen.look()
-    seen.lab.image(DEPLOYMENTS, "web", "web:v-bad")
-    seen.live(3 * MINUTE)
+    seen.observe()
+    seen.cluster.image(DEPLOYMENTS, "web", "web:v-bad")
+    seen.advance(3 * MINUTE)
     (card,) = seen.messages
 
-    change = Change(seen.lab.now - timedelta(minutes=3), "@alice: Deploy web v-bad")
-    shown = replace(card.incidents[0], incident=replace(card.incidents[0].incident, change=change))
-    reply = card_reply(replace(card, incidents=(shown,)), seen.lab.now)
+    change = PrecedingChange(seen.cluster.now - timedelta(minutes=3), "@alice: Deploy web v-bad")
+    incident_view = replace(card.incidents[0], incident=replace(card.incidents[0].incident, change=change))
+    reply = render_card(replace(card, incidents=(incident_view,)), seen.cluster.now)
 
     assert as_text(reply) == (
         "[warn] lab/shop deploy/web: image cannot be pulled.\n"
@@ -55,16 +59,16 @@ def test_a_message_has_the_cause_the_change_before_it_and_buttons_that_are_comma
     assert re.fullmatch(r"undo deploy/web --exactly deploy/web:\w+ --cluster lab -n shop", reply.buttons()[0].line)
 
 
-def test_an_alert_in_another_channel_than_the_change_leads_to_the_message_of_that() -> None:
+def test_alert_links_to_the_change_message_in_another_channel() -> None:
     seen = running("web")
     seen.alerts("ops")
     seen.alerts("team")
-    seen.look()
-    seen.change = Change(seen.lab.now, "@alice: Deploy web v-bad", "team", "request1")
-    seen.lab.image(DEPLOYMENTS, "web", "web:v-bad")
-    seen.live(3 * MINUTE)
+    seen.observe()
+    seen.change = PrecedingChange(seen.cluster.now, "@alice: Deploy web v-bad", "team", "request1")
+    seen.cluster.image(DEPLOYMENTS, "web", "web:v-bad")
+    seen.advance(3 * MINUTE)
 
-    ops, team = (card_reply(card, seen.lab.now) for card in seen.messages)
+    ops, team = (render_card(card, seen.cluster.now) for card in seen.messages)
 
     assert [part.key for part in ops.parts if isinstance(part, Link)] == ["request1"]
     assert [part.key for part in team.parts if isinstance(part, Link)] == []
@@ -73,39 +77,39 @@ def test_an_alert_in_another_channel_than_the_change_leads_to_the_message_of_tha
 def test_a_resolved_message_says_how_long_it_took_and_offers_nothing() -> None:
     seen = running("web")
     seen.alerts()
-    seen.look()
-    seen.lab.image(DEPLOYMENTS, "web", "web:v-bad")
-    seen.live(10 * MINUTE)
-    seen.lab.image(DEPLOYMENTS, "web", "web:v2")
-    seen.live(10 * MINUTE)
+    seen.observe()
+    seen.cluster.image(DEPLOYMENTS, "web", "web:v-bad")
+    seen.advance(10 * MINUTE)
+    seen.cluster.image(DEPLOYMENTS, "web", "web:v2")
+    seen.advance(10 * MINUTE)
 
     assert texts(seen) == [
         "[good] lab/shop deploy/web: resolved after 13 m.\nIt was: image cannot be pulled\nSince: 10:00 UTC"
     ]
     (line,) = seen.lines
-    assert line_reply(line, seen.lab.now).headline == "deploy/web: resolved after 13 m."
+    assert render_thread_update(line, seen.cluster.now).headline == "deploy/web: resolved after 13 m."
 
 
 def test_a_broken_workload_that_is_scaled_to_zero_is_not_called_resolved() -> None:
     seen = running("web")
     seen.alerts()
-    seen.look()
-    seen.lab.image(DEPLOYMENTS, "web", "web:v-bad")
-    seen.live(10 * MINUTE)
+    seen.observe()
+    seen.cluster.image(DEPLOYMENTS, "web", "web:v-bad")
+    seen.advance(10 * MINUTE)
     scaled = {"manager": "kubectl", "operation": "Update", "subresource": "scale", "time": "2026-11-23T10:10:00Z"}
     fields = {"fieldsV1": {"f:spec": {"f:replicas": {}}}}
-    seen.lab.change(DEPLOYMENTS, "web", metadata={"managedFields": [scaled | fields]}, replicas=0)
-    seen.live(10 * MINUTE)
+    seen.cluster.change(DEPLOYMENTS, "web", metadata={"managedFields": [scaled | fields]}, replicas=0)
+    seen.advance(10 * MINUTE)
 
     (text,) = texts(seen)
     assert text.startswith(
         "[plain] lab/shop deploy/web was scaled to 0 by kubectl scale.\nIt was: image cannot be pulled"
     )
     (line,) = seen.lines
-    assert line_reply(line, seen.lab.now).headline == "deploy/web was scaled to 0 by kubectl scale."
+    assert render_thread_update(line, seen.cluster.now).headline == "deploy/web was scaled to 0 by kubectl scale."
 
-    seen.lab.change(DEPLOYMENTS, "web", replicas=3)
-    seen.live(10 * MINUTE)
+    seen.cluster.change(DEPLOYMENTS, "web", replicas=3)
+    seen.advance(10 * MINUTE)
     (text,) = texts(seen)
     assert "deploy/web: image cannot be pulled" in text
 
@@ -113,51 +117,51 @@ def test_a_broken_workload_that_is_scaled_to_zero_is_not_called_resolved() -> No
 def test_a_broken_workload_that_is_deleted_is_not_called_resolved() -> None:
     seen = running("web")
     seen.alerts()
-    seen.look()
-    seen.lab.image(DEPLOYMENTS, "web", "web:v-bad")
-    seen.live(10 * MINUTE)
+    seen.observe()
+    seen.cluster.image(DEPLOYMENTS, "web", "web:v-bad")
+    seen.advance(10 * MINUTE)
 
-    seen.lab.delete(DEPLOYMENTS, "web")
+    seen.cluster.delete(DEPLOYMENTS, "web")
     for resource in (SETS, PODS):
-        for one in seen.lab.store.list(resource, "shop"):
-            seen.lab.delete(resource, one["metadata"]["name"])
-    seen.live(10 * MINUTE)
+        for one in seen.cluster.store.list(resource, "shop"):
+            seen.cluster.delete(resource, one["metadata"]["name"])
+    seen.advance(10 * MINUTE)
 
     (text,) = texts(seen)
     assert text.startswith("[plain] lab/shop deploy/web was deleted.")
 
 
-def test_who_takes_care_of_an_incident_stands_on_it() -> None:
+def test_incident_shows_its_assignee() -> None:
     seen = running("web")
     seen.alerts()
-    seen.look()
-    seen.lab.image(DEPLOYMENTS, "web", "web:v-bad")
-    seen.live(5 * MINUTE)
+    seen.observe()
+    seen.cluster.image(DEPLOYMENTS, "web", "web:v-bad")
+    seen.advance(5 * MINUTE)
     owner = seen.settings[0].owner
-    seen.settings.append(Acknowledgement(seen.open[0].id, Place("lab", "shop"), owner, seen.lab.now))
+    seen.settings.append(Acknowledgement(seen.open[0].id, Place("lab", "shop"), owner, seen.cluster.now))
 
-    seen.look()
+    seen.observe()
 
-    reply = card_reply(seen.newest(seen.messages[0].key), seen.lab.now)
+    reply = render_card(seen.newest(seen.messages[0].key), seen.cluster.now)
     assert "Acknowledged by: @alice" in as_text(reply)
-    assert "Acknowledge" not in labels(reply.buttons())
+    assert "Acknowledge" not in get_labels(reply.buttons())
 
 
-def test_the_channel_of_one_namespace_reads_nothing_of_another() -> None:
+def test_namespace_channel_gets_no_alert_of_another_namespace() -> None:
     seen = running("web")
     other = {"metadata": {"name": "vault"}}
-    seen.lab.create("namespaces", other, namespace="")
+    seen.cluster.create("namespaces", other, namespace="")
     labelled = {"app": "ledger"}
     pods = {"metadata": {"labels": labelled}, "spec": {"containers": [{"name": "main", "image": "ledger:v1"}]}}
     body = {"metadata": {"name": "ledger"}, "spec": {"replicas": 6, "selector": {"matchLabels": labelled}}}
-    seen.lab.create(DEPLOYMENTS, {**body, "spec": {**body["spec"], "template": pods}}, namespace="vault")
-    seen.lab.wait(MINUTE)
+    seen.cluster.create(DEPLOYMENTS, {**body, "spec": {**body["spec"], "template": pods}}, namespace="vault")
+    seen.cluster.wait(MINUTE)
     seen.alerts("shop", "shop")
     seen.alerts("ops")
-    seen.look()
+    seen.observe()
 
-    set_faults(seen.lab.store, nodes=["lab-worker-1"])
-    seen.live(HOUR)
+    set_faults(seen.cluster.store, nodes=["lab-worker-1"])
+    seen.advance(HOUR)
 
     assert "vault deploy/ledger" in texts(seen, "ops")[0]
     (text,) = texts(seen, "shop")
@@ -169,8 +173,8 @@ def test_the_channel_of_one_namespace_reads_nothing_of_another() -> None:
 def test_no_secret_of_an_event_or_a_status_reaches_a_message() -> None:
     seen = running("web")
     seen.alerts()
-    seen.look()
-    seen.lab.image(DEPLOYMENTS, "web", "web:v-bad")
+    seen.observe()
+    seen.cluster.image(DEPLOYMENTS, "web", "web:v-bad")
     login = "https://bob:canary-two@registry.example.com"  # pragma: allowlist secret
     said = f"login refused: password=canary-one {login} Bearer canary-three-of-three"
 
@@ -183,7 +187,7 @@ def test_no_secret_of_an_event_or_a_status_reaches_a_message() -> None:
             event["message"] = said
 
     seen.edit = poison
-    seen.live(HOUR)
+    seen.advance(HOUR)
 
     (text,) = texts(seen)
     assert "deploy/web: " in text

@@ -2,52 +2,52 @@
 
 from datetime import timedelta
 
-from rigs.assessed_health import app
-from rigs.observed_cluster import HOUR, MINUTE, Observed
-from rigs.virtual_cluster import DEPLOYMENTS, workload
+from rigs.assessed_health import create_app
+from rigs.observed_cluster import HOUR, MINUTE, ObservedCluster
+from rigs.virtual_cluster import DEPLOYMENTS, make_workload
 
-from bot.core.alerts.incident import Change
-from bot.core.alerts.telling import Event
+from bot.core.alerts.incident import PrecedingChange
+from bot.core.alerts.telling import ThreadEvent
 from bot.core.severity import Severity
 from bot.demo.faults import set_faults
 
 
-def running(*names: str, nodes: int = 3, replicas: int = 3) -> Observed:
+def running(*names: str, nodes: int = 3, replicas: int = 3) -> ObservedCluster:
     """Return a cluster in which these apps run well, and whose alerts a channel gets."""
-    seen = Observed(nodes=nodes)
+    seen = ObservedCluster(nodes=nodes)
     for name in names:
-        app(seen.lab, name, f"{name}:v1", replicas)
-    seen.lab.wait(HOUR)
+        create_app(seen.cluster, name, f"{name}:v1", replicas)
+    seen.cluster.wait(HOUR)
     seen.alerts()
-    seen.look()
+    seen.observe()
     return seen
 
 
 def test_ten_crashing_pods_of_one_workload_are_one_message() -> None:
     seen = running("web", replicas=10)
 
-    seen.lab.image(DEPLOYMENTS, "web", "web:v-crash")
-    seen.live(HOUR)
+    seen.cluster.image(DEPLOYMENTS, "web", "web:v-crash")
+    seen.advance(HOUR)
 
     (card,) = seen.messages
-    assert [one.incident.about.label for one in card.incidents] == ["deploy/web"]
+    assert [incident.incident.subject.label for incident in card.incidents] == ["deploy/web"]
 
 
 def test_a_pod_that_runs_for_a_while_between_its_crashes_is_one_message_and_never_resolved() -> None:
     seen = running()
-    seen.lab.create(DEPLOYMENTS, workload("web:v-crash", replicas=1))
+    seen.cluster.create(DEPLOYMENTS, make_workload("web:v-crash", replicas=1))
 
-    seen.live(HOUR)
+    seen.advance(HOUR)
 
     assert len(seen.messages) == 1
-    assert Event.RESOLVED not in seen.events
+    assert ThreadEvent.RESOLVED not in seen.events
 
 
 def test_a_rollout_with_a_wrong_image_is_one_message_with_its_cause() -> None:
     seen = running("web")
 
-    seen.lab.image(DEPLOYMENTS, "web", "web:v-bad")
-    seen.live(HOUR)
+    seen.cluster.image(DEPLOYMENTS, "web", "web:v-bad")
+    seen.advance(HOUR)
 
     (card,) = seen.messages
     incident = seen.newest(card.key).incidents[0].incident
@@ -56,81 +56,81 @@ def test_a_rollout_with_a_wrong_image_is_one_message_with_its_cause() -> None:
 
 def test_a_lost_node_with_thirty_pods_is_one_message() -> None:
     seen = running(*(f"app{number}" for number in range(30)), nodes=3)
-    on_it = [pod for pod in seen.lab.pods() if pod["spec"]["nodeName"] == "lab-worker-1"]
+    on_it = [pod for pod in seen.cluster.pods() if pod["spec"]["nodeName"] == "lab-worker-1"]
 
-    set_faults(seen.lab.store, nodes=["lab-worker-1"])
-    seen.live(HOUR)
+    set_faults(seen.cluster.store, nodes=["lab-worker-1"])
+    seen.advance(HOUR)
 
     assert len(on_it) == 30
     (card,) = seen.messages
-    assert card.incidents[0].incident.about.label == "node/lab-worker-1"
+    assert card.incidents[0].incident.subject.label == "node/lab-worker-1"
 
 
 def test_forty_workloads_that_break_within_two_minutes_are_eleven_messages_at_most() -> None:
     seen = running(*(f"app{number}" for number in range(40)), nodes=6, replicas=1)
 
     for number in range(40):
-        seen.lab.image(DEPLOYMENTS, f"app{number}", "own:v-crash")
-        seen.live(3, every=3)
-    seen.live(HOUR)
+        seen.cluster.image(DEPLOYMENTS, f"app{number}", "own:v-crash")
+        seen.advance(3, every=3)
+    seen.advance(HOUR)
 
     assert 1 <= len(seen.messages) <= 11
-    told = {one.incident.about for card in seen.messages for one in seen.newest(card.key).incidents}
+    told = {incident.incident.subject for card in seen.messages for incident in seen.newest(card.key).incidents}
     assert len(told) == 40
 
 
-def test_the_same_look_after_a_restart_says_nothing() -> None:
+def test_unchanged_cluster_causes_no_message_after_a_restart() -> None:
     seen = running("web")
-    seen.lab.image(DEPLOYMENTS, "web", "web:v-bad")
-    seen.live(10 * MINUTE)
-    before = len(seen.tellings)
+    seen.cluster.image(DEPLOYMENTS, "web", "web:v-bad")
+    seen.advance(10 * MINUTE)
+    before = len(seen.notifications)
 
-    seen.look()  # nothing but the state is kept between two looks, so a restart is one more look
-    seen.look()
+    seen.observe()  # nothing but the state is kept between two looks, so a restart is one more look
+    seen.observe()
 
-    assert before == len(seen.tellings) == 1
+    assert before == len(seen.notifications) == 1
 
 
 def test_a_drain_and_a_cordon_are_no_alert() -> None:
     seen = running("api", "cart", "web", nodes=4)
-    node = seen.lab.store.get("nodes", "", "lab-worker-1")
+    node = seen.cluster.store.get("nodes", "", "lab-worker-1")
 
-    seen.lab.store.update("nodes", {**node, "spec": {**node["spec"], "unschedulable": True}})
-    for pod in seen.lab.pods():
+    seen.cluster.store.update("nodes", {**node, "spec": {**node["spec"], "unschedulable": True}})
+    for pod in seen.cluster.pods():
         if pod["spec"]["nodeName"] == "lab-worker-1":
-            seen.lab.delete("pods", pod["metadata"]["name"])
-            seen.live(MINUTE)
-    seen.live(HOUR)
+            seen.cluster.delete("pods", pod["metadata"]["name"])
+            seen.advance(MINUTE)
+    seen.advance(HOUR)
 
-    assert seen.tellings == []
+    assert seen.notifications == []
 
 
 def test_the_rollout_of_a_healthy_app_is_no_alert() -> None:
     seen = running("web", replicas=10)
 
     for version in ("v2", "v3-slow", "v4"):
-        seen.lab.image(DEPLOYMENTS, "web", f"web:{version}")
-        seen.live(5 * MINUTE, every=5)
+        seen.cluster.image(DEPLOYMENTS, "web", f"web:{version}")
+        seen.advance(5 * MINUTE, every=5)
 
-    assert seen.tellings == []
+    assert seen.notifications == []
 
 
 def test_a_workload_that_is_scaled_to_zero_is_no_alert() -> None:
     seen = running("web")
 
-    seen.lab.change(DEPLOYMENTS, "web", replicas=0)
-    seen.live(HOUR)
+    seen.cluster.change(DEPLOYMENTS, "web", replicas=0)
+    seen.advance(HOUR)
 
-    assert seen.tellings == []
+    assert seen.notifications == []
 
 
-def test_a_rollout_and_its_failure_are_one_story_in_the_channel_that_reads_of_both() -> None:
+def test_rollout_alert_is_attached_to_the_request_in_the_channel_that_deployed() -> None:
     seen = running("web")
     seen.alerts("team")
-    seen.change = Change(seen.lab.now, "@alice: Deploy web v-bad", "team", "request1")
+    seen.change = PrecedingChange(seen.cluster.now, "@alice: Deploy web v-bad", "team", "request1")
 
-    seen.lab.image(DEPLOYMENTS, "web", "web:v-bad")
-    seen.live(10 * MINUTE)
+    seen.cluster.image(DEPLOYMENTS, "web", "web:v-bad")
+    seen.advance(10 * MINUTE)
 
     ops, team = seen.messages
     assert ops.key.startswith("alert-")
@@ -143,131 +143,131 @@ def test_a_silenced_namespace_reads_nothing_of_a_node_that_takes_its_workloads_d
     seen.alerts("team", "shop")
     seen.silence("", 3 * HOUR)
 
-    set_faults(seen.lab.store, nodes=["lab-worker-1"])
-    seen.live(HOUR)
+    set_faults(seen.cluster.store, nodes=["lab-worker-1"])
+    seen.advance(HOUR)
 
     assert seen.open
-    assert seen.tellings == []
+    assert seen.notifications == []
 
 
 def test_a_cluster_that_cannot_be_read_is_one_message_and_nothing_is_resolved_meanwhile() -> None:
     seen = running("api", "web")
-    seen.lab.image(DEPLOYMENTS, "web", "web:v-bad")
-    seen.live(10 * MINUTE)
+    seen.cluster.image(DEPLOYMENTS, "web", "web:v-bad")
+    seen.advance(10 * MINUTE)
 
-    seen.blind = "it does not answer."
-    seen.live(HOUR)
-    blind = [one.incidents[0].incident for one in seen.messages]
-    assert [one.about.label for one in blind] == ["deploy/web", "cluster/lab"]
-    assert Event.RESOLVED not in seen.events
+    seen.read_error = "it does not answer."
+    seen.advance(HOUR)
+    blind = [message.incidents[0].incident for message in seen.messages]
+    assert [incident.subject.label for incident in blind] == ["deploy/web", "cluster/lab"]
+    assert ThreadEvent.RESOLVED not in seen.events
 
-    seen.blind = ""
-    seen.live(10 * MINUTE)
-    resolved = [line.incident.about.label for line in seen.lines if line.event is Event.RESOLVED]
+    seen.read_error = ""
+    seen.advance(10 * MINUTE)
+    resolved = [line.incident.subject.label for line in seen.lines if line.event is ThreadEvent.RESOLVED]
     assert resolved == ["cluster/lab"]
-    assert [one.about.label for one in seen.open] == ["deploy/web"]
+    assert [incident.subject.label for incident in seen.open] == ["deploy/web"]
 
 
 def test_an_alert_is_resolved_once_the_workload_has_been_well_for_a_while() -> None:
     seen = running("web")
-    seen.lab.image(DEPLOYMENTS, "web", "web:v-bad")
-    seen.live(10 * MINUTE)
+    seen.cluster.image(DEPLOYMENTS, "web", "web:v-bad")
+    seen.advance(10 * MINUTE)
 
-    seen.lab.image(DEPLOYMENTS, "web", "web:v3")
-    seen.live(4 * MINUTE)
+    seen.cluster.image(DEPLOYMENTS, "web", "web:v3")
+    seen.advance(4 * MINUTE)
     assert seen.events == []
 
-    seen.live(3 * MINUTE)
+    seen.advance(3 * MINUTE)
     (card,) = seen.messages
-    assert seen.events == [Event.RESOLVED]
+    assert seen.events == [ThreadEvent.RESOLVED]
     assert seen.newest(card.key).incidents[0].incident.resolved
 
 
-def test_what_breaks_again_within_half_an_hour_is_the_same_message() -> None:
+def test_problem_that_returns_within_half_an_hour_reuses_its_message() -> None:
     seen = running("web")
     for image in ("web:v-bad", "web:v3", "web:v-bad"):
-        seen.lab.image(DEPLOYMENTS, "web", image)
-        seen.live(15 * MINUTE)
+        seen.cluster.image(DEPLOYMENTS, "web", image)
+        seen.advance(15 * MINUTE)
 
     assert len(seen.messages) == 1
-    assert seen.events == [Event.RESOLVED, Event.RETURNED]
+    assert seen.events == [ThreadEvent.RESOLVED, ThreadEvent.RETURNED]
 
 
-def test_what_was_broken_before_a_channel_asked_is_one_message() -> None:
-    seen = Observed()
+def test_problems_older_than_the_subscription_are_one_message() -> None:
+    seen = ObservedCluster()
     for name in ("api", "cart", "web"):
-        app(seen.lab, name, f"{name}:v-crash")
-    seen.lab.wait(HOUR)
+        create_app(seen.cluster, name, f"{name}:v-crash")
+    seen.cluster.wait(HOUR)
     seen.alerts()
 
-    seen.live(HOUR)
+    seen.advance(HOUR)
 
     (card,) = seen.messages
     assert card.summary
     assert len(card.incidents) == 3
 
 
-def test_what_was_repaired_days_ago_is_told_again_though_it_shared_its_message_with_what_is_still_broken() -> None:
-    seen = Observed()
+def test_problem_fixed_days_ago_alerts_again_though_it_shared_a_message_with_an_open_one() -> None:
+    seen = ObservedCluster()
     for name in ("old", "web"):
-        app(seen.lab, name, f"{name}:v-crash")
-    seen.lab.wait(HOUR)
+        create_app(seen.cluster, name, f"{name}:v-crash")
+    seen.cluster.wait(HOUR)
     seen.alerts()
-    seen.live(MINUTE)
-    seen.lab.image(DEPLOYMENTS, "web", "web:v2")
-    seen.live(3 * HOUR, every=60)
+    seen.advance(MINUTE)
+    seen.cluster.image(DEPLOYMENTS, "web", "web:v2")
+    seen.advance(3 * HOUR, every=60)
 
-    seen.lab.image(DEPLOYMENTS, "web", "web:v-bad")
-    seen.live(HOUR)
+    seen.cluster.image(DEPLOYMENTS, "web", "web:v-bad")
+    seen.advance(HOUR)
 
     assert [card.summary for card in seen.messages] == [True, False]
 
 
-def test_what_gets_worse_is_told_aloud() -> None:
+def test_problem_that_gets_worse_notifies_the_channel() -> None:
     seen = running("web", replicas=2)
-    seen.lab.image(DEPLOYMENTS, "web", "web:v-noready")
-    seen.live(HOUR)
+    seen.cluster.image(DEPLOYMENTS, "web", "web:v-noready")
+    seen.advance(HOUR)
     assert seen.messages[0].incidents[0].incident.severity is Severity.WARNING
 
-    for pod in seen.lab.pods():
+    for pod in seen.cluster.pods():
         if pod["spec"]["containers"][0]["image"] == "web:v1":
-            seen.lab.delete("pods", pod["metadata"]["name"])
-    seen.lab.change(DEPLOYMENTS, "web", strategy={"type": "Recreate"})
-    seen.live(HOUR)
+            seen.cluster.delete("pods", pod["metadata"]["name"])
+    seen.cluster.change(DEPLOYMENTS, "web", strategy={"type": "Recreate"})
+    seen.advance(HOUR)
 
-    worse = [line for line in seen.lines if line.event is Event.WORSE]
-    assert [line.loud for line in worse] == [True]
+    worse = [line for line in seen.lines if line.event is ThreadEvent.WORSE]
+    assert [line.is_broadcast for line in worse] == [True]
 
 
-def test_a_silenced_workload_is_told_only_if_it_is_still_broken_afterwards() -> None:
+def test_silenced_workload_alerts_only_if_still_broken_after_the_silence() -> None:
     seen = running("api", "web")
     seen.silence("deploy/web", HOUR)
-    seen.lab.image(DEPLOYMENTS, "web", "web:v-bad")
-    seen.live(50 * MINUTE)
-    assert seen.tellings == []
+    seen.cluster.image(DEPLOYMENTS, "web", "web:v-bad")
+    seen.advance(50 * MINUTE)
+    assert seen.notifications == []
 
-    seen.live(20 * MINUTE)
+    seen.advance(20 * MINUTE)
     assert len(seen.messages) == 1
 
 
 def test_a_critical_alert_that_no_one_takes_is_repeated_three_times() -> None:
     seen = running()
-    seen.lab.create(DEPLOYMENTS, workload("web:v-bad", replicas=1))
+    seen.cluster.create(DEPLOYMENTS, make_workload("web:v-bad", replicas=1))
 
-    seen.live(24 * HOUR, every=120)
+    seen.advance(24 * HOUR, every=120)
 
-    assert seen.events == [Event.REMINDER] * 3
-    assert seen.lab.now - seen.open[0].opened > timedelta(hours=23)
+    assert seen.events == [ThreadEvent.REMINDER] * 3
+    assert seen.cluster.now - seen.open[0].opened > timedelta(hours=23)
 
 
-def test_what_keeps_coming_back_stays_open() -> None:
+def test_flapping_alert_stays_open() -> None:
     seen = running("web")
 
     for number in range(5):
         for image, minutes in ((f"web:v-bad-{number}", 5), ("web:v3", 10)):
-            seen.lab.image(DEPLOYMENTS, "web", image)
-            seen.live(minutes * MINUTE)
+            seen.cluster.image(DEPLOYMENTS, "web", image)
+            seen.advance(minutes * MINUTE)
 
     assert len(seen.messages) == 1
-    assert seen.events.count(Event.RESOLVED) == 3
+    assert seen.events.count(ThreadEvent.RESOLVED) == 3
     assert seen.open

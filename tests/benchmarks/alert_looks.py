@@ -18,34 +18,34 @@ import psutil
 from benchmarks.full_list import Ticks
 
 from bot.app import SystemClock
-from bot.core.cluster import Reach
-from bot.core.health.alerting.looking import look_at
+from bot.core.cluster import NamespaceScope
+from bot.core.health.alerting.looking import observe
 from bot.core.health.reading import read_snapshot
-from bot.core.policy.rules import THE_OBSERVER
-from bot.kube.clusters import Options, connect
+from bot.core.policy.rules import OBSERVER_IDENTITY
+from bot.kube.clusters import ConnectionOptions, connect
 from bot.kube.credentials import Kubeconfig
-from bot.kube.pod_watch import AllKnown
+from bot.kube.pod_watch import PodsSynced
 
 _LOOKS: Final = 4
 
 
 async def _measure(kubeconfig: str) -> None:
-    clusters = await connect({"dev": Kubeconfig(kubeconfig, "dev")}, Options(SystemClock(), random.random))
-    everywhere = Reach(("*",))
-    reader = clusters.reader("dev", THE_OBSERVER, everywhere)
-    look_at(await read_snapshot(reader, "shop"), datetime.now(UTC))
+    clusters = await connect({"dev": Kubeconfig(kubeconfig, "dev")}, ConnectionOptions(SystemClock(), random.random))
+    everywhere = NamespaceScope(("*",))
+    reader = clusters.get_reader("dev", OBSERVER_IDENTITY, everywhere)
+    observe(await read_snapshot(reader, "shop"), datetime.now(UTC))
     gc.collect()
     ticks = Ticks()
     ticking = asyncio.create_task(ticks.run())
-    watched = clusters.pod_watch("dev", THE_OBSERVER, everywhere)
-    async with aclosing(watched.news()) as news:
+    watched = clusters.create_pod_watch("dev", OBSERVER_IDENTITY, everywhere)
+    async with aclosing(watched.iter_updates()) as news:
         async for one in news:
-            if isinstance(one, AllKnown):
+            if isinstance(one, PodsSynced):
                 break
         began = time.perf_counter()
         for _ in range(_LOOKS):
             seen = await read_snapshot(reader, None, tuple(watched.pods.values()))
-            await asyncio.to_thread(look_at, seen, datetime.now(UTC))
+            await asyncio.to_thread(observe, seen, datetime.now(UTC))
         took = (time.perf_counter() - began) / _LOOKS
         ticking.cancel()
         gc.collect()

@@ -10,13 +10,13 @@ from typing import Final
 from benchmarks.figures import Figure, Unit, percentile, spread
 from benchmarks.listing import answer_of
 from benchmarks.server import serving
-from rigs.watched_clusters import watched
-from rigs.whole_bot import deployment, small_world
+from rigs.watched_clusters import watch_world
+from rigs.whole_bot import make_deployment, run_small_world
 
 from bot.core.alerts.incident import AlertState
-from bot.core.alerts.timing import Timing
+from bot.core.alerts.timing import AlertTiming
 from bot.demo import admission
-from bot.store.alerts import SqlAlerts
+from bot.store.alerts import SqlAlertStore
 
 PODS: Final = 10_000
 BROKEN: Final = 20
@@ -45,25 +45,25 @@ async def _lateness() -> list[float]:
     """Break apps one after the other, and return how late each is told."""
     told: dict[str, float] = {}
     all_told = asyncio.Event()
-    advance = SqlAlerts.advance
+    advance = SqlAlertStore.save_state
 
-    async def timed(alerts: SqlAlerts, state: AlertState, messages: object) -> None:
+    async def timed(alerts: SqlAlertStore, state: AlertState, messages: object) -> None:
         await advance(alerts, state, messages)  # type: ignore[arg-type]  # as it was called
-        for one in state.incidents:
-            due = one.main.since + one.main.hold if one.main.since else one.opened
-            told.setdefault(one.about.label, (seen.clock.now() - due).total_seconds())
+        for incident in state.incidents:
+            due = incident.main.since + incident.main.pending_for if incident.main.since else incident.opened
+            told.setdefault(incident.subject.label, (seen.clock.now() - due).total_seconds())
         if len(told) == BROKEN:
             all_told.set()
 
-    SqlAlerts.advance = timed  # type: ignore[method-assign,assignment]  # for as long as this measures
+    SqlAlertStore.save_state = timed  # type: ignore[method-assign,assignment]  # for as long as this measures
     try:
         with TemporaryDirectory(prefix="steersman-bench-") as folder:
-            async with small_world() as world, watched(world, Path(folder)) as seen:
+            async with run_small_world() as world, watch_world(world, Path(folder)) as seen:
                 await seen.subscribe()
-                timing = replace(Timing().shortened(_PACE), many=2 * BROKEN)
+                timing = replace(AlertTiming().speed_up(_PACE), storm_threshold=2 * BROKEN)
                 looking = asyncio.create_task(replace(seen.observer, timing=timing).run())
                 for number in range(BROKEN):
-                    broken = deployment(f"app{number:02}", replicas=1)
+                    broken = make_deployment(f"app{number:02}", replicas=1)
                     broken["spec"]["template"]["spec"]["containers"][0]["image"] = "app:v-bad"
                     admission.create(world.clusters["dev"].store, "deployments.apps", broken)
                     await asyncio.sleep(_APART)
@@ -71,5 +71,5 @@ async def _lateness() -> list[float]:
                     await all_told.wait()
                 looking.cancel()
     finally:
-        SqlAlerts.advance = advance  # type: ignore[method-assign]  # as above
+        SqlAlertStore.save_state = advance  # type: ignore[method-assign]  # as above
     return list(told.values())

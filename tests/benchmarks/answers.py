@@ -9,11 +9,11 @@ from typing import Final
 from benchmarks.chats import Typist
 from benchmarks.figures import Figure, Unit, percentile, spread
 
-from bot.cli.chat import demo_pipeline
+from bot.cli.chat import open_demo_pipeline
 from bot.core.reply import Tone
 from bot.demo.controllers.tempo import FAST
 from bot.demo.objects import Json
-from bot.demo.store import Store
+from bot.demo.store import ObjectStore
 from bot.settings import Settings
 
 READS: Final = (
@@ -28,7 +28,7 @@ _SERVER: Final = "The embedded clusters share this process and its loop: their w
 class _Completions:
     """When the API itself said that the rollout of a deployment was complete, by its generation."""
 
-    def __init__(self, store: Store, name: str) -> None:
+    def __init__(self, store: ObjectStore, name: str) -> None:
         self._events = store.subscribe("deployments.apps")
         self._name = name
         self.at: dict[int, float] = {}
@@ -48,7 +48,7 @@ def complete(deployment: Json) -> bool:
 
 
 async def measure() -> AsyncIterator[Figure]:
-    async with demo_pipeline(Settings.model_construct(), FAST) as (pipeline, world):
+    async with open_demo_pipeline(Settings.model_construct(), FAST) as (pipeline, world):
         alice = Typist(pipeline)
         for line in READS:
             await alice.types(line)

@@ -25,7 +25,7 @@ async def measure() -> AsyncIterator[Figure]:
     taken = []
     for reply in islice(cycle((*SAMPLES.values(), *FULLEST)), COUNT):
         began = time.thread_time()
-        render(reply).payload()
+        render(reply).to_payload()
         taken.append(time.thread_time() - began)
     unit = Unit.MILLISECONDS
     note = "In processor time; a table of fifty rows and a log that does not fit (its file included) are among them."

@@ -10,8 +10,8 @@ from tempfile import TemporaryDirectory
 from typing import Final
 
 from benchmarks.figures import Figure, Unit, percentile, spread
-from rigs.postgres import own_server
-from rigs.postgres_around_pytest import programs
+from rigs.postgres import run_own_server
+from rigs.postgres_around_pytest import find_programs
 from rigs.stores import opened
 
 from bot.core.request import Inbox, Request
@@ -23,7 +23,7 @@ ROUNDS: Final = 9
 async def measure() -> AsyncIterator[Figure]:
     with TemporaryDirectory(prefix="steersman-bench-") as folder:
         yield await _burst("SQLite", f"sqlite:///{folder}/steersman.db")
-    if programs() is None:
+    if find_programs() is None:
         what = f"{BURST:,} requests at once into the inbox, PostgreSQL"
         yield Figure(what, Unit.MILLISECONDS, None, None, "PostgreSQL is not installed on this machine")
         return
@@ -37,7 +37,7 @@ def _server() -> Iterator[str]:
     with TemporaryDirectory(prefix="steersman-bench-") as name:
         folder = Path(name)
         folder.chmod(0o711)
-        with own_server(folder) as server:
+        with run_own_server(folder) as server:
             yield server.url()
 
 

@@ -12,13 +12,13 @@ from unittest.mock import patch
 from rigs.chat import as_text
 from rigs.pipelines import open_pipeline
 
-from bot.cli.chat import local_store
+from bot.cli.chat import open_local_store
 from bot.core.message import Message
 from bot.core.policy.directory import PolicyDirectory
 from bot.core.reply import Reply, Tone
 from bot.core.request import Request
 from bot.core.requests.pipeline import Pipeline
-from bot.demo.policy import CHANNEL, demo_policy
+from bot.demo.policy import CHANNEL, build_demo_policy
 from bot.kube.credentials import Kubeconfig
 from bot.kube.transport import Transport
 
@@ -60,7 +60,7 @@ class Typist:
         key = f"r{next(self._numbers)}"
         heard = Heard(time.perf_counter())
         await self._pipeline.handle(Request(key, "alice", CHANNEL, line), heard)
-        await self._pipeline.settled(key)
+        await self._pipeline.wait_until_settled(key)
         if heard.reply.tone is Tone.BAD:
             raise AssertionError(f"{line!r} was answered with:\n{as_text(heard.reply)}")
         return heard
@@ -69,11 +69,11 @@ class Typist:
 @asynccontextmanager
 async def connected(kubeconfig: Path, *clusters: str) -> AsyncIterator[Typist]:
     """The bot on some contexts of a kubeconfig, which is the bot's own: it speaks for alice."""
-    policy = demo_policy()
+    policy = build_demo_policy()
     sources = {name: Kubeconfig(str(kubeconfig), name) for name in clusters}
     with TemporaryDirectory(prefix="steersman-bench-") as folder:
         async with (
-            local_store(Path(folder) / "bench.db") as store,
+            open_local_store(Path(folder) / "bench.db") as store,
             open_pipeline(sources, PolicyDirectory(policy), store.services) as pipeline,
         ):
             yield Typist(pipeline)

@@ -14,7 +14,7 @@ from benchmarks.chats import connected
 from benchmarks.figures import Figure, Unit
 from benchmarks.server import APPS, ROOT, environment, serving
 
-from bot.app import beside
+from bot.app import run_in_background
 
 ROUNDS: Final = 5
 
@@ -47,7 +47,7 @@ async def _checked(kubeconfig: Path) -> tuple[float, float, float]:
     async with connected(kubeconfig, "dev") as alice:
         await alice.types("apps")
         began = time.process_time()
-        async with beside(weigh):
+        async with run_in_background(weigh):
             for _ in range(ROUNDS):
                 heard = await alice.types("check in crowd-00")
                 walls.append(heard.last)

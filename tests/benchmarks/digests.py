@@ -12,12 +12,12 @@ from typing import Final
 from benchmarks.chats import connected, traffic
 from benchmarks.figures import Figure, Unit
 from benchmarks.server import APPS, serving
-from rigs.assessed_health import snapshot
-from rigs.digests import large
+from rigs.assessed_health import build_snapshot
+from rigs.digests import build_large_report
 
 from bot.app import SystemClock
 from bot.core.health.digest.sampling import add_sample
-from bot.core.samples import DAY, HOUR, SAMPLED_EVERY, SAMPLES_KEPT, SampledHour
+from bot.core.samples import DAY, HOUR, SAMPLE_INTERVAL, SAMPLE_RETENTION, SampledHour
 from bot.store.engine import open_store
 
 NAMESPACES: Final = 20
@@ -33,8 +33,8 @@ async def measure() -> AsyncIterator[Figure]:
 
 async def _day_of_samples() -> Figure:
     """Sample a cluster with 500 workloads, 20 of them broken, every five minutes of a day."""
-    cluster = large()
-    seen = snapshot(cluster.objects)
+    cluster = build_large_report()
+    seen = build_snapshot(cluster.objects)
     hour: SampledHour | None = None
     with TemporaryDirectory() as folder:
         file = Path(folder) / "steersman.db"
@@ -43,19 +43,23 @@ async def _day_of_samples() -> Figure:
             async with open_store(
                 f"sqlite:///{file}", owner="bench", lease=HOUR, outbox=False, clock=SystemClock()
             ) as store:
-                for one in hours:
-                    await store.samples.keep(one)
+                for hour in hours:
+                    await store.samples.save_hour(hour)
             return file.stat().st_size
 
         empty = await kept(())
         day: dict[datetime, SampledHour] = {}
-        for number in range(DAY // SAMPLED_EVERY):
-            if hour := add_sample(hour, seen, cluster.now + number * SAMPLED_EVERY):
+        for number in range(DAY // SAMPLE_INTERVAL):
+            if hour := add_sample(hour, seen, cluster.now + number * SAMPLE_INTERVAL):
                 day[hour.hour] = hour
         # Only the newest hour keeps what the next sample is compared with.
-        past = [replace(one, restarts={}, well={}) for one in day.values() if one is not hour]
+        past = [
+            replace(sampled_hour, restarts={}, healthy_revisions={})
+            for sampled_hour in day.values()
+            if sampled_hour is not hour
+        ]
         size = await kept([*past, *([hour] if hour else [])]) - empty
-    detail = f"{len(day)} rows, kept for {SAMPLES_KEPT.days} days"
+    detail = f"{len(day)} rows, kept for {SAMPLE_RETENTION.days} days"
     return Figure("a day of samples of 500 workloads in the database", Unit.KILOBYTES, size / 1024, None, detail)
 
 

@@ -14,11 +14,11 @@ from typing import Final
 import psutil
 
 from bot.app import SystemClock
-from bot.core.cluster import Reach, Reader
+from bot.core.cluster import NamespaceScope, Reader
 from bot.core.people import Impersonated
 from bot.core.pod import Pod
 from bot.demo.seed_people import PEOPLE
-from bot.kube.clusters import Options, connect
+from bot.kube.clusters import ConnectionOptions, connect
 from bot.kube.credentials import Kubeconfig
 
 # Tables are asked for eight at once; eight lists of whole objects would be 25 MB of text at the same moment.
@@ -55,14 +55,14 @@ async def _all_pods(reader: Reader) -> list[Pod]:
         async with seats:
             return await reader.pods.list(namespace)
 
-    found = await asyncio.gather(*(one(namespace) for namespace in await reader.namespaces()))
+    found = await asyncio.gather(*(one(namespace) for namespace in await reader.list_namespaces()))
     return [pod for some in found for pod in some]
 
 
 async def _measure(kubeconfig: str) -> None:
-    clusters = await connect({"dev": Kubeconfig(kubeconfig, "dev")}, Options(SystemClock(), random.random))
+    clusters = await connect({"dev": Kubeconfig(kubeconfig, "dev")}, ConnectionOptions(SystemClock(), random.random))
     alice = next(person for person in PEOPLE if person.name == "alice")
-    reader = clusters.reader("dev", Impersonated("alice", alice.groups["dev"]), Reach(("*",)))
+    reader = clusters.get_reader("dev", Impersonated("alice", alice.groups["dev"]), NamespaceScope(("*",)))
     await reader.pods.list("shop")
     gc.collect()
     ticks = Ticks()

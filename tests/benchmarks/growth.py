@@ -9,7 +9,7 @@ from typing import Final
 from benchmarks.chats import Typist, connected, traffic
 from benchmarks.figures import markdown, progress
 from benchmarks.real_cluster import CLUSTER, NAMESPACE, calm, crowd, logins, make_apps, make_events, real_cluster
-from rigs.controlplane.programs import binaries
+from rigs.controlplane.programs import find_binaries
 
 ROUNDS: Final = 5
 APPS: Final = 30
@@ -29,11 +29,11 @@ AMONG_EVENTS: Final = (
 
 async def measure() -> str:
     """Return two tables, with a column for each size."""
-    if binaries() is None:
+    if find_binaries() is None:
         return "Growth is not measured: the real control plane is not built (make controlplane)."
     events, pods = {}, {}
     async with real_cluster() as cluster:
-        await cluster.seeded()
+        await cluster.seed_myapp()
         await make_apps(cluster.api, (NAMESPACE,), APPS, revisions=10)
         async with connected(logins(cluster.at, cluster.folder / "logins") / "bot", CLUSTER) as alice:
             for there, wanted in pairwise((0, *EVENTS)):

@@ -8,9 +8,9 @@ from typing import Final
 
 from benchmarks.figures import Figure, Unit, percentile, spread
 from rich.console import Console
-from rigs.reading import Shelf, app_workload, event, pod, reading_bot
+from rigs.reading import FakeCluster, make_app_workload, make_event, make_pod, make_reading_bot
 
-from bot.console.render import message as shown
+from bot.console.render import render_message as shown
 from bot.core.message import Message
 from bot.core.reply import Reply
 from bot.core.request import Request
@@ -55,23 +55,23 @@ def _terminal() -> Callable[[Reply], str]:
 
 
 def _slack(reply: Reply) -> str:
-    return str(render(reply).payload()["text"])
+    return str(render(reply).to_payload()["text"])
 
 
-def _shelf() -> Shelf:
-    apps = [app_workload(name) for name in ("myapp", "cart-web", "cart-worker", "search", "mailer", "storefront")]
-    pods = [pod(f"myapp-fcdc67657-{number:05}") for number in range(3)]
+def _shelf() -> FakeCluster:
+    apps = [make_app_workload(name) for name in ("myapp", "cart-web", "cart-worker", "search", "mailer", "storefront")]
+    pods = [make_pod(f"myapp-fcdc67657-{number:05}") for number in range(3)]
     rows = [(f"myapp-fcdc67657-{number:05}", "1/1", "Running", "0", "3d6h") for number in range(12)]
     services = [(name, "ClusterIP", "10.96.14.7", "<none>", "80/TCP", "47d") for name in ("myapp", "cart", "search")]
-    return Shelf(
-        there=apps,
-        some_pods=pods,
+    return FakeCluster(
+        all_workloads=apps,
+        all_pods=pods,
         tables={("pods", "shop"): rows, ("services", "shop"): services, ("pods", "data"): rows[:2]},
         columns={
             "pods": ("Name", "Ready", "Status", "Restarts", "Age"),
             "services": ("Name", "Type", "Cluster-IP", "External-IP", "Port(s)", "Age"),
         },
-        happened=[event("Pulled", f"myapp-fcdc67657-{number:05}") for number in range(8)],
+        all_events=[make_event("Pulled", f"myapp-fcdc67657-{number:05}") for number in range(8)],
         log="\n".join(f"2026-11-23 09:00:{number:02} INFO GET /api/items 200 {number} ms" for number in range(20)),
     )
 
@@ -97,7 +97,7 @@ async def measure() -> AsyncIterator[Figure]:
 
 async def _run(draw: Callable[[Reply], str]) -> tuple[list[float], list[float], str]:
     """The seconds of each line with its drawing and without, and the slowest line."""
-    pipeline, screen = reading_bot(_shelf()).pipeline, _Screen(draw)
+    pipeline, screen = make_reading_bot(_shelf()).pipeline, _Screen(draw)
     whole: list[float] = []
     answered: list[float] = []
     slowest = (0.0, "")

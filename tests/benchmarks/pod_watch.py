@@ -17,28 +17,28 @@ import psutil
 from benchmarks.full_list import Ticks
 
 from bot.app import SystemClock
-from bot.core.cluster import Reach
+from bot.core.cluster import NamespaceScope
 from bot.core.people import KubeconfigUser
 from bot.kube import watch
-from bot.kube.clusters import Options, connect
+from bot.kube.clusters import ConnectionOptions, connect
 from bot.kube.credentials import Kubeconfig
-from bot.kube.pod_watch import AllKnown
+from bot.kube.pod_watch import PodsSynced
 
 _WITHIN: Final = 60.0
 
 
 async def _measure(kubeconfig: str) -> None:
-    clusters = await connect({"dev": Kubeconfig(kubeconfig, "dev")}, Options(SystemClock(), random.random))
-    me, everywhere = KubeconfigUser(), Reach(("*",))
-    await clusters.reader("dev", me, everywhere).pods.list("shop")
-    watched = clusters.pod_watch("dev", me, everywhere)
+    clusters = await connect({"dev": Kubeconfig(kubeconfig, "dev")}, ConnectionOptions(SystemClock(), random.random))
+    me, everywhere = KubeconfigUser(), NamespaceScope(("*",))
+    await clusters.get_reader("dev", me, everywhere).pods.list("shop")
+    watched = clusters.create_pod_watch("dev", me, everywhere)
     gc.collect()
     ticks = Ticks()
     ticking = asyncio.create_task(ticks.run())
     began = time.perf_counter()
-    async with asyncio.timeout(_WITHIN), aclosing(watched.news()) as news:
+    async with asyncio.timeout(_WITHIN), aclosing(watched.iter_updates()) as news:
         async for one in news:
-            if isinstance(one, AllKnown):
+            if isinstance(one, PodsSynced):
                 break
         took = time.perf_counter() - began
         ticking.cancel()

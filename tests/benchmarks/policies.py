@@ -6,13 +6,13 @@ from contextlib import suppress
 from typing import Final
 
 from benchmarks.figures import Figure, Unit
-from rigs.large_policy import large_policy
+from rigs.large_policy import make_large_policy
 
 import commands
 from bot.core.command import CommandRegistry
 from bot.core.people import Actor
 from bot.core.plan import Place, Risk
-from bot.policyfile.load import load
+from bot.policyfile.load import load_policy
 from bot.policyfile.problem import BadPolicy
 
 REGISTRY: Final = CommandRegistry.of(commands)
@@ -27,13 +27,13 @@ async def measure() -> AsyncIterator[Figure]:
 
 
 def _costs(people: int) -> dict[str, float]:
-    text = large_policy(people)
-    policy = load(text.encode(), REGISTRY)
+    text = make_large_policy(people)
+    policy = load_policy(text.encode(), REGISTRY)
     asked = Actor("U0", "person0"), REGISTRY.find("deploy"), Place("dev", "shop"), Risk.CHANGE
     return {
-        "read it": _timed(lambda: load(text.encode(), REGISTRY)),
+        "read it": _timed(lambda: load_policy(text.encode(), REGISTRY)),
         "refuse it, with a misspelt key for each": _timed(
-            lambda: load(text.replace("user:", "usr:").encode(), REGISTRY)
+            lambda: load_policy(text.replace("user:", "usr:").encode(), REGISTRY)
         ),
         "refuse a person": _timed(lambda: policy.decide(*asked)),
     }

@@ -26,9 +26,9 @@ from benchmarks.real_cluster import (
     weighed,
 )
 from benchmarks.server import PODS
-from rigs.controlplane.api import Api
-from rigs.controlplane.programs import binaries, version
-from rigs.real import Real
+from rigs.controlplane.api import RealApiClient
+from rigs.controlplane.programs import find_binaries, read_kubernetes_version
+from rigs.real import RealCluster
 
 from bot.core.reply import Tone
 
@@ -37,7 +37,7 @@ SLOW_ROUNDS: Final = 2
 EVENTS: Final = 2_500
 APPS: Final = 100
 WATCHED: Final = 10_000
-ON: Final = f"real {version()}: "
+ON: Final = f"real {read_kubernetes_version()}: "
 _VERSIONS: Final = count(2)
 _SLOW: Final = "three replicas that take 1.5 s each to become ready"
 _QUICK: Final = "three replicas that are ready at once"
@@ -55,14 +55,14 @@ _IN_PAGES: Final = (
 
 
 async def measure() -> AsyncIterator[Figure]:
-    built = binaries()
+    built = find_binaries()
     if built is None:
         why = "the real control plane is not built (make controlplane)"
         yield Figure("all of this on the real control plane", Unit.RATIO, None, None, why)
         return
     binary = str(built / "kubectl")
     async with real_cluster() as cluster:
-        await cluster.seeded()
+        await cluster.seed_myapp()
         await calm()
         folder = logins(cluster.at, cluster.folder / "logins")
         for stage in (_quiet, _among_events, _among_pods):
@@ -70,14 +70,14 @@ async def measure() -> AsyncIterator[Figure]:
                 yield figure
 
 
-async def _quiet(cluster: Real, folder: Path, binary: str) -> AsyncIterator[Figure]:
+async def _quiet(cluster: RealCluster, folder: Path, binary: str) -> AsyncIterator[Figure]:
     async for figure in reads.compared(folder, (CLUSTER,), binary, on=ON):
         yield figure
     async for figure in _rollouts(cluster, folder, binary, ON, 1.1):
         yield figure
 
 
-async def _among_events(cluster: Real, folder: Path, binary: str) -> AsyncIterator[Figure]:
+async def _among_events(cluster: RealCluster, folder: Path, binary: str) -> AsyncIterator[Figure]:
     await make_events(cluster.api, 0, EVENTS)
     await calm()
     on = f"{ON}{EVENTS:,} events: "
@@ -88,7 +88,7 @@ async def _among_events(cluster: Real, folder: Path, binary: str) -> AsyncIterat
         yield figure
 
 
-async def _among_pods(cluster: Real, folder: Path, binary: str) -> AsyncIterator[Figure]:
+async def _among_pods(cluster: RealCluster, folder: Path, binary: str) -> AsyncIterator[Figure]:
     namespaces = [f"crowd-{number:02}" for number in range(listing.NAMESPACES)]
     await make_namespaces(cluster.api, namespaces)
     await make_apps(cluster.api, namespaces, APPS, revisions=3)
@@ -110,7 +110,7 @@ async def _among_pods(cluster: Real, folder: Path, binary: str) -> AsyncIterator
 class _Completions:
     """When the API said that the rollout of myapp was complete, by its generation."""
 
-    def __init__(self, api: Api) -> None:
+    def __init__(self, api: RealApiClient) -> None:
         self._api = api
         self._last = 0
         self.at: dict[int, float] = {}
@@ -142,7 +142,7 @@ class _Rollouts:
         self.late.append(ended - await completions.newest())
 
 
-async def _rollouts(cluster: Real, folder: Path, binary: str, on: str, most: float) -> AsyncIterator[Figure]:
+async def _rollouts(cluster: RealCluster, folder: Path, binary: str, on: str, most: float) -> AsyncIterator[Figure]:
     completions = _Completions(cluster.api)
     watching = asyncio.create_task(completions.watch())
     try:
@@ -158,7 +158,7 @@ async def _rollouts(cluster: Real, folder: Path, binary: str, on: str, most: flo
     what = "`deploy` to its verdict / `kubectl set image && kubectl rollout status`"
     for pods, budget, note, (ours, theirs) in ((_SLOW, most, "", slow), (_QUICK, None, _NOISE, quick)):
         mine, its = statistics.median(ours.taken), statistics.median(theirs.taken)
-        said, seen = (Unit.MILLISECONDS.show(statistics.median(one.late)) for one in (ours, theirs))
+        said, seen = (Unit.MILLISECONDS.show(statistics.median(rollouts.late)) for rollouts in (ours, theirs))
         detail = (
             f"{mine:.2f} s, the preview included, against {its:.2f} s, medians of {len(ours.taken)}; "
             f"said {said} after the API had it complete, by kubectl {seen}"
@@ -183,18 +183,18 @@ async def _by_turns(
     return ours, theirs
 
 
-async def _bytes(cluster: Real, binary: str) -> Figure:
+async def _bytes(cluster: RealCluster, binary: str) -> Figure:
     """What both read over the wire for the same table, the connection and kubectl's discovery included."""
     async with weighed(cluster) as (folder, line):
         async with connected(folder / "bot", CLUSTER) as alice:
             await alice.types("pods -A")
-            own = line.heard
+            own = line.bytes_received
         with TemporaryDirectory(prefix="steersman-bench-") as home:
             other = kubectl.Kubectl(folder / "alice", Path(home), binary)
             await asyncio.to_thread(other.takes, "get nodes")
-            before = line.heard
+            before = line.bytes_received
             await asyncio.to_thread(other.takes, "get pods -A")
-            its = line.heard - before
+            its = line.bytes_received - before
     detail = f"{own / 2**20:.2f} MB against {its / 2**20:.2f} MB"
     what = f"{ON}bytes read for `pods -A` / `kubectl get pods -A`"
     return Figure(what, Unit.RATIO, own / its, None, detail, _COMPRESSED)

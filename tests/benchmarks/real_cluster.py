@@ -11,14 +11,14 @@ from typing import Final
 
 import psutil
 from benchmarks.server import POD_BYTES, ROOT, environment
-from rigs.controlplane.api import MERGE, Api, Json, login
+from rigs.controlplane.api import MERGE, Json, RealApiClient, login
 from rigs.controlplane.credentials import ADMIN
-from rigs.controlplane.location import Location, locate
-from rigs.real import Real, eventually, write_login
-from rigs.tcp_proxy import Line
+from rigs.controlplane.location import Location, locate_cluster
+from rigs.real import RealCluster, eventually, write_login
+from rigs.tcp_proxy import TcpProxy
 
 from bot.demo.seed_people import BOT
-from bot.kube.fanout import ask_each
+from bot.kube.fanout import fetch_each
 
 CLUSTER: Final = "dev"
 NAMESPACE: Final = "shop"
@@ -40,7 +40,7 @@ _SERVER_BYTES: Final = 2_300
 
 
 @asynccontextmanager
-async def real_cluster() -> AsyncIterator[Real]:
+async def real_cluster() -> AsyncIterator[RealCluster]:
     """A fresh cluster `dev`; raises RigFailed where it does not start."""
     with TemporaryDirectory(prefix="steersman-bench-") as folder:
         socket = str(Path(folder) / "socket")
@@ -53,9 +53,9 @@ async def real_cluster() -> AsyncIterator[Real]:
         if rig.stdin is None:
             raise RuntimeError("the pipe was asked for")
         try:
-            at = await locate(socket, CLUSTER)
+            at = await locate_cluster(socket, CLUSTER)
             async with login(at.url, at.ca_pem, at.tokens[ADMIN]) as api:
-                yield Real(at, api, Path(folder))
+                yield RealCluster(at, api, Path(folder))
         finally:
             rig.stdin.close()
             await rig.wait()
@@ -70,13 +70,13 @@ def logins(at: Location, folder: Path) -> Path:
 
 
 @asynccontextmanager
-async def weighed(cluster: Real) -> AsyncIterator[tuple[Path, Line]]:
+async def weighed(cluster: RealCluster) -> AsyncIterator[tuple[Path, TcpProxy]]:
     """Kubeconfigs whose way is a line that counts what the cluster says: bytes of TLS, compressed as they come."""
-    async with Line(cluster.at.url).standing() as line:
+    async with TcpProxy(cluster.at.url).listen() as line:
         yield logins(cluster.over(line).at, cluster.folder / "weighed"), line
 
 
-async def crowd(api: Api, namespaces: Iterable[str], first: int, count: int) -> None:
+async def crowd(api: RealApiClient, namespaces: Iterable[str], first: int, count: int) -> None:
     """Let pods that run stand there, in turn over the namespaces, each as large as real ones are.
 
     They wait for a scheduler that nobody has, so that the rig's kubelets leave them alone.
@@ -88,15 +88,15 @@ async def crowd(api: Api, namespaces: Iterable[str], first: int, count: int) -> 
         await api.create(_pod(namespace, _pod_name(number)))
         await api.patch("pods", namespace, f"{_pod_name(number)}/status", {"status": _status()}, MERGE)
 
-    await ask_each(range(first, first + count), one, at_once=_AT_ONCE)
+    await fetch_each(range(first, first + count), one, at_once=_AT_ONCE)
 
 
-async def make_events(api: Api, first: int, count: int) -> None:
+async def make_events(api: RealApiClient, first: int, count: int) -> None:
     """Add the events of another app's pods to the namespace of myapp: seven for each pod, one of them a warning."""
-    await ask_each(range(first, first + count), lambda number: api.create(_event(number)), at_once=_AT_ONCE)
+    await fetch_each(range(first, first + count), lambda number: api.create(_event(number)), at_once=_AT_ONCE)
 
 
-async def make_apps(api: Api, namespaces: Sequence[str], count: int, *, revisions: int) -> None:
+async def make_apps(api: RealApiClient, namespaces: Sequence[str], count: int, *, revisions: int) -> None:
     """Add copies of myapp's Deployment without replicas, each with so many ReplicaSets."""
     pod = (await api.get("deployments.apps", NAMESPACE, "myapp"))["spec"]["template"]["spec"]
 
@@ -115,7 +115,7 @@ async def make_apps(api: Api, namespaces: Sequence[str], count: int, *, revision
             await api.ensure({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": meta, "spec": spec})
             await eventually(observed)
 
-    await ask_each(range(count), one)
+    await fetch_each(range(count), one)
 
 
 async def calm() -> None:
@@ -132,10 +132,10 @@ async def calm() -> None:
 def _worked() -> float:
     """Seconds of processors that our children have used, which are the rig and its programs."""
     times = [child.cpu_times() for child in psutil.Process().children(recursive=True)]
-    return sum(one.user + one.system for one in times)
+    return sum(time.user + time.system for time in times)
 
 
-async def make_namespaces(api: Api, names: Iterable[str]) -> None:
+async def make_namespaces(api: RealApiClient, names: Iterable[str]) -> None:
     for name in names:
         await api.create({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}})
 

@@ -20,16 +20,16 @@ from typing import Final
 import msgspec
 
 from bot.demo import seed
-from bot.demo.clusters import DemoClusters, Dial
+from bot.demo.clusters import DemoClusters, SettableClock
 from bot.demo.controllers.control_plane import ControlPlane
 from bot.demo.controllers.logs import ContainerLogs
-from bot.demo.controllers.tempo import FAST, Tempo
+from bot.demo.controllers.tempo import FAST, Delays
 from bot.demo.controllers.usage import Measurements
-from bot.demo.kubeconfig import Entry, write_kubeconfig
-from bot.demo.objects import Json, copied
+from bot.demo.kubeconfig import KubeconfigEntry, write_kubeconfig
+from bot.demo.objects import Json, deep_copy
 from bot.demo.seed_people import BOT, PEOPLE
 from bot.demo.server import EmbeddedCluster
-from bot.demo.store import Store
+from bot.demo.store import ObjectStore
 
 ROOT: Final = Path(__file__).parents[2]
 PODS: Final = 5_000
@@ -81,40 +81,40 @@ async def serving(*arguments: str) -> AsyncIterator[Path]:
 
 
 async def _world(folder: Path) -> None:
-    async with DemoClusters(tempo=Tempo(), clock=_now, new_uid=_new_uid) as world:
+    async with DemoClusters(delays=Delays(), clock=_now, new_uid=_new_uid) as world:
         world.write_kubeconfig(folder / "bot")
         world.write_kubeconfig(folder / "alice", "alice")
         await _until_the_end_of_input()
 
 
-async def _crowd(folder: Path, namespaces: int, fill: Callable[[Store, int], None]) -> None:
-    dial = Dial(_now)
-    store = Store(dial, _new_uid)
-    seed.play(store, ControlPlane(store, FAST), "dev", FAST, dial.turn)
+async def _crowd(folder: Path, namespaces: int, fill: Callable[[ObjectStore, int], None]) -> None:
+    dial = SettableClock(_now)
+    store = ObjectStore(dial, _new_uid)
+    seed.replay_releases(store, ControlPlane(store, FAST), "dev", FAST, dial.set_time)
     dial.release()
     fill(store, namespaces)
     logs, metrics = ContainerLogs(dial), Measurements(dial, lambda: store.list("pods"))
     async with EmbeddedCluster("dev", clock=dial, new_uid=_new_uid, logs=logs, metrics=metrics, store=store) as cluster:
         groups = {BOT: (), **{person.name: person.groups.get("dev", ()) for person in PEOPLE}}
         for file, user in (("bot", BOT), ("alice", "alice")):
-            token = cluster.token(user, groups[user])
-            entry = Entry("dev", cluster.url, cluster.ca_pem, token, user.rpartition(":")[2], "shop")
+            token = cluster.issue_token(user, groups[user])
+            entry = KubeconfigEntry("dev", cluster.url, cluster.ca_pem, token, user.rpartition(":")[2], "shop")
             write_kubeconfig(folder / file, [entry])
         await _until_the_end_of_input()
 
 
-def _fill_with_pods(store: Store, namespaces: int, pods: int = PODS) -> None:
+def _fill_with_pods(store: ObjectStore, namespaces: int, pods: int = PODS) -> None:
     """Put copies of a pod of myapp into the store, past admission and controllers, as large as real ones are."""
     pattern = _grown(next(pod for pod in store.list("pods", "shop") if pod["metadata"]["name"].startswith("myapp")))
     _create_namespaces(store, namespaces)
     for number in range(pods):
-        pod = copied(pattern)
+        pod = deep_copy(pattern)
         pod["metadata"]["name"] = f"myapp-fcdc67657-{number:05}"
         pod["metadata"]["namespace"] = f"crowd-{number % namespaces:02}"
         store.create("pods", pod)
 
 
-def _fill_with_apps(store: Store, namespaces: int) -> None:
+def _fill_with_apps(store: ObjectStore, namespaces: int) -> None:
     """Put copies of myapp's Deployment, ReplicaSet and pods into the store, the pods as large as real ones are."""
     _create_namespaces(store, namespaces)
     pattern = {
@@ -125,7 +125,7 @@ def _fill_with_apps(store: Store, namespaces: int) -> None:
     for number in range(APPS):
         for resource, objects in pattern.items():
             for one in objects:
-                made = copied(one)
+                made = deep_copy(one)
                 meta = made["metadata"]
                 for key in ("uid", "resourceVersion"):
                     meta.pop(key, None)
@@ -140,14 +140,14 @@ def _named(name: str, number: int) -> str:
     return name.replace("myapp", f"app{number:03}", 1)
 
 
-def _create_namespaces(store: Store, namespaces: int) -> None:
+def _create_namespaces(store: ObjectStore, namespaces: int) -> None:
     for number in range(namespaces):
         store.create("namespaces", {"metadata": {"name": f"crowd-{number:02}"}, "status": {"phase": "Active"}})
 
 
 def _grown(pod: Json) -> Json:
     """The pod without its identity, with ownership of fields and environment variables until it weighs enough."""
-    new: Json = copied(pod)
+    new: Json = deep_copy(pod)
     meta = new["metadata"]
     for key in ("uid", "resourceVersion", "ownerReferences"):
         meta.pop(key, None)

@@ -14,11 +14,11 @@ from typing import Final
 import psutil
 from benchmarks.figures import Figure, Unit, percentile, progress
 from benchmarks.server import serving
-from rigs.replica import Replica, replica_nursery
-from rigs.replica_main import Config
-from rigs.slack.rig import SlackRig, slack_rig
-from rigs.slack_bot import POLICY, bot_process, environment_for
-from rigs.slack_receiver_rig import command_envelope
+from rigs.replica import Replica, run_fork_server
+from rigs.replica_main import ReplicaConfig
+from rigs.slack.rig import SlackRig, run_slack_rig
+from rigs.slack_bot import POLICY, make_environment, start_bot_process
+from rigs.slack_receiver_rig import make_command_envelope
 
 RATE: Final = 200  # a second
 SECONDS: Final = 10
@@ -34,7 +34,7 @@ async def measure() -> AsyncIterator[Figure]:
         yield await _paced(slack)
     async with _unlimited() as (slack, _), _busy():
         yield await _paced(slack, ", while other programs keep every core busy")
-    async with slack_rig() as slack, serving("world") as folder:
+    async with run_slack_rig() as slack, serving("world") as folder:
         (folder / "policy.yaml").write_text(POLICY)
         yield await _whole(slack, folder)
 
@@ -47,10 +47,10 @@ async def memory() -> AsyncIterator[Figure]:
 @asynccontextmanager
 async def _unlimited() -> AsyncIterator[tuple[SlackRig, Replica]]:
     """Run a bot that ignores Slack's rate limits. It is killed at the end, whatever it has still to answer."""
-    with replica_nursery() as nursery:
-        async with slack_rig() as slack, serving("world") as folder:
+    with run_fork_server() as nursery:
+        async with run_slack_rig() as slack, serving("world") as folder:
             (folder / "policy.yaml").write_text(POLICY)
-            config = Config(
+            config = ReplicaConfig(
                 database=f"sqlite:///{folder}/steersman.db",
                 kubeconfig=str(folder / "bot"),
                 clusters=("dev", "prod"),
@@ -61,10 +61,10 @@ async def _unlimited() -> AsyncIterator[tuple[SlackRig, Replica]]:
                 follow_limit=60.0,
                 slack=slack.api_url,
             )
-            bot = await Replica.born(nursery, config)
+            bot = await Replica.spawn(nursery, config)
             try:
                 await bot.ready.wait()
-                await slack.sockets.until_open(2)
+                await slack.sockets.wait_until_open(2)
                 yield slack, bot
             finally:
                 await bot.kill()
@@ -90,7 +90,7 @@ async def _paced(slack: SlackRig, when: str = "") -> Figure:
     began, sent = loop.time(), []
     for number in range(RATE * SECONDS):
         await asyncio.sleep(max(0.0, began + number / RATE - loop.time()))
-        sent.append(asyncio.create_task(slack.deliveries.send(command_envelope("pods"))))
+        sent.append(asyncio.create_task(slack.deliveries.send(make_command_envelope("pods"))))
     deliveries = await asyncio.gather(*sent)
     took = [delivery.ack_ms / 1000 for delivery in deliveries if delivery.acked]
     lost = len(deliveries) - len(took)
@@ -114,9 +114,9 @@ async def _memory(slack: SlackRig, bot: Replica) -> Figure:
 
 async def _whole(slack: SlackRig, folder: Path) -> Figure:
     """What `steersman run` itself holds, at the pace that Slack allows to a bot."""
-    bot = await bot_process(environment_for(slack, folder, "bot"), folder, asyncio.subprocess.DEVNULL)
+    bot = await start_bot_process(make_environment(slack, folder, "bot"), folder, asyncio.subprocess.DEVNULL)
     try:
-        await slack.sockets.until_open(2, within=60)
+        await slack.sockets.wait_until_open(2, within=60)
         began, worked = _megabytes(bot.pid), _worked(bot.pid)
         for _ in range(FEW // AT_ONCE):
             await _some(slack)
@@ -131,8 +131,10 @@ async def _whole(slack: SlackRig, folder: Path) -> Figure:
 
 async def _some(slack: SlackRig) -> None:
     said = len(slack.record.calls)
-    sent = await asyncio.gather(*(slack.deliveries.send(command_envelope("pods")) for _ in range(AT_ONCE)))
-    taken = sum(one.acked and not one.payload for one in sent)  # a refusal comes within the acknowledgement
+    sent = await asyncio.gather(*(slack.deliveries.send(make_command_envelope("pods")) for _ in range(AT_ONCE)))
+    taken = sum(
+        delivery.acked and not delivery.payload for delivery in sent
+    )  # a refusal comes within the acknowledgement
     if taken < AT_ONCE:
         progress(f"slack: {AT_ONCE - taken} commands were not taken, so the next figure is too low")
     await _answered(slack, said, taken)
@@ -143,7 +145,8 @@ async def _answered(slack: SlackRig, since: int, count: int) -> None:
     calls = slack.record.calls
     await slack.record.until(
         lambda: (
-            len(calls) >= since + count and sum(call.method == "chat.postEphemeral" for call in calls[since:]) >= count
+            len(calls) >= since + count
+            and sum(method_call.method == "chat.postEphemeral" for method_call in calls[since:]) >= count
         ),
         within=120,
     )

@@ -29,7 +29,7 @@ from benchmarks import (
     slack_load,
 )
 from benchmarks.figures import Figure, progress, report
-from rigs.controlplane.programs import binaries
+from rigs.controlplane.programs import find_binaries
 
 BENCHMARKS: Final[Mapping[str, Callable[[], AsyncIterator[Figure]]]] = {
     "pipeline": pipeline.measure,
@@ -58,7 +58,7 @@ def main(names: Sequence[str]) -> None:
     known = [*BENCHMARKS, GROWTH]
     if unknown := [name for name in names if name not in known]:
         sys.exit(f"There is no benchmark {', '.join(unknown)}; there are {', '.join(known)}.")
-    left_out = (*_LONG, *(_REPEATED_BY_REAL if binaries() else ()))
+    left_out = (*_LONG, *(_REPEATED_BY_REAL if find_binaries() else ()))
     chosen = names or [name for name in BENCHMARKS if name not in left_out]
     began, load, speed = time.monotonic(), os.getloadavg()[0], _reference()
     # One folder for this process and its children, so that what a killed child leaves is removed too.

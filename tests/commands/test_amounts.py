@@ -3,7 +3,7 @@
 import json
 
 import pytest
-from rigs.chat import labels
+from rigs.chat import get_labels
 
 
 def read_objects(world) -> str:
@@ -38,7 +38,7 @@ async def test_amount_with_a_doubtful_unit_is_asked_about(demo, line: str, said:
     assert read_objects(world) == before
 
     answer = await bot.clicks(f"Use {meant}")
-    if "Confirm" in labels(answer.reply.buttons()):
+    if "Confirm" in get_labels(answer.reply.buttons()):
         await bot.clicks("Confirm")
     assert f'"{meant}"' in read_objects(world)
 

@@ -3,21 +3,25 @@
 from dataclasses import replace
 from datetime import timedelta
 
-from rigs.chat import labels
-from rigs.planning import ALICE, DEV, NOW, revision, workload
-from rigs.process_ledger import MemoryLedger
-from rigs.reading import Shelf, app_workload, container, event, pod, reading_bot
+from rigs.chat import get_labels
+from rigs.planning import ALICE, DEV, NOW, make_revision, make_workload
+from rigs.process_ledger import ProcessLedger
+from rigs.reading import FakeCluster, make_app_workload, make_container, make_event, make_pod, make_reading_bot
 
-from bot.core.errors import Forbidden, Judge
-from bot.core.ledger import ActionRecord, State
+from bot.core.errors import Forbidden, RefusedBy
+from bot.core.ledger import ActionRecord, ActionState
 from bot.core.reply import Table, Tone
-from bot.core.workload import Autoscaler, Condition, Edit, Owner, Reverts, Status
+from bot.core.workload import Autoscaler, Condition, Edit, Owner, RevertTrigger, WorkloadStatus
 
-DOWN = Status(4, 3, 3, 0, 0, conditions=(Condition("Progressing", "True", "NewReplicaSetAvailable"),))
+DOWN = WorkloadStatus(4, 3, 3, 0, 0, conditions=(Condition("Progressing", "True", "NewReplicaSetAvailable"),))
 
 
 async def test_workloads_of_one_label_are_one_app() -> None:
-    bot = reading_bot(Shelf(there=[app_workload(), app_workload("cart-web"), app_workload("cart-worker")]))
+    bot = make_reading_bot(
+        FakeCluster(
+            all_workloads=[make_app_workload(), make_app_workload("cart-web"), make_app_workload("cart-worker")]
+        )
+    )
 
     answer = await bot.says("apps")
 
@@ -29,13 +33,13 @@ async def test_workloads_of_one_label_are_one_app() -> None:
 
 
 async def test_no_words_at_all_mean_the_apps() -> None:
-    bot = reading_bot(Shelf(there=[app_workload()]))
+    bot = make_reading_bot(FakeCluster(all_workloads=[make_app_workload()]))
 
     assert (await bot.says("")).reply.headline == "shop is fine: 1 app up."
 
 
 async def test_an_app_in_trouble_is_named_and_one_press_away() -> None:
-    bot = reading_bot(Shelf(there=[app_workload(), app_workload("cart-web", status=DOWN)]))
+    bot = make_reading_bot(FakeCluster(all_workloads=[make_app_workload(), make_app_workload("cart-web", status=DOWN)]))
 
     answer = await bot.says("apps")
 
@@ -45,10 +49,12 @@ async def test_an_app_in_trouble_is_named_and_one_press_away() -> None:
 
 
 async def test_a_rollout_that_cannot_succeed_is_called_stuck_at_once() -> None:
-    stuck = app_workload(status=Status(4, 4, 1, 3, 3))
-    broken = replace(pod("new", container(waiting="ImagePullBackOff", ready=False), ready=False), owner="myapp-2")
-    shelf = Shelf(there=[stuck], past=[revision(stuck, 2, "myapp:v1")], some_pods=[broken])
-    bot = reading_bot(shelf)
+    stuck = make_app_workload(status=WorkloadStatus(4, 4, 1, 3, 3))
+    broken = replace(
+        make_pod("new", make_container(waiting="ImagePullBackOff", ready=False), ready=False), owner="myapp-2"
+    )
+    shelf = FakeCluster(all_workloads=[stuck], history=[make_revision(stuck, 2, "myapp:v1")], all_pods=[broken])
+    bot = make_reading_bot(shelf)
 
     listed, card = await bot.says("apps"), await bot.says("myapp")
 
@@ -59,10 +65,10 @@ async def test_a_rollout_that_cannot_succeed_is_called_stuck_at_once() -> None:
 
 async def test_an_empty_namespace_says_where_there_are_apps() -> None:
     there = [
-        workload("db", place=replace(DEV, namespace="data")),
-        workload("etl", place=replace(DEV, namespace="data")),
+        make_workload("db", place=replace(DEV, namespace="data")),
+        make_workload("etl", place=replace(DEV, namespace="data")),
     ]
-    bot = reading_bot(Shelf(there=there))
+    bot = make_reading_bot(FakeCluster(all_workloads=there))
 
     answer = await bot.says("apps")
 
@@ -71,13 +77,15 @@ async def test_an_empty_namespace_says_where_there_are_apps() -> None:
 
 
 async def test_a_cluster_without_anything_says_so() -> None:
-    assert "There are no apps in dev/shop that you may see." in (await reading_bot(Shelf()).says("apps")).text
+    assert (
+        "There are no apps in dev/shop that you may see." in (await make_reading_bot(FakeCluster()).says("apps")).text
+    )
 
 
 async def test_all_namespaces_have_a_column() -> None:
-    there = [app_workload(), workload("db", place=replace(DEV, namespace="data"))]
+    there = [make_app_workload(), make_workload("db", place=replace(DEV, namespace="data"))]
 
-    table = _table((await reading_bot(Shelf(there=there)).says("apps -A")).reply.parts)
+    table = _table((await make_reading_bot(FakeCluster(all_workloads=there)).says("apps -A")).reply.parts)
 
     assert table.columns[0] == "Namespace"
     assert [row[:2] for row in table.rows] == [("data", "db"), ("shop", "myapp")]
@@ -85,8 +93,10 @@ async def test_all_namespaces_have_a_column() -> None:
 
 async def test_the_card_tells_version_change_image_autoscaler_and_owner() -> None:
     edit = Edit("helm", "Update", NOW - timedelta(days=6))
-    app = replace(app_workload(owner=Owner("Helm", "shop", Reverts.UPGRADE)), edits=(edit,))
-    bot = reading_bot(Shelf(there=[app], scaler=Autoscaler("hpa", 3, 10, 3, 4, "Deployment", "myapp")))
+    app = replace(make_app_workload(owner=Owner("Helm", "shop", RevertTrigger.UPGRADE)), edits=(edit,))
+    bot = make_reading_bot(
+        FakeCluster(all_workloads=[app], scaler=Autoscaler("hpa", 3, 10, 3, 4, "Deployment", "myapp"))
+    )
 
     answer = await bot.says("myapp")
 
@@ -99,33 +109,41 @@ async def test_the_card_tells_version_change_image_autoscaler_and_owner() -> Non
         "Owned by: Helm (shop)",
     ):
         assert line in answer.text
-    assert labels(answer.reply.buttons()) == ["Deploy…", "Logs", "Undo", "Status"]
+    assert get_labels(answer.reply.buttons()) == ["Deploy…", "Logs", "Undo", "Status"]
 
 
-async def test_the_card_tells_who_of_us_changed_it() -> None:
-    ledger = MemoryLedger()
-    app = app_workload()
+async def test_card_names_the_user_who_changed_the_app_through_the_bot() -> None:
+    ledger = ProcessLedger()
+    app = make_app_workload()
     at = NOW - timedelta(minutes=4)
-    await ledger.begin(
-        ActionRecord("a0", "", "deploy", ALICE, DEV, State.DONE, at, "Deploy myapp v1", targets=(app.ref,))
+    await ledger.add_action(
+        ActionRecord("a0", "", "deploy", ALICE, DEV, ActionState.DONE, at, "Deploy myapp v1", targets=(app.ref,))
     )
 
-    answer = await reading_bot(Shelf(there=[app]), ledger=ledger).says("app myapp")
+    answer = await make_reading_bot(FakeCluster(all_workloads=[app]), ledger=ledger).says("app myapp")
 
     assert "Changed: 4 m ago by @alice: Deploy myapp v1" in answer.text
 
 
-async def test_the_newest_warning_stands_on_the_card() -> None:
-    events = [event("BackOff", minutes=9, warning=True), event("Unhealthy", minutes=4, warning=True), event("Pulled")]
-    bot = reading_bot(Shelf(there=[app_workload(status=DOWN)], some_pods=[pod()], happened=events))
+async def test_card_shows_the_newest_warning() -> None:
+    events = [
+        make_event("BackOff", minutes=9, warning=True),
+        make_event("Unhealthy", minutes=4, warning=True),
+        make_event("Pulled"),
+    ]
+    bot = make_reading_bot(
+        FakeCluster(all_workloads=[make_app_workload(status=DOWN)], all_pods=[make_pod()], all_events=events)
+    )
 
     assert "pod/myapp-1 Unhealthy, 4 m ago: Unhealthy happened" in (await bot.says("myapp")).text
 
 
 async def test_a_warning_that_was_overcome_is_not_shown_on_a_healthy_card() -> None:
-    events = [event("Unhealthy", minutes=4, warning=True)]
+    events = [make_event("Unhealthy", minutes=4, warning=True)]
 
-    answer = await reading_bot(Shelf(there=[app_workload()], some_pods=[pod()], happened=events)).says("myapp")
+    answer = await make_reading_bot(
+        FakeCluster(all_workloads=[make_app_workload()], all_pods=[make_pod()], all_events=events)
+    ).says("myapp")
 
     assert answer.reply.headline == "myapp is up: v1, 3/3 ready."
     assert "Unhealthy" not in answer.text
@@ -133,11 +151,18 @@ async def test_a_warning_that_was_overcome_is_not_shown_on_a_healthy_card() -> N
 
 async def test_an_older_warning_about_a_pod_does_not_contradict_what_it_waits_for_now() -> None:
     waits = replace(
-        pod(ready=False), owner="myapp-2", unschedulable="0/2 nodes are available: 2 Insufficient cpu.", created=NOW
+        make_pod(ready=False),
+        owner="myapp-2",
+        unschedulable="0/2 nodes are available: 2 Insufficient cpu.",
+        created=NOW,
     )
-    there = app_workload(status=DOWN)
-    past = [event("FailedScheduling", minutes=1, warning=True)]
-    bot = reading_bot(Shelf(there=[there], past=[revision(there, 2, "myapp:v1")], some_pods=[waits], happened=past))
+    there = make_app_workload(status=DOWN)
+    past = [make_event("FailedScheduling", minutes=1, warning=True)]
+    bot = make_reading_bot(
+        FakeCluster(
+            all_workloads=[there], history=[make_revision(there, 2, "myapp:v1")], all_pods=[waits], all_events=past
+        )
+    )
 
     answer = await bot.says("myapp")
 
@@ -145,23 +170,25 @@ async def test_an_older_warning_about_a_pod_does_not_contradict_what_it_waits_fo
     assert "FailedScheduling happened" not in answer.text
 
 
-async def test_the_last_change_of_an_app_with_several_versions_is_not_said_to_have_brought_them_all() -> None:
+async def test_last_change_is_not_credited_with_all_versions_of_an_app() -> None:
     applied = (Edit("kubectl-client-side-apply", "Update", NOW - timedelta(minutes=4)),)
-    web, worker = app_workload("cart-web"), app_workload("cart-worker", images={"worker": "cart:v2"})
-    bot = reading_bot(Shelf(there=[replace(web, edits=applied), worker]))
+    web, worker = make_app_workload("cart-web"), make_app_workload("cart-worker", images={"worker": "cart:v2"})
+    bot = make_reading_bot(FakeCluster(all_workloads=[replace(web, edits=applied), worker]))
 
     assert "Last change: cart, 4 m ago by kubectl apply." in (await bot.says("apps")).text
 
 
-async def test_the_card_does_without_what_may_not_be_read() -> None:
-    no = Forbidden("no", judge=Judge.CLUSTER)
-    bot = reading_bot(Shelf(there=[app_workload()], denied={"events": no, "autoscalers": no}))
+async def test_card_omits_data_that_may_not_be_read() -> None:
+    no = Forbidden("no", refused_by=RefusedBy.CLUSTER)
+    bot = make_reading_bot(FakeCluster(all_workloads=[make_app_workload()], denied={"events": no, "autoscalers": no}))
 
     assert "myapp is up" in (await bot.says("myapp")).text
 
 
 async def test_an_app_of_several_workloads_has_a_row_for_each() -> None:
-    bot = reading_bot(Shelf(there=[app_workload("cart-web"), app_workload("cart-worker", status=DOWN)]))
+    bot = make_reading_bot(
+        FakeCluster(all_workloads=[make_app_workload("cart-web"), make_app_workload("cart-worker", status=DOWN)])
+    )
 
     answer, apps = await bot.says("cart"), await bot.says("apps")
 

@@ -3,30 +3,30 @@
 from dataclasses import replace
 
 import pytest
-from rigs.chat import as_yaml, labels
-from rigs.faulty_proxy import changing, refusing
-from rigs.whole_bot import config_map, deployment, small_world, whole_bot
+from rigs.chat import as_yaml, get_labels
+from rigs.faulty_proxy import is_mutating, refuse_with
+from rigs.whole_bot import make_config_map, make_deployment, run_small_world, run_whole_bot
 
-from bot.core.json_values import pick
+from bot.core.json_values import get_path
 from bot.core.plan import Risk
-from bot.core.policy.rules import Consent, Gate, Glass, Grant
-from bot.demo.policy import demo_policy
+from bot.core.policy.rules import ApprovalRule, BreakGlassRule, Gate, Grant
+from bot.demo.policy import build_demo_policy
 from bot.slack.render.render import render
 
-OPEN = replace(demo_policy(), gates=())
+OPEN = replace(build_demo_policy(), gates=())
 IMAGE = "spec.template.spec.containers[name=web].image"
-BOB = Consent(("bob",))
+BOB = ApprovalRule(("bob",))
 
 
 @pytest.fixture
 async def whole():
-    async with small_world() as world, whole_bot(world, policy=OPEN) as made:
+    async with run_small_world() as world, run_whole_bot(world, policy=OPEN) as made:
         yield made
         assert made.bugs == []
 
 
 def web(pod=None, replicas=1, **container):
-    made = deployment("web", replicas)
+    made = make_deployment("web", replicas)
     made["spec"]["template"]["spec"]["containers"][0].update(container)
     made["spec"]["template"]["spec"].update(pod or {})
     return made
@@ -40,8 +40,8 @@ def live(whole, resource="deployments.apps", name="web", namespace="shop"):
 async def test_yaml_from_the_form_is_applied_and_a_second_apply_changes_nothing(whole):
     await whole.bot.says("apply")
 
-    first = await whole.bot.clicks("Enter YAML", filled=as_yaml(web(), config_map("web", A="1")))
-    second = await whole.bot.applies(web(), config_map("web", A="1"))
+    first = await whole.bot.clicks("Enter YAML", filled=as_yaml(web(), make_config_map("web", A="1")))
+    second = await whole.bot.applies(web(), make_config_map("web", A="1"))
 
     assert first.reply.headline.startswith("configmap/web and deployment/web applied")
     assert live(whole)["status"]["availableReplicas"] == 1
@@ -50,14 +50,14 @@ async def test_yaml_from_the_form_is_applied_and_a_second_apply_changes_nothing(
 
 
 async def test_one_object_that_the_server_refuses_stops_all_of_them(whole):
-    answer = await whole.bot.applies(config_map("web", A="1"), web(imge="x"))
+    answer = await whole.bot.applies(make_config_map("web", A="1"), web(imge="x"))
 
     assert "imge: field not declared in schema" in answer.text
     assert live(whole, "configmaps") is None
 
 
 async def test_one_object_written_with_and_without_its_namespace_is_refused(whole):
-    answer = await whole.bot.applies(config_map("web"), config_map("web", None))
+    answer = await whole.bot.applies(make_config_map("web"), make_config_map("web", None))
 
     assert "configmap/web is in this text twice" in answer.text
 
@@ -79,24 +79,24 @@ async def test_a_secret_in_a_comment_is_refused(whole):
         (web(), web(ports=[{"containerPort": 80, "hostPort": 80}]), "changes its host access"),
         (web(securityContext={"readOnlyRootFilesystem": True}), web(), "changes its security context"),
         (web(), web(replicas=0), "stops all its pods"),
-        (config_map("web"), web(), "is a new workload"),
+        (make_config_map("web"), web(), "is a new workload"),
     ],
 )
 async def test_a_dangerous_change_waits_and_says_why_also_if_it_only_leaves_a_field_out(whole, before, after, danger):
     await whole.bot.applies(before)
-    whole.people.adopt(demo_policy())
+    whole.people.set_policy(build_demo_policy())
 
     answer = await whole.bot.applies(after)
 
     assert f"deployment/web {danger}." in answer.text
-    assert labels(answer.reply.buttons())[:2] == ["Confirm", "Cancel"]
+    assert get_labels(answer.reply.buttons())[:2] == ["Confirm", "Cancel"]
     assert whole.ledger.last.risk is Risk.DANGER
 
 
 async def test_each_object_passes_the_gates_of_its_own_namespace(whole):
-    whole.people.adopt(replace(OPEN, gates=(Gate(namespaces=("data",), consent=BOB),)))
+    whole.people.set_policy(replace(OPEN, gates=(Gate(namespaces=("data",), approval_rule=BOB),)))
 
-    asked = await whole.bot.applies(config_map("a", A="1"), config_map("b", "data", B="1"))
+    asked = await whole.bot.applies(make_config_map("a", A="1"), make_config_map("b", "data", B="1"))
     assert "configmap/b in dev/data" in asked.text
     assert live(whole, "configmaps", "a") is None
     await whole.bot.clicks("Approve", by="bob")
@@ -104,8 +104,8 @@ async def test_each_object_passes_the_gates_of_its_own_namespace(whole):
     assert live(whole, "configmaps", "b", "data")["data"] == {"B": "1"}
 
 
-async def test_an_apply_is_told_and_recorded_in_the_namespace_that_it_changes(whole):
-    answer = await whole.bot.applies(config_map("b", "data"))
+async def test_apply_is_reported_and_recorded_in_the_namespace_that_it_changes(whole):
+    answer = await whole.bot.applies(make_config_map("b", "data"))
 
     assert answer.reply.place == "dev/data"
     assert "configmap/b applied" in (await whole.bot.says("audit b in data")).text
@@ -114,32 +114,38 @@ async def test_an_apply_is_told_and_recorded_in_the_namespace_that_it_changes(wh
 CLASS = {"apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "metadata": {"name": "x"}, "provisioner": "x"}
 
 
-@pytest.mark.parametrize(("other", "says"), [(config_map("b", "data"), "is in dev/data"), (CLASS, "the whole cluster")])
+@pytest.mark.parametrize(
+    ("other", "says"), [(make_config_map("b", "data"), "is in dev/data"), (CLASS, "the whole cluster")]
+)
 async def test_a_role_for_one_namespace_applies_nothing_outside_it(whole, other, says):
-    whole.people.adopt(replace(OPEN, grants=(Grant(("alice",), "deployer", namespaces=("shop",)),)))
+    whole.people.set_policy(replace(OPEN, grants=(Grant(("alice",), "deployer", namespaces=("shop",)),)))
 
-    answer = await whole.bot.applies(config_map("a"), other)
+    answer = await whole.bot.applies(make_config_map("a"), other)
 
     assert says in answer.text
     assert live(whole, "configmaps", "a") is None
-    assert (await whole.bot.applies(config_map("a"))).reply.tone == "good"
+    assert (await whole.bot.applies(make_config_map("a"))).reply.tone == "good"
 
 
 async def test_break_glass_for_one_namespace_does_not_open_another(whole):
-    whole.people.adopt(replace(OPEN, gates=(Gate(consent=BOB),), glass=(Glass(("alice",), namespaces=("shop",)),)))
+    whole.people.set_policy(
+        replace(OPEN, gates=(Gate(approval_rule=BOB),), break_glass=(BreakGlassRule(("alice",), namespaces=("shop",)),))
+    )
 
-    answer = await whole.bot.applies(config_map("a"), config_map("b", "data"), line="apply --break-glass fire")
+    answer = await whole.bot.applies(
+        make_config_map("a"), make_config_map("b", "data"), line="apply --break-glass fire"
+    )
 
     assert "You may not use break-glass in dev/data" in answer.text
     assert live(whole, "configmaps", "a") is None
 
 
 async def test_the_lock_of_an_app_covers_the_config_map_that_it_reads(whole):
-    await whole.bot.applies(web(envFrom=[{"configMapRef": {"name": "flags"}}]), config_map("flags", A="1"))
+    await whole.bot.applies(web(envFrom=[{"configMapRef": {"name": "flags"}}]), make_config_map("flags", A="1"))
     await whole.bot.says("lock web --reason migration", by="bob")
 
-    refused = await whole.bot.applies(config_map("flags", A="2"))
-    own = await whole.bot.applies(config_map("flags", A="3"), by="bob")
+    refused = await whole.bot.applies(make_config_map("flags", A="2"))
+    own = await whole.bot.applies(make_config_map("flags", A="3"), by="bob")
 
     assert "locked by @bob" in refused.text
     assert "deploy/web keeps the old values of configmap/flags until" in own.text
@@ -147,32 +153,32 @@ async def test_the_lock_of_an_app_covers_the_config_map_that_it_reads(whole):
 
 async def test_an_approved_apply_does_not_run_on_an_object_that_changed_meanwhile(whole):
     await whole.bot.applies(web())
-    whole.people.adopt(replace(OPEN, gates=(Gate(commands=("apply",), consent=BOB),)))
+    whole.people.set_policy(replace(OPEN, gates=(Gate(commands=("apply",), approval_rule=BOB),)))
     await whole.bot.applies(web(image="web:v2"))
     await whole.bot.says("env set web A=1")
 
     answer = await whole.bot.clicks("Approve", by="bob")
 
     assert "no longer the one that was shown" in answer.text
-    assert pick(live(whole), IMAGE) == "web:v1"
+    assert get_path(live(whole), IMAGE) == "web:v1"
 
 
 async def test_undo_restores_what_was_changed_and_removed_and_keeps_a_later_change(whole):
-    await whole.bot.applies(web(args=["-v"]), config_map("web", file="a=1\nb=2\n", old="x"))
-    await whole.bot.applies(web(image="web:v2"), config_map("web", file="a=1\nb=3\n", new="y"))
+    await whole.bot.applies(web(args=["-v"]), make_config_map("web", file="a=1\nb=2\n", old="x"))
+    await whole.bot.applies(web(image="web:v2"), make_config_map("web", file="a=1\nb=3\n", new="y"))
     undo = whole.bot.button("Undo")
     await whole.bot.says("scale web 2")
 
     await whole.bot.presses(undo.id)
 
-    [container] = pick(live(whole), "spec.template.spec.containers")
+    [container] = get_path(live(whole), "spec.template.spec.containers")
     assert (container["image"], container["args"], live(whole)["spec"]["replicas"]) == ("web:v1", ["-v"], 2)
     assert live(whole, "configmaps")["data"] == {"file": "a=1\nb=2\n", "old": "x"}
 
 
 async def test_undo_refuses_an_object_that_changed_again_and_offers_the_others(whole):
-    await whole.bot.applies(web(), config_map("web", A="1"))
-    await whole.bot.applies(web(image="web:v2"), config_map("web", A="2"))
+    await whole.bot.applies(web(), make_config_map("web", A="1"))
+    await whole.bot.applies(web(image="web:v2"), make_config_map("web", A="2"))
     undo = whole.bot.button("Undo")
     await whole.bot.says("deploy web v3")
 
@@ -180,7 +186,7 @@ async def test_undo_refuses_an_object_that_changed_again_and_offers_the_others(w
     await whole.bot.clicks("Undo configmap/web")
 
     assert "deployment/web was changed after that apply. It differs in: image of web." in refused.text
-    assert (pick(live(whole), IMAGE), live(whole, "configmaps")["data"]) == ("web:v3", {"A": "1"})
+    assert (get_path(live(whole), IMAGE), live(whole, "configmaps")["data"]) == ("web:v3", {"A": "1"})
 
 
 async def test_undo_asks_before_it_deletes_what_was_created(whole):
@@ -201,14 +207,16 @@ async def test_a_bad_image_is_reported_with_its_cause_and_undone(whole):
     assert "cannot be pulled" in stuck.text
     await whole.bot.clicks("Undo")
 
-    assert pick(live(whole), IMAGE) == "web:v1"
+    assert get_path(live(whole), IMAGE) == "web:v1"
 
 
 async def test_an_apply_that_fails_halfway_says_what_was_written_and_can_be_undone(whole):
-    await whole.bot.applies(config_map("a", A="1"), config_map("b", B="1"))
-    whole.dev.strike(lambda call: changing(call) and call.path.endswith("/b"), refusing(403, "Forbidden", "quota"))
+    await whole.bot.applies(make_config_map("a", A="1"), make_config_map("b", B="1"))
+    whole.dev.inject(
+        lambda call: is_mutating(call) and call.path.endswith("/b"), refuse_with(403, "Forbidden", "quota")
+    )
 
-    failed = await whole.bot.applies(config_map("a", A="2"), config_map("b", B="2"), config_map("c"))
+    failed = await whole.bot.applies(make_config_map("a", A="2"), make_config_map("b", B="2"), make_config_map("c"))
     assert "configmap/a." in failed.text
     await whole.bot.clicks("Undo")
 
@@ -216,17 +224,17 @@ async def test_an_apply_that_fails_halfway_says_what_was_written_and_can_be_undo
 
 
 async def test_the_card_of_fifty_objects_still_shows_the_dangerous_one_in_slack(whole):
-    whole.people.adopt(replace(OPEN, gates=(Gate(consent=BOB),)))
+    whole.people.set_policy(replace(OPEN, gates=(Gate(approval_rule=BOB),)))
 
-    asked = await whole.bot.applies(*(config_map(f"c{number}", A="x" * 500) for number in range(49)), web())
+    asked = await whole.bot.applies(*(make_config_map(f"c{number}", A="x" * 500) for number in range(49)), web())
 
-    shown = render(asked.reply)
-    assert "deployment/web is a new workload" in str(shown.blocks)
-    assert b"image: web:v1" in shown.overflow.content
+    rendered_message = render(asked.reply)
+    assert "deployment/web is a new workload" in str(rendered_message.blocks)
+    assert b"image: web:v1" in rendered_message.overflow.content
 
 
 async def test_a_dry_run_shows_the_diff_and_writes_only_after_its_button(whole):
-    shown = await whole.bot.applies(config_map("web", A="1"), line="kubectl -n shop apply --dry-run=server")
+    shown = await whole.bot.applies(make_config_map("web", A="1"), line="kubectl -n shop apply --dry-run=server")
     assert '+ A: "1"' in shown.text
     assert live(whole, "configmaps") is None
 
@@ -238,7 +246,7 @@ async def test_a_dry_run_shows_the_diff_and_writes_only_after_its_button(whole):
 async def test_an_install_file_names_all_that_is_not_applied_and_offers_the_rest(whole):
     others = [{"apiVersion": "v1", "kind": kind, "metadata": {"name": "x"}} for kind in ("Namespace", "ServiceAccount")]
 
-    offered = await whole.bot.applies(*others, config_map("web", A="1"))
+    offered = await whole.bot.applies(*others, make_config_map("web", A="1"))
     assert "I cannot apply 2 of 3 objects" in offered.text
     assert "Namespace x; ServiceAccount x." in offered.text
     assert live(whole, "configmaps") is None
@@ -249,15 +257,15 @@ async def test_an_install_file_names_all_that_is_not_applied_and_offers_the_rest
 
 
 async def test_a_missing_namespace_is_named_with_what_to_do(whole):
-    answer = await whole.bot.applies(config_map("web", "nowhere"))
+    answer = await whole.bot.applies(make_config_map("web", "nowhere"))
 
     assert "The namespace of configmap/web, `nowhere`, does not exist on dev." in answer.text
 
 
 async def test_undo_keeps_a_created_config_map_to_which_a_later_apply_added_a_key(whole):
-    await whole.bot.applies(web(envFrom=[{"configMapRef": {"name": "flags"}}]), config_map("flags", A="1"))
+    await whole.bot.applies(web(envFrom=[{"configMapRef": {"name": "flags"}}]), make_config_map("flags", A="1"))
     undo = whole.bot.button("Undo")
-    await whole.bot.applies(config_map("flags", A="1", B="2"))
+    await whole.bot.applies(make_config_map("flags", A="1", B="2"))
 
     refused = await whole.bot.presses(undo.id)
 
@@ -267,7 +275,7 @@ async def test_undo_keeps_a_created_config_map_to_which_a_later_apply_added_a_ke
 async def test_replicas_stay_where_the_autoscalers_cannot_be_read(whole):
     await whole.bot.applies(web(replicas=3))
     denied = 'User "alice" cannot list resource "horizontalpodautoscalers" in API group "autoscaling"'
-    whole.dev.strike(lambda call: "horizontalpodautoscalers" in call.path, refusing(403, "Forbidden", denied))
+    whole.dev.inject(lambda call: "horizontalpodautoscalers" in call.path, refuse_with(403, "Forbidden", denied))
     without = web(args=["-v"])
     del without["spec"]["replicas"]
 

@@ -10,7 +10,7 @@ import commands
 from bot.core.command import Command, CommandRegistry
 from bot.core.errors import UsageError
 from bot.core.parsing.command_parser import CommandParser
-from bot.core.parsing.usage import Parameter, parameters, place_parameters
+from bot.core.parsing.usage import Parameter, list_parameters, list_place_parameters
 
 REGISTRY = CommandRegistry.of(commands)
 GRAMMAR = CommandParser(REGISTRY)
@@ -25,7 +25,7 @@ def type_parameter(parameter: Parameter) -> str:
 
 
 def type_required(command: Command) -> str:
-    required = [parameter for parameter in parameters(command.args) if parameter.required]
+    required = [parameter for parameter in list_parameters(command.args) if parameter.required]
     return " ".join((command.name, *map(type_parameter, required)))
 
 
@@ -35,17 +35,17 @@ def test_arguments_of_every_command_are_read_by_the_code(command: Command) -> No
     sources = [path.read_text() for folder in folders for path in folder.rglob("*.py")]
     readers = "".join(source for source in sources if command.args.__name__ in source)
     inherited = {field for base in command.args.__bases__ for field in base.model_fields}
-    own = {parameter.field for parameter in parameters(command.args)} - inherited - ALWAYS_ON - {"app", "filename"}
+    own = {parameter.field for parameter in list_parameters(command.args)} - inherited - ALWAYS_ON - {"app", "filename"}
 
     assert [field for field in own if not re.search(rf"\.{field}\b", readers)] == []
 
 
 @COMMANDS
 def test_arguments_that_are_given_twice_are_refused(command: Command) -> None:
-    for option in (*parameters(command.args), *place_parameters(command.args)):
+    for option in (*list_parameters(command.args), *list_place_parameters(command.args)):
         if not option.positional and not option.repeated:
             with pytest.raises(UsageError, match=f"`{option.name}` is given twice"):
-                GRAMMAR.parse_as(command, GRAMMAR.words(f"{type_parameter(option)} {type_parameter(option)}"))
+                GRAMMAR.parse_as(command, GRAMMAR.split_words(f"{type_parameter(option)} {type_parameter(option)}"))
 
 
 @COMMANDS
@@ -64,12 +64,12 @@ def test_arguments_in_surplus_are_refused_or_reach_the_command(command: Command,
     [
         pytest.param(command, option, field, id=f"{command.name} {option.name} {field}")
         for command in REGISTRY
-        for option in parameters(command.args)
+        for option in list_parameters(command.args)
         for field in option.excludes
     ],
 )
 def test_arguments_that_exclude_each_other_are_refused(command: Command, option: Parameter, other: str) -> None:
-    [excluded] = [parameter for parameter in parameters(command.args) if parameter.field == other]
+    [excluded] = [parameter for parameter in list_parameters(command.args) if parameter.field == other]
 
     with pytest.raises(UsageError, match="cannot be combined with"):
         GRAMMAR.parse(f"{type_required(command)} {type_parameter(excluded)} {type_parameter(option)}")

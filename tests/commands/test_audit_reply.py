@@ -7,13 +7,13 @@ from dataclasses import replace
 from datetime import timedelta
 
 import pytest
-from rigs.audit_chains import record
-from rigs.chat import Answer, Bot, labels
+from rigs.audit_chains import make_record
+from rigs.chat import Answer, Bot, get_labels
 from rigs.planning import NOW
-from rigs.process_ledger import MemoryLedger
-from rigs.reading import Shelf, app_workload, reading_bot
+from rigs.process_ledger import ProcessLedger
+from rigs.reading import FakeCluster, make_app_workload, make_reading_bot
 
-from bot.core.ledger import Record
+from bot.core.ledger import AuditRecord
 from bot.core.people import Actor
 from bot.core.plan import Place
 from bot.core.reply import Code, Table
@@ -21,32 +21,36 @@ from bot.core.reply import Code, Table
 ALICE, BOB = Actor("alice", "alice"), Actor("U2", "bob")
 
 
-def started(action: str, line: str, *, by: Actor = ALICE, minutes: float = 10, place: Place | None = None) -> Record:
+def started(
+    action: str, line: str, *, by: Actor = ALICE, minutes: float = 10, place: Place | None = None
+) -> AuditRecord:
     where = place or Place("dev", "shop")
     full = f"{line} --cluster {where.cluster} -n {where.namespace}"
     at = NOW - timedelta(minutes=minutes)
-    first = record(1, at=at, kind="STARTED", action=action, actor=by, line=full, place=where, detail="")
+    first = make_record(1, at=at, kind="STARTED", action=action, actor=by, line=full, place=where, detail="")
     return first if "myapp" in line else replace(first, diff=())
 
 
-def ended(of: Record, kind: str = "DONE", detail: str = "") -> Record:
-    return Record(of.at + timedelta(seconds=5), kind, of.action, of.actor, "", of.line, of.place, detail)
+def ended(of: AuditRecord, kind: str = "DONE", detail: str = "") -> AuditRecord:
+    return AuditRecord(of.at + timedelta(seconds=5), kind, of.action, of.actor, "", of.line, of.place, detail)
 
 
-def refused(line: str, *, by: Actor = BOB) -> Record:
+def refused(line: str, *, by: Actor = BOB) -> AuditRecord:
     words = "You may not `deploy` in prod/shop."
-    return Record(NOW - timedelta(minutes=1), "DENIED", "", by, "", line, Place("prod", "shop"), words)
+    return AuditRecord(NOW - timedelta(minutes=1), "DENIED", "", by, "", line, Place("prod", "shop"), words)
 
 
-async def asked(line: str, *records: Record, shelves: Sequence[Shelf] = (Shelf(), Shelf("prod"))) -> Answer:
+async def asked(
+    line: str, *records: AuditRecord, shelves: Sequence[FakeCluster] = (FakeCluster(), FakeCluster("prod"))
+) -> Answer:
     return await (await chat(*records, shelves=shelves)).says(line)
 
 
-async def chat(*records: Record, shelves: Sequence[Shelf] = (Shelf(), Shelf("prod"))) -> Bot:
-    ledger = MemoryLedger()
-    for one in records:
-        await ledger.note(one)
-    return reading_bot(*shelves, ledger=ledger)
+async def chat(*records: AuditRecord, shelves: Sequence[FakeCluster] = (FakeCluster(), FakeCluster("prod"))) -> Bot:
+    ledger = ProcessLedger()
+    for record in records:
+        await ledger.append_record(record)
+    return make_reading_bot(*shelves, ledger=ledger)
 
 
 def rows(answer: Answer) -> list[tuple[str, ...]]:
@@ -72,7 +76,7 @@ async def test_an_action_is_one_row_from_its_start_to_its_ending_and_the_newest_
     ]
 
 
-async def test_refusals_are_told_too() -> None:
+async def test_refusals_are_listed_too() -> None:
     answer = await asked("audit", refused("deploy myapp v2 to prod"))
 
     assert answer.reply.headline == "1 refusal since 2026-11-22 09:00 UTC."
@@ -81,7 +85,7 @@ async def test_refusals_are_told_too() -> None:
     )  # fmt: skip
 
 
-async def test_nothing_is_a_kind_sentence_with_a_way_on() -> None:
+async def test_empty_audit_suggests_a_next_step() -> None:
     bot = await chat(started("a1", "deploy myapp v2", minutes=3000))
 
     nothing = await bot.says("audit")
@@ -114,7 +118,7 @@ async def test_nothing_is_a_kind_sentence_with_a_way_on() -> None:
         ("audit on prod -A", ["a3"]),
     ],
 )
-async def test_a_time_an_app_a_person_and_a_place_in_any_order(line: str, expected: list[str]) -> None:
+async def test_filters_are_accepted_in_any_order(line: str, expected: list[str]) -> None:
     records = [
         started("a0", "deploy myapp v1", minutes=60 * 24 * 3),
         started("a1", "deploy myapp v2", minutes=60),
@@ -124,7 +128,7 @@ async def test_a_time_an_app_a_person_and_a_place_in_any_order(line: str, expect
 
     answer = await asked(line, *records)
 
-    of = {one.line.partition(" --cluster")[0]: one.action for one in records}
+    of = {record.line.partition(" --cluster")[0]: record.action for record in records}
     assert [of[row[2]] for row in rows(answer)] == expected
 
 
@@ -140,14 +144,14 @@ async def test_a_time_an_app_a_person_and_a_place_in_any_order(line: str, expect
         ("audit my_app", "is neither a time nor an app"),
     ],
 )
-async def test_what_cannot_be_read_is_said(line: str, said: str) -> None:
+async def test_invalid_filter_is_explained(line: str, said: str) -> None:
     assert said in (await asked(line)).text
 
 
-async def test_a_sheet_has_every_record_in_full() -> None:
-    one = started("a1", "deploy myapp v2")
+async def test_csv_export_has_every_record_in_full() -> None:
+    audit_record = started("a1", "deploy myapp v2")
 
-    answer = await asked("audit --csv", one, ended(one, detail='say "hi", then\ngo'))
+    answer = await asked("audit --csv", audit_record, ended(audit_record, detail='say "hi", then\ngo'))
 
     header, first, last = sheet(answer)
     assert dict(zip(header, first, strict=True)) == {
@@ -171,8 +175,8 @@ async def test_a_sheet_has_every_record_in_full() -> None:
 @pytest.mark.parametrize(
     "formula", ["=cmd|'/c calc'!A1", "+1+1", "-2+3", "@SUM(A1)", "\t=1", "\r=1", "\u200b=1", "\x1b[1m=1"]
 )
-async def test_no_cell_of_a_sheet_is_a_formula(formula: str) -> None:
-    one = record(
+async def test_csv_export_has_no_formula_cell(formula: str) -> None:
+    audit_record = make_record(
         1,
         at=NOW - timedelta(minutes=1),
         actor=Actor(formula, formula),
@@ -184,13 +188,13 @@ async def test_no_cell_of_a_sheet_is_a_formula(formula: str) -> None:
         place=Place("dev", "shop"),
     )
 
-    answer = await asked("audit --csv", one)
+    answer = await asked("audit --csv", audit_record)
 
     assert not [cell for row in sheet(answer) for cell in row if cell.lstrip().startswith(("=", "+", "-", "@"))]
     assert len(sheet(answer)) == 2
 
 
-async def test_more_than_a_message_holds_is_counted_and_narrowed() -> None:
+async def test_long_result_is_counted_and_can_be_narrowed() -> None:
     answer = await asked("audit", *(started(f"a{at}", "deploy myapp v2") for at in range(60)))
 
     assert len(rows(answer)) == 50
@@ -199,13 +203,13 @@ async def test_more_than_a_message_holds_is_counted_and_narrowed() -> None:
 
 async def test_older_actions_come_by_a_button_and_all_of_them_as_a_file() -> None:
     some = [started(f"a{at}", f"deploy myapp v{at}", by=BOB, minutes=10 + at) for at in range(120)]
-    bot = await chat(*some, *(ended(one) for one in some), started("b1", "deploy myapp v0"))
+    bot = await chat(*some, *(ended(audit_record) for audit_record in some), started("b1", "deploy myapp v0"))
 
     pages = [await bot.says("audit 30d @bob myapp")]
-    while "Older" in labels(pages[-1].reply.buttons()):
+    while "Older" in get_labels(pages[-1].reply.buttons()):
         pages.append(await bot.clicks("Older"))
     shown = [row[2] for page in pages for row in rows(page)]
-    bot.recorder.said.append(pages[0].reply)
+    bot.recorder.replies.append(pages[0].reply)
     file = await bot.clicks("All as a file")
 
     assert [len(rows(page)) for page in pages] == [50, 50, 20]
@@ -214,17 +218,21 @@ async def test_older_actions_come_by_a_button_and_all_of_them_as_a_file() -> Non
 
 
 async def test_an_action_that_ended_after_the_time_has_its_outcome() -> None:
-    one = started("a1", "deploy myapp v2", minutes=24 * 60)  # ends five seconds into the next day
+    audit_record = started("a1", "deploy myapp v2", minutes=24 * 60)  # ends five seconds into the next day
 
-    answer = await asked("audit 2026-11-20..2026-11-22T09:00:03Z", one, ended(one, detail="myapp v2 rolled out"))
+    answer = await asked(
+        "audit 2026-11-20..2026-11-22T09:00:03Z", audit_record, ended(audit_record, detail="myapp v2 rolled out")
+    )
 
     assert [row[4] for row in rows(answer)] == ["done: myapp v2 rolled out"]
 
 
-async def test_an_app_that_is_called_as_it_likes_needs_no_cluster_that_answers() -> None:
+async def test_audit_of_an_app_works_without_a_reachable_cluster() -> None:
     """The audit is the bot's own: a cluster that is down keeps nobody from reading it."""
-    one = started("a1", "deploy myapp v2")
+    audit_record = started("a1", "deploy myapp v2")
 
-    answer = await asked("audit myapp", one, shelves=[Shelf(there=[app_workload()], slow=True)])
+    answer = await asked(
+        "audit myapp", audit_record, shelves=[FakeCluster(all_workloads=[make_app_workload()], slow=True)]
+    )
 
     assert len(rows(answer)) == 1

@@ -12,7 +12,7 @@ def spec(world, name: str, namespace: str = "shop"):
     return None if found is None else found["spec"]
 
 
-async def test_only_what_is_said_changes_and_its_undo_brings_all_of_it_back(demo) -> None:
+async def test_only_given_options_change_and_undo_restores_them(demo) -> None:
     bot, world = demo
     before = spec(world, "myapp")
 
@@ -33,7 +33,7 @@ async def test_only_what_is_said_changes_and_its_undo_brings_all_of_it_back(demo
     assert spec(world, "myapp") == before
 
 
-async def test_a_new_one_is_deleted_by_its_undo_and_comes_back_by_the_next(demo) -> None:
+async def test_new_autoscaler_is_deleted_by_undo_and_restored_by_the_next_undo(demo) -> None:
     bot, world = demo
     await bot.says("autoscale mailer --max 3")
     made = spec(world, "mailer")
@@ -47,7 +47,7 @@ async def test_a_new_one_is_deleted_by_its_undo_and_comes_back_by_the_next(demo)
     assert spec(world, "mailer") == made
 
 
-async def test_what_was_changed_again_since_is_not_taken_back(demo) -> None:
+async def test_undo_refuses_an_autoscaler_that_changed_again(demo) -> None:
     bot, world = demo
     await bot.says("autoscale myapp --max 12")
     old = bot.button("Undo")
@@ -59,13 +59,13 @@ async def test_what_was_changed_again_since_is_not_taken_back(demo) -> None:
     assert spec(world, "myapp")["maxReplicas"] == 14
 
 
-async def test_it_belongs_to_the_history_of_the_app(bot) -> None:
+async def test_autoscale_appears_in_the_app_history(bot) -> None:
     await bot.says("autoscale myapp --max 12")
 
     assert "/k8s autoscale myapp --max 12" in (await bot.says("why myapp")).text
 
 
-async def test_in_production_it_needs_what_a_scaling_needs(bot) -> None:
+async def test_autoscale_in_production_passes_the_gates_of_scale(bot) -> None:
     assert "needs approval" in (await bot.says("autoscale myapp --max 12 on prod")).text
 
 
@@ -86,15 +86,15 @@ async def test_in_production_it_needs_what_a_scaling_needs(bot) -> None:
         ("autoscale agent --max 4 in ops", "a DaemonSet has no scale"),
     ],
 )
-async def test_what_makes_no_autoscaler_is_said_and_changes_nothing(demo, line: str, says: str) -> None:
+async def test_invalid_options_are_explained_and_change_nothing(demo, line: str, says: str) -> None:
     bot, world = demo
     store = world.clusters["dev"].store
-    before = [one["spec"] for one in store.list(SCALERS)]
+    before = [scaler["spec"] for scaler in store.list(SCALERS)]
 
     answer = await bot.says(line)
 
     assert says in answer.text
-    assert [one["spec"] for one in store.list(SCALERS)] == before
+    assert [scaler["spec"] for scaler in store.list(SCALERS)] == before
 
 
 async def test_scaling_down_can_be_switched_off_and_a_measure_left_out(demo) -> None:
@@ -107,7 +107,7 @@ async def test_scaling_down_can_be_switched_off_and_a_measure_left_out(demo) -> 
     assert now["behavior"]["scaleDown"]["selectPolicy"] == "Disabled"
 
 
-async def test_what_works_against_it_is_named(demo) -> None:
+async def test_autoscaler_conflicts_are_named(demo) -> None:
     bot, world = demo
     store = world.clusters["dev"].store
     target = {"apiVersion": "apps/v1", "kind": "Deployment", "name": "mailer"}
@@ -123,7 +123,7 @@ async def test_what_works_against_it_is_named(demo) -> None:
 
 
 @pytest.mark.forbidden("* horizontalpodautoscalers")
-async def test_who_lacks_the_right_is_told_which_and_may_still_scale(demo) -> None:
+async def test_missing_autoscaler_right_is_named_and_scale_still_works(demo) -> None:
     bot, world = demo
     store = world.clusters["dev"].store
     for role in store.list("clusterroles.rbac.authorization.k8s.io"):

@@ -1,14 +1,14 @@
 """The replies of `can` and `who-can`, including those to invalid input."""
 
 import pytest
-from rigs.reading import Shelf, app_workload, reading_bot
+from rigs.reading import FakeCluster, make_app_workload, make_reading_bot
 
 from bot.core.errors import Unavailable
 from bot.core.reply import Table, Tone
 
 
-async def test_can_lists_every_command_that_asks_a_cluster_with_both_words() -> None:
-    answer = await reading_bot(Shelf()).says("can")
+async def test_can_lists_every_cluster_command_with_the_policy_and_cluster_verdicts() -> None:
+    answer = await make_reading_bot(FakeCluster()).says("can")
 
     table = next(part for part in answer.reply.parts if isinstance(part, Table))
     assert table.columns == ("Command", "Policy", "Cluster")
@@ -19,14 +19,14 @@ async def test_can_lists_every_command_that_asks_a_cluster_with_both_words() -> 
 
 
 async def test_can_answers_for_one_command_by_any_of_its_names() -> None:
-    answer = await reading_bot(Shelf()).says("can rollback in data")
+    answer = await make_reading_bot(FakeCluster()).says("can rollback in data")
 
     assert answer.text.startswith("[good] dev/data Yes, you may `undo` in dev/data.")
     assert "it also takes the role for the change that it makes" in answer.text
 
 
 async def test_can_of_an_unknown_command_offers_the_nearest() -> None:
-    answer = await reading_bot(Shelf()).says("can deplyo")
+    answer = await make_reading_bot(FakeCluster()).says("can deplyo")
 
     assert "There is no command `deplyo`." in answer.text
     assert "Did you mean `deploy`?" in answer.text
@@ -43,14 +43,16 @@ async def test_can_of_an_unknown_command_offers_the_nearest() -> None:
     ],
 )
 async def test_a_decision_needs_no_role(decision: str, said: str) -> None:
-    bot = reading_bot(Shelf())
+    bot = make_reading_bot(FakeCluster())
 
     assert said in (await bot.says(f"can {decision}")).text
     assert said in (await bot.says(f"who-can {decision}")).text
 
 
 async def test_who_can_finds_the_app_wherever_it_is() -> None:
-    answer = await reading_bot(Shelf("dev", there=[app_workload()]), Shelf("prod")).says("who-can deploy myapp")
+    answer = await make_reading_bot(FakeCluster("dev", all_workloads=[make_app_workload()]), FakeCluster("prod")).says(
+        "who-can deploy myapp"
+    )
 
     assert answer.reply.headline == "@alice may `deploy` in dev/shop."
     assert ("dev/shop", "@alice", "keeper", "at once") in next(
@@ -58,17 +60,19 @@ async def test_who_can_finds_the_app_wherever_it_is() -> None:
     )
 
 
-async def test_a_cluster_that_is_down_is_told_beside_the_answer() -> None:
-    down = Shelf("prod", fails=Unavailable("prod is down."))
+async def test_unreachable_cluster_is_noted_in_the_answer() -> None:
+    down = FakeCluster("prod", fails=Unavailable("prod is down."))
 
-    answer = await reading_bot(Shelf("dev", there=[app_workload()]), down).says("who-can deploy myapp")
+    answer = await make_reading_bot(FakeCluster("dev", all_workloads=[make_app_workload()]), down).says(
+        "who-can deploy myapp"
+    )
 
     assert "@alice may `deploy` in dev/shop." in answer.text
     assert "Not checked: prod is down." in answer.text
 
 
-async def test_who_can_at_a_said_place_asks_no_cluster_for_the_app() -> None:
-    answer = await reading_bot(Shelf()).says("who-can rollout undo myapp in data")
+async def test_who_can_with_an_explicit_place_does_not_look_up_the_app() -> None:
+    answer = await make_reading_bot(FakeCluster()).says("who-can rollout undo myapp in data")
 
     assert answer.reply.headline == "@alice may `rollout undo` in dev/data."
 
@@ -83,8 +87,8 @@ async def test_who_can_at_a_said_place_asks_no_cluster_for_the_app() -> None:
         ("who-can deploy my_app", "`my_app` is not a valid app name"),
     ],
 )
-async def test_what_who_can_cannot_read_is_a_sentence(line: str, said: str) -> None:
-    answer = await reading_bot(Shelf()).says(line)
+async def test_who_can_explains_invalid_input(line: str, said: str) -> None:
+    answer = await make_reading_bot(FakeCluster()).says(line)
 
     assert said in answer.text
     assert answer.reply.tone in (Tone.BAD, Tone.WARN, Tone.WAIT)

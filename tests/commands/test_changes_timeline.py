@@ -32,7 +32,7 @@ async def test_a_place_shows_all_of_its_objects_in_the_time_that_was_asked_for(b
         ("changes 1h 2h", "I did not understand `2h`."),
     ],
 )
-async def test_what_there_is_none_of_is_said(bot, line: str, says: str) -> None:
+async def test_empty_result_is_explained(bot, line: str, says: str) -> None:
     assert says in (await bot.says(line)).text
 
 

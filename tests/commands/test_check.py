@@ -3,19 +3,19 @@
 import re
 
 import pytest
-from rigs.checked import sheet
+from rigs.checked import read_csv_rows
 
 from bot.core.health.checks.score import CHECKS
 
 
-async def test_a_cure_names_the_workload_that_it_is_for(bot) -> None:
-    cures = {(row["check"], row["object"]): row["cure"] for row in sheet(await bot.says("check --csv"))}
+async def test_suggested_fix_names_its_workload(bot) -> None:
+    cures = {(row["check"], row["object"]): row["cure"] for row in read_csv_rows(await bot.says("check --csv"))}
 
     assert cures["owner", "deploy/mailer"] == "`check fix deploy/mailer owner` adds the label `team`."
 
 
 @pytest.mark.forbidden("list poddisruptionbudgets")
-async def test_what_may_not_be_read_is_not_assessed(bot, world) -> None:
+async def test_unreadable_objects_are_not_assessed(bot, world) -> None:
     store, roles = world.clusters["dev"].store, "clusterroles.rbac.authorization.k8s.io"
     viewer = store.get(roles, "", "steersman:viewer")
     store.update(roles, {**viewer, "rules": [one for one in viewer["rules"] if one["apiGroups"] != ["policy"]]})
@@ -35,7 +35,7 @@ async def test_alerts_in_a_channel_end_the_remark_about_them(bot) -> None:
     assert "Nothing in dev/shop fails" in (await bot.says("check --only alerts")).text
 
 
-async def test_what_is_mended_raises_the_score(demo) -> None:
+async def test_fixed_finding_raises_the_score(demo) -> None:
     bot, world = demo
     store = world.clusters["dev"].store
     budget = {"metadata": {"name": "myapp", "namespace": "shop"}, "spec": {"maxUnavailable": 1, "selector": {}}}
@@ -115,8 +115,8 @@ async def test_an_unknown_check_is_answered_with_the_nearest(demo) -> None:
 
 @pytest.mark.parametrize("check", CHECKS, ids=lambda check: check.id)
 def test_a_check_says_why_and_what_to_do(check) -> None:
-    assert check.why.endswith(".")
-    assert check.cure.endswith(".")
+    assert check.rationale.endswith(".")
+    assert check.fix.endswith(".")
     assert not check.title.endswith(".")
 
 

@@ -3,10 +3,10 @@
 import re
 
 import pytest
-from rigs.chat import labels
-from rigs.whole_bot import deployment, small_world, whole_bot
+from rigs.chat import get_labels
+from rigs.whole_bot import make_deployment, run_small_world, run_whole_bot
 
-from bot.core.json_values import pick
+from bot.core.json_values import get_path
 from bot.demo import admission
 
 CONTAINER = "spec.containers[name=web]"
@@ -14,7 +14,7 @@ CONTAINER = "spec.containers[name=web]"
 
 @pytest.fixture
 async def whole():
-    async with small_world("web", replicas=1) as world, whole_bot(world) as whole:
+    async with run_small_world("web", replicas=1) as world, run_whole_bot(world) as whole:
         service = {"selector": {"app": "web"}, "ports": [{"port": 80}]}
         create(whole, "services", {"metadata": {"name": "web", "namespace": "shop"}, "spec": service})
         yield whole
@@ -25,7 +25,7 @@ def create(whole, resource, manifest) -> None:
 
 
 def template(whole, path, app="web"):
-    return pick(whole.world.clusters["dev"].store.get("deployments.apps", "shop", app), f"spec.template.{path}")
+    return get_path(whole.world.clusters["dev"].store.get("deployments.apps", "shop", app), f"spec.template.{path}")
 
 
 async def test_a_request_is_proposed_from_what_the_pods_use_and_a_limit_is_not(whole) -> None:
@@ -35,7 +35,7 @@ async def test_a_request_is_proposed_from_what_the_pods_use_and_a_limit_is_not(w
     await whole.bot.clicks(f"Request {used}")
 
     assert template(whole, f"{CONTAINER}.resources") == {"requests": {"memory": used}}
-    assert labels((await whole.bot.says("check fix web memory-limit")).reply.buttons()) == ["Enter a value"]
+    assert get_labels((await whole.bot.says("check fix web memory-limit")).reply.buttons()) == ["Enter a value"]
 
 
 @pytest.mark.parametrize(
@@ -67,15 +67,15 @@ async def test_check_fix_asks_about_an_amount_without_a_unit(whole) -> None:
     assert template(whole, f"{CONTAINER}.resources.limits.memory") == "512Mi"
 
 
-async def test_of_several_containers_one_is_chosen(whole) -> None:
-    pair = deployment("pair", 1)
+async def test_container_must_be_chosen_if_there_are_several(whole) -> None:
+    pair = make_deployment("pair", 1)
     pair["spec"]["template"]["spec"]["containers"].append({"name": "proxy", "image": "proxy:v1"})
     create(whole, "deployments.apps", pair)
 
     await whole.bot.says("check fix pair memory-limit --value 64Mi")
     await whole.bot.clicks("proxy")
 
-    assert [pick(one, "resources.limits.memory") for one in template(whole, "spec.containers", "pair")] == [
+    assert [get_path(one, "resources.limits.memory") for one in template(whole, "spec.containers", "pair")] == [
         None,
         "64Mi",
     ]

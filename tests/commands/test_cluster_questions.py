@@ -3,25 +3,25 @@
 import asyncio
 
 import pytest
-from rigs.chat import labels
-from rigs.planning import workload
-from rigs.reading import Shelf, app_workload, container, event, pod, reading_bot
+from rigs.chat import get_labels
+from rigs.planning import make_workload
+from rigs.reading import FakeCluster, make_app_workload, make_container, make_event, make_pod, make_reading_bot
 
 from bot.core.errors import NotFound, Unavailable
 from bot.core.plan import Place
 from bot.core.pod import Usage
 from bot.core.reply import Table, Tone
-from bot.core.workload import Status
+from bot.core.workload import WorkloadStatus
 from commands import versions
 
 
 async def test_events_of_an_app_are_those_of_its_workloads_and_pods() -> None:
     events = [
-        event("Scaled", "myapp", kind="Deployment", minutes=9),
-        event("Foreign", "other-1"),
-        event("BackOff", minutes=2, warning=True),
+        make_event("Scaled", "myapp", kind="Deployment", minutes=9),
+        make_event("Foreign", "other-1"),
+        make_event("BackOff", minutes=2, warning=True),
     ]
-    bot = reading_bot(Shelf(there=[app_workload()], some_pods=[pod()], happened=events))
+    bot = make_reading_bot(FakeCluster(all_workloads=[make_app_workload()], all_pods=[make_pod()], all_events=events))
 
     answer = await bot.says("events myapp")
 
@@ -32,14 +32,16 @@ async def test_events_of_an_app_are_those_of_its_workloads_and_pods() -> None:
 
 
 async def test_only_warnings_on_demand() -> None:
-    answer = await reading_bot(Shelf(happened=[event("Pulled"), event("BackOff", warning=True)])).says("events -w")
+    answer = await make_reading_bot(
+        FakeCluster(all_events=[make_event("Pulled"), make_event("BackOff", warning=True)])
+    ).says("events -w")
 
     assert "BackOff" in answer.text
     assert "Pulled" not in answer.text
 
 
-async def test_no_events_is_good_news_with_its_limit() -> None:
-    answer = await reading_bot(Shelf()).says("events --warnings")
+async def test_empty_event_list_names_its_time_limit() -> None:
+    answer = await make_reading_bot(FakeCluster()).says("events --warnings")
 
     assert answer.reply.tone is Tone.GOOD
     assert answer.reply.headline == "There are no recent warnings in dev/shop."
@@ -47,9 +49,9 @@ async def test_no_events_is_good_news_with_its_limit() -> None:
 
 
 async def test_many_events_keep_the_newest() -> None:
-    events = [event(f"E{n}", minutes=100 - n) for n in range(80)]
+    events = [make_event(f"E{n}", minutes=100 - n) for n in range(80)]
 
-    answer = await reading_bot(Shelf(happened=events)).says("events")
+    answer = await make_reading_bot(FakeCluster(all_events=events)).says("events")
 
     assert "E79" in answer.text
     assert "E29 " not in answer.text
@@ -60,48 +62,48 @@ USAGE = [Usage("small", "shop", 5, 400), Usage("big", "shop", 70, 20)]
 
 
 @pytest.mark.parametrize(("line", "first"), [("top", "big"), ("top pods --by memory", "small")])
-async def test_the_hungriest_stand_first(line: str, first: str) -> None:
-    answer = await reading_bot(Shelf(used=USAGE)).says(line)
+async def test_top_lists_the_highest_usage_first(line: str, first: str) -> None:
+    answer = await make_reading_bot(FakeCluster(used=USAGE)).says(line)
 
     assert answer.reply.headline == "2 pods: 75m CPU and 420Mi memory together."
     assert _table(answer.reply.parts).rows[0][0] == first
 
 
 async def test_nodes_without_a_percentage_say_unknown() -> None:
-    answer = await reading_bot(Shelf(used=[Usage("n1", "", 100, 900, 12, None)])).says("top nodes")
+    answer = await make_reading_bot(FakeCluster(used=[Usage("n1", "", 100, 900, 12, None)])).says("top nodes")
 
     assert _table(answer.reply.parts).rows == (("n1", "100m", "12%", "900Mi", "<unknown>"),)
 
 
-async def test_without_a_metrics_api_it_is_said() -> None:
-    shelf = Shelf(denied={"metrics": NotFound("dev has no metrics API.")})
+async def test_missing_metrics_api_is_reported() -> None:
+    shelf = FakeCluster(denied={"metrics": NotFound("dev has no metrics API.")})
 
-    assert (await reading_bot(shelf).says("top")).reply.headline == "dev has no metrics API."
+    assert (await make_reading_bot(shelf).says("top")).reply.headline == "dev has no metrics API."
 
 
-async def test_no_measurements_yet_is_said() -> None:
-    assert "There are no measurements of pods in dev/shop." in (await reading_bot(Shelf()).says("top")).text
+async def test_missing_measurements_are_reported() -> None:
+    assert "There are no measurements of pods in dev/shop." in (await make_reading_bot(FakeCluster()).says("top")).text
 
 
 async def test_a_node_that_is_not_ready_is_one_press_away() -> None:
     rows = [("n1", "Ready"), ("n2", "NotReady"), ("n3", "Ready,SchedulingDisabled")]
-    bot = reading_bot(Shelf(tables={("nodes", ""): rows}, columns={"nodes": ("Name", "Status")}))
+    bot = make_reading_bot(FakeCluster(tables={("nodes", ""): rows}, columns={"nodes": ("Name", "Status")}))
 
     answer = await bot.says("nodes")
 
     assert answer.reply.headline == "3 nodes on dev: 2 not ready or cordoned."
-    assert labels(answer.reply.buttons()) == ["Show n2", "Show n3", "Usage"]
+    assert get_labels(answer.reply.buttons()) == ["Show n2", "Show n3", "Usage"]
 
 
 async def test_images_tell_what_the_pods_really_run() -> None:
     digest = "sha256:" + "a" * 64
     pods = [
-        pod("new", container(image="myapp:v2")),
-        pod("old", container(image="myapp:v1", image_id=f"docker.io/library/myapp@{digest}")),
+        make_pod("new", make_container(image="myapp:v2")),
+        make_pod("old", make_container(image="myapp:v1", image_id=f"docker.io/library/myapp@{digest}")),
     ]
-    shelf = Shelf(there=[app_workload(images={"myapp": "myapp:v2"})], some_pods=pods)
+    shelf = FakeCluster(all_workloads=[make_app_workload(images={"myapp": "myapp:v2"})], all_pods=pods)
 
-    answer = await reading_bot(shelf).says("images myapp")
+    answer = await make_reading_bot(shelf).says("images myapp")
 
     assert answer.reply.headline == "2 images of myapp."
     assert _table(answer.reply.parts).rows == (
@@ -111,37 +113,37 @@ async def test_images_tell_what_the_pods_really_run() -> None:
 
 
 async def test_an_image_that_no_pod_runs_yet_is_listed_with_none() -> None:
-    shelf = Shelf(there=[app_workload(images={"myapp": "myapp"})])
+    shelf = FakeCluster(all_workloads=[make_app_workload(images={"myapp": "myapp"})])
 
-    answer = await reading_bot(shelf).says("images")
+    answer = await make_reading_bot(shelf).says("images")
 
     assert _table(answer.reply.parts).rows == (("deploy/myapp", "myapp", "myapp", "", "0"),)
     assert "Not pinned to a version: myapp." in answer.text
 
 
 async def test_a_namespace_without_apps_has_no_images() -> None:
-    assert "No app runs in dev/shop" in (await reading_bot(Shelf()).says("images")).text
+    assert "No app runs in dev/shop" in (await make_reading_bot(FakeCluster()).says("images")).text
 
 
-def prod(*there: object, **more: object) -> Shelf:
-    return Shelf("prod", there=there, **more)
+def prod(*there: object, **more: object) -> FakeCluster:
+    return FakeCluster("prod", all_workloads=there, **more)
 
 
-async def test_versions_differing_between_clusters_stand_first() -> None:
+async def test_versions_that_differ_between_clusters_come_first() -> None:
     place = Place("prod", "shop")
-    dev = Shelf(there=[app_workload(), workload("web", images={"web": "web:2"})])
-    there = prod(workload("myapp", place=place), workload("web", images={"web": "web:1"}, place=place))
+    dev = FakeCluster(all_workloads=[make_app_workload(), make_workload("web", images={"web": "web:2"})])
+    there = prod(make_workload("myapp", place=place), make_workload("web", images={"web": "web:1"}, place=place))
 
-    answer = await reading_bot(dev, there).says("versions")
+    answer = await make_reading_bot(dev, there).says("versions")
 
     assert answer.reply.headline == "2 apps on 2 clusters; 1 not the same everywhere."
     assert _table(answer.reply.parts).rows == (("shop/web", "2", "1"), ("shop/myapp", "v1", "v1"))
 
 
-async def test_a_cluster_that_fails_is_named_and_blocks_nobody() -> None:
-    answer = await reading_bot(Shelf(there=[app_workload()]), prod(fails=Unavailable("connection refused"))).says(
-        "versions"
-    )
+async def test_failing_cluster_is_named_and_does_not_block_the_others() -> None:
+    answer = await make_reading_bot(
+        FakeCluster(all_workloads=[make_app_workload()]), prod(fails=Unavailable("connection refused"))
+    ).says("versions")
 
     assert "prod does not answer: connection refused" in answer.text
     assert _table(answer.reply.parts).rows == (("shop/myapp", "v1", "?"),)
@@ -150,28 +152,30 @@ async def test_a_cluster_that_fails_is_named_and_blocks_nobody() -> None:
 
 @pytest.fixture
 def impatient(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(versions, "_PATIENCE_SECONDS", 0.01)
+    monkeypatch.setattr(versions, "_TIMEOUT_SECONDS", 0.01)
 
 
 @pytest.mark.usefixtures("impatient")
 async def test_a_cluster_that_is_silent_is_not_waited_for() -> None:
     async with asyncio.timeout(5):
-        answer = await reading_bot(Shelf(there=[app_workload()]), prod(slow=True)).says("versions myapp")
+        answer = await make_reading_bot(FakeCluster(all_workloads=[make_app_workload()]), prod(slow=True)).says(
+            "versions myapp"
+        )
 
     assert answer.reply.headline == "myapp runs v1 in dev/shop."
     assert "prod does not answer" in answer.text
 
 
 async def test_an_app_is_in_one_place_only_where_all_were_seen() -> None:
-    answer = await reading_bot(Shelf(there=[app_workload()]), prod()).says("versions myapp")
+    answer = await make_reading_bot(FakeCluster(all_workloads=[make_app_workload()]), prod()).says("versions myapp")
 
     assert answer.reply.headline == "myapp runs v1, in dev/shop only."
 
 
 async def test_one_app_over_all_places() -> None:
-    dev = Shelf(there=[app_workload(images={"myapp": "myapp:v2"})])
-    there = prod(workload("myapp", place=Place("prod", "shop")))
-    bot = reading_bot(dev, there)
+    dev = FakeCluster(all_workloads=[make_app_workload(images={"myapp": "myapp:v2"})])
+    there = prod(make_workload("myapp", place=Place("prod", "shop")))
+    bot = make_reading_bot(dev, there)
 
     answer = await bot.says("versions myapp")
 
@@ -181,44 +185,44 @@ async def test_one_app_over_all_places() -> None:
 
 async def test_versions_that_one_app_runs_side_by_side_are_counted_once_each() -> None:
     mixed = [
-        app_workload("cart-web", images={"web": "cart:v2"}),
-        app_workload("cart-worker", images={"worker": "cart:v1"}),
+        make_app_workload("cart-web", images={"web": "cart:v2"}),
+        make_app_workload("cart-worker", images={"worker": "cart:v1"}),
     ]
-    there = prod(app_workload("cart-web", images={"web": "cart:v1"}, place=Place("prod", "shop")))
+    there = prod(make_app_workload("cart-web", images={"web": "cart:v1"}, place=Place("prod", "shop")))
 
-    answer = await reading_bot(Shelf(there=mixed), there).says("versions cart")
+    answer = await make_reading_bot(FakeCluster(all_workloads=mixed), there).says("versions cart")
 
     assert answer.reply.headline == "cart runs 2 versions: v2, v1."
 
 
 async def test_versions_knows_each_name_that_has_a_card() -> None:
-    bot = reading_bot(Shelf(there=[app_workload("cart-web"), app_workload("cart-worker")]))
+    bot = make_reading_bot(FakeCluster(all_workloads=[make_app_workload("cart-web"), make_app_workload("cart-worker")]))
 
     assert "cart-web is up: v1" in (await bot.says("cart-web")).text
     assert (await bot.says("versions cart-web")).reply.headline == "cart-web runs v1, in dev/shop only."
 
 
-async def test_an_app_that_rolls_out_says_so_beside_its_version() -> None:
-    dev = Shelf(there=[app_workload(status=Status(4, 4, 1, 3, 3))])
+async def test_version_of_an_app_is_marked_during_a_rollout() -> None:
+    dev = FakeCluster(all_workloads=[make_app_workload(status=WorkloadStatus(4, 4, 1, 3, 3))])
 
-    assert "v1 (rolling out)" in (await reading_bot(dev).says("versions")).text
+    assert "v1 (rolling out)" in (await make_reading_bot(dev).says("versions")).text
 
 
 async def test_an_unknown_app_is_guessed_at() -> None:
-    answer = await reading_bot(Shelf(there=[app_workload()])).says("versions myap")
+    answer = await make_reading_bot(FakeCluster(all_workloads=[make_app_workload()])).says("versions myap")
 
     assert answer.reply.headline == "There is no app `myap` on any cluster that you may see."
     assert "Did you mean `myapp`?" in answer.text
 
 
-async def test_an_unknown_app_may_be_where_nobody_answers() -> None:
-    answer = await reading_bot(Shelf(), prod(fails=Unavailable("down"))).says("versions web")
+async def test_unknown_app_may_be_on_an_unreachable_cluster() -> None:
+    answer = await make_reading_bot(FakeCluster(), prod(fails=Unavailable("down"))).says("versions web")
 
     assert answer.reply.headline == "There is no app `web` on the clusters that answer."
 
 
 async def test_whoami_tells_user_groups_and_rights_of_each_cluster() -> None:
-    answer = await reading_bot(Shelf(), Shelf("prod")).says("whoami")
+    answer = await make_reading_bot(FakeCluster(), FakeCluster("prod")).says("whoami")
 
     assert answer.reply.headline == "You are @alice."
     assert "Roles: keeper: everywhere" in answer.text

@@ -1,7 +1,7 @@
 """`config copy`: what still reads the original, how a copy is taken back, and where the original is found."""
 
 import pytest
-from rigs.config_maps import data, make, make_reader
+from rigs.config_maps import create_config_map, create_consumer, read_data
 
 from bot.demo import admission
 
@@ -20,11 +20,11 @@ OTHERS = {
 async def test_config_copy_names_what_still_reads_the_original(demo, kind, moved) -> None:
     bot, world = demo
     resource, spec = OTHERS[kind]
-    make(world, "modes", {"MODE": "quiet"})
+    create_config_map(world, "modes", {"MODE": "quiet"})
     body = {"metadata": {"name": "other", "namespace": "shop"}, "spec": spec}
     admission.create(world.clusters["dev"].store, resource, body)
     if moved:
-        make_reader(world, "web", READS)
+        create_consumer(world, "web", READS)
 
     copied = await bot.says("config copy modes modes-2 MODE=loud")
 
@@ -49,7 +49,7 @@ async def test_config_undo_of_a_copy_offers_the_way_back(demo, name) -> None:
 
 async def test_config_undo_of_a_copy_that_moved_nothing_says_so(demo) -> None:
     bot, world = demo
-    make(world, "modes", {"MODE": "quiet"})
+    create_config_map(world, "modes", {"MODE": "quiet"})
     await bot.says("config copy modes modes-2")
 
     assert "no workload was changed, so there is nothing to undo" in (await bot.says("config undo modes-2")).text
@@ -58,10 +58,10 @@ async def test_config_undo_of_a_copy_that_moved_nothing_says_so(demo) -> None:
 async def test_config_map_that_nothing_reads_here_is_not_looked_up_elsewhere(demo) -> None:
     bot, world = demo
     await bot.says("config copy myapp-config myapp-config-2")
-    prod = data(world, cluster="prod")
+    prod = read_data(world, cluster="prod")
 
     await bot.says("config set myapp-config feature.beta-api=true")
 
-    assert "feature.beta-api=true" in data(world)["feature-flags.properties"]
-    assert data(world, cluster="prod") == prod
+    assert "feature.beta-api=true" in read_data(world)["feature-flags.properties"]
+    assert read_data(world, cluster="prod") == prod
     assert "`true`" in (await bot.says("config get myapp-config feature.beta-api")).text

@@ -1,6 +1,6 @@
 """`config diff`: the lines that changed, and how two places differ."""
 
-from rigs.config_maps import make
+from rigs.config_maps import create_config_map
 
 
 async def test_the_last_changes_show_only_the_lines_that_they_replaced(bot) -> None:
@@ -18,7 +18,7 @@ async def test_two_places_are_compared_setting_by_setting_without_secrets(demo) 
     bot, world = demo
     for cluster, mode in (("dev", "loud"), ("prod", "quiet")):
         texts = {"app.yaml": f"mode: {mode}\ncolor: blue\n", "DB_PASSWORD": f"hunter2-{mode}"}
-        make(world, "modes", texts, cluster=cluster)
+        create_config_map(world, "modes", texts, cluster=cluster)
 
     told = (await bot.says("config diff modes --with prod")).text
 

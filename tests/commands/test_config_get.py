@@ -1,7 +1,7 @@
 """`config get`: the ConfigMaps of an app, one file, one setting, and no secret."""
 
 import pytest
-from rigs.config_maps import make
+from rigs.config_maps import create_config_map
 
 
 async def test_an_app_has_the_config_maps_that_it_reads(bot) -> None:
@@ -30,20 +30,20 @@ async def test_one_setting_is_found_wherever_it_is(bot, line: str, says: str) ->
     assert says in " ".join((await bot.says(line)).text.split("\n"))
 
 
-async def test_one_that_no_workload_reads_is_found_by_its_name(demo) -> None:
+async def test_unused_config_map_is_found_by_name(demo) -> None:
     bot, world = demo
-    make(world, "flags", {"MODE": "quiet"})
+    create_config_map(world, "flags", {"MODE": "quiet"})
 
     assert "`MODE` is `quiet` in flags." in (await bot.says("config get flags MODE")).text
 
 
-async def test_what_looks_like_a_secret_is_hidden(demo) -> None:
+async def test_secret_like_values_are_hidden(demo) -> None:
     bot, world = demo
     texts = {
         "DB_PASSWORD": "hunter2-key",  # pragma: allowlist secret
         "app.properties": "mode=on\ndb.password=hunter2-file\n",
     }
-    make(world, "old", {**texts, "app.yaml": "credentials:\n  db: hunter2-yaml\n"})
+    create_config_map(world, "old", {**texts, "app.yaml": "credentials:\n  db: hunter2-yaml\n"})
 
     lines = ("", " DB_PASSWORD", " app.properties", " db.password", " app.yaml", " credentials.db")
     shown = [(await bot.says(f"config get old{name}")).text for name in lines]

@@ -1,13 +1,13 @@
 """Whether a setting reaches the running process: said truly, with a restart only where it does."""
 
 import pytest
-from rigs.chat import labels
-from rigs.config_maps import data, make, make_reader, restarts, variables
+from rigs.chat import get_labels
+from rigs.config_maps import create_config_map, create_consumer, make_env, read_data, read_restart_time
 
 SETTINGS = {"configMapRef": {"name": "settings"}}
 LATER = {"configMapRef": {"name": "later"}}
 MOUNT = {"name": "files", "mountPath": "/etc/app"}
-OVERRIDDEN = {"envFrom": [SETTINGS], "env": variables("LEVEL=warn")}
+OVERRIDDEN = {"envFrom": [SETTINGS], "env": make_env("LEVEL=warn")}
 
 
 def volumes(**source):
@@ -20,8 +20,8 @@ def from_key(config_map, key, **more):
 
 @pytest.fixture(autouse=True)
 def config_maps(world):
-    make(world, "settings", {"LEVEL": "info", "MODE": "on"})
-    make(world, "later", {"LEVEL": "error"})
+    create_config_map(world, "settings", {"LEVEL": "info", "MODE": "on"})
+    create_config_map(world, "later", {"LEVEL": "error"})
 
 
 MISSES = {
@@ -31,9 +31,9 @@ MISSES = {
         "deploy/orders sets `LEVEL=warn` in its own `env`, which overrides ConfigMap settings.",
     ),
     "own env from elsewhere": ({"envFrom": [SETTINGS], "env": [from_key("later", "LEVEL")]}, {}, "in its own `env`"),
-    "later entry": ({"env": [from_key("settings", "LEVEL"), *variables("LEVEL=warn")]}, {}, "sets `LEVEL=warn`"),
+    "later entry": ({"env": [from_key("settings", "LEVEL"), *make_env("LEVEL=warn")]}, {}, "sets `LEVEL=warn`"),
     "later envFrom": ({"envFrom": [SETTINGS, LATER]}, {}, "gets `LEVEL` from ConfigMap later, which comes later"),
-    "prefix": ({"envFrom": [{**SETTINGS, "prefix": "A_"}], "env": variables("A_LEVEL=x")}, {}, "sets `A_LEVEL=x`"),
+    "prefix": ({"envFrom": [{**SETTINGS, "prefix": "A_"}], "env": make_env("A_LEVEL=x")}, {}, "sets `A_LEVEL=x`"),
     "another key": ({"env": [from_key("settings", "MODE")]}, {}, "it reads only `MODE` of settings"),
     "items": ({"volumeMounts": [MOUNT]}, volumes(items=[{"key": "MODE", "path": "m"}]), "it reads only `MODE`"),
     "subPath": ({"volumeMounts": [{**MOUNT, "subPath": "MODE"}]}, volumes(), "it reads only `MODE`"),
@@ -54,14 +54,14 @@ MISSES = {
 @pytest.mark.parametrize("way", MISSES)
 async def test_a_setting_that_does_not_arrive_is_saved_without_a_restart_and_the_cause_is_named(bot, world, way):
     container, pod, cause = MISSES[way]
-    make_reader(world, "orders", container, **pod)
+    create_consumer(world, "orders", container, **pod)
 
     answer = await bot.says("config set settings LEVEL=debug")
 
     assert answer.reply.headline == "settings saved with LEVEL=debug; LEVEL has no effect on deploy/orders"
     assert cause in answer.text
     assert "No Deployment" not in answer.text
-    assert (data(world, "settings")["LEVEL"], restarts(world, "orders")) == ("debug", "")
+    assert (read_data(world, "settings")["LEVEL"], read_restart_time(world, "orders")) == ("debug", "")
 
 
 SETUP = {"name": "setup", "image": "web:v1", "volumeMounts": [MOUNT]}
@@ -69,7 +69,7 @@ ARRIVALS = {
     "earlier envFrom": ({"envFrom": [LATER, SETTINGS]}, {}, "is restarted"),
     "later envFrom with a prefix": ({"envFrom": [SETTINGS, {**LATER, "prefix": "B_"}]}, {}, "is restarted"),
     "prefix": ({**OVERRIDDEN, "envFrom": [{**SETTINGS, "prefix": "A_"}]}, {}, "reads `LEVEL` into `A_LEVEL`"),
-    "passed on": ({"envFrom": [SETTINGS], "env": variables("LEVEL=$(LEVEL),x")}, {}, "is restarted"),
+    "passed on": ({"envFrom": [SETTINGS], "env": make_env("LEVEL=$(LEVEL),x")}, {}, "is restarted"),
     "optional key": ({"envFrom": [SETTINGS], "env": [from_key("later", "NO", optional=True)]}, {}, "is restarted"),
     "init container": ({}, {**volumes(), "initContainers": [SETUP]}, "files (in an init container)"),
     "later Secret": (
@@ -83,59 +83,59 @@ ARRIVALS = {
 @pytest.mark.parametrize("way", ARRIVALS)
 async def test_a_setting_that_arrives_restarts_its_reader(bot, world, way):
     container, pod, says = ARRIVALS[way]
-    make_reader(world, "orders", container, **pod)
+    create_consumer(world, "orders", container, **pod)
 
     answer = await bot.says("config set settings LEVEL=debug")
 
     assert "orders restarted with LEVEL=debug" in answer.text
     assert says in answer.text
-    assert restarts(world, "orders")
+    assert read_restart_time(world, "orders")
 
 
 async def test_a_setting_in_a_mounted_folder_needs_no_restart_because_of_another_files_subpath(bot, world):
-    make_reader(
+    create_consumer(
         world, "orders", {"volumeMounts": [MOUNT, {**MOUNT, "mountPath": "/m", "subPath": "MODE"}]}, **volumes()
     )
 
     answer = await bot.says("config set orders LEVEL=debug")
 
     assert "reads it as files, which change within about a minute" in answer.text
-    assert restarts(world, "orders") == ""
+    assert read_restart_time(world, "orders") == ""
 
 
 async def test_a_setting_restarts_only_the_readers_that_get_it(bot, world):
-    make_reader(world, "orders", OVERRIDDEN)
-    make_reader(world, "billing", {"envFrom": [SETTINGS]})
-    make_reader(world, "other", {"env": [from_key("settings", "MODE")]})
+    create_consumer(world, "orders", OVERRIDDEN)
+    create_consumer(world, "billing", {"envFrom": [SETTINGS]})
+    create_consumer(world, "other", {"env": [from_key("settings", "MODE")]})
 
     answer = await bot.says("config set settings LEVEL=debug")
 
     assert "billing restarted with LEVEL=debug; LEVEL has no effect on deploy/orders" in answer.text
     assert "deploy/other does not" not in answer.text
-    assert [bool(restarts(world, name)) for name in ("orders", "billing", "other")] == [False, True, False]
+    assert [bool(read_restart_time(world, name)) for name in ("orders", "billing", "other")] == [False, True, False]
 
 
 async def test_a_setting_that_is_overridden_is_not_counted_with_one_that_arrives(bot, world):
-    make_reader(world, "orders", OVERRIDDEN)
+    create_consumer(world, "orders", OVERRIDDEN)
 
     answer = await bot.says("config set orders LEVEL=debug MODE=off")
 
     assert "saved with LEVEL=debug, MODE=off; LEVEL has no effect on deploy/orders; orders restarted" in answer.text
-    assert restarts(world, "orders")
+    assert read_restart_time(world, "orders")
 
 
 async def test_a_setting_that_one_container_overrides_names_that_container(bot, world):
-    make_reader(world, "orders", OVERRIDDEN, {"name": "side", "envFrom": [SETTINGS]})
+    create_consumer(world, "orders", OVERRIDDEN, {"name": "side", "envFrom": [SETTINGS]})
 
     answer = await bot.says("config set orders LEVEL=debug")
 
     assert "Container orders of deploy/orders sets `LEVEL=warn`" in answer.text
     assert "restarted with" not in answer.text
-    assert restarts(world, "orders")
+    assert read_restart_time(world, "orders")
 
 
 async def test_a_removed_setting_names_the_source_that_takes_its_place(bot, world):
-    make_reader(world, "orders", {"envFrom": [LATER, SETTINGS]})
+    create_consumer(world, "orders", {"envFrom": [LATER, SETTINGS]})
 
     answer = await bot.says("config unset settings LEVEL")
 
@@ -144,17 +144,17 @@ async def test_a_removed_setting_names_the_source_that_takes_its_place(bot, worl
 
 
 async def test_a_removed_file_that_is_mounted_alone_is_asked_about(bot, world):
-    make_reader(world, "orders", {"volumeMounts": [{**MOUNT, "subPath": "MODE"}]}, **volumes())
+    create_consumer(world, "orders", {"volumeMounts": [{**MOUNT, "subPath": "MODE"}]}, **volumes())
 
     answer = await bot.says("config unset orders MODE")
 
     assert "mounts `MODE` by subPath" in answer.text
-    assert "MODE" in data(world, "settings")
+    assert "MODE" in read_data(world, "settings")
 
 
 @pytest.mark.parametrize("line", ["config get orders LEVEL", "config set orders LEVEL=info"])
-async def test_a_present_setting_that_is_overridden_offers_a_cure_that_works(bot, world, line):
-    make_reader(world, "orders", OVERRIDDEN)
+async def test_overridden_existing_setting_offers_a_working_fix(bot, world, line):
+    create_consumer(world, "orders", OVERRIDDEN)
 
     cure = (await bot.says(line)).text.partition("To remove it: `/k8s ")[2].partition("`")[0]
     cured = await bot.says(cure)
@@ -175,40 +175,40 @@ async def test_a_present_setting_that_is_overridden_offers_a_cure_that_works(bot
     ],
 )
 async def test_a_setting_of_a_file_in_an_unknown_format_asks_and_offers_the_form(bot, world, file, text, pair):
-    make(world, "edge", {file: text})
+    create_config_map(world, "edge", {file: text})
 
     asked = await bot.says(f"config set edge {pair}")
     form = await bot.clicks(f"Edit {file}")
 
-    assert labels(asked.reply.buttons()) == [f"Edit {file}", "Add it as a key of edge"]
+    assert get_labels(asked.reply.buttons()) == [f"Edit {file}", "Add it as a key of edge"]
     assert f"{file} of `edge` is ready to edit." in form.text
-    assert data(world, "edge") == {file: text}
+    assert read_data(world, "edge") == {file: text}
 
 
 async def test_a_new_key_that_the_app_would_not_read_is_asked_about(bot, world):
-    make_reader(world, "orders", {"env": [from_key("settings", "MODE")]})
+    create_consumer(world, "orders", {"env": [from_key("settings", "MODE")]})
 
     asked = await bot.says("config set orders COLOR=blue")
     assert "`deploy/orders` would not read a new key." in asked.text
-    assert "COLOR" not in data(world, "settings")
+    assert "COLOR" not in read_data(world, "settings")
     added = await bot.clicks("Add it as a key of settings")
 
     assert "COLOR has no effect on deploy/orders" in added.text
-    assert data(world, "settings")["COLOR"] == "blue"
+    assert read_data(world, "settings")["COLOR"] == "blue"
 
 
-async def test_a_new_key_beside_plain_keys_is_added_at_once(bot, world):
-    make_reader(world, "orders", {"envFrom": [SETTINGS]})
+async def test_new_key_is_added_at_once_if_the_config_map_has_plain_keys(bot, world):
+    create_consumer(world, "orders", {"envFrom": [SETTINGS]})
 
     assert "orders restarted with COLOR=blue" in (await bot.says("config set orders COLOR=blue")).text
 
 
 async def test_settings_in_quick_succession_each_restart_their_reader(bot, world):
-    make_reader(world, "orders", {"envFrom": [SETTINGS]})
+    create_consumer(world, "orders", {"envFrom": [SETTINGS]})
     stamps = set()
 
     for level in ("a", "b", "c"):
         await bot.says(f"config set orders LEVEL={level}")
-        stamps.add(restarts(world, "orders"))
+        stamps.add(read_restart_time(world, "orders"))
 
     assert len(stamps) == 3

@@ -2,8 +2,8 @@
 
 import pytest
 from rigs.chat import as_text
-from rigs.config_maps import make
-from rigs.whole_bot import deployment
+from rigs.config_maps import create_config_map
+from rigs.whole_bot import make_deployment
 
 from bot.demo import admission
 
@@ -44,8 +44,8 @@ async def test_a_reader_is_named_restarted_where_it_must_be_and_pointed_to_a_cop
     bot, world = demo
     store = world.clusters["dev"].store
     container, pod, says = WAYS[way]
-    make(world, "modes", {"MODE": "quiet"})
-    reader = deployment("reader", 1)
+    create_config_map(world, "modes", {"MODE": "quiet"})
+    reader = make_deployment("reader", 1)
     spec = reader["spec"]["template"]["spec"]
     spec["containers"][0] |= container
     spec |= pod

@@ -1,7 +1,7 @@
 """A property that the view of its file hides is hidden by its path too, and cannot be set."""
 
 import pytest
-from rigs.config_maps import data, make
+from rigs.config_maps import create_config_map, read_data
 
 OLD, NEW = "Qz08xKw9pLm", "Rt84vBn2sDf"  # pragma: allowlist secret
 FILE = f"""\
@@ -22,7 +22,7 @@ url: postgres://app:{OLD}@db/shop
     [("env[0].value", "`***`"), ("a.yaml:args[1]", "`***`"), ("env[1].value", "`debug`"), ("url", "***@db/shop`")],
 )
 async def test_a_property_is_shown_as_in_its_file(bot, world, name, shown):
-    make(world, "hid", {"a.yaml": FILE})
+    create_config_map(world, "hid", {"a.yaml": FILE})
 
     answer = await bot.says(f"config get hid {name}")
 
@@ -31,8 +31,8 @@ async def test_a_property_is_shown_as_in_its_file(bot, world, name, shown):
 
 
 async def test_a_comparison_hides_what_the_file_hides(bot, world):
-    make(world, "hid", {"a.yaml": FILE})
-    make(world, "hid", {"a.yaml": FILE.replace(OLD, NEW)}, "prod")
+    create_config_map(world, "hid", {"a.yaml": FILE})
+    create_config_map(world, "hid", {"a.yaml": FILE.replace(OLD, NEW)}, "prod")
 
     answer = await bot.says("config diff hid --with prod")
 
@@ -54,19 +54,19 @@ async def test_a_comparison_hides_what_the_file_hides(bot, world):
 )
 @pytest.mark.parametrize("files", [("a.yaml",), ("a.yaml", "b.yaml")])
 async def test_a_value_that_its_file_would_hide_is_refused(bot, world, line, files):
-    make(world, "hid", dict.fromkeys(files, FILE))
+    create_config_map(world, "hid", dict.fromkeys(files, FILE))
 
     answer = await bot.says(f"config {line.replace('§', NEW)}")
 
     assert "looks like a secret" in answer.text
     assert NEW not in answer.text + (await bot.says("audit")).text
-    assert data(world, "hid") == dict.fromkeys(files, FILE)
+    assert read_data(world, "hid") == dict.fromkeys(files, FILE)
 
 
 @pytest.mark.parametrize("word", ["env[0].value=${API_TOKEN}", "env[1].value=info"])
 async def test_a_reference_and_a_harmless_neighbour_can_be_set(bot, world, word):
-    make(world, "hid", {"a.yaml": FILE})
+    create_config_map(world, "hid", {"a.yaml": FILE})
 
     await bot.says(f"config set hid {word}")
 
-    assert word.partition("=")[2] in data(world, "hid")["a.yaml"]
+    assert word.partition("=")[2] in read_data(world, "hid")["a.yaml"]

@@ -1,9 +1,9 @@
 """A value is stored as it is typed, or the line is refused; and `config get` shows what is stored."""
 
 import pytest
-from rigs.config_maps import data, make
+from rigs.config_maps import create_config_map, read_data
 
-from bot.core.config_files.editor import find
+from bot.core.config_files.editor import find_property
 
 FLUENT_BIT = "[OUTPUT]\n    Name         es\n    Host         ${SEARCH_HOST}\n    Retry_Limit  5\n"
 
@@ -18,13 +18,13 @@ FLUENT_BIT = "[OUTPUT]\n    Name         es\n    Host         ${SEARCH_HOST}\n  
     ],
 )
 async def test_a_placeholder_hides_no_property(bot, world, text, name):
-    make(world, "shipper", {"output.conf": text})
+    create_config_map(world, "shipper", {"output.conf": text})
 
     shown = await bot.says(f"config get shipper {name}")
     await bot.says(f"config set shipper {name}=7")
 
     assert f"`{name}` is `5`" in shown.text
-    assert data(world, "shipper") == {"output.conf": text.replace("5", "7")}
+    assert read_data(world, "shipper") == {"output.conf": text.replace("5", "7")}
 
 
 @pytest.mark.parametrize(
@@ -41,11 +41,11 @@ async def test_a_placeholder_hides_no_property(bot, world, text, name):
     ],
 )
 async def test_a_value_that_fits_its_yaml_tag_is_written(bot, world, before, value, after):
-    make(world, "tagged", {"app.yaml": f"port: {before}\nmode: a\n"})
+    create_config_map(world, "tagged", {"app.yaml": f"port: {before}\nmode: a\n"})
 
     await bot.says(f"config set tagged port={value}")
 
-    assert data(world, "tagged") == {"app.yaml": f"port: {after}\nmode: a\n"}
+    assert read_data(world, "tagged") == {"app.yaml": f"port: {after}\nmode: a\n"}
 
 
 @pytest.mark.parametrize(
@@ -64,26 +64,26 @@ async def test_a_value_that_fits_its_yaml_tag_is_written(bot, world, before, val
     ],
 )
 async def test_a_value_that_would_not_read_back_as_typed_changes_nothing(bot, world, file, text, pairs, says):
-    make(world, "texts", {file: text})
+    create_config_map(world, "texts", {file: text})
 
     answer = await bot.says(f"config set texts {pairs}")
 
     assert says in answer.text
-    assert data(world, "texts") == {file: text}
+    assert read_data(world, "texts") == {file: text}
 
 
 async def test_a_word_for_a_boolean_is_written_by_its_button(bot, world):
-    make(world, "texts", {"a.json": '{"debug": true}\n'})
+    create_config_map(world, "texts", {"a.json": '{"debug": true}\n'})
 
     await bot.says("config set texts debug=off")
     await bot.clicks("Set it to false")
 
-    assert data(world, "texts") == {"a.json": '{"debug": false}\n'}
+    assert read_data(world, "texts") == {"a.json": '{"debug": false}\n'}
 
 
 @pytest.mark.parametrize("line", ["config get windows", "show cm/windows"])
-async def test_a_file_with_cr_lf_is_said_to_be_cut_only_if_it_is(bot, world, line):
-    make(world, "windows", {"short.properties": "a=1\r\nb=2\r\n", "long.properties": "a=1\r\n" * 30})
+async def test_crlf_file_is_marked_as_cut_only_if_it_is(bot, world, line):
+    create_config_map(world, "windows", {"short.properties": "a=1\r\nb=2\r\n", "long.properties": "a=1\r\n" * 30})
 
     answer = await bot.says(line)
 
@@ -92,7 +92,7 @@ async def test_a_file_with_cr_lf_is_said_to_be_cut_only_if_it_is(bot, world, lin
 
 
 async def test_files_that_config_get_has_no_room_for_are_named(bot, world):
-    make(world, "many", {f"{letter}.txt": "x" * 900 + "\n" for letter in "abcdefghi"})
+    create_config_map(world, "many", {f"{letter}.txt": "x" * 900 + "\n" for letter in "abcdefghi"})
 
     assert "Not shown, for lack of room: `i.txt`." in (await bot.says("config get many")).text
 
@@ -106,11 +106,11 @@ async def test_a_value_is_stored_as_typed_in_a_key_and_in_each_format(bot, world
         "a.env": "E=x\n",
         "a.properties": "p=x\n",
     }
-    make(world, "texts", {"KEY": "x", **files})
+    create_config_map(world, "texts", {"KEY": "x", **files})
     names = ("y1", "j", "t", "E", "p")
 
     await bot.says("config set texts " + " ".join(f"{name}='{value}'" for name in ("KEY", *names)))
 
-    stored = data(world, "texts")
-    read_back = [find(file, stored[file], name).value for file, name in zip(files, names, strict=True)]
+    stored = read_data(world, "texts")
+    read_back = [find_property(file, stored[file], name).value for file, name in zip(files, names, strict=True)]
     assert [stored["KEY"], *read_back] == [value] * 6

@@ -36,7 +36,7 @@ async def test_a_variable_is_set_and_its_undo_takes_back_exactly_that(bot) -> No
         ("resources myapp cpu=100m", "already has these resources"),
     ],
 )
-async def test_what_cannot_be_set_is_said_and_nothing_changes(demo, line: str, says: str) -> None:
+async def test_invalid_change_is_refused_and_changes_nothing(demo, line: str, says: str) -> None:
     bot, world = demo
     before = [one["spec"] for one in world.clusters["dev"].store.list("deployments.apps")]
 

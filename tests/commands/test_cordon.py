@@ -20,7 +20,7 @@ async def test_a_cordoned_node_keeps_its_pods_and_takes_no_new_ones(demo) -> Non
     assert "is cordoned already" in (await bot.says(f"cordon {NODE}", by="bob")).text
 
 
-async def test_its_undo_lets_the_node_take_pods_again(demo) -> None:
+async def test_undo_of_a_cordon_lets_the_node_take_pods_again(demo) -> None:
     bot, world = demo
     await bot.says(f"cordon {NODE}", by="bob")
 
@@ -30,7 +30,7 @@ async def test_its_undo_lets_the_node_take_pods_again(demo) -> None:
     assert unschedulable(world) is None
 
 
-async def test_the_last_node_that_takes_pods_is_told(demo) -> None:
+async def test_cordon_warns_about_the_last_schedulable_node(demo) -> None:
     bot, world = demo
     nodes = [node["metadata"]["name"] for node in world.clusters["dev"].store.list("nodes")]
     for name in nodes[:-1]:

@@ -4,7 +4,7 @@ from datetime import timedelta
 
 import pytest
 from rigs.apiserver import eventually
-from rigs.whole_bot import config_map, small_world, whole_bot
+from rigs.whole_bot import make_config_map, run_small_world, run_whole_bot
 
 from bot.demo import admission
 
@@ -36,7 +36,7 @@ async def test_a_service_is_deleted_only_after_a_confirmation(demo) -> None:
     assert "myapp" not in names(world, "services")
 
 
-async def test_what_needs_it_is_named_before(demo) -> None:
+async def test_dependents_are_named_before_the_deletion(demo) -> None:
     bot, _ = demo
 
     claim, config_map = await bot.says("delete pvc/myapp-data"), await bot.says("delete cm/myapp-config")
@@ -63,9 +63,9 @@ async def test_secrets_and_what_belongs_to_the_cluster_are_not_deleted(demo, lin
     assert "I do not delete " in (await bot.says(line, by="bob")).text
 
 
-async def test_a_deletion_that_a_finalizer_holds_for_long_notifies_the_requester() -> None:
-    async with small_world() as world, whole_bot(world) as whole:
-        held = config_map("held")
+async def test_deletion_blocked_long_by_a_finalizer_notifies_the_requester() -> None:
+    async with run_small_world() as world, run_whole_bot(world) as whole:
+        held = make_config_map("held")
         held["metadata"]["finalizers"] = ["example.com/hold"]
         admission.create(world.clusters["dev"].store, "configmaps", held)
         await whole.bot.says("delete cm held")

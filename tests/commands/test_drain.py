@@ -5,19 +5,19 @@ from datetime import timedelta
 
 import pytest
 from rigs.apiserver import eventually
-from rigs.whole_bot import budget, deployment, small_world, whole_bot
+from rigs.whole_bot import make_budget, make_deployment, run_small_world, run_whole_bot
 
-from bot.core.policy.rules import Consent, Gate, Grant
+from bot.core.policy.rules import ApprovalRule, Gate, Grant
 from bot.demo import admission
-from bot.demo.policy import demo_policy
+from bot.demo.policy import build_demo_policy
 
 NODE = "dev-worker-1"
-OPEN = replace(demo_policy(), gates=())
+OPEN = replace(build_demo_policy(), gates=())
 
 
 @pytest.fixture
 async def whole():
-    async with small_world("web", replicas=4) as world, whole_bot(world, policy=OPEN) as made:
+    async with run_small_world("web", replicas=4) as world, run_whole_bot(world, policy=OPEN) as made:
         assert len(on_node(made)) == 2
         yield made
         assert made.bugs == []
@@ -32,20 +32,20 @@ def on_node(whole):
 
 
 async def blocked(whole):
-    admission.create(store(whole), "poddisruptionbudgets.policy", budget("web", 4))
+    admission.create(store(whole), "poddisruptionbudgets.policy", make_budget("web", 4))
     answer = await whole.bot.says(f"drain {NODE}", settle=False)
     await eventually(lambda: "[Stop]" in answer.text and "needs 4 healthy pods" in answer.text)
     return answer
 
 
 async def test_each_eviction_is_in_both_audits_and_its_workload_is_silenced(whole):
-    admission.create(store(whole), "poddisruptionbudgets.policy", budget("web", 3))
+    admission.create(store(whole), "poddisruptionbudgets.policy", make_budget("web", 3))
 
     answer = await whole.bot.says(f"drain {NODE}")
 
     assert answer.reply.headline == f"{NODE} is drained: 2 pods evicted."
     assert on_node(whole) == []
-    ours = {one for record in await whole.ledger.records() for one in record.audit_ids}
+    ours = {one for record in await whole.ledger.list_records() for one in record.audit_ids}
     assert len(ours) == 3
     assert ours <= {entry.audit_id for entry in whole.world.clusters["dev"].audit}
     assert "deploy/web is silent" in (await whole.bot.says("alerts")).text
@@ -59,8 +59,8 @@ async def test_the_audit_of_a_namespace_shows_how_the_drain_of_its_pods_ended(bo
     assert f"{NODE} is drained" in (await bot.says("audit in shop")).text
 
 
-async def test_an_approval_holds_for_pods_that_came_after_the_request(whole):
-    whole.people.adopt(replace(OPEN, gates=(Gate(commands=("drain",), consent=Consent(("bob",))),)))
+async def test_approval_covers_pods_that_came_after_the_request(whole):
+    whole.people.set_policy(replace(OPEN, gates=(Gate(commands=("drain",), approval_rule=ApprovalRule(("bob",))),)))
     await whole.bot.says(f"drain {NODE}")
     await whole.bot.says("scale web 6")
 
@@ -70,7 +70,7 @@ async def test_an_approval_holds_for_pods_that_came_after_the_request(whole):
     assert on_node(whole) == []
 
 
-async def test_a_budget_that_blocks_for_long_is_told_with_its_owner_and_the_drain_goes_on_after_it(whole):
+async def test_long_blocking_budget_is_reported_with_its_owner_and_the_drain_continues_afterwards(whole):
     answer = await blocked(whole)
 
     whole.clock.by = timedelta(seconds=61)
@@ -84,7 +84,7 @@ async def test_a_budget_that_blocks_for_long_is_told_with_its_owner_and_the_drai
 
 async def test_stop_needs_the_right_to_drain_and_no_approval(whole):
     answer = await blocked(whole)
-    whole.people.adopt(replace(OPEN, gates=(Gate(consent=Consent(("carol",))),)))
+    whole.people.set_policy(replace(OPEN, gates=(Gate(approval_rule=ApprovalRule(("carol",))),)))
 
     viewer = await whole.bot.clicks("Stop", by="carol")
     await whole.bot.clicks("Stop", by="bob")
@@ -97,7 +97,7 @@ async def test_stop_needs_the_right_to_drain_and_no_approval(whole):
 @pytest.mark.parametrize(
     ("line", "says"), [(f"uncordon {NODE}", "was uncordoned"), ("freeze on dev --for 1h --reason x", "frozen by @bob")]
 )
-async def test_an_uncordon_or_a_freeze_stops_it(whole, line, says):
+async def test_uncordon_or_freeze_stops_the_drain(whole, line, says):
     answer = await blocked(whole)
 
     await whole.bot.says(line, by="bob")
@@ -119,7 +119,7 @@ async def test_a_pod_that_would_be_lost_is_named_before_anything_changes(whole):
 
 
 async def test_a_role_for_one_namespace_cannot_drain(whole):
-    whole.people.adopt(replace(OPEN, grants=(Grant(("alice",), "deployer", namespaces=("shop",)),)))
+    whole.people.set_policy(replace(OPEN, grants=(Grant(("alice",), "deployer", namespaces=("shop",)),)))
 
     answer = await whole.bot.says(f"drain {NODE}")
 
@@ -128,7 +128,7 @@ async def test_a_role_for_one_namespace_cannot_drain(whole):
 
 
 async def test_a_pod_that_may_come_back_is_named_before_and_a_second_drain_does_not_call_the_node_drained(whole):
-    sticky = deployment("sticky", 1)
+    sticky = make_deployment("sticky", 1)
     tolerations = [{"key": "node.kubernetes.io/unschedulable", "operator": "Exists"}]
     sticky["spec"]["template"]["spec"] |= {"nodeName": NODE, "tolerations": tolerations}
     admission.create(store(whole), "deployments.apps", sticky)
@@ -139,4 +139,4 @@ async def test_a_pod_that_may_come_back_is_named_before_and_a_second_drain_does_
     assert "Pods of deploy/sticky tolerate the cordon and may come back." in first.text
     assert first.text.startswith(f"[warn] dev {NODE} is not empty: 3 pods evicted, but 1 pod came back.")
     assert "1 pod evicted, but 1 pod came back" in second.text
-    assert [record.kind for record in await whole.ledger.records()].count("EVICTING") == 4
+    assert [record.kind for record in await whole.ledger.list_records()].count("EVICTING") == 4

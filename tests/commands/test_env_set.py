@@ -1,12 +1,12 @@
 """`env set` and `env unset` say what the process will see."""
 
 import pytest
-from rigs.config_maps import make, make_reader, variables
+from rigs.config_maps import create_config_map, create_consumer, make_env
 
-from bot.core.errors import Forbidden, Judge
+from bot.core.errors import Forbidden, RefusedBy
 from bot.core.rollouts import config_reach
 
-DATABASE = variables("HOST=db", "URL=pg://$(HOST)/a", "MODE=on")
+DATABASE = make_env("HOST=db", "URL=pg://$(HOST)/a", "MODE=on")
 
 
 def read_variables(world, index=0):
@@ -28,7 +28,7 @@ def read_variables(world, index=0):
     ],
 )
 async def test_env_says_what_will_not_be_expanded(bot, world, line, says):
-    make_reader(world, "orders", {"env": DATABASE, "args": ["--mode=$(MODE)"]})
+    create_consumer(world, "orders", {"env": DATABASE, "args": ["--mode=$(MODE)"]})
 
     answer = await bot.says(f"env {line}")
 
@@ -40,8 +40,10 @@ async def test_env_says_what_will_not_be_expanded(bot, world, line, says):
     "value", ["$(HOST)/$(MODE)", "$(A_COLOR)", "$$(NOPE)", "${NOPE}", "$(KUBERNETES_SERVICE_HOST)"]
 )
 async def test_env_adds_a_variable_last_and_does_not_warn_of_what_works(bot, world, value):
-    make(world, "colors", {"COLOR": "blue"})
-    make_reader(world, "orders", {"env": DATABASE, "envFrom": [{"prefix": "A_", "configMapRef": {"name": "colors"}}]})
+    create_config_map(world, "colors", {"COLOR": "blue"})
+    create_consumer(
+        world, "orders", {"env": DATABASE, "envFrom": [{"prefix": "A_", "configMapRef": {"name": "colors"}}]}
+    )
 
     answer = await bot.says(f"env set orders 'NEW={value}'")
 
@@ -58,7 +60,7 @@ async def test_env_does_not_claim_to_know_the_keys_of_a_secret(bot):
 
 
 async def test_env_names_the_container_that_it_changes_and_the_one_that_has_a_variable(bot, world):
-    make_reader(world, "orders", {}, {"name": "side", "env": DATABASE})
+    create_consumer(world, "orders", {}, {"name": "side", "env": DATABASE})
 
     refused = await bot.says("env unset orders HOST")
     await bot.clicks("side")
@@ -67,46 +69,46 @@ async def test_env_names_the_container_that_it_changes_and_the_one_that_has_a_va
     assert "Another container sets it: `side`." in refused.text
     assert "orders (container orders) runs with MODE=off" in changed.text
     assert "Container side keeps its own `MODE`." in changed.text
-    assert (read_variables(world), read_variables(world, 1)) == (variables("MODE=off"), DATABASE[1:])
+    assert (read_variables(world), read_variables(world, 1)) == (make_env("MODE=off"), DATABASE[1:])
 
 
 async def test_env_shows_a_repeated_variable_sets_it_once_and_undoes_that(bot, world):
-    repeated = variables("A=1", "B=2", "A=3")
-    make_reader(world, "orders", {"env": repeated})
+    repeated = make_env("A=1", "B=2", "A=3")
+    create_consumer(world, "orders", {"env": repeated})
     await bot.says("rollout status orders")
 
     assert "1 (set again below)" in (await bot.says("env get orders")).text
     await bot.says("env set orders A=3")
-    assert read_variables(world) == variables("A=3", "B=2")
+    assert read_variables(world) == make_env("A=3", "B=2")
     await bot.clicks("Undo")
 
     assert read_variables(world) == repeated
 
 
 async def test_env_changes_nothing_for_an_empty_value_that_is_there(bot, world):
-    make_reader(world, "orders", {"env": [{"name": "A"}]})
+    create_consumer(world, "orders", {"env": [{"name": "A"}]})
 
     assert "already has" in (await bot.says("env set orders A=")).text
     assert read_variables(world) == [{"name": "A"}]
 
 
 async def test_env_hedges_where_the_cluster_forbids_reading_a_config_map(bot, world, monkeypatch):
-    make(world, "colors", {"COLOR": "blue"})
-    make_reader(world, "orders", {"envFrom": [{"configMapRef": {"name": "colors"}}]})
+    create_config_map(world, "colors", {"COLOR": "blue"})
+    create_consumer(world, "orders", {"envFrom": [{"configMapRef": {"name": "colors"}}]})
 
     async def forbid(*_):
-        raise Forbidden("The cluster does not let you get configmaps.", judge=Judge.CLUSTER)
+        raise Forbidden("The cluster does not let you get configmaps.", refused_by=RefusedBy.CLUSTER)
 
     monkeypatch.setattr(config_reach, "read_config_maps", forbid)
     answer = await bot.says("env set orders A=$(COLOR)")
 
     assert "will not be expanded, unless ConfigMap colors sets it." in answer.text
-    assert read_variables(world) == variables("A=$(COLOR)")
+    assert read_variables(world) == make_env("A=$(COLOR)")
 
 
 async def test_env_unset_names_the_config_map_that_a_variable_comes_from(bot, world):
-    make(world, "colors", {"COLOR": "blue"})
-    make_reader(world, "orders", {"envFrom": [{"configMapRef": {"name": "colors"}}]})
+    create_config_map(world, "colors", {"COLOR": "blue"})
+    create_consumer(world, "orders", {"envFrom": [{"configMapRef": {"name": "colors"}}]})
 
     refused = await bot.says("env unset orders COLOR")
 

@@ -35,7 +35,7 @@ async def test_a_volume_grows_while_its_pods_run_and_is_followed_to_its_size(dem
     assert claim(world)["status"]["capacity"] == {"storage": "20Gi"}
 
 
-async def test_without_a_pod_it_says_what_is_missing(demo) -> None:
+async def test_expand_without_a_pod_says_what_is_missing(demo) -> None:
     bot, _ = demo
     await bot.says("scale myapp 0")
     await bot.clicks("Confirm")
@@ -56,7 +56,7 @@ async def test_without_a_pod_it_says_what_is_missing(demo) -> None:
         ("expand myapp 20Gi", "There is no persistentvolumeclaim `myapp`"),
     ],
 )
-async def test_what_cannot_be_is_refused_with_the_reason(demo, line: str, says: str) -> None:
+async def test_impossible_expansion_is_refused_with_the_reason(demo, line: str, says: str) -> None:
     bot, world = demo
 
     assert says in (await bot.says(line)).text

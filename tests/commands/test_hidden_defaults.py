@@ -3,24 +3,24 @@
 from dataclasses import replace
 
 import pytest
-from rigs.whole_bot import deployment, small_world, whole_bot
+from rigs.whole_bot import make_deployment, run_small_world, run_whole_bot
 
-from bot.core.policy.rules import Consent, Gate, Grant
+from bot.core.policy.rules import ApprovalRule, Gate, Grant
 from bot.demo import admission, defaulting
-from bot.demo.policy import demo_policy
+from bot.demo.policy import build_demo_policy
 
-GATED = replace(demo_policy(), gates=(Gate(commands=("apply",), consent=Consent(("bob",))),))
+GATED = replace(build_demo_policy(), gates=(Gate(commands=("apply",), approval_rule=ApprovalRule(("bob",))),))
 
 
 @pytest.fixture
 async def whole():
-    async with small_world() as world, whole_bot(world, policy=GATED) as made:
+    async with run_small_world() as world, run_whole_bot(world, policy=GATED) as made:
         yield made
         assert made.bugs == []
 
 
 async def test_defaults_are_behind_a_button_before_and_after_the_approval_and_in_the_audit(whole):
-    web = deployment("web", 1)
+    web = make_deployment("web", 1)
     web["spec"]["template"]["spec"]["dnsPolicy"] = "ClusterFirst"
 
     card = await whole.bot.applies(web)
@@ -36,8 +36,8 @@ async def test_defaults_are_behind_a_button_before_and_after_the_approval_and_in
     assert "maxSurge: 25%" in after.text
 
 
-async def test_what_admission_adds_or_changes_stays_on_the_card(whole, monkeypatch):
-    fill = defaulting.fill
+async def test_admission_changes_stay_visible_on_the_card(whole, monkeypatch):
+    fill = defaulting.apply_defaults
 
     def mutate(resource, manifest):
         if resource == "deployments.apps":
@@ -47,8 +47,8 @@ async def test_what_admission_adds_or_changes_stays_on_the_card(whole, monkeypat
             pod |= {"schedulerName": "other", "terminationGracePeriodSeconds": 30}
         fill(resource, manifest)
 
-    monkeypatch.setattr(admission, "fill", mutate)
-    web = deployment("web")
+    monkeypatch.setattr(admission, "apply_defaults", mutate)
+    web = make_deployment("web")
     web["spec"]["template"]["spec"]["terminationGracePeriodSeconds"] = 600
 
     card = await whole.bot.applies(web)
@@ -71,8 +71,8 @@ async def test_a_service_without_a_rollout_has_the_button_too(whole):
 
 async def test_the_full_change_is_not_shown_to_a_person_of_another_namespace(whole):
     others = tuple(grant for grant in GATED.grants if "carol" not in grant.people)
-    whole.people.adopt(replace(GATED, grants=(*others, Grant(("carol",), "viewer", namespaces=("data",)))))
-    await whole.bot.applies(deployment("web"))
+    whole.people.set_policy(replace(GATED, grants=(*others, Grant(("carol",), "viewer", namespaces=("data",)))))
+    await whole.bot.applies(make_deployment("web"))
 
     answer = await whole.bot.clicks("Show defaults", by="carol")
 

@@ -4,7 +4,7 @@ from datetime import UTC, datetime
 
 import pytest
 
-from bot.core.autoscaling.reasons import reason
+from bot.core.autoscaling.reasons import explain_replicas
 
 NOW = datetime(2026, 11, 23, 9, tzinfo=UTC)
 
@@ -20,8 +20,8 @@ def scaler(*conditions, cpu: int = 80):
             "currentReplicas": 10,
             "currentMetrics": [{"type": "Resource", "resource": current}],
             "conditions": [
-                {**dict(zip(fields, one, strict=True)), "lastTransitionTime": "2026-11-23T08:13:00Z"}
-                for one in conditions
+                {**dict(zip(fields, condition, strict=True)), "lastTransitionTime": "2026-11-23T08:13:00Z"}
+                for condition in conditions
             ],
         },
     }
@@ -49,15 +49,15 @@ ABLE = ("AbleToScale", "True", "ReadyForNewScale", "")
         ),
     ],
 )
-def test_the_strongest_limit_is_told_in_words(conditions, says: str) -> None:
-    assert says in reason(scaler(*conditions, cpu=200), 10, NOW).sentence
+def test_strongest_limit_is_explained(conditions, says: str) -> None:
+    assert says in explain_replicas(scaler(*conditions, cpu=200), 10, NOW).sentence
 
 
 def test_replicas_that_were_just_set_by_hand_are_not_put_down_to_the_load() -> None:
     manifest = scaler(ABLE)
     manifest["status"]["desiredReplicas"] = 10
 
-    assert "last asked for 10, and has not reacted" in reason(manifest, 20, NOW).sentence
+    assert "last asked for 10, and has not reacted" in explain_replicas(manifest, 20, NOW).sentence
 
 
 async def test_hpa_tells_what_each_measure_asks_for(bot) -> None:

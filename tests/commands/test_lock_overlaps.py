@@ -1,15 +1,15 @@
 """Locks inside and around other locks, what `unlock` says of them, and the undo of an extension."""
 
 import pytest
-from rigs.lock_rig import Holding
+from rigs.lock_rig import LockRig
 
 NESTED = [("cart", "deploy/cart-web"), ("in shop", "cart"), ("in shop", "deploy/cart-web")]
 OVERLAPS = [*NESTED, *(pair[::-1] for pair in NESTED)]
 
 
 @pytest.fixture
-def chat() -> Holding:
-    return Holding()
+def chat() -> LockRig:
+    return LockRig()
 
 
 @pytest.mark.parametrize("queue", ["", "--queue"])
@@ -39,7 +39,7 @@ async def test_lock_is_not_handed_over_into_an_overlap(chat, first, second) -> N
     await chat.says(f"lock {second} --reason migration")
 
     assert "Nothing was changed." in await chat.says(f"unlock {second} --to bob")
-    assert [hold.owner.name for hold in await chat.holds.standing()] == ["alice", "alice"]
+    assert [hold.owner.name for hold in await chat.locks.list_active()] == ["alice", "alice"]
 
 
 @pytest.mark.parametrize(("first", "second"), OVERLAPS)
@@ -50,7 +50,7 @@ async def test_unlock_names_the_lock_that_still_applies(chat, first, second) -> 
     released = await chat.says(f"unlock {second}")
     again = await chat.says(f"unlock {second}", "bob")
 
-    what = (await chat.only()).what
+    what = (await chat.only()).subject
     assert f"is released, but {what} is locked" in released
     assert f"has no lock of its own, but {what} is locked" in again
     assert all(f"{what} is locked by @alice until 10:00 UTC: migration." in said for said in (released, again))
@@ -61,7 +61,7 @@ async def test_unlock_names_a_freeze_only_once_it_has_begun(chat) -> None:
     await chat.says("lock myapp --reason migration")
     assert "myapp in dev/shop is free" in await chat.says("unlock myapp")
     await chat.says("lock myapp --reason migration")
-    chat.hour.passes(minutes=40)
+    chat.clock.passes(minutes=40)
 
     assert "is released, but dev is frozen" in await chat.says("unlock myapp")
     assert "has no lock of its own, but dev is frozen" in await chat.says("unlock myapp")
@@ -71,7 +71,7 @@ async def test_unlock_names_a_freeze_only_once_it_has_begun(chat) -> None:
 @pytest.mark.parametrize("change", ["--for 3h", "--for 5m --reason other", "--reason other"])
 async def test_lock_returns_to_its_former_end_and_reason_by_undo(chat, what, change) -> None:
     await chat.says(f'lock {what} --for 2h --reason "bob\'s migration"')
-    chat.hour.passes(minutes=10)
+    chat.clock.passes(minutes=10)
     await chat.says(f"lock {what} {change}")
     undo = chat.bot.button("Undo").line
     await chat.says(f"lock {what} --queue --reason hotfix", "bob")
@@ -79,7 +79,7 @@ async def test_lock_returns_to_its_former_end_and_reason_by_undo(chat, what, cha
     assert "is not yours" in await chat.says(undo, "bob")
     assert "is yours until 11:00 UTC" in await chat.says(undo)
     hold = await chat.only()
-    assert (hold.owner.name, hold.reason, hold.until.hour, len(hold.queue)) == ("alice", "bob's migration", 11, 1)
+    assert (hold.owner.name, hold.reason, hold.until.clock, len(hold.queue)) == ("alice", "bob's migration", 11, 1)
 
 
 @pytest.mark.parametrize(
@@ -91,11 +91,11 @@ async def test_lock_stays_as_it_is_after_an_outdated_undo(chat, since, minutes, 
     await chat.says("lock myapp --for 3h")
     undo = chat.bot.button("Undo").line
     await chat.says(since)
-    chat.hour.passes(minutes=minutes)
-    before = await chat.holds.standing()
+    chat.clock.passes(minutes=minutes)
+    before = await chat.locks.list_active()
 
     assert words in await chat.says(undo)
-    assert await chat.holds.standing() == before
+    assert await chat.locks.list_active() == before
 
 
 @pytest.mark.parametrize("former", ["x", "1/2026-01-01", "1/2999-01-01T00:00:00+00:00"])
@@ -116,5 +116,5 @@ async def test_lock_gets_shorter_only_with_for(chat) -> None:
     assert (await chat.only()).reason == "still migrating"
     assert "is yours until 14:00 UTC already" in await chat.says("lock myapp")
     assert "is yours until 10:00 UTC" in await chat.says("lock myapp --for 1h")
-    chat.hour.passes(minutes=30)
+    chat.clock.passes(minutes=30)
     assert "is yours until 10:30 UTC" in await chat.says("lock myapp")

@@ -4,7 +4,7 @@ import re
 from dataclasses import replace
 
 import pytest
-from rigs.reading import Shelf, app_workload, container, pod, reading_bot
+from rigs.reading import FakeCluster, make_app_workload, make_container, make_pod, make_reading_bot
 
 from bot.core.reply import Buttons, Code, Note
 from bot.slack.render.level import Level
@@ -29,16 +29,16 @@ def find_shown_log(reply) -> Code:
 @pytest.mark.parametrize("kind", LINES)
 async def test_logs_headline_counts_the_lines_that_slack_shows(kind: str, count: int) -> None:
     log = "".join(f"{number} {LINES[kind]}\n" for number in range(count))
-    pods = [pod(f"{'long-' * 11}{number}", container(restarts=2)) for number in range(5)]
-    bot = reading_bot(Shelf(there=[app_workload()], some_pods=pods, log=log))
+    pods = [make_pod(f"{'long-' * 11}{number}", make_container(restarts=2)) for number in range(5)]
+    bot = make_reading_bot(FakeCluster(all_workloads=[make_app_workload()], all_pods=pods, log=log))
 
     reply = (await bot.says("logs myapp --tail 1000")).reply
 
-    shown = find_shown_log(reply)
-    lines = shown.text.split("\n")
-    assert re.findall(r"(\d+) lines?", f"{reply.headline} {shown.cut}") == [str(len(lines))]
+    code = find_shown_log(reply)
+    lines = code.text.split("\n")
+    assert re.findall(r"(\d+) lines?", f"{reply.headline} {code.cut}") == [str(len(lines))]
     assert [int(line.split()[0]) for line in lines] == list(range(count - len(lines), count))
-    assert ("Older lines are left out" in shown.cut) == (len(lines) < count)
+    assert ("Older lines are left out" in code.cut) == (len(lines) < count)
     *parts, buttons = reply.parts
     stored = Buttons(tuple(replace(button, id="i" * 100) for button in buttons.items))
     in_slack = replace(reply, parts=(*parts, stored)).plus(Note("Requested by @alice."))
@@ -47,7 +47,7 @@ async def test_logs_headline_counts_the_lines_that_slack_shows(kind: str, count:
 
 @pytest.mark.parametrize(("log", "headline"), [("a\n\nb\n\n\n", "3 lines of"), ("no line end", "1 line of")])
 async def test_logs_count_empty_lines_only_where_they_are_shown(log: str, headline: str) -> None:
-    bot = reading_bot(Shelf(there=[app_workload()], some_pods=[pod()], log=log))
+    bot = make_reading_bot(FakeCluster(all_workloads=[make_app_workload()], all_pods=[make_pod()], log=log))
 
     assert (await bot.says("logs myapp")).reply.headline.startswith(headline)
 
@@ -56,6 +56,6 @@ async def test_logs_count_empty_lines_only_where_they_are_shown(log: str, headli
 async def test_logs_of_the_demo_show_as_many_lines_as_they_say(bot, tail: int, cut: str) -> None:
     reply = (await bot.says(f"logs myapp --tail {tail}")).reply
 
-    shown = find_shown_log(reply)
-    assert reply.headline.startswith(f"{len(shown.text.splitlines())} lines of pod myapp-")
-    assert shown.cut.startswith(cut)
+    code = find_shown_log(reply)
+    assert reply.headline.startswith(f"{len(code.text.splitlines())} lines of pod myapp-")
+    assert code.cut.startswith(cut)

@@ -25,7 +25,7 @@ async def test_the_same_digest_comes_to_production_once_it_is_approved(demo, lin
     assert image(world, "prod").startswith(f"{image(world, 'dev')}@sha256:")
 
 
-async def test_what_does_not_run_well_is_not_promoted(demo) -> None:
+async def test_unhealthy_version_is_not_promoted(demo) -> None:
     bot, world = demo
     await bot.says("deploy myapp v-bad")
     before = image(world, "prod")

@@ -4,8 +4,8 @@ import asyncio
 from dataclasses import replace
 
 import pytest
-from rigs.chat import labels
-from rigs.oracle_manifests import container, workload
+from rigs.chat import get_labels
+from rigs.oracle_manifests import make_container, make_workload
 
 from bot.demo import admission
 from bot.kube.pods import ClusterPods
@@ -44,9 +44,9 @@ def read_digest(world, cluster: str, app: str, name: str) -> str:
 
 
 def build_web(kind: str, tag: str):
-    sidecar = container(f"shipper:{tag}", "shipper") | {"restartPolicy": "Always"}
-    init = (container(f"migrate:{tag}", "migrate"), sidecar)
-    return workload(kind, container(f"proxy:{tag}", "proxy"), container(f"web:{tag}"), init=init)
+    sidecar = make_container(f"shipper:{tag}", "shipper") | {"restartPolicy": "Always"}
+    init = (make_container(f"migrate:{tag}", "migrate"), sidecar)
+    return make_workload(kind, make_container(f"proxy:{tag}", "proxy"), make_container(f"web:{tag}"), init=init)
 
 
 def set_image_id(pod, image_id: str):
@@ -141,7 +141,9 @@ async def test_promote_changes_one_container_and_names_those_that_still_differ(b
 
 
 async def test_promote_names_a_container_that_the_source_lacks(bot, world) -> None:
-    await asyncio.gather(install(world, "prod", workload("deploy")), install(world, "dev", build_web("deploy", "v1")))
+    await asyncio.gather(
+        install(world, "prod", make_workload("deploy")), install(world, "dev", build_web("deploy", "v1"))
+    )
 
     answer = await bot.says("promote web --from prod --to dev -c proxy")
 
@@ -156,7 +158,7 @@ async def test_promote_asks_where_the_workloads_of_an_app_run_different_versions
     await bot.clicks("Approve", by="bob")
 
     assert "`deploy/cart-web` and `deploy/cart-worker` run different images in dev/shop." in asked.text
-    assert labels(asked.reply.buttons()) == ["deploy/cart-web", "deploy/cart-worker"]
+    assert get_labels(asked.reply.buttons()) == ["deploy/cart-web", "deploy/cart-worker"]
     assert "cart:1.5.0@sha256:" in read_images(world, "prod", "cart-web")["cart"]
     assert read_images(world, "prod", "cart-worker")["cart"].endswith("cart:1.4.0")
 
@@ -177,7 +179,7 @@ async def test_promote_takes_along_a_worker_that_is_stopped_in_the_source(bot, w
             await install(
                 world,
                 cluster,
-                workload("deploy", container(f"bank:{tag}", name), name=name, labels=app, replicas=replicas),
+                make_workload("deploy", make_container(f"bank:{tag}", name), name=name, labels=app, replicas=replicas),
             )
 
     await bot.says("promote bank --from prod --to dev")

@@ -1,26 +1,26 @@
 """What `rollout history` shows: the revisions with what became of them, or one of them in full."""
 
 import pytest
-from rigs.planning import NOW, desk, lines_of, revision, workload
+from rigs.planning import NOW, get_choice_lines, make_planner, make_revision, make_workload
 
 from bot.core.errors import Ambiguous, NotFound
-from bot.core.ledger import Fate, RevisionFate
+from bot.core.ledger import RevisionOutcome, RevisionRecord
 from bot.core.reply import Code, Table, Text
-from bot.core.workload import Kind
+from bot.core.workload import WorkloadKind
 
 AT = "--cluster dev -n shop"
 
 
-async def test_revisions_stand_with_version_cause_age_and_what_became_of_them() -> None:
-    myapp = workload(images={"myapp": "myapp:v2"})
+async def test_revisions_show_version_cause_age_and_outcome() -> None:
+    myapp = make_workload(images={"myapp": "myapp:v2"})
     revisions = [
-        revision(myapp, 1, "myapp:v1", days=6, cause="First"),
-        revision(myapp, 2, "myapp:v-bad", days=2),
-        revision(myapp, 3, "myapp:v2", days=0.001),
+        make_revision(myapp, 1, "myapp:v1", days=6, cause="First"),
+        make_revision(myapp, 2, "myapp:v-bad", days=2),
+        make_revision(myapp, 3, "myapp:v2", days=0.001),
     ]
-    there = desk(myapp, revisions={"myapp": revisions})
-    for number, fate in ((2, Fate.FAILED), (3, Fate.ROLLED_OUT)):
-        await there.ledger.fate(RevisionFate(myapp.uid, f"myapp-{number}", fate, NOW))
+    there = make_planner(myapp, revisions={"myapp": revisions})
+    for number, revision_outcome in ((2, RevisionOutcome.FAILED), (3, RevisionOutcome.ROLLED_OUT)):
+        await there.ledger.record_revision(RevisionRecord(myapp.uid, f"myapp-{number}", revision_outcome, NOW))
 
     reply = await there.answers("rollout history myapp")
 
@@ -36,9 +36,11 @@ async def test_revisions_stand_with_version_cause_age_and_what_became_of_them() 
 
 
 async def test_each_workload_of_an_app_has_its_own_table_and_containers_are_named_where_there_are_several() -> None:
-    web = workload("web", {"web": "cart:v2", "proxy": "envoy:3"})
-    worker = workload("worker", {"worker": "cart:v2"}, kind=Kind.STATEFUL_SET)
-    there = desk(web, worker, revisions={"web": [revision(web, 1, {"web": "cart:v2", "proxy": "envoy:3"})]})
+    web = make_workload("web", {"web": "cart:v2", "proxy": "envoy:3"})
+    worker = make_workload("worker", {"worker": "cart:v2"}, kind=WorkloadKind.STATEFUL_SET)
+    there = make_planner(
+        web, worker, revisions={"web": [make_revision(web, 1, {"web": "cart:v2", "proxy": "envoy:3"})]}
+    )
 
     reply = await there.answers("rollout history cart", app="cart")
 
@@ -50,14 +52,16 @@ async def test_each_workload_of_an_app_has_its_own_table_and_containers_are_name
 
 
 async def test_no_history_is_one_sentence() -> None:
-    reply = await desk(workload()).answers("rollout history myapp")
+    reply = await make_planner(make_workload()).answers("rollout history myapp")
 
     assert (reply.headline, reply.parts) == ("myapp: no rollout history found.", ())
 
 
 async def test_one_revision_shows_its_template_and_a_button_back_to_it() -> None:
-    myapp = workload(images={"myapp": "myapp:v2"})
-    there = desk(myapp, revisions={"myapp": [revision(myapp, 1, "myapp:v1"), revision(myapp, 2, "myapp:v2")]})
+    myapp = make_workload(images={"myapp": "myapp:v2"})
+    there = make_planner(
+        myapp, revisions={"myapp": [make_revision(myapp, 1, "myapp:v1"), make_revision(myapp, 2, "myapp:v2")]}
+    )
 
     old = await there.answers("rollout history myapp --revision 1")
     present = await there.answers("rollout history myapp --revision 2")
@@ -70,8 +74,8 @@ async def test_one_revision_shows_its_template_and_a_button_back_to_it() -> None
 
 
 async def test_a_revision_that_is_not_there_is_refused_with_those_that_are() -> None:
-    myapp = workload()
-    there = desk(myapp, revisions={"myapp": [revision(myapp, 2, "myapp:v1")]})
+    myapp = make_workload()
+    there = make_planner(myapp, revisions={"myapp": [make_revision(myapp, 2, "myapp:v1")]})
 
     with pytest.raises(NotFound, match="unable to find the specified revision 1") as caught:
         await there.answers("rollout history myapp --revision 1")
@@ -81,6 +85,8 @@ async def test_a_revision_that_is_not_there_is_refused_with_those_that_are() -> 
 
 async def test_one_revision_of_several_workloads_is_asked_about() -> None:
     with pytest.raises(Ambiguous) as caught:
-        await desk(workload("web"), workload("worker")).answers("rollout history cart --revision 3", app="cart")
+        await make_planner(make_workload("web"), make_workload("worker")).answers(
+            "rollout history cart --revision 3", app="cart"
+        )
 
-    assert lines_of(caught.value.choices)[0] == f"rollout history deploy/web --revision 3 {AT}"
+    assert get_choice_lines(caught.value.choices)[0] == f"rollout history deploy/web --revision 3 {AT}"

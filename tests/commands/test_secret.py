@@ -7,27 +7,27 @@ from random import Random
 
 import pytest
 from aiohttp import web
-from rigs.canaries import Flock, canary
-from rigs.chat import labels
-from rigs.faulty_proxy import changing, refusing
-from rigs.whole_bot import deployment, small_world, whole_bot
+from rigs.canaries import Canaries, make_canary
+from rigs.chat import get_labels
+from rigs.faulty_proxy import is_mutating, refuse_with
+from rigs.whole_bot import make_deployment, run_small_world, run_whole_bot
 
-from bot.core.ledger import State
-from bot.core.policy.rules import Consent, Gate, Glass, Grant
-from bot.demo.policy import demo_policy
+from bot.core.ledger import ActionState
+from bot.core.policy.rules import ApprovalRule, BreakGlassRule, Gate, Grant
+from bot.demo.policy import build_demo_policy
 
-VALUE = canary(Random(19))  # noqa: S311 - the same at every run
-FLOCK = Flock({"value": VALUE})
-OPEN = replace(demo_policy(), gates=(), glass=(Glass(("bob",)),))
-GATED = replace(OPEN, gates=(Gate(consent=Consent(("alice",))),))
+VALUE = make_canary(Random(19))  # noqa: S311 - the same at every run
+FLOCK = Canaries({"value": VALUE})
+OPEN = replace(build_demo_policy(), gates=(), break_glass=(BreakGlassRule(("bob",)),))
+GATED = replace(OPEN, gates=(Gate(approval_rule=ApprovalRule(("alice",))),))
 
 
 @pytest.fixture
 async def whole():
-    async with small_world() as world, whole_bot(world, policy=OPEN) as made:
+    async with run_small_world() as world, run_whole_bot(world, policy=OPEN) as made:
         yield made
         assert made.bugs == []
-        assert FLOCK.found_in(repr((made.bot.recorder, vars(made.ledger)))) == []
+        assert FLOCK.find_in(repr((made.bot.recorder, vars(made.ledger)))) == []
 
 
 def stored(whole):
@@ -45,7 +45,7 @@ async def enters(whole, value=VALUE, by="bob"):
 
 
 @pytest.mark.parametrize("line", ["secret keys vault", "secret set vault KEY", "secret unset vault KEY"])
-async def test_neither_a_star_nor_reads_gives_a_secret_command(whole, line):
+async def test_secret_commands_are_not_granted_by_a_wildcard_or_by_reads(whole, line):
     answer = await whole.bot.says(line, by="alice")
 
     assert "You may not `secret" in answer.text
@@ -59,15 +59,15 @@ async def test_a_missing_secret_is_created_with_exactly_what_was_entered(whole):
     assert stored(whole) == {"KEY": f" {VALUE}\n"}
 
 
-async def test_no_answer_of_the_api_server_holds_a_value(whole):
+async def test_api_server_answers_never_contain_a_secret_value(whole):
     answers = []
 
     async def listen(passage):
-        async with passage.sent() as answer:
+        async with passage.send_upstream() as answer:
             answers.append(await answer.text())
         return web.Response(status=answer.status, text=answers[-1], content_type="application/json")
 
-    whole.dev.strike(lambda call: "/secrets" in call.path, listen, times=None)
+    whole.dev.inject(lambda call: "/secrets" in call.path, listen, times=None)
 
     for key in ("KEY", "KEY", "OTHER"):
         await sets(whole, key)
@@ -76,13 +76,13 @@ async def test_no_answer_of_the_api_server_holds_a_value(whole):
 
     assert stored(whole) == {"KEY": VALUE}
     assert any("f:OTHER" in answer for answer in answers)
-    assert FLOCK.found_in("".join(answers)) == []
+    assert FLOCK.find_in("".join(answers)) == []
 
 
-async def test_the_value_is_asked_for_after_the_approval_and_of_the_requester_only(whole):
-    whole.people.adopt(GATED)
+async def test_secret_value_is_requested_after_approval_and_only_from_the_requester(whole):
+    whole.people.set_policy(GATED)
     asked = await whole.bot.says("secret set vault KEY", by="bob")
-    assert "Enter value" not in labels(asked.reply.buttons())
+    assert "Enter value" not in get_labels(asked.reply.buttons())
 
     prompt = await whole.bot.clicks("Approve")
     other = await enters(whole, by="alice")
@@ -92,27 +92,35 @@ async def test_the_value_is_asked_for_after_the_approval_and_of_the_requester_on
     assert "approved by @alice" in done.text
     assert prompt.reply.buttons() == ()
     assert stored(whole) == {"KEY": VALUE}
-    assert [one.kind for one in await whole.ledger.records() if one.action] == ["ASKED", "APPROVED", "STARTED", "DONE"]
+    assert [one.kind for one in await whole.ledger.list_records() if one.action] == [
+        "ASKED",
+        "APPROVED",
+        "STARTED",
+        "DONE",
+    ]
 
 
 @pytest.mark.parametrize(
     "later",
-    [replace(OPEN, gates=(Gate(consent=Consent(("carol",))),)), replace(GATED, grants=(Grant(("bob",), "viewer"),))],
+    [
+        replace(OPEN, gates=(Gate(approval_rule=ApprovalRule(("carol",))),)),
+        replace(GATED, grants=(Grant(("bob",), "viewer"),)),
+    ],
     ids=["other approvers", "no role"],
 )
 async def test_the_policy_is_asked_again_when_the_value_comes(whole, later):
-    whole.people.adopt(GATED)
+    whole.people.set_policy(GATED)
     await whole.bot.says("secret set vault KEY", by="bob")
     await whole.bot.clicks("Approve")
-    whole.people.adopt(later)
+    whole.people.set_policy(later)
 
     await enters(whole)
 
-    assert (whole.ledger.states, stored(whole)) == ([State.REFUSED], {})
+    assert (whole.ledger.states, stored(whole)) == ([ActionState.REFUSED], {})
 
 
 async def test_break_glass_asks_for_the_value_at_once_and_needs_a_review(whole):
-    whole.people.adopt(GATED)
+    whole.people.set_policy(GATED)
 
     asked = await whole.bot.says("secret set vault KEY --break-glass leaked", by="bob")
     await enters(whole)
@@ -130,7 +138,7 @@ async def test_without_its_value_nothing_is_written(whole):
 
     assert "Press Enter value" in typed.text
     assert "not written" in lost.text
-    assert (whole.ledger.states, stored(whole)) == ([State.STALE], {})
+    assert (whole.ledger.states, stored(whole)) == ([ActionState.STALE], {})
 
 
 async def test_a_value_that_comes_late_or_twice_is_not_written(whole):
@@ -161,7 +169,7 @@ async def test_undo_removes_a_new_key_and_asks_for_an_overwritten_value(whole):
 
 async def test_a_workload_that_reads_the_key_is_restarted_but_not_into_a_missing_key(whole):
     await sets(whole, value="first")
-    app = deployment("web", 1)
+    app = make_deployment("web", 1)
     reference = {"secretKeyRef": {"name": "vault", "key": "KEY"}}
     app["spec"]["template"]["spec"]["containers"][0]["env"] = [{"name": "KEY", "valueFrom": reference}]
     await whole.bot.applies(app)
@@ -183,7 +191,9 @@ async def test_a_value_in_a_line_is_refused_with_the_advice_to_rotate_it(whole, 
 
 
 async def test_a_webhook_that_quotes_the_value_is_not_repeated(whole):
-    whole.dev.strike(changing, refusing(400, "", f'admission webhook "guard" denied the request: {VALUE} is weak'))
+    whole.dev.inject(
+        is_mutating, refuse_with(400, "", f'admission webhook "guard" denied the request: {VALUE} is weak')
+    )
 
     answer = await sets(whole)
 

@@ -37,7 +37,7 @@ async def test_a_claim_tells_who_uses_it(bot) -> None:
 
 
 @pytest.mark.forbidden("get endpointslices")
-async def test_endpoints_that_may_be_listed_and_not_read_are_not_said_to_be_missing(demo) -> None:
+async def test_endpoints_that_may_be_listed_but_not_read_are_not_reported_missing(demo) -> None:
     bot, world = demo
     roles, store = "clusterroles.rbac.authorization.k8s.io", world.clusters["dev"].store
     for role in store.list(roles):

@@ -8,8 +8,8 @@ from collections.abc import AsyncIterator, Callable
 
 import pytest
 from rigs.chat import Bot
-from rigs.config_maps import data, make
-from rigs.whole_bot import Whole, small_world, whole_bot
+from rigs.config_maps import create_config_map, read_data
+from rigs.whole_bot import WholeBot, run_small_world, run_whole_bot
 
 from bot.core.text.slack_text import encode_text
 from bot.slack.receive import payloads
@@ -52,24 +52,26 @@ def type_value(value: str) -> str:
 
 
 def send_command(line: str) -> str:
-    return payloads.command({"user_id": "U1", "trigger_id": "1", "text": html.escape(line, quote=False)}).what.text
+    return payloads.parse_command(
+        {"user_id": "U1", "trigger_id": "1", "text": html.escape(line, quote=False)}
+    ).event.text
 
 
 def send_mention(line: str) -> str:
     text = re.sub(r"(?<= )https://example\S+(?= )", r"<\g<0>|example.com/…/to>", html.escape(line, quote=False))
     text = re.sub(r"(?<= )example\.com(?= )", r"<http://\g<0>|\g<0>>", text)
     event = {"type": "app_mention", "user": "U1", "text": f"<@UBOT> {text}"}
-    return payloads.event({"event_id": "1", "event": event}, "UBOT").what.text
+    return payloads.parse_event({"event_id": "1", "event": event}, "UBOT").event.text
 
 
 @pytest.fixture
-async def whole() -> AsyncIterator[Whole]:
-    async with small_world("myapp", replicas=1) as world, whole_bot(world) as made:
-        make(world, "texts", {"TEXT": "before"})
+async def whole() -> AsyncIterator[WholeBot]:
+    async with run_small_world("myapp", replicas=1) as world, run_whole_bot(world) as made:
+        create_config_map(world, "texts", {"TEXT": "before"})
         yield made
 
 
-def read_variables(whole: Whole, cluster: str = "dev") -> dict[str, str]:
+def read_variables(whole: WholeBot, cluster: str = "dev") -> dict[str, str]:
     deployment = whole.world.clusters[cluster].store.get("deployments.apps", "shop", "myapp")
     [container] = deployment["spec"]["template"]["spec"]["containers"]
     return {variable["name"]: variable.get("value", "") for variable in container.get("env", ())}
@@ -77,29 +79,29 @@ def read_variables(whole: Whole, cluster: str = "dev") -> dict[str, str]:
 
 @pytest.mark.timeout(3600)
 @pytest.mark.parametrize("send", [send_command, send_mention, encode_text])
-async def test_values_of_any_text_are_written_exactly_or_refused(whole: Whole, send: Callable[[str], str]) -> None:
+async def test_values_of_any_text_are_written_exactly_or_refused(whole: WholeBot, send: Callable[[str], str]) -> None:
     chance = random.Random(send.__name__)  # noqa: S311 - examples, not secrets
     for _ in range(EXAMPLES):
         pieces = chance.choices(VISIBLE, k=chance.randint(0, 9))
         hidden = chance.random() < 0.15
         pieces.insert(chance.randint(0, len(pieces)), chance.choice(INVISIBLE) if hidden else "")
-        value, before = "".join(pieces), data(whole.world, "texts")
+        value, before = "".join(pieces), read_data(whole.world, "texts")
 
         answer = await whole.bot.says(send(f"config set texts TEXT={type_value(value)}"))
 
-        assert data(whole.world, "texts") == (before if hidden else {"TEXT": value}), answer.text
+        assert read_data(whole.world, "texts") == (before if hidden else {"TEXT": value}), answer.text
         assert ("in the value of `TEXT`" in answer.text) is hidden
 
 
-async def test_values_without_quotes_are_written_exactly_or_refused(whole: Whole) -> None:
+async def test_values_without_quotes_are_written_exactly_or_refused(whole: WholeBot) -> None:
     chance = random.Random(26)  # noqa: S311 - examples, not secrets
     solid = [piece for piece in (*VISIBLE, *INVISIBLE) if piece.split() == [piece]]
     for _ in range(EXAMPLES):
-        value, before = "x" + "".join(chance.choices(solid, k=chance.randint(1, 4))), data(whole.world, "texts")
+        value, before = "x" + "".join(chance.choices(solid, k=chance.randint(1, 4))), read_data(whole.world, "texts")
 
         await whole.bot.says(send_mention(f"config set texts TEXT={value}"))
 
-        assert data(whole.world, "texts") in (before, {"TEXT": value})
+        assert read_data(whole.world, "texts") in (before, {"TEXT": value})
 
 
 @pytest.mark.parametrize(
@@ -112,7 +114,7 @@ async def test_values_without_quotes_are_written_exactly_or_refused(whole: Whole
         ("kubectl set env deploy/myapp TEXT='a\u00a0b --wait'", "a\u00a0b --wait"),
     ],
 )
-async def test_values_in_sentences_and_kubectl_lines_are_kept(whole: Whole, line: str, value: str) -> None:
+async def test_values_in_sentences_and_kubectl_lines_are_kept(whole: WholeBot, line: str, value: str) -> None:
     answer = await whole.bot.says(line)
 
     assert read_variables(whole) == {"TEXT": value}, answer.text
@@ -125,22 +127,22 @@ async def test_values_in_a_suggested_line_are_kept(bot: Bot, value: str) -> None
     assert f"HEAP={value} " in answer.reply.buttons()[0].line + " "
 
 
-async def test_values_before_a_comma_and_a_polite_word_are_not_written(whole: Whole) -> None:
+async def test_values_before_a_comma_and_a_polite_word_are_not_written(whole: WholeBot) -> None:
     await whole.bot.says("please env set myapp TEXT=debug, thanks")
 
     assert read_variables(whole) == {}
 
 
-async def test_values_survive_a_button(whole: Whole) -> None:
+async def test_values_survive_a_button(whole: WholeBot) -> None:
     value = 'a "b" `c` {} &lt; \u201cd\u201d\u202f\U0001f469\u200d\U0001f4bb.'
     await whole.bot.says(send_command(f"config set textz TEXT={type_value(value)}"))
 
     await whole.bot.clicks("texts")
 
-    assert data(whole.world, "texts") == {"TEXT": value}
+    assert read_data(whole.world, "texts") == {"TEXT": value}
 
 
-async def test_values_and_reasons_survive_an_approval(whole: Whole) -> None:
+async def test_values_and_reasons_survive_an_approval(whole: WholeBot) -> None:
     value = 'me@prod "b" `c` &lt; <a:b> \u2019.'
     await whole.bot.says(send_command(f"env set myapp A={type_value(value)} on prod --reason {type_value(value)}"))
 
@@ -150,7 +152,7 @@ async def test_values_and_reasons_survive_an_approval(whole: Whole) -> None:
     assert whole.ledger.actions[0].reason == value
 
 
-async def test_values_from_a_form_are_kept_as_one_line(whole: Whole) -> None:
+async def test_values_from_a_form_are_kept_as_one_line(whole: WholeBot) -> None:
     await whole.bot.says("env set myapp A=1 on prod --reason test")
 
     await whole.bot.clicks("Deny", by="bob", filled='Use `B`, not "A".\n&lt; 5!')
@@ -158,10 +160,10 @@ async def test_values_from_a_form_are_kept_as_one_line(whole: Whole) -> None:
     assert 'Use `B`, not "A". &lt; 5!' in str(whole.ledger.actions[0])
 
 
-async def test_values_with_the_name_of_the_bot_are_refused(whole: Whole) -> None:
+async def test_values_with_the_name_of_the_bot_are_refused(whole: WholeBot) -> None:
     event = {"type": "app_mention", "user": "U1", "text": '<@UBOT> config set texts TEXT="ask <@UBOT> first"'}
 
-    answer = await whole.bot.says(payloads.event({"event_id": "1", "event": event}, "UBOT").what.text)
+    answer = await whole.bot.says(payloads.parse_event({"event_id": "1", "event": event}, "UBOT").event.text)
 
     assert "Slack replaced a name in the value of `TEXT`" in answer.text
-    assert data(whole.world, "texts") == {"TEXT": "before"}
+    assert read_data(whole.world, "texts") == {"TEXT": "before"}

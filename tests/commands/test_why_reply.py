@@ -5,17 +5,17 @@ from dataclasses import replace
 from datetime import timedelta
 
 import pytest
-from rigs.chat import Answer, Bot, labels
-from rigs.planning import ALICE, NOW, revision
-from rigs.process_ledger import MemoryLedger
-from rigs.reading import Shelf, app_workload, container, pod, reading_bot
+from rigs.chat import Answer, Bot, get_labels
+from rigs.planning import ALICE, NOW, make_revision
+from rigs.process_ledger import ProcessLedger
+from rigs.reading import FakeCluster, make_app_workload, make_container, make_pod, make_reading_bot
 
-from bot.core.errors import Forbidden, Judge
+from bot.core.errors import Forbidden, RefusedBy
 from bot.core.json_values import Json, JsonValue
-from bot.core.ledger import ActionRecord, Record, State
+from bot.core.ledger import ActionRecord, ActionState, AuditRecord
 from bot.core.plan import Place
-from bot.core.reply import Diff, Sign, Table, Tone
-from bot.core.workload import Owner, Reverts, Status, Workload
+from bot.core.reply import Diff, DiffSign, Table, Tone
+from bot.core.workload import Owner, RevertTrigger, Workload, WorkloadStatus
 
 SHOP = Place("dev", "shop")
 IMAGE: Json = {"f:spec": {"f:template": {"f:spec": {"f:containers": {'k:{"name":"myapp"}': {".": {}, "f:image": {}}}}}}}
@@ -32,30 +32,32 @@ def managed(workload: Workload, *entries: JsonValue) -> Workload:
 
 
 async def remember(
-    ledger: MemoryLedger, workload: Workload, minutes: float, *others: Workload, state: State = State.DONE
+    ledger: ProcessLedger, workload: Workload, minutes: float, *others: Workload, state: ActionState = ActionState.DONE
 ) -> None:
     """An action of alice's on a workload, and on others with it, with its audit record."""
     at = NOW - timedelta(minutes=minutes)
     line = f"deploy {workload.name} v2 --cluster dev -n shop"
     action = f"a{minutes:g}"
     diff = ("deployment/myapp", "@ spec", "- image: myapp:v1", "+ image: myapp:v2", "  name: web")
-    await ledger.note(Record(at, "STARTED", action, ALICE, "alice", line, SHOP, "Deploy myapp v2", diff=diff))
+    await ledger.append_record(
+        AuditRecord(at, "STARTED", action, ALICE, "alice", line, SHOP, "Deploy myapp v2", diff=diff)
+    )
     ended = at + timedelta(seconds=9)
     summary, result = f"Deploy {workload.name} v2", f"{workload.name} v2 rolled out (9 s)"
     done = ActionRecord(action, line, "deploy", ALICE, SHOP, state, at, summary, ended=ended, result=result)
-    await ledger.begin(replace(done, targets=(workload.ref, *(other.ref for other in others))))
+    await ledger.add_action(replace(done, targets=(workload.ref, *(other.ref for other in others))))
 
 
-def chat(*workloads: Workload, ledger: MemoryLedger | None = None, **more: object) -> Bot:
-    return reading_bot(Shelf(there=workloads, **more), ledger=ledger)
+def chat(*workloads: Workload, ledger: ProcessLedger | None = None, **more: object) -> Bot:
+    return make_reading_bot(FakeCluster(all_workloads=workloads, **more), ledger=ledger)
 
 
 def rows(answer: Answer) -> Sequence[tuple[str, ...]]:
     return [row for part in answer.reply.parts if isinstance(part, Table) for row in part.rows]
 
 
-async def test_our_own_change_is_told_with_who_what_and_its_diff() -> None:
-    ledger, app = MemoryLedger(), app_workload()
+async def test_change_through_the_bot_shows_its_author_and_diff() -> None:
+    ledger, app = ProcessLedger(), make_app_workload()
     await remember(ledger, app, 4)
 
     answer = await chat(managed(app, edit("steersman", 4)), ledger=ledger).says("why myapp")
@@ -67,17 +69,17 @@ async def test_our_own_change_is_told_with_who_what_and_its_diff() -> None:
         Diff(
             "deployment/myapp",
             (
-                (Sign.WHERE, "spec"),
-                (Sign.GONE, "image: myapp:v1"),
-                (Sign.NEW, "image: myapp:v2"),
-                (Sign.SAME, "name: web"),
+                (DiffSign.WHERE, "spec"),
+                (DiffSign.GONE, "image: myapp:v1"),
+                (DiffSign.NEW, "image: myapp:v2"),
+                (DiffSign.SAME, "name: web"),
             ),
         )
     ]
 
 
-async def test_an_edit_that_went_around_us_is_told_with_its_tool_and_fields() -> None:
-    ledger, app = MemoryLedger(), app_workload()
+async def test_external_edit_shows_its_tool_and_fields() -> None:
+    ledger, app = ProcessLedger(), make_app_workload()
     await remember(ledger, app, 60)
 
     app = managed(app, edit("kubectl-edit", 3), edit("steersman", 60))
@@ -90,9 +92,9 @@ async def test_an_edit_that_went_around_us_is_told_with_its_tool_and_fields() ->
     assert not [part for part in answer.reply.parts if isinstance(part, Diff)]
 
 
-async def test_an_autoscaler_and_a_scale_are_told_apart_and_are_not_who_changed_it_last() -> None:
+async def test_autoscaling_and_scaling_are_distinguished_and_are_not_the_last_change() -> None:
     app = managed(
-        app_workload(),
+        make_app_workload(),
         edit("kube-controller-manager", 1, REPLICAS, sub="scale"),
         edit("kube-controller-manager", 1, {"f:status": {}}, sub="status"),
         edit("kubectl", 7, REPLICAS, sub="scale"),
@@ -109,15 +111,17 @@ async def test_an_autoscaler_and_a_scale_are_told_apart_and_are_not_who_changed_
     ]
 
 
-async def test_our_own_write_that_the_ledger_has_forgotten_is_still_told() -> None:
-    answer = await chat(managed(app_workload(), edit("steersman", 4))).says("why myapp")
+async def test_bot_write_missing_from_the_ledger_is_still_reported() -> None:
+    answer = await chat(managed(make_app_workload(), edit("steersman", 4))).says("why myapp")
 
     assert answer.reply.headline.startswith("steersman changed deploy/myapp last, 4 m ago")
 
 
-async def test_what_was_never_carried_out_changed_nothing() -> None:
-    ledger, app = MemoryLedger(), app_workload()
-    for minutes, state in enumerate((State.WAITING, State.CANCELLED, State.REFUSED, State.STALE), start=1):
+async def test_action_that_never_ran_is_not_a_change() -> None:
+    ledger, app = ProcessLedger(), make_app_workload()
+    for minutes, state in enumerate(
+        (ActionState.WAITING, ActionState.CANCELLED, ActionState.REFUSED, ActionState.STALE), start=1
+    ):
         await remember(ledger, app, minutes, state=state)
 
     answer = await chat(app, ledger=ledger).says("why myapp")
@@ -125,9 +129,9 @@ async def test_what_was_never_carried_out_changed_nothing() -> None:
     assert answer.reply.headline.startswith("I cannot tell who changed myapp")
 
 
-async def test_of_several_workloads_the_newest_change_comes_first() -> None:
-    ledger = MemoryLedger()
-    web, worker = app_workload("cart-web"), app_workload("cart-worker")
+async def test_newest_change_of_several_workloads_comes_first() -> None:
+    ledger = ProcessLedger()
+    web, worker = make_app_workload("cart-web"), make_app_workload("cart-worker")
     await remember(ledger, web, 30)
 
     answer = await chat(web, managed(worker, edit("helm", 5)), ledger=ledger).says("why cart")
@@ -139,9 +143,9 @@ async def test_of_several_workloads_the_newest_change_comes_first() -> None:
     ]
 
 
-async def test_a_change_of_several_workloads_is_told_once() -> None:
-    ledger = MemoryLedger()
-    web, worker = app_workload("cart-web"), app_workload("cart-worker")
+async def test_change_of_several_workloads_is_listed_once() -> None:
+    ledger = ProcessLedger()
+    web, worker = make_app_workload("cart-web"), make_app_workload("cart-worker")
     await remember(ledger, web, 30, worker)
 
     answer = await chat(web, worker, ledger=ledger).says("why cart")
@@ -151,40 +155,44 @@ async def test_a_change_of_several_workloads_is_told_once() -> None:
 
 
 async def test_a_broken_app_says_its_cause_and_what_to_do_first() -> None:
-    ledger = MemoryLedger()
-    app = app_workload(status=Status(4, 4, 1, 3, 3))
+    ledger = ProcessLedger()
+    app = make_app_workload(status=WorkloadStatus(4, 4, 1, 3, 3))
     await remember(ledger, app, 4)
-    broken = replace(pod("new", container(waiting="ImagePullBackOff", ready=False), ready=False), owner="myapp-2")
-    past = [revision(app, 1, "myapp:v0", days=9), revision(app, 2, "myapp:v1")]
-    bot = chat(app, ledger=ledger, past=past, some_pods=[broken])
+    broken = replace(
+        make_pod("new", make_container(waiting="ImagePullBackOff", ready=False), ready=False), owner="myapp-2"
+    )
+    past = [make_revision(app, 1, "myapp:v0", days=9), make_revision(app, 2, "myapp:v1")]
+    bot = chat(app, ledger=ledger, history=past, all_pods=[broken])
 
     answer = await bot.says("why myapp")
 
     assert answer.reply.tone is Tone.BAD
     assert answer.reply.headline.startswith("deploy/myapp is stuck: image cannot be pulled. @alice changed")
     assert "the image changed from `myapp:v0` to `myapp:v1`" in answer.text
-    assert labels(answer.reply.buttons()) == ["Undo", "Status", "History"]
+    assert get_labels(answer.reply.buttons()) == ["Undo", "Status", "History"]
 
 
-async def test_pods_that_may_not_be_read_still_leave_who() -> None:
-    ledger = MemoryLedger()
-    app = app_workload(status=Status(4, 4, 1, 3, 3))
+async def test_author_is_shown_without_pod_access() -> None:
+    ledger = ProcessLedger()
+    app = make_app_workload(status=WorkloadStatus(4, 4, 1, 3, 3))
     await remember(ledger, app, 4)
-    no = Forbidden("no pods", judge=Judge.CLUSTER)
+    no = Forbidden("no pods", refused_by=RefusedBy.CLUSTER)
 
-    answer = await chat(app, ledger=ledger, past=[revision(app, 2, "myapp:v1")], denied={"pods": no}).says("why myapp")
+    answer = await chat(app, ledger=ledger, history=[make_revision(app, 2, "myapp:v1")], denied={"pods": no}).says(
+        "why myapp"
+    )
 
     assert answer.reply.headline == "@alice changed deploy/myapp last, 4 m ago: Deploy myapp v2."
 
 
 async def test_an_owner_that_puts_things_back_is_named() -> None:
-    answer = await chat(app_workload(owner=Owner("Argo CD", "shop", Reverts.SYNC))).says("why myapp")
+    answer = await chat(make_app_workload(owner=Owner("Argo CD", "shop", RevertTrigger.SYNC))).says("why myapp")
 
     assert "Argo CD (`shop`) owns deploy/myapp and will restore what is in Git." in answer.text
 
 
-async def test_a_long_past_is_cut() -> None:
-    ledger, app = MemoryLedger(), app_workload()
+async def test_long_history_is_cut() -> None:
+    ledger, app = ProcessLedger(), make_app_workload()
     for minutes in range(1, 13):
         await remember(ledger, app, minutes)
 

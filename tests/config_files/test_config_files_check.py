@@ -6,7 +6,7 @@ import tomllib
 import pytest
 import yaml
 
-from bot.core.config_files.editor import check, find, properties
+from bot.core.config_files.editor import check_file, find_property, list_properties
 from bot.core.errors import Refused
 
 NGINX = """\
@@ -64,11 +64,11 @@ http {
         ("nginx.conf", "http { }\n}\n", "line 2: This `}` closes nothing."),
     ],
 )
-def test_a_mistake_is_named_with_its_line_and_its_cure(name: str, text: str, said: str) -> None:
-    problems = check(name, text)
+def test_mistake_is_named_with_its_line_and_its_fix(name: str, text: str, said: str) -> None:
+    problems = check_file(name, text)
 
     assert said in str(problems[0])
-    assert problems[0].cure
+    assert problems[0].hint
 
 
 @pytest.mark.parametrize(
@@ -87,13 +87,13 @@ def test_a_mistake_is_named_with_its_line_and_its_cure(name: str, text: str, sai
     ],
 )
 def test_files_that_programs_accept_have_no_problems(name: str, text: str) -> None:
-    assert check(name, text) == ()
+    assert check_file(name, text) == ()
 
 
 @pytest.mark.parametrize("name", ["nginx.conf", "application.conf", "README"])
 def test_files_without_known_properties_are_refused(name: str) -> None:
     with pytest.raises(Refused, match="its format is not known"):
-        find(name, "a { b = 1 }", "a.b")
+        find_property(name, "a { b = 1 }", "a.b")
 
 
 def test_a_mistake_never_repeats_a_value() -> None:
@@ -106,8 +106,8 @@ def test_a_mistake_never_repeats_a_value() -> None:
     }
 
     for name, text in texts.items():
-        assert check(name, text)
-        assert "hunter2" not in str(check(name, text))
+        assert check_file(name, text)
+        assert "hunter2" not in str(check_file(name, text))
 
 
 LAUGHS = "a: &a [x]\n" + "".join(
@@ -116,7 +116,7 @@ LAUGHS = "a: &a [x]\n" + "".join(
 
 
 def test_a_bomb_of_aliases_is_read_as_the_small_text_that_it_is() -> None:
-    assert len(properties("a.yaml", LAUGHS)) == 1 + 11 * 9
+    assert len(list_properties("a.yaml", LAUGHS)) == 1 + 11 * 9
 
 
 @pytest.mark.parametrize(
@@ -133,7 +133,7 @@ def test_a_bomb_of_aliases_is_read_as_the_small_text_that_it_is() -> None:
 )
 def test_a_file_past_a_limit_is_refused_with_the_limit(name: str, text: str, said: str) -> None:
     with pytest.raises(Refused, match=said):
-        properties(name, text)
+        list_properties(name, text)
 
 
 def test_values_are_those_that_the_usual_parsers_read() -> None:
@@ -141,6 +141,6 @@ def test_values_are_those_that_the_usual_parsers_read() -> None:
     toml = 'a = """\nx\\\n   y"""\n"k k".b = \'c\'\n'
     block = "a: >-\n  x\n  y\nb: 'it''s'\nc: \"\\u00fc\"\n"
 
-    assert [each.value for each in properties("a.json", text)] == [json.loads(text)["a"]["b"], "1", "x"]
-    assert [each.value for each in properties("a.toml", toml)] == [tomllib.loads(toml)["a"], "c"]
-    assert [each.value for each in properties("a.yaml", block)] == list(yaml.safe_load(block).values())
+    assert [each.value for each in list_properties("a.json", text)] == [json.loads(text)["a"]["b"], "1", "x"]
+    assert [each.value for each in list_properties("a.toml", toml)] == [tomllib.loads(toml)["a"], "c"]
+    assert [each.value for each in list_properties("a.yaml", block)] == list(yaml.safe_load(block).values())

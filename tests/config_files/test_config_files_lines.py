@@ -2,7 +2,7 @@
 
 import pytest
 
-from bot.core.config_files.editor import find, set_property, unset_property
+from bot.core.config_files.editor import find_property, set_property, unset_property
 from bot.core.errors import NotFound, Refused
 
 JAVA = """\
@@ -38,7 +38,7 @@ def test_java_properties_keep_their_separators_and_escapes(key: str, value: str,
 
 
 def test_a_space_between_key_and_value_is_a_separator() -> None:
-    found = find("app.properties", JAVA, "jdbc")
+    found = find_property("app.properties", JAVA, "jdbc")
 
     assert found
     assert found.value == "urlnext"
@@ -48,7 +48,7 @@ def test_a_file_with_letters_beyond_ascii_gets_more_of_them() -> None:
     assert set_property("app.properties", "a=ä\nb=1", "b", "ö").text == "a=ä\nb=ö"
 
 
-def test_of_equal_keys_the_last_counts_and_the_others_are_named() -> None:
+def test_last_duplicate_key_counts_and_the_others_are_named() -> None:
     text = "a=1\nb=2\na=3\n"
 
     edit = set_property("app.properties", text, "a", "4")
@@ -59,7 +59,7 @@ def test_of_equal_keys_the_last_counts_and_the_others_are_named() -> None:
     assert unset_property("app.properties", text, "a").text == "b=2\n"
 
 
-def test_spring_profiles_of_a_properties_file_are_told_apart() -> None:
+def test_spring_profiles_of_a_properties_file_are_distinguished() -> None:
     text = "port=1\n#---\nspring.config.activate.on-profile=prod\nport=2\n"
 
     assert set_property("app.properties", text, "port", "3", "prod").text == text.replace("port=2", "port=3")
@@ -148,6 +148,6 @@ def test_redis_and_fluent_bit_have_spaces_between_keys_and_values() -> None:
 
 
 def test_a_property_that_is_not_there_cannot_be_removed() -> None:
-    assert find("app.properties", JAVA, "server.host") is None
+    assert find_property("app.properties", JAVA, "server.host") is None
     with pytest.raises(NotFound, match=r"app.properties has no property `server.host`"):
         unset_property("app.properties", JAVA, "server.host")

@@ -10,7 +10,7 @@ import yaml
 from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
-from bot.core.config_files.editor import check, set_property
+from bot.core.config_files.editor import check_file, set_property
 from bot.core.errors import Refused
 
 SOAK = bool(os.environ.get("STEERSMAN_SOAK"))
@@ -70,7 +70,7 @@ def test_an_edited_file_parses_and_gives_back_what_was_typed(name, key, text, re
 
 
 def test_a_yaml_value_that_does_not_fit_its_tag_is_a_problem_of_the_file():
-    problems = check("a.yaml", "a: !!int 1\nb: !!int x\nc: !!int ${PORT}\nd: !custom x\n")
+    problems = check_file("a.yaml", "a: !!int 1\nb: !!int x\nc: !!int ${PORT}\nd: !custom x\n")
 
     assert [(problem.line, problem.message) for problem in problems] == [
         (2, "This value does not fit its tag `!!int`.")

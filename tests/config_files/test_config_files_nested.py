@@ -2,9 +2,9 @@
 
 import pytest
 
-from bot.core.config_files.editor import Edit, find, set_property, unset_property
-from bot.core.config_files.entries import Kind
-from bot.core.config_files.opened import WhichDocument
+from bot.core.config_files.editor import PropertyEdit, find_property, set_property, unset_property
+from bot.core.config_files.entries import ValueKind
+from bot.core.config_files.opened import AmbiguousDocument
 from bot.core.errors import NotFound, Refused
 
 YAML = """\
@@ -60,7 +60,7 @@ def test_a_yaml_value_goes_with_its_lines(key: str, before: str, after: str) -> 
     assert unset_property("app.yaml", YAML, key).text == YAML.replace(before, after, 1)
 
 
-def test_mappings_that_would_be_empty_go_too_unless_they_hold_a_comment() -> None:
+def test_emptied_mappings_are_removed_unless_they_contain_a_comment() -> None:
     assert unset_property("a.yaml", "x: 1\na:\n  b:\n    c: 1\n", "a.b.c").text == "x: 1\n"
     assert unset_property("a.yaml", "a:\n  # why\n  b: 1\n", "a.b").text == "a:\n  # why\n  {}\n"
 
@@ -74,7 +74,7 @@ def test_mappings_that_would_be_empty_go_too_unless_they_hold_a_comment() -> Non
         ("server.port.x", "`server.port` has a value of its own"),
     ],
 )
-def test_what_is_more_than_one_value_is_refused(key: str, message: str) -> None:
+def test_property_with_more_than_one_value_is_refused(key: str, message: str) -> None:
     with pytest.raises(Refused, match=message):
         unset_property("app.yaml", YAML, key) if key == "hosts[1]" else set_property("app.yaml", YAML, key, "1")
 
@@ -91,7 +91,7 @@ only: here
 
 
 def test_a_property_of_several_documents_is_asked_for() -> None:
-    with pytest.raises(WhichDocument, match=r"`server.port` is in 2 documents") as question:
+    with pytest.raises(AmbiguousDocument, match=r"`server.port` is in 2 documents") as question:
         set_property("app.yml", SPRING, "server.port", "3")
 
     assert [(each.number, each.line, each.profile) for each in question.value.documents] == [(1, 1, ""), (2, 3, "prod")]
@@ -100,7 +100,7 @@ def test_a_property_of_several_documents_is_asked_for() -> None:
 
 
 def test_a_new_property_needs_its_document() -> None:
-    with pytest.raises(WhichDocument, match="`new` is new"):
+    with pytest.raises(AmbiguousDocument, match="`new` is new"):
         set_property("app.yml", SPRING, "new", "1")
     with pytest.raises(NotFound, match="has no document `dev`"):
         set_property("app.yml", SPRING, "new", "1", "dev")
@@ -109,11 +109,11 @@ def test_a_new_property_needs_its_document() -> None:
 ALIASES = "base: &base\n  pool: 5\n  wait: &wait 3\nprod:\n  <<: *base\n  limit: *wait\n"
 
 
-def test_what_an_alias_repeats_is_not_changed_and_the_rest_is() -> None:
+def test_aliased_value_is_not_changed_but_other_values_are() -> None:
     with pytest.raises(Refused, match=r"`\*base` on line 5 repeats `base`, and would change too"):
         set_property("app.yaml", ALIASES, "base.pool", "6")
     with pytest.raises(Refused, match="may come from the alias on line 5"):
-        find("app.yaml", ALIASES, "prod.pool")
+        find_property("app.yaml", ALIASES, "prod.pool")
 
     assert set_property("app.yaml", ALIASES, "prod.limit", "4").text == ALIASES.replace("*wait", "4")
     assert set_property("app.yaml", ALIASES, "prod.pool", "6").text == ALIASES + "  pool: 6\n"
@@ -180,11 +180,17 @@ def test_a_toml_value_keeps_its_type(key: str, value: str, before: str, after: s
 
 @pytest.mark.parametrize(
     ("typed", "kind"),
-    [("8080", Kind.NUMBER), ("true", Kind.BOOLEAN), ("1.10", Kind.TEXT), ("007", Kind.TEXT), ("no", Kind.TEXT)],
+    [
+        ("8080", ValueKind.NUMBER),
+        ("true", ValueKind.BOOLEAN),
+        ("1.10", ValueKind.TEXT),
+        ("007", ValueKind.TEXT),
+        ("no", ValueKind.TEXT),
+    ],
 )
 @pytest.mark.parametrize("line", ["", "new:\n", "new: ${PORT}\n"])
-def test_a_value_without_a_former_type_is_what_it_must_be(line: str, typed: str, kind: Kind) -> None:
-    edit: Edit = set_property("app.yaml", f"a: 1\n{line}", "new", typed)
+def test_a_value_without_a_former_type_is_what_it_must_be(line: str, typed: str, kind: ValueKind) -> None:
+    edit: PropertyEdit = set_property("app.yaml", f"a: 1\n{line}", "new", typed)
 
     assert edit.after
     assert (edit.after.value, edit.after.kind) == (typed, kind)

@@ -11,8 +11,8 @@ from hypothesis import assume, given, settings
 from hypothesis import strategies as st
 
 from bot.core.config_files.changes import restore
-from bot.core.config_files.editor import properties, set_property, unset_property
-from bot.core.config_files.entries import Kind
+from bot.core.config_files.editor import list_properties, set_property, unset_property
+from bot.core.config_files.entries import ValueKind
 from bot.core.errors import Refused
 
 SOAK = bool(os.environ.get("STEERSMAN_SOAK"))
@@ -219,5 +219,5 @@ def test_a_property_comes_and_goes_without_a_trace(name: str) -> None:
     holds()
 
 
-def read(name: str, text: str) -> dict[str, tuple[str, Kind]]:
-    return {each.name: (each.value, each.kind) for each in properties(name, text)}
+def read(name: str, text: str) -> dict[str, tuple[str, ValueKind]]:
+    return {each.name: (each.value, each.kind) for each in list_properties(name, text)}

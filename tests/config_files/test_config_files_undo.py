@@ -2,7 +2,7 @@
 
 import pytest
 
-from bot.core.config_files.changes import ChangedSince, changed_lines, restore
+from bot.core.config_files.changes import ChangedSince, diff_lines, restore
 from bot.core.config_files.editor import set_property, unset_property
 
 FLAGS = "# Flags\r\nfeature.ui=true\r\npassword=hunter2\r\nfeature.api=false\r\nlast=1"
@@ -36,7 +36,7 @@ def test_a_change_is_taken_back_after_other_lines_came_and_went(key: str) -> Non
         ).replace("hunter2", "other")
 
 
-def test_equal_lines_are_told_apart_by_their_property() -> None:
+def test_equal_lines_are_distinguished_by_their_property() -> None:
     text = "a:\n  on: true\nb:\n  on: true\n"
     edit = set_property("app.yaml", text, "b.on", "false")
 
@@ -72,7 +72,7 @@ def test_a_whole_file_is_taken_back_by_the_lines_that_differ() -> None:
     before = "\n".join(f"line {number}" for number in range(40))
     after = before.replace("line 5\n", "").replace("line 20", "line twenty").replace("line 30", "line 30\nmore")
 
-    changes = changed_lines("notes.txt", before, after)
+    changes = diff_lines("notes.txt", before, after)
 
     assert [(each.old_lines, each.new_lines) for each in changes] == [
         (("line 5",), ()),
@@ -83,7 +83,7 @@ def test_a_whole_file_is_taken_back_by_the_lines_that_differ() -> None:
 
 
 def test_a_text_without_properties_that_has_moved_is_a_conflict_if_a_line_was_removed() -> None:
-    changes = changed_lines("nginx.conf", "a;\nb;\nc;\n", "a;\nc;\n")
+    changes = diff_lines("nginx.conf", "a;\nb;\nc;\n", "a;\nc;\n")
 
     with pytest.raises(ChangedSince, match="near line 2"):
         restore("nginx.conf", "new;\na;\nc;\n", changes)

@@ -1,12 +1,12 @@
 """The form of `config edit` at a terminal: the text is edited in place until it can be saved."""
 
-from rigs.pty import terminal
+from rigs.pty import open_terminal
 
 ENTER, BACKSPACE, CTRL_C, SAVE = "\r", "\x7f", "\x03", "\x1b\r"
 
 
 def test_a_text_is_edited_in_place_until_it_can_be_saved(steersman) -> None:
-    with terminal([*steersman, "demo"], {}) as screen:
+    with open_terminal([*steersman, "demo"], {}) as screen:
         screen.sees("Press Enter to run")
         screen.types("config edit myapp" + ENTER)
         screen.sees("[2] Edit feature-flags.properties")
@@ -23,7 +23,7 @@ def test_a_text_is_edited_in_place_until_it_can_be_saved(steersman) -> None:
 
 
 def test_ctrl_c_leaves_the_text_as_it_is(steersman) -> None:
-    with terminal([*steersman, "demo"], {}) as screen:
+    with open_terminal([*steersman, "demo"], {}) as screen:
         screen.sees("Press Enter to run")
         screen.types("config edit myapp nginx.conf" + ENTER)
         screen.sees("[1] Edit nginx.conf")

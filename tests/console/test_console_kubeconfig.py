@@ -8,10 +8,10 @@ from pathlib import Path
 
 import pytest
 import yaml
-from rigs.auditor import records
-from rigs.pty import terminal
+from rigs.auditor import read_audit_records
+from rigs.pty import open_terminal
 
-from bot.core.ledger import Record
+from bot.core.ledger import AuditRecord
 from bot.demo.clusters import DemoClusters
 from bot.demo.objects import Json
 
@@ -30,8 +30,8 @@ def environ(folder: Path) -> dict[str, str]:
     return {"STEERSMAN_CONSOLE_STATE": str(folder / "state"), "KUBECONFIG": str(folder / "config")}
 
 
-async def audit(folder: Path) -> list[Record]:
-    return await records(folder / "state" / "dev.db")
+async def audit(folder: Path) -> list[AuditRecord]:
+    return await read_audit_records(folder / "state" / "dev.db")
 
 
 def image(world: DemoClusters, cluster: str = "dev") -> str:
@@ -57,7 +57,7 @@ async def runs(command: list[str], folder: Path, script: str, *options: str) -> 
 
 async def test_at_a_terminal_no_changes_nothing_and_yes_writes(steersman, world: DemoClusters, folder: Path) -> None:
     def a_person() -> int:
-        with terminal([*steersman, "console", "--context", "dev"], environ(folder)) as screen:
+        with open_terminal([*steersman, "console", "--context", "dev"], environ(folder)) as screen:
             screen.sees("dev/shop · as the kubeconfig's own user · every write is confirmed")
             screen.types("deploy myapp v2" + ENTER)
             screen.sees("+ image: myapp:v2")
@@ -84,11 +84,9 @@ async def test_at_a_terminal_no_changes_nothing_and_yes_writes(steersman, world:
     assert [record.kind for record in await audit(folder)] == ["CANCELLED", *["STARTED", "DONE"] * 2]
 
 
-async def test_what_was_typed_before_the_question_does_not_answer_it(
-    steersman, world: DemoClusters, folder: Path
-) -> None:
+async def test_input_typed_before_the_question_does_not_answer_it(steersman, world: DemoClusters, folder: Path) -> None:
     def a_hasty_person() -> None:
-        with terminal([*steersman, "console", "--context", "dev"], environ(folder)) as screen:
+        with open_terminal([*steersman, "console", "--context", "dev"], environ(folder)) as screen:
             screen.sees("▸")
             screen.types(f"deploy myapp v2{ENTER}y{ENTER}")
             screen.sees("Apply? [y/N]")
@@ -136,7 +134,7 @@ async def test_a_script_with_yes_writes_and_each_write_is_in_the_audit(
     assert (folder / "state" / "dev.db").stat().st_mode & 0o777 == 0o600
 
 
-async def test_without_an_audit_nothing_is_written(steersman, world: DemoClusters, folder: Path) -> None:
+async def test_console_writes_nothing_without_an_audit(steersman, world: DemoClusters, folder: Path) -> None:
     (folder / "state").write_text("a file where the folder should be")
 
     code, out, err = await runs(steersman, folder, "deploy myapp v2\n", "--context", "dev", "--yes")
@@ -151,7 +149,7 @@ async def test_a_follow_that_a_console_left_is_taken_up_by_the_next(
     steersman, world: DemoClusters, folder: Path
 ) -> None:
     def leaves() -> None:
-        with terminal([*steersman, "console", "--context", "dev", "--yes"], environ(folder)) as screen:
+        with open_terminal([*steersman, "console", "--context", "dev", "--yes"], environ(folder)) as screen:
             screen.sees("▸")
             screen.types(f"deploy myapp v-bad{ENTER}")
             screen.sees("cannot be pulled")
@@ -159,7 +157,7 @@ async def test_a_follow_that_a_console_left_is_taken_up_by_the_next(
             screen.ends()
 
     def comes_back() -> None:
-        with terminal([*steersman, "console", "--context", "dev", "--yes"], environ(folder)) as screen:
+        with open_terminal([*steersman, "console", "--context", "dev", "--yes"], environ(folder)) as screen:
             screen.sees("cannot be pulled")
             screen.types(f"undo myapp{ENTER}")
             screen.sees("runs v1 again")
@@ -186,9 +184,7 @@ async def test_two_consoles_work_side_by_side(steersman, world: DemoClusters, fo
     assert sorted(record.kind for record in await audit(folder)) == ["DONE", "DONE", "STARTED", "STARTED"]
 
 
-async def test_what_the_cluster_forbids_this_user_is_refused_by_the_cluster(
-    steersman, world: DemoClusters, folder: Path
-) -> None:
+async def test_forbidden_action_is_refused_by_the_cluster(steersman, world: DemoClusters, folder: Path) -> None:
     code, out, _ = await runs(steersman, folder, "deploy myapp v2\n", "--context", "prod", "--yes")
 
     assert code == 0
@@ -208,7 +204,7 @@ async def test_what_the_cluster_forbids_this_user_is_refused_by_the_cluster(
     ],
     ids=["anonymous", "as another user", "a plugin that is not there"],
 )
-async def test_a_context_that_is_nobodys_own_is_refused(steersman, folder: Path, user: Json, words: str) -> None:
+async def test_context_without_a_personal_identity_is_refused(steersman, folder: Path, user: Json, words: str) -> None:
     kubeconfig = yaml.safe_load((folder / "config").read_text())
     for entry in kubeconfig["users"]:
         entry["user"] = user
@@ -229,7 +225,7 @@ async def test_a_context_that_is_not_there_is_answered_with_those_that_are(steer
     assert "dev" in err
 
 
-async def test_a_cluster_that_is_down_is_said_in_a_sentence(steersman, folder: Path) -> None:
+async def test_unreachable_cluster_is_reported_in_one_sentence(steersman, folder: Path) -> None:
     text = (folder / "config").read_text()
     (folder / "config").write_text(re.sub(r"(https://[^:]+):\d+", r"\1:9", text))
 

@@ -4,7 +4,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 from inline_snapshot import snapshot
-from rigs.captured_output import Paper, shown
+from rigs.captured_output import CapturedOutput, print_to_text
 
 from bot.core.reply import (
     Bullets,
@@ -13,12 +13,12 @@ from bot.core.reply import (
     Chart,
     Code,
     Diff,
+    DiffSign,
     Fields,
     Note,
     Part,
     Progress,
     Reply,
-    Sign,
     Table,
     Text,
     Tone,
@@ -63,15 +63,15 @@ def a_reply(*parts: Part) -> Reply:
     ],
 )
 async def test_the_headline_begins_with_the_place_and_sounds_like_its_tone(tone: Tone, line: str) -> None:
-    assert await shown(Reply("Deploy myapp v2", tone, (), "dev/shop")) == line
+    assert await print_to_text(Reply("Deploy myapp v2", tone, (), "dev/shop")) == line
 
 
-async def test_without_a_place_the_headline_stands_alone() -> None:
-    assert await shown(Reply("Who are you?", Tone.BAD)) == "✗ Who are you?\n"
+async def test_headline_without_a_place_has_no_prefix() -> None:
+    assert await print_to_text(Reply("Who are you?", Tone.BAD)) == "✗ Who are you?\n"
 
 
 async def test_texts_and_notes_wide() -> None:
-    assert await shown(a_reply(Text("One.\nTwo."), Note(LONG, Tone.WARN), Note("By the way."))) == snapshot("""\
+    assert await print_to_text(a_reply(Text("One.\nTwo."), Note(LONG, Tone.WARN), Note("By the way."))) == snapshot("""\
 dev/shop  Deploy myapp v2
   One.
   Two.
@@ -82,7 +82,7 @@ dev/shop  Deploy myapp v2
 
 
 async def test_texts_and_notes_narrow_hang_below_themselves() -> None:
-    assert await shown(a_reply(Text(LONG), Note(LONG, Tone.WARN)), 60) == snapshot("""\
+    assert await print_to_text(a_reply(Text(LONG), Note(LONG, Tone.WARN)), 60) == snapshot("""\
 dev/shop  Deploy myapp v2
   The autoscaler `myapp` owns the replicas of deploy/myapp
   (3 to 10): it may change this again as the load asks.
@@ -92,7 +92,9 @@ dev/shop  Deploy myapp v2
 
 
 async def test_fields_wide() -> None:
-    assert await shown(a_reply(Fields((("Pod", "myapp-1"), ("Container", "myapp"), ("Says", LONG))))) == snapshot("""\
+    assert await print_to_text(
+        a_reply(Fields((("Pod", "myapp-1"), ("Container", "myapp"), ("Says", LONG))))
+    ) == snapshot("""\
 dev/shop  Deploy myapp v2
   Pod        myapp-1
   Container  myapp
@@ -102,7 +104,7 @@ dev/shop  Deploy myapp v2
 
 
 async def test_fields_narrow_go_on_below_their_own_value() -> None:
-    assert await shown(a_reply(Fields((("Pod", "myapp-1"), ("Says", LONG)))), 60) == snapshot("""\
+    assert await print_to_text(a_reply(Fields((("Pod", "myapp-1"), ("Says", LONG)))), 60) == snapshot("""\
 dev/shop  Deploy myapp v2
   Pod   myapp-1
   Says  The autoscaler `myapp` owns the replicas of
@@ -112,7 +114,7 @@ dev/shop  Deploy myapp v2
 
 
 async def test_a_table_wide() -> None:
-    assert await shown(a_reply(PODS)) == snapshot("""\
+    assert await print_to_text(a_reply(PODS)) == snapshot("""\
 dev/shop  Deploy myapp v2
   Name                          Ready  Status            Restarts  Age
   cart-worker-6d9b564965-drfcm  1/1    Running           0         12d
@@ -122,7 +124,7 @@ dev/shop  Deploy myapp v2
 
 
 async def test_a_table_narrow_moves_closer() -> None:
-    assert await shown(a_reply(PODS), 66) == snapshot("""\
+    assert await print_to_text(a_reply(PODS), 66) == snapshot("""\
 dev/shop  Deploy myapp v2
   Name                         Ready Status           Restarts Age
   cart-worker-6d9b564965-drfcm 1/1   Running          0        12d
@@ -132,7 +134,7 @@ dev/shop  Deploy myapp v2
 
 
 async def test_a_table_of_words_goes_on_below() -> None:
-    assert await shown(a_reply(ROLES), 60) == snapshot("""\
+    assert await print_to_text(a_reply(ROLES), 60) == snapshot("""\
 dev/shop  Deploy myapp v2
   Cluster  You may change
   dev      deploy, rollout pause, rollout restart, rollout
@@ -142,7 +144,7 @@ dev/shop  Deploy myapp v2
 
 
 async def test_a_table_of_names_that_cannot_fit_is_a_list() -> None:
-    assert await shown(a_reply(IMAGES), 60) == snapshot("""\
+    assert await print_to_text(a_reply(IMAGES), 60) == snapshot("""\
 dev/shop  Deploy myapp v2
   deploy/storefront
     Container  migrate (init)
@@ -155,10 +157,10 @@ dev/shop  Deploy myapp v2
 """)
 
 
-async def test_two_tables_stand_apart() -> None:
-    one = Table(("A",), (("1",),))
+async def test_two_tables_are_separated() -> None:
+    table = Table(("A",), (("1",),))
 
-    assert await shown(a_reply(one, one)) == snapshot("""\
+    assert await print_to_text(a_reply(table, table)) == snapshot("""\
 dev/shop  Deploy myapp v2
   A
   1
@@ -171,14 +173,14 @@ dev/shop  Deploy myapp v2
 async def test_code_wide_and_narrow() -> None:
     code = Code("INFO  [http-5] GET /api/orders 200 16 ms\n\tat a.b.C", "last lines of myapp", "The last 2 lines.")
 
-    assert await shown(a_reply(code)) == snapshot("""\
+    assert await print_to_text(a_reply(code)) == snapshot("""\
 dev/shop  Deploy myapp v2
   last lines of myapp
     INFO  [http-5] GET /api/orders 200 16 ms
         at a.b.C
   The last 2 lines.
 """)
-    assert await shown(a_reply(code), 40) == snapshot("""\
+    assert await print_to_text(a_reply(code), 40) == snapshot("""\
 dev/shop  Deploy myapp v2
   last lines of myapp
     INFO  [http-5] GET /api/orders 200
@@ -189,10 +191,15 @@ dev/shop  Deploy myapp v2
 
 
 async def test_a_diff_wide_and_narrow() -> None:
-    lines = ((Sign.WHERE, "spec"), (Sign.GONE, "image: myapp:v1"), (Sign.NEW, f"image: {IMAGE}"), (Sign.SAME, "x: 1"))
+    lines = (
+        (DiffSign.WHERE, "spec"),
+        (DiffSign.GONE, "image: myapp:v1"),
+        (DiffSign.NEW, f"image: {IMAGE}"),
+        (DiffSign.SAME, "x: 1"),
+    )
     diff = Diff("deployment/myapp", lines)
 
-    assert await shown(a_reply(diff)) == snapshot("""\
+    assert await print_to_text(a_reply(diff)) == snapshot("""\
 dev/shop  Deploy myapp v2
   deployment/myapp
   @ spec
@@ -200,7 +207,7 @@ dev/shop  Deploy myapp v2
   + image: registry.example.com/shop/storefront:2.8.1
     x: 1
 """)
-    assert await shown(a_reply(diff), 40) == snapshot("""\
+    assert await print_to_text(a_reply(diff), 40) == snapshot("""\
 dev/shop  Deploy myapp v2
   deployment/myapp
   @ spec
@@ -223,7 +230,7 @@ dev/shop  Deploy myapp v2
     ],
 )
 async def test_progress_is_a_bar_and_its_sentence(done: int, total: int, bar: str) -> None:
-    assert await shown(a_reply(Progress(done, total, "some ready · 4 s"))) == (
+    assert await print_to_text(a_reply(Progress(done, total, "some ready · 4 s"))) == (
         f"dev/shop  Deploy myapp v2\n  {bar} some ready · 4 s\n"
     )
 
@@ -231,13 +238,13 @@ async def test_progress_is_a_bar_and_its_sentence(done: int, total: int, bar: st
 async def test_buttons_have_numbers() -> None:
     buttons = Buttons((Button("Undo", "undo myapp", id="1"), Button("Logs", "logs myapp", id="2")))
 
-    assert await shown(a_reply(buttons)) == "dev/shop  Deploy myapp v2\n  [1] Undo  [2] Logs\n"
+    assert await print_to_text(a_reply(buttons)) == "dev/shop  Deploy myapp v2\n  [1] Undo  [2] Logs\n"
 
 
-async def test_many_buttons_stand_in_columns_and_no_number_parts_from_its_label() -> None:
+async def test_many_buttons_form_columns_and_keep_number_and_label_together() -> None:
     buttons = Buttons(tuple(Button(f"storefront-v{n}", "x", id=str(n)) for n in range(1, 8)))
 
-    assert await shown(a_reply(buttons), 60) == snapshot("""\
+    assert await print_to_text(a_reply(buttons), 60) == snapshot("""\
 dev/shop  Deploy myapp v2
   [1] storefront-v1  [2] storefront-v2  [3] storefront-v3
   [4] storefront-v4  [5] storefront-v5  [6] storefront-v6
@@ -246,7 +253,7 @@ dev/shop  Deploy myapp v2
 
 
 ANYTHING = st.text(max_size=40) | st.text("\x1b[]mJH31;/\u202e\u200b\x07\r\n\tab é", max_size=40)
-SIGNS = st.sampled_from(Sign)
+SIGNS = st.sampled_from(DiffSign)
 ROWS = st.lists(st.tuples(ANYTHING, ANYTHING), min_size=1, max_size=3).map(tuple)
 PARTS = st.one_of(
     st.builds(Text, ANYTHING),
@@ -261,10 +268,10 @@ PARTS = st.one_of(
 
 
 def drawn(reply: Reply, width: int) -> str:
-    paper = Paper(width)
-    paper.board.open("r1", reply.headline)
+    paper = CapturedOutput(width)
+    paper.output.open_message("r1", reply.headline)
     try:
-        paper.board.say("r1", reply).send(None)  # it waits for nothing
+        paper.output.show_reply("r1", reply).send(None)  # it waits for nothing
     except StopIteration:
         return paper.text
     raise AssertionError("a board has nothing to wait for")
@@ -296,14 +303,14 @@ def test_no_line_is_wider_than_the_terminal_or_ends_in_blanks(part: Part, width:
         Table(("[red]x[/red] :smile:",), (("[/]",),)),
         Chart("[red]x[/red] :smile:", ("[/]",), (("[/]", (1,)),)),
         Code("[red]x[/red] :smile:", "[/]", "[b]"),
-        Diff("[red]x[/red] :smile:", ((Sign.NEW, "[/]"),)),
+        Diff("[red]x[/red] :smile:", ((DiffSign.NEW, "[/]"),)),
         Progress(1, 2, "[red]x[/red] :smile:"),
         Buttons((Button("[red]x[/red] :smile:", "x", id="1"),)),
     ],
     ids=lambda part: type(part).__name__,
 )
 async def test_no_markup_is_honoured(part: Part) -> None:
-    assert "[red]x[/red] :smile:" in await shown(a_reply(part))
+    assert "[red]x[/red] :smile:" in await print_to_text(a_reply(part))
 
 
 @given(st.text(min_size=1, max_size=200))

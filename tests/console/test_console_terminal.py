@@ -4,9 +4,9 @@ import sys
 from collections.abc import Iterator
 
 import pytest
-from rigs.pty import Terminal, terminal
+from rigs.pty import Terminal, open_terminal
 
-from bot.console.tour import END, TOUR
+from bot.console.tour import TOUR, TOUR_END
 
 DEMO = [sys.executable, "-m", "bot", "demo"]
 ENTER, TAB, CTRL_C, CTRL_D, CTRL_U = "\r", "\t", "\x03", "\x04", "\x15"
@@ -15,24 +15,24 @@ ENTER, TAB, CTRL_C, CTRL_D, CTRL_U = "\r", "\t", "\x03", "\x04", "\x15"
 @pytest.fixture
 def person(steersman) -> Iterator[Terminal]:
     """Somebody who sees the first step of the tour."""
-    with terminal([*steersman, "demo"], {}) as screen:
+    with open_terminal([*steersman, "demo"], {}) as screen:
         screen.sees("Press Enter to run ▸ /k8s")
         yield screen
 
 
 def test_enter_alone_goes_through_the_whole_tour() -> None:
-    with terminal(DEMO, {}) as screen:
+    with open_terminal(DEMO, {}) as screen:
         for stop in TOUR:
-            screen.sees(stop.why)
+            screen.sees(stop.explanation)
             screen.sees(f"@{stop.by} · Press Enter to run ▸ {stop.line}")
             screen.types(ENTER)
             screen.sees(f"@{stop.by} ▸ {stop.line}")
-        screen.sees(END)
+        screen.sees(TOUR_END)
         last = screen.sees("@bob ▸")
         screen.types(CTRL_D)
 
         assert screen.ends() == 0, screen.text[-3000:]
-        assert "Press Enter" not in screen.text[screen.text.index(END) :]
+        assert "Press Enter" not in screen.text[screen.text.index(TOUR_END) :]
         assert TOUR[-1].line not in last
         for words in (
             "rolled out",
@@ -45,7 +45,7 @@ def test_enter_alone_goes_through_the_whole_tour() -> None:
             assert words in screen.text
 
 
-def test_a_line_of_ones_own_does_not_take_a_step_and_the_steps_line_does(person: Terminal) -> None:
+def test_only_the_steps_own_line_advances_the_tour(person: Terminal) -> None:
     person.types("whoami" + ENTER)
     person.sees("You are @alice.")
     person.sees("Press Enter to run ▸ /k8s")
@@ -82,7 +82,7 @@ def test_tab_completes_commands_apps_and_people(person: Terminal) -> None:
     person.sees("You are @carol.")
 
 
-def test_ctrl_c_leaves_a_rollout_to_itself_and_its_end_is_told_once(person: Terminal) -> None:
+def test_ctrl_c_stops_watching_a_rollout_and_its_result_is_printed_once(person: Terminal) -> None:
     person.types("deploy myapp v2" + ENTER)
     person.sees("0/3 ready")
     person.types(CTRL_C)
@@ -130,8 +130,8 @@ def test_leaving_names_what_is_not_followed_any_further(person: Terminal) -> Non
     assert "Not followed any further: deploy myapp v-slow" in person.text
 
 
-def test_a_terminal_that_cannot_be_drawn_on_is_spoken_to_in_lines(steersman) -> None:
-    with terminal([*steersman, "demo"], {"TERM": "dumb"}) as screen:
+def test_dumb_terminal_gets_plain_lines(steersman) -> None:
+    with open_terminal([*steersman, "demo"], {"TERM": "dumb"}) as screen:
         screen.types("whoami\n")
         screen.sees("You are @alice.")
         screen.types(CTRL_D)
@@ -140,8 +140,8 @@ def test_a_terminal_that_cannot_be_drawn_on_is_spoken_to_in_lines(steersman) -> 
         assert "\x1b" not in screen.text
 
 
-def test_without_colours_there_are_none(steersman) -> None:
-    with terminal([*steersman, "demo"], {"NO_COLOR": "1"}) as screen:
+def test_colours_can_be_turned_off(steersman) -> None:
+    with open_terminal([*steersman, "demo"], {"NO_COLOR": "1"}) as screen:
         screen.sees("Press Enter to run")
         screen.types(ENTER)
         screen.sees("6 apps")

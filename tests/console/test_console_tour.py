@@ -1,7 +1,7 @@
 """The guided tour as data, walked through the real pipeline: every step works, and shows what it says."""
 
 import pytest
-from rigs.captured_output import Paper, play, session
+from rigs.captured_output import CapturedOutput, make_session, play_script
 from rigs.chat import Bot
 
 from bot.console.tour import TOUR
@@ -32,15 +32,15 @@ def script() -> list[str]:
 
 
 async def test_every_step_shows_what_it_says(bot: Bot, script: list[str]) -> None:
-    paper = Paper()
-    chat = session(bot.pipeline, paper)
+    paper = CapturedOutput()
+    chat = make_session(bot.pipeline, paper)
 
     assert script == list(SHOWS)
     for line, words in SHOWS.items():
-        await play(chat, line)
-        answer = paper.tear()
+        await play_script(chat, line)
+        answer = paper.take_text()
         assert [word for word in words if word not in answer] == [], answer
 
 
 def test_every_step_says_why(script: list[str]) -> None:
-    assert all(stop.why.endswith((".", "?")) for stop in TOUR)
+    assert all(stop.explanation.endswith((".", "?")) for stop in TOUR)

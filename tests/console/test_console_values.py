@@ -6,14 +6,14 @@ from pathlib import Path
 
 import pytest
 import yaml
-from rigs.config_maps import data, make
+from rigs.config_maps import create_config_map, read_data
 
 
 @pytest.mark.parametrize("context", ["My Dev Cluster", "dév (eu) #1"])
 async def test_console_on_a_context_with_any_name_writes_values_as_typed(
     steersman, world, tmp_path: Path, context: str
 ) -> None:
-    make(world, "texts", {"TEXT": "before"})
+    create_config_map(world, "texts", {"TEXT": "before"})
     world.write_kubeconfig(tmp_path / "config", "alice")
     config = yaml.safe_load((tmp_path / "config").read_text())
     next(entry for entry in config["contexts"] if entry["name"] == "dev")["name"] = context
@@ -30,4 +30,4 @@ async def test_console_on_a_context_with_any_name_writes_values_as_typed(
     )
     output, _ = await asyncio.wait_for(process.communicate(script.encode()), 60)
 
-    assert data(world, "texts") == {"TEXT": value}, output.decode()
+    assert read_data(world, "texts") == {"TEXT": value}, output.decode()

@@ -4,7 +4,7 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
-from bot.core.text.durations import age, ago, span
+from bot.core.text.durations import format_age, format_ago, format_rounded_duration
 
 NOW = datetime(2026, 11, 23, 12, tzinfo=UTC)
 
@@ -25,14 +25,14 @@ NOW = datetime(2026, 11, 23, 12, tzinfo=UTC)
         (timedelta(days=800), "2 y"),
     ],
 )
-def test_a_duration_is_said_in_one_unit(length: timedelta, words: str) -> None:
-    assert span(length) == words
+def test_duration_is_shown_in_one_unit(length: timedelta, words: str) -> None:
+    assert format_rounded_duration(length) == words
 
 
 def test_a_time_in_the_future_is_no_negative_age() -> None:
-    assert age(NOW + timedelta(seconds=30), NOW) == "0 s"
+    assert format_age(NOW + timedelta(seconds=30), NOW) == "0 s"
 
 
 def test_a_sentence_says_ago_except_for_this_very_moment() -> None:
-    assert ago(NOW, NOW) == "just now"
-    assert ago(NOW - timedelta(days=6), NOW) == "6 d ago"
+    assert format_ago(NOW, NOW) == "just now"
+    assert format_ago(NOW - timedelta(days=6), NOW) == "6 d ago"

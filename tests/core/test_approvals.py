@@ -4,19 +4,19 @@ from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 
 import pytest
-from rigs.approval_rig import APPROVERS, PROD, ApprovalRig, FakeObject, approval_policy, change
-from rigs.memory_holds import MemoryHolds
+from rigs.approval_rig import APPROVERS, PROD, ApprovalRig, FakeObject, make_approval_policy, make_change_action
+from rigs.memory_holds import MemoryLockStore
 from rigs.rollouts import HeldClock
 
-from bot.core.locks import ChangeLock, HoldKind, put
+from bot.core.locks import ChangeLock, LockKind, build_put_write
 from bot.core.people import Actor
 from bot.core.plan import Absent, Risk
 from bot.core.policy.engine import Policy
-from bot.core.policy.rules import Consent, Gate, Glass
+from bot.core.policy.rules import ApprovalRule, BreakGlassRule, Gate
 
 
 def council(policy: Policy | None = None, **more: object) -> ApprovalRig:
-    return ApprovalRig(FakeObject(), policy or approval_policy(), clock=HeldClock(), **more)
+    return ApprovalRig(FakeObject(), policy or make_approval_policy(), clock=HeldClock(), **more)
 
 
 async def test_the_card_says_who_asked_for_what_who_decides_and_until_when() -> None:
@@ -33,16 +33,16 @@ async def test_the_card_says_who_asked_for_what_who_decides_and_until_when() -> 
     assert "It is production." in card
     assert "@bob @dave @erin sre please decide." in card
     assert card.endswith("[Approve] [Deny] [Cancel]")
-    assert room.thing.writes == []
+    assert room.fake_object.writes == []
 
 
-async def test_an_approval_carries_it_out_as_who_asked_and_everybody_sees_who_decided() -> None:
+async def test_approved_action_runs_as_the_requester_and_names_the_approver() -> None:
     room = council()
-    await room.asked()
+    await room.request_change()
 
     answer = await room.clicks("Approve", by="bob")
 
-    assert [(sent.image, sent.identity) for sent in room.thing.writes] == [("myapp:v2", "alice")]
+    assert [(sent.image, sent.identity) for sent in room.fake_object.writes] == [("myapp:v2", "alice")]
     assert "@alice asked for this; approved by @bob." in answer.all_text
     assert answer.text.startswith("[good] prod/shop myapp is v2")
     assert room.card().startswith("[plain] prod/shop Change myapp to v2: approved by @bob")
@@ -53,38 +53,38 @@ async def test_an_approval_carries_it_out_as_who_asked_and_everybody_sees_who_de
 
 
 @pytest.mark.parametrize("who", ["alice", "alice-2"])
-async def test_nobody_approves_their_own_under_any_account(who: str) -> None:
-    room = council(approval_policy(consent=Consent((*APPROVERS, "alice"))))
-    await room.asked(by="alice")
+async def test_requester_cannot_approve_their_own_request_under_any_account(who: str) -> None:
+    room = council(make_approval_policy(approval_rule=ApprovalRule((*APPROVERS, "alice"))))
+    await room.request_change(by="alice")
 
     answer = await room.clicks("Approve", by=who)
 
     assert answer.reply.headline == "You requested this, so another person has to approve it."
     assert "Ask @bob, @dave or @erin." in answer.text
-    assert room.thing.writes == []
+    assert room.fake_object.writes == []
 
 
-async def test_whoever_asked_under_a_second_account_does_not_approve_under_the_first() -> None:
-    room = council(approval_policy(consent=Consent((*APPROVERS, "alice"))))
-    await room.asked(by="alice-2")
+async def test_request_from_a_second_account_cannot_be_approved_from_the_first() -> None:
+    room = council(make_approval_policy(approval_rule=ApprovalRule((*APPROVERS, "alice"))))
+    await room.request_change(by="alice-2")
 
     assert "another person has to approve it" in (await room.clicks("Approve", by="alice")).text
 
 
-async def test_who_is_not_asked_does_not_approve_and_learns_who_can() -> None:
+async def test_non_approver_cannot_approve_and_sees_who_can() -> None:
     room = council()
-    await room.asked()
+    await room.request_change()
 
     answer = await room.clicks("Approve", by="carol")
 
     assert answer.reply.headline == "You are not among those who may approve this."
     assert "Ask @bob, @dave or @erin." in answer.text
-    assert (await room.ledger.records())[-1].kind == "DENIED"
+    assert (await room.ledger.list_records())[-1].kind == "DENIED"
 
 
-async def test_of_a_quorum_each_counts_once_and_the_last_one_carries_it_out() -> None:
-    room = council(approval_policy(quorum=2))
-    await room.asked()
+async def test_quorum_counts_each_approver_once_and_the_last_vote_runs_the_action() -> None:
+    room = council(make_approval_policy(quorum=2))
+    await room.request_change()
 
     first = await room.clicks("Approve", by="bob")
     again = await room.clicks("Approve", by="bob")
@@ -93,28 +93,30 @@ async def test_of_a_quorum_each_counts_once_and_the_last_one_carries_it_out() ->
     assert "Approved by: @bob" in room.card()
     assert again.reply.headline == "You approved this already."
     assert "It still needs 1 more." in again.text
-    assert room.thing.writes == []
+    assert room.fake_object.writes == []
 
     await room.clicks("Approve", by="erin")
 
-    assert len(room.thing.writes) == 1
+    assert len(room.fake_object.writes) == 1
     assert "approved by @bob and @erin" in room.card()
 
 
 async def test_every_gate_that_asks_must_be_satisfied() -> None:
-    room = council(approval_policy(Gate(consent=Consent(("bob",))), Gate(consent=Consent(("erin",)))))
-    await room.asked()
+    room = council(
+        make_approval_policy(Gate(approval_rule=ApprovalRule(("bob",))), Gate(approval_rule=ApprovalRule(("erin",))))
+    )
+    await room.request_change()
 
     await room.clicks("Approve", by="bob")
-    assert room.thing.writes == []
+    assert room.fake_object.writes == []
 
     await room.clicks("Approve", by="erin")
-    assert len(room.thing.writes) == 1
+    assert len(room.fake_object.writes) == 1
 
 
 async def test_a_denial_needs_a_reason_and_ends_it_for_both() -> None:
     room = council()
-    action = await room.asked()
+    action = await room.request_change()
 
     without_reason = await room.clicks("Deny", by="bob")
     answer = await room.clicks("Deny", by="bob", filled="not on a 'Friday'")
@@ -126,12 +128,12 @@ async def test_a_denial_needs_a_reason_and_ends_it_for_both() -> None:
     assert "denied by @bob: not on a 'Friday'" in room.card()
     assert "[Approve]" not in room.card()
     assert late.reply.headline.startswith("Change myapp to v2: this is denied already (denied by @bob")
-    assert room.thing.writes == []
+    assert room.fake_object.writes == []
 
 
-async def test_only_who_is_asked_denies() -> None:
+async def test_only_an_approver_can_deny() -> None:
     room = council()
-    await room.asked()
+    await room.request_change()
 
     assert "not among those who may approve" in (await room.clicks("Deny", by="carol", filled="no")).text
     assert "This is your own" in (await room.clicks("Deny", by="alice", filled="no")).text
@@ -139,7 +141,7 @@ async def test_only_who_is_asked_denies() -> None:
 
 async def test_only_the_requester_cancels() -> None:
     room = council()
-    action = await room.asked()
+    action = await room.request_change()
 
     refused = await room.says(f"cancel {action}", by="bob")
     await room.clicks("Cancel", by="alice")
@@ -149,21 +151,21 @@ async def test_only_the_requester_cancels() -> None:
     assert "already" in (await room.says(f"approve {action}", by="bob")).text
 
 
-async def test_the_glass_is_broken_through_a_lock_too() -> None:
+async def test_break_glass_overrides_a_lock_too() -> None:
     now = datetime.now(UTC)
-    holds, carol = MemoryHolds(), Actor("carol", "carol")
-    lock = ChangeLock("", HoldKind.LOCK, PROD, "myapp", carol, "moving the database", now, now + timedelta(hours=1))
-    room = council(replace(approval_policy(glass=[Glass(("alice",))]), gates=()), holds=holds)
-    await holds.apply(put(lock, Absent()), "l1")
+    holds, carol = MemoryLockStore(), Actor("carol", "carol")
+    lock = ChangeLock("", LockKind.LOCK, PROD, "myapp", carol, "moving the database", now, now + timedelta(hours=1))
+    room = council(replace(make_approval_policy(break_glass=[BreakGlassRule(("alice",))]), gates=()), locks=holds)
+    await holds.apply(build_put_write(lock, Absent()), "l1")
 
     answer = await room.says("change myapp --break-glass 'the site is down'")
 
     assert "Overridden: myapp in prod/shop is locked by @carol" in answer.text
-    assert len(room.thing.writes) == 1
+    assert len(room.fake_object.writes) == 1
 
 
 async def test_a_reason_that_the_policy_wants_is_asked_for() -> None:
-    room = council(approval_policy(consent=Consent(APPROVERS, reason=True)))
+    room = council(make_approval_policy(approval_rule=ApprovalRule(APPROVERS, reason=True)))
 
     asked = await room.says("change myapp")
     assert "want to know why" in asked.text
@@ -172,8 +174,8 @@ async def test_a_reason_that_the_policy_wants_is_asked_for() -> None:
     assert "Reason: it's broken" in card.text
 
 
-async def test_too_few_who_could_approve_is_a_denial_at_once() -> None:
-    room = council(approval_policy(consent=Consent(("alice", "bob"), quorum=2)))
+async def test_request_with_too_few_possible_approvers_is_denied_at_once() -> None:
+    room = council(make_approval_policy(approval_rule=ApprovalRule(("alice", "bob"), quorum=2)))
 
     answer = await room.says("change myapp")
 
@@ -181,10 +183,17 @@ async def test_too_few_who_could_approve_is_a_denial_at_once() -> None:
 
 
 async def test_on_call_goes_back_to_the_last_good_revision_alone_where_the_policy_says_so() -> None:
-    consent = Consent(APPROVERS, undo_alone=("alice",))
+    approval_rule = ApprovalRule(APPROVERS, undo_alone=("alice",))
     thing = FakeObject()
-    back = ApprovalRig(thing, approval_policy(consent=consent), clock=HeldClock(), action=change(thing, restores=True))
-    forth = ApprovalRig(thing, approval_policy(consent=consent), clock=HeldClock(), action=change(thing))
+    back = ApprovalRig(
+        thing,
+        make_approval_policy(approval_rule=approval_rule),
+        clock=HeldClock(),
+        action=make_change_action(thing, restores=True),
+    )
+    forth = ApprovalRig(
+        thing, make_approval_policy(approval_rule=approval_rule), clock=HeldClock(), action=make_change_action(thing)
+    )
 
     await forth.says("change myapp")
     assert thing.writes == []
@@ -196,13 +205,13 @@ async def test_on_call_goes_back_to_the_last_good_revision_alone_where_the_polic
     assert len(thing.writes) == 1
 
 
-async def test_who_may_break_the_glass_acts_at_once_and_loudly_and_is_reviewed() -> None:
-    room = council(approval_policy(glass=[Glass(("alice",))]))
+async def test_emergency_change_runs_at_once_is_announced_and_needs_a_review() -> None:
+    room = council(make_approval_policy(break_glass=[BreakGlassRule(("alice",))]))
 
     answer = await room.says("change myapp --break-glass 'the site is down'")
-    kinds = [record.kind for record in await room.ledger.records()]
+    kinds = [record.kind for record in await room.ledger.list_records()]
 
-    assert len(room.thing.writes) == 1
+    assert len(room.fake_object.writes) == 1
     assert "BREAK-GLASS by @alice, without approval: the site is down." in answer.text
     assert "@bob @dave @erin" in answer.text
     assert kinds == ["BREAK-GLASS", "STARTED", "DONE"]
@@ -219,18 +228,18 @@ async def test_who_may_break_the_glass_acts_at_once_and_loudly_and_is_reviewed()
     assert "Nothing waits for your review" in (await room.says("approvals --review", by="bob")).text
 
 
-async def test_who_may_not_break_the_glass_is_told_the_way() -> None:
-    room = council(approval_policy(glass=[Glass(("carol",))]))
+async def test_emergency_change_without_the_right_is_refused_with_the_next_step() -> None:
+    room = council(make_approval_policy(break_glass=[BreakGlassRule(("carol",))]))
 
     answer = await room.says("change myapp --break-glass 'the site is down'")
 
     assert answer.reply.headline == "You may not use break-glass in prod/shop."
     assert "Run it without `--break-glass`" in answer.text
-    assert room.thing.writes == []
+    assert room.fake_object.writes == []
 
 
-async def test_where_nothing_stands_in_the_way_no_glass_is_broken() -> None:
-    room = council(replace(approval_policy(glass=[Glass(("alice",))]), gates=()))
+async def test_emergency_flag_is_unused_if_nothing_blocks_the_change() -> None:
+    room = council(replace(make_approval_policy(break_glass=[BreakGlassRule(("alice",))]), gates=()))
 
     answer = await room.says("change myapp --break-glass 'hurry'")
 
@@ -238,10 +247,10 @@ async def test_where_nothing_stands_in_the_way_no_glass_is_broken() -> None:
     assert "Nothing waits for your review" in (await room.says("approvals --review", by="bob")).text
 
 
-async def test_approvals_lists_what_is_mine_to_give_and_mine_to_get() -> None:
+async def test_approvals_lists_requests_to_decide_and_own_requests() -> None:
     room = council()
-    action = await room.asked("change myapp v5", by="carol")
-    await room.asked("change myapp v6", by="alice")
+    action = await room.request_change("change myapp v5", by="carol")
+    await room.request_change("change myapp v6", by="alice")
 
     both = (await room.says("approvals", by="dave")).text
     hers = (await room.says("approvals", by="carol")).text
@@ -258,11 +267,11 @@ async def test_approvals_lists_what_is_mine_to_give_and_mine_to_get() -> None:
     assert "No action" in foreign
 
 
-async def test_a_dangerous_change_that_needs_nobody_else_is_confirmed_and_the_card_loses_its_buttons() -> None:
+async def test_dangerous_change_without_approvers_is_confirmed_and_the_card_loses_its_buttons() -> None:
     thing = FakeObject()
-    rules = approval_policy(Gate(from_risk=Risk.DANGER, reason="It takes something out of service."))
-    room = ApprovalRig(thing, rules, clock=HeldClock(), action=change(thing, risk=Risk.DANGER))
-    await room.asked()
+    rules = make_approval_policy(Gate(from_risk=Risk.DANGER, reason="It takes something out of service."))
+    room = ApprovalRig(thing, rules, clock=HeldClock(), action=make_change_action(thing, risk=Risk.DANGER))
+    await room.request_change()
 
     refused = await room.clicks("Confirm", by="bob")
     await room.clicks("Confirm", by="alice")

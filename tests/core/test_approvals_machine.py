@@ -13,13 +13,13 @@ import pytest
 from hypothesis import settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, rule
-from rigs.approval_rig import ApprovalRig, FakeObject, approval_policy, without
-from rigs.memory_ledger import Memory, MemoryLedger
+from rigs.approval_rig import ApprovalRig, FakeObject, make_approval_policy, without_approver
+from rigs.memory_ledger import MemoryLedger, SharedMemory
 from rigs.rollouts import HeldClock
 
-from bot.core.ledger import ActionRecord, State
+from bot.core.ledger import ActionRecord, ActionState
 from bot.core.policy.engine import Policy
-from bot.core.policy.rules import Consent
+from bot.core.policy.rules import ApprovalRule
 
 SOAK = bool(os.environ.get("STEERSMAN_SOAK"))
 """100,000 steps instead of 2,000."""
@@ -30,7 +30,7 @@ PEOPLE = ("alice", "alice-2", "bob", "dave", "carol")
 
 def rules(quorum: int) -> Policy:
     """alice is among the approvers, under whatever account: it must not help her."""
-    return approval_policy(consent=Consent(("alice", "bob", "dave"), quorum=quorum, within=WITHIN))
+    return make_approval_policy(approval_rule=ApprovalRule(("alice", "bob", "dave"), quorum=quorum, within=WITHIN))
 
 
 @dataclass
@@ -41,7 +41,7 @@ class Room:
 
     def __post_init__(self) -> None:
         self.thing = FakeObject()
-        self.memory = Memory()
+        self.memory = SharedMemory()
         self.policy = rules(self.quorum)
         ledger = MemoryLedger(self.memory)
         self.council = ApprovalRig(self.thing, self.policy, ledger=ledger, clock=HeldClock())
@@ -50,7 +50,7 @@ class Room:
         self.left = False  # bob left the group
 
     async def begins(self) -> None:
-        self.action = await self.council.asked()
+        self.action = await self.council.request_change()
 
     async def takes(self, step: str) -> None:
         verb, _, who = step.partition(" ")
@@ -66,15 +66,15 @@ class Room:
                 self.thing.changes(replicas=self.thing.replicas + 1)
             case "leave":
                 self.left = True
-                self.council.rules(without(self.policy, "bob"))
+                self.council.set_policy(without_approver(self.policy, "bob"))
             case "late":
                 self.memory.now += WITHIN.total_seconds()
             case "sweep":
-                await self.council.keeps()
+                await self.council.run_maintenance()
         await self.check()
 
     async def record(self) -> ActionRecord:
-        return await self.council.ledger.action(self.action)
+        return await self.council.ledger.get_action(self.action)
 
     async def state(self) -> tuple[object, ...]:
         """Two rooms in one state have one future."""
@@ -86,7 +86,7 @@ class Room:
     async def check(self) -> None:
         """What must hold in every state."""
         record = await self.record()
-        records = await self.council.ledger.records()
+        records = await self.council.ledger.list_records()
         assert not self.council.bugs
         assert len(self.thing.writes) <= 1
         votes = {vote.actor.id for vote in record.votes}
@@ -94,8 +94,10 @@ class Room:
         if self.thing.writes:
             assert len(votes) >= self.quorum
             assert [line.kind for line in records].count("STARTED") == 1
-            assert record.state is State.DONE
-        endings = [line for line in records if line.kind in {state.value.upper() for state in State if state.final}]
+            assert record.state is ActionState.DONE
+        endings = [
+            line for line in records if line.kind in {state.value.upper() for state in ActionState if state.is_final}
+        ]
         assert sum(line.kind != "DENIED" or line.detail.startswith("denied") for line in endings) <= 1
 
 
@@ -114,10 +116,10 @@ STEPS = (
 
 
 @pytest.mark.parametrize("quorum", [1, 2])
-async def test_from_every_state_every_step_keeps_the_rules(quorum: int) -> None:
+async def test_approval_rules_are_kept_by_every_step_from_every_state(quorum: int) -> None:
     """Breadth first over all distinct states: each is reached by its shortest way, and every step is taken from it."""
     seen: set[tuple[object, ...]] = set()
-    ends: set[State] = set()
+    ends: set[ActionState] = set()
     waiting: list[tuple[str, ...]] = [()]
     while waiting:
         way = waiting.pop(0)
@@ -138,15 +140,22 @@ async def test_from_every_state_every_step_keeps_the_rules(quorum: int) -> None:
             if after not in seen:
                 seen.add(after)
                 waiting.append((*way, step))
-    assert {State.PENDING, State.DONE, State.DENIED, State.CANCELLED, State.EXPIRED, State.STALE} <= ends
+    assert {
+        ActionState.PENDING,
+        ActionState.DONE,
+        ActionState.DENIED,
+        ActionState.CANCELLED,
+        ActionState.EXPIRED,
+        ActionState.STALE,
+    } <= ends
     assert len(seen) > 40
 
 
 def _moves(before: tuple[object, ...], after: tuple[object, ...]) -> None:
     """What one step may not do: leave an ending, or begin after expiry, a drift, or the loss of a vote."""
     state, _, drifted, _, late, writes = before
-    assert isinstance(state, State)
-    if state.final:
+    assert isinstance(state, ActionState)
+    if state.is_final:
         assert after[0] is state
         assert after[5] == writes
     if after[5] != writes:

@@ -4,8 +4,8 @@ import pytest
 from pydantic import TypeAdapter, ValidationError
 from rigs.grammar_commands import DeployArgs, ScaleArgs
 
-from bot.core.args import AppRef, Args, ClusterName, Duration, Label, Name, Where
-from bot.core.workload import Kind
+from bot.core.args import AppRef, Args, ClusterName, Duration, Label, Name, TypedPlace
+from bot.core.workload import WorkloadKind
 
 
 @pytest.mark.parametrize(
@@ -54,11 +54,11 @@ def test_a_duration_without_a_unit_or_an_end_is_refused(text: str) -> None:
     [
         ("myapp", AppRef("myapp")),
         ("Myapp", AppRef("myapp")),
-        ("deploy/web", AppRef("web", Kind.DEPLOYMENT)),
-        ("Deployment/web", AppRef("web", Kind.DEPLOYMENT)),
-        ("deployments.apps/web", AppRef("web", Kind.DEPLOYMENT)),
-        ("sts/db", AppRef("db", Kind.STATEFUL_SET)),
-        ("daemonset/agent", AppRef("agent", Kind.DAEMON_SET)),
+        ("deploy/web", AppRef("web", WorkloadKind.DEPLOYMENT)),
+        ("Deployment/web", AppRef("web", WorkloadKind.DEPLOYMENT)),
+        ("deployments.apps/web", AppRef("web", WorkloadKind.DEPLOYMENT)),
+        ("sts/db", AppRef("db", WorkloadKind.STATEFUL_SET)),
+        ("daemonset/agent", AppRef("agent", WorkloadKind.DAEMON_SET)),
     ],
 )
 def test_an_app_or_one_workload_is_named_as_kubectl_does(text: str, ref: AppRef) -> None:
@@ -67,13 +67,13 @@ def test_an_app_or_one_workload_is_named_as_kubectl_does(text: str, ref: AppRef)
 
 
 @pytest.mark.parametrize("text", ["", "/", "deploy/", "/web", "pod/web", "deploy/a/b", "my_app", "a@b", "deploy/-"])
-def test_what_names_no_app_is_refused(text: str) -> None:
+def test_invalid_app_name_is_refused(text: str) -> None:
     with pytest.raises(ValueError, match="must be"):
         AppRef.parse(text)
 
 
 @pytest.mark.parametrize("reason", ["", "  ", "a\x1b[31mb", "a\u202eb", "a\u200bb", "a\nb"])
-def test_no_field_holds_what_cannot_be_seen_whichever_door_it_came_through(reason: str) -> None:
+def test_fields_refuse_invisible_characters_from_any_source(reason: str) -> None:
     with pytest.raises(ValidationError):
         DeployArgs(app=AppRef("myapp"), reason=reason)
 
@@ -95,6 +95,8 @@ def test_a_model_is_frozen_and_knows_its_fields() -> None:
         args.replicas = 4
 
 
-def test_a_place_that_was_not_said_is_false() -> None:
-    assert not Where()
-    assert all((Where(cluster="a"), Where(namespace="a"), Where(words=("a",)), Where(everywhere=True)))
+def test_omitted_place_is_false() -> None:
+    assert not TypedPlace()
+    assert all(
+        (TypedPlace(cluster="a"), TypedPlace(namespace="a"), TypedPlace(words=("a",)), TypedPlace(everywhere=True))
+    )

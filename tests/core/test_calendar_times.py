@@ -7,7 +7,16 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from bot.core.text.calendar import Week, coming, format_time, instant, lasting, told_week, weekly, zone_named
+from bot.core.text.calendar import (
+    WeeklyWindow,
+    build_weekly_window,
+    describe_weekly_window,
+    format_duration,
+    format_time,
+    localize_to_utc,
+    parse_future_time,
+    parse_zone,
+)
 
 BERLIN = ZoneInfo("Europe/Berlin")
 TUESDAY = datetime(2026, 11, 24, 9, 30)  # noqa: DTZ001 - a time on a clock, without its zone
@@ -38,7 +47,7 @@ def utc(text: str) -> datetime:
     ],
 )
 def test_a_time_is_the_next_one_that_it_can_mean(said: str, meant: str) -> None:
-    assert coming(said, TUESDAY) == clock(meant)
+    assert parse_future_time(said, TUESDAY) == clock(meant)
 
 
 @pytest.mark.parametrize(
@@ -58,15 +67,15 @@ def test_a_time_is_the_next_one_that_it_can_mean(said: str, meant: str) -> None:
         ("1999-01-01 00:00", "must be after"),
     ],
 )
-def test_what_is_no_time_to_come_is_refused_with_what_would_be(said: str, why: str) -> None:
+def test_invalid_future_time_is_refused_with_an_example(said: str, why: str) -> None:
     with pytest.raises(ValueError, match=why):
-        coming(said, TUESDAY)
+        parse_future_time(said, TUESDAY)
 
 
 @given(st.text())
-def test_whatever_is_typed_is_a_time_or_a_sentence(said: str) -> None:
+def test_any_input_gives_a_time_or_an_error_message(said: str) -> None:
     try:
-        found, why = coming(said, TUESDAY), ""
+        found, why = parse_future_time(said, TUESDAY), ""
     except ValueError as error:
         found, why = None, str(error)
 
@@ -74,51 +83,51 @@ def test_whatever_is_typed_is_a_time_or_a_sentence(said: str) -> None:
 
 
 @pytest.mark.parametrize("name", ["", "Europe", "Europe/Nowhere", "../../etc/passwd", "/etc/passwd", "\0", "CET\n"])
-def test_what_is_no_zone_is_refused(name: str) -> None:
+def test_unknown_zone_is_refused(name: str) -> None:
     with pytest.raises(ValueError, match="must be a time zone such as Europe/Berlin"):
-        zone_named(name)
+        parse_zone(name)
 
 
 def test_a_zone_is_known_by_its_name_and_utc_in_any_case() -> None:
-    assert zone_named("Europe/Berlin").key == "Europe/Berlin"
-    assert zone_named("utc").key == "UTC"
+    assert parse_zone("Europe/Berlin").key == "Europe/Berlin"
+    assert parse_zone("utc").key == "UTC"
 
 
-def test_where_the_clock_shows_a_time_twice_a_window_is_the_longer_one() -> None:
+def test_repeated_clock_time_gives_the_longer_window() -> None:
     twice = clock("2026-10-25 02:30")
 
-    assert instant(twice, BERLIN) == utc("2026-10-25 00:30")
-    assert instant(twice, BERLIN, late=True) == utc("2026-10-25 01:30")
+    assert localize_to_utc(twice, BERLIN) == utc("2026-10-25 00:30")
+    assert localize_to_utc(twice, BERLIN, late=True) == utc("2026-10-25 01:30")
 
 
-def test_where_the_clock_never_shows_a_time_a_window_is_the_longer_one() -> None:
+def test_skipped_clock_time_gives_the_longer_window() -> None:
     never = clock("2026-03-29 02:30")
 
-    assert instant(never, BERLIN) == utc("2026-03-29 00:30")
-    assert instant(never, BERLIN, late=True) == utc("2026-03-29 01:30")
+    assert localize_to_utc(never, BERLIN) == utc("2026-03-29 00:30")
+    assert localize_to_utc(never, BERLIN, late=True) == utc("2026-03-29 01:30")
 
 
 def test_a_weekly_window_keeps_the_hours_of_its_zone_through_summer_time() -> None:
-    weekend = weekly(clock("2026-03-20 16:00"), clock("2026-03-23 08:00"))
+    weekend = build_weekly_window(clock("2026-03-20 16:00"), clock("2026-03-23 08:00"))
 
-    assert weekend.window(BERLIN, utc("2026-03-21 12:00")) == (utc("2026-03-20 15:00"), utc("2026-03-23 07:00"))
+    assert weekend.find_window(BERLIN, utc("2026-03-21 12:00")) == (utc("2026-03-20 15:00"), utc("2026-03-23 07:00"))
     # Summer time begins in the middle of this one, which is an hour shorter.
-    assert weekend.window(BERLIN, utc("2026-03-28 12:00")) == (utc("2026-03-27 15:00"), utc("2026-03-30 06:00"))
-    assert weekend.window(BERLIN, utc("2026-03-30 06:00")) == (utc("2026-04-03 14:00"), utc("2026-04-06 06:00"))
+    assert weekend.find_window(BERLIN, utc("2026-03-28 12:00")) == (utc("2026-03-27 15:00"), utc("2026-03-30 06:00"))
+    assert weekend.find_window(BERLIN, utc("2026-03-30 06:00")) == (utc("2026-04-03 14:00"), utc("2026-04-06 06:00"))
 
 
 def test_a_weekly_window_may_reach_over_sunday_night_or_last_the_whole_week() -> None:
-    assert Week(6 * 1440, 60).window(ZoneInfo("UTC"), utc("2026-11-23 00:30")) == (
+    assert WeeklyWindow(6 * 1440, 60).find_window(ZoneInfo("UTC"), utc("2026-11-23 00:30")) == (
         utc("2026-11-22 00:00"),
         utc("2026-11-23 01:00"),
     )
-    since, until = Week(0, 0).window(ZoneInfo("UTC"), utc("2026-11-24 09:00"))
+    since, until = WeeklyWindow(0, 0).find_window(ZoneInfo("UTC"), utc("2026-11-24 09:00"))
     assert until - since == timedelta(weeks=1)
 
 
 def test_a_weekly_window_is_no_longer_than_a_week() -> None:
     with pytest.raises(ValueError, match="within a week"):
-        weekly(clock("2026-11-24 10:00"), clock("2026-12-01 10:01"))
+        build_weekly_window(clock("2026-11-24 10:00"), clock("2026-12-01 10:01"))
 
 
 minutes = st.integers(0, 7 * 1440 - 1)
@@ -127,29 +136,29 @@ zones = st.sampled_from(["UTC", "Europe/Berlin", "America/New_York", "Australia/
 
 
 @given(begins=minutes, ends=minutes, name=zones, now=moments)
-def test_of_all_weeks_the_first_window_that_is_not_over_is_found(
+def test_weekly_schedule_finds_the_first_window_that_is_not_over(
     begins: int, ends: int, name: str, now: datetime
 ) -> None:
-    week, zone = Week(begins, ends), zone_named(name)
+    week, zone = WeeklyWindow(begins, ends), parse_zone(name)
 
-    since, until = week.window(zone, now)
+    since, until = week.find_window(zone, now)
 
-    one = week.window(zone, now - timedelta(days=30))
+    one = week.find_window(zone, now - timedelta(days=30))
     while one[1] <= now:
-        one = week.window(zone, one[1])
+        one = week.find_window(zone, one[1])
     assert (since, until) == one
     assert since < until
 
 
-def test_a_moment_is_told_with_its_zone_and_in_utc_and_the_day_unless_it_is_today() -> None:
+def test_moment_is_shown_with_zone_and_utc_and_the_day_unless_today() -> None:
     at = utc("2026-12-24 17:00")
 
     assert format_time(at, ZoneInfo("UTC")) == "Thu 2026-12-24 17:00 UTC"
     assert format_time(at, BERLIN) == "Thu 2026-12-24 18:00 Europe/Berlin (17:00 UTC)"
     assert format_time(at, BERLIN, utc("2026-12-24 08:00")) == "18:00 Europe/Berlin (17:00 UTC)"
     assert format_time(at, BERLIN, utc("2026-12-23 08:00")) == "Thu 2026-12-24 18:00 Europe/Berlin (17:00 UTC)"
-    week = weekly(clock("2026-11-27 16:00"), clock("2026-11-30 08:05"))
-    assert told_week(week, BERLIN) == "every week from Fri 16:00 to Mon 08:05 Europe/Berlin"
+    week = build_weekly_window(clock("2026-11-27 16:00"), clock("2026-11-30 08:05"))
+    assert describe_weekly_window(week, BERLIN) == "every week from Fri 16:00 to Mon 08:05 Europe/Berlin"
 
 
 @pytest.mark.parametrize(
@@ -161,5 +170,5 @@ def test_a_moment_is_told_with_its_zone_and_in_utc_and_the_day_unless_it_is_toda
         (timedelta(seconds=90), "1 m 30 s"),
     ],
 )
-def test_a_length_is_told_exactly(length: timedelta, words: str) -> None:
-    assert lasting(length) == words
+def test_length_is_shown_exactly(length: timedelta, words: str) -> None:
+    assert format_duration(length) == words

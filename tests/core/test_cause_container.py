@@ -3,15 +3,15 @@
 from datetime import timedelta
 
 import pytest
-from rigs.rollouts import BEGAN, CRASHED, IMAGE_PATH, container, event, pod, revision, workload
+from rigs.rollouts import BEGAN, CRASHED, IMAGE_PATH, make_container, make_event, make_pod, make_revision, make_workload
 
 from bot.core.plan import FieldChange
 from bot.core.pod import Event, Pod, Terminated
-from bot.core.rollouts.diagnosis import Cause, diagnose
+from bot.core.rollouts.diagnosis import Cause, diagnose_rollout
 from bot.core.workload import Workload
 
 BAD = "myapp:v-bad"
-NEW = revision(2, BAD)
+NEW = make_revision(2, BAD)
 NOW = BEGAN + timedelta(seconds=20)
 CHANGED = (FieldChange(IMAGE_PATH, "myapp:v2", BAD),)
 NOT_FOUND = (
@@ -24,24 +24,24 @@ NOT_FOUND = (
 def cause(
     *pods: Pod, events: tuple[Event, ...] = (), changes: tuple[FieldChange, ...] = CHANGED, of: Workload | None = None
 ) -> Cause:
-    found = diagnose(of or workload(BAD), NEW, pods, events, now=NOW, since=BEGAN, changes=changes)
-    assert found is not None
-    return found
+    cause = diagnose_rollout(of or make_workload(BAD), NEW, pods, events, now=NOW, since=BEGAN, changes=changes)
+    assert cause is not None
+    return cause
 
 
 def waiting(reason: str, message: str = "", image: str = BAD) -> Pod:
-    return pod("myapp-2-a", container(image, waiting=(reason, message)))
+    return make_pod("myapp-2-a", make_container(image, waiting=(reason, message)))
 
 
 def test_a_missing_image_is_certain_and_names_the_changed_field() -> None:
     found = cause(
         waiting("ImagePullBackOff", 'Back-off pulling image "myapp:v-bad"'),
-        events=(event("myapp-2-a", "Failed", NOT_FOUND), event("myapp-2-a", "Failed", "Error: ErrImagePull")),
+        events=(make_event("myapp-2-a", "Failed", NOT_FOUND), make_event("myapp-2-a", "Failed", "Error: ErrImagePull")),
     )
 
     assert found.certain
     assert found.fault.title == "image cannot be pulled"
-    assert found.fault.sentence == "The registry has no image `myapp:v-bad`."
+    assert found.fault.explanation == "The registry has no image `myapp:v-bad`."
     assert found.fault.evidence == "docker.io/library/myapp:v-bad: not found"
     assert found.blame == "the image changed from `myapp:v2` to `myapp:v-bad`"
     assert (found.fault.pod, found.fault.container, found.fault.log) == ("myapp-2-a", "web", None)
@@ -50,7 +50,7 @@ def test_a_missing_image_is_certain_and_names_the_changed_field() -> None:
 def test_a_newer_kubelet_tells_the_answer_in_the_waiting_state_itself() -> None:
     found = cause(waiting("ImagePullBackOff", f'Back-off pulling image "{BAD}": ErrImagePull: {NOT_FOUND}'))
 
-    assert found.fault.sentence == "The registry has no image `myapp:v-bad`."
+    assert found.fault.explanation == "The registry has no image `myapp:v-bad`."
 
 
 def test_the_first_failed_pull_is_enough_where_the_registry_is_clear() -> None:
@@ -72,7 +72,7 @@ def test_a_registry_that_hiccups_once_is_a_hint_and_twice_is_certain(answer: str
     once, twice = (cause(waiting(reason, answer)) for reason in ("ErrImagePull", "ImagePullBackOff"))
 
     assert (once.certain, twice.certain) == (False, True)
-    assert once.fault.sentence == twice.fault.sentence == sentence
+    assert once.fault.explanation == twice.fault.explanation == sentence
 
 
 @pytest.mark.parametrize(
@@ -95,17 +95,17 @@ def test_a_registry_that_hiccups_once_is_a_hint_and_twice_is_certain(answer: str
         ("SignatureValidationFailed", "", "The image `myapp:v-bad` cannot be pulled."),
     ],
 )
-def test_what_the_registry_answered_is_told_in_words(reason: str, message: str, sentence: str) -> None:
+def test_registry_answer_is_explained(reason: str, message: str, sentence: str) -> None:
     found = cause(waiting(reason, message))
 
     assert found.certain
-    assert found.fault.sentence == sentence
+    assert found.fault.explanation == sentence
 
 
 def test_an_image_whose_name_sounds_like_an_answer_is_not_taken_for_one() -> None:
     found = cause(waiting("ErrImagePull", 'failed to pull "not found": boom', image="not found"))
 
-    assert found.fault.sentence == "The image `not found` cannot be pulled."
+    assert found.fault.explanation == "The image `not found` cannot be pulled."
 
 
 @pytest.mark.parametrize(
@@ -123,7 +123,7 @@ def test_missing_configuration_is_certain(message: str, title: str) -> None:
 
     assert found.certain
     assert found.fault.title == title
-    assert found.fault.sentence == f"Container `web` cannot start: {message}."
+    assert found.fault.explanation == f"Container `web` cannot start: {message}."
     assert found.blame == "where the variables come from was added"
 
 
@@ -132,24 +132,26 @@ def test_a_container_that_cannot_be_started_is_certain_at_its_first_try() -> Non
         'failed to create shim: OCI runtime create failed: exec: "serve": executable file not found in $PATH: unknown'
     )
     by_state = cause(waiting("RunContainerError", message))
-    by_end = cause(pod("myapp-2-a", container(BAD, terminated=Terminated("StartError", 128, message, NOW))))
+    by_end = cause(make_pod("myapp-2-a", make_container(BAD, terminated=Terminated("StartError", 128, message, NOW))))
 
     assert by_state.certain
     assert by_end.certain
-    assert by_end.fault.sentence == ('Container `web` cannot be started: "serve": executable file not found in $PATH.')
+    assert by_end.fault.explanation == (
+        'Container `web` cannot be started: "serve": executable file not found in $PATH.'
+    )
 
 
 def test_the_first_crash_is_a_hint_and_the_second_is_certain() -> None:
-    first = cause(pod("myapp-2-a", container(BAD, terminated=CRASHED)))
-    second = cause(pod("myapp-2-a", container(BAD, restarts=1, terminated=CRASHED)))
+    first = cause(make_pod("myapp-2-a", make_container(BAD, terminated=CRASHED)))
+    second = cause(make_pod("myapp-2-a", make_container(BAD, restarts=1, terminated=CRASHED)))
 
     assert (first.certain, second.certain) == (False, True)
-    assert second.fault.sentence == "Container `web` crashed 2 times; its last exit code is 1."
+    assert second.fault.explanation == "Container `web` crashed 2 times; its last exit code is 1."
 
 
 def test_a_crash_loop_reads_the_log_of_the_run_before() -> None:
-    looping = container(BAD, restarts=2, waiting=("CrashLoopBackOff", "back-off 20s"), last=CRASHED)
-    found = cause(pod("myapp-2-a", looping))
+    looping = make_container(BAD, restarts=2, waiting=("CrashLoopBackOff", "back-off 20s"), last=CRASHED)
+    found = cause(make_pod("myapp-2-a", looping))
 
     assert found.certain
     assert found.fault.reason == "CrashLoopBackOff"
@@ -159,7 +161,7 @@ def test_a_crash_loop_reads_the_log_of_the_run_before() -> None:
 
 
 def test_the_log_of_a_run_that_has_just_ended_is_still_the_current_one() -> None:
-    found = cause(pod("myapp-2-a", container(BAD, restarts=1, terminated=CRASHED)))
+    found = cause(make_pod("myapp-2-a", make_container(BAD, restarts=1, terminated=CRASHED)))
 
     assert found.fault.log is not None
     assert not found.fault.log.previous
@@ -167,27 +169,27 @@ def test_the_log_of_a_run_that_has_just_ended_is_still_the_current_one() -> None
 
 def test_crashes_of_long_ago_do_not_explain_a_container_that_runs() -> None:
     old = Terminated("Error", 1, "", NOW - timedelta(days=2))
-    running = pod("myapp-2-a", container(BAD, restarts=7, last=old))
+    running = make_pod("myapp-2-a", make_container(BAD, restarts=7, last=old))
 
-    assert diagnose(workload(BAD), NEW, [running], (), now=NOW, since=BEGAN) is None
+    assert diagnose_rollout(make_workload(BAD), NEW, [running], (), now=NOW, since=BEGAN) is None
 
 
-def test_out_of_memory_names_the_limit_and_only_by_the_kubelets_own_word() -> None:
+def test_out_of_memory_names_the_limit_and_needs_the_kubelets_reason() -> None:
     killed = Terminated("OOMKilled", 137, "", NOW)
-    found = cause(pod("myapp-2-a", container(BAD, restarts=2, waiting=("CrashLoopBackOff", ""), last=killed)))
-    otherwise = cause(pod("myapp-2-a", container(BAD, restarts=2, last=Terminated("Error", 137, "", NOW))))
+    found = cause(make_pod("myapp-2-a", make_container(BAD, restarts=2, waiting=("CrashLoopBackOff", ""), last=killed)))
+    otherwise = cause(make_pod("myapp-2-a", make_container(BAD, restarts=2, last=Terminated("Error", 137, "", NOW))))
 
-    assert found.fault.sentence == (
+    assert found.fault.explanation == (
         "Container `web` was killed 3 times for using more than its memory limit of 128Mi (OOMKilled)."
     )
-    assert "memory" not in otherwise.fault.sentence
-    assert "137: it was killed (SIGKILL)" in otherwise.fault.sentence
+    assert "memory" not in otherwise.fault.explanation
+    assert "137: it was killed (SIGKILL)" in otherwise.fault.explanation
 
 
 def test_a_changed_memory_limit_is_blamed_before_the_image() -> None:
     limit = FieldChange("spec.template.spec.containers[name=web].resources.limits.memory", "512Mi", "128Mi")
     killed = Terminated("OOMKilled", 137, "", NOW)
-    looping = pod("myapp-2-a", container(BAD, restarts=1, waiting=("CrashLoopBackOff", ""), last=killed))
+    looping = make_pod("myapp-2-a", make_container(BAD, restarts=1, waiting=("CrashLoopBackOff", ""), last=killed))
 
     assert cause(looping, changes=(*CHANGED, limit)).blame == (
         "the resources (`limits.memory`) changed from `512Mi` to `128Mi`, and "
@@ -197,10 +199,10 @@ def test_a_changed_memory_limit_is_blamed_before_the_image() -> None:
 
 def test_a_liveness_probe_that_kills_is_named_rather_than_the_exit_code() -> None:
     found = cause(
-        pod("myapp-2-a", container(BAD, restarts=2, last=Terminated("Error", 137, "", NOW))),
+        make_pod("myapp-2-a", make_container(BAD, restarts=2, last=Terminated("Error", 137, "", NOW))),
         events=(
-            event("myapp-2-a", "Unhealthy", "Liveness probe failed: HTTP probe failed with statuscode: 500"),
-            event("myapp-2-a", "Killing", "Container web failed liveness probe, will be restarted"),
+            make_event("myapp-2-a", "Unhealthy", "Liveness probe failed: HTTP probe failed with statuscode: 500"),
+            make_event("myapp-2-a", "Killing", "Container web failed liveness probe, will be restarted"),
         ),
     )
 
@@ -208,28 +210,28 @@ def test_a_liveness_probe_that_kills_is_named_rather_than_the_exit_code() -> Non
     assert found.fault.title == "liveness probe kills the container"
 
 
-def test_an_init_container_that_fails_is_told_before_the_container_that_waits_for_it() -> None:
+def test_failing_init_container_is_reported_before_the_waiting_container() -> None:
     found = cause(
-        pod(
+        make_pod(
             "myapp-2-a",
-            container(BAD, waiting=("PodInitializing", "")),
-            container("migrate:v1", name="migrate", init=True, restarts=1, terminated=CRASHED),
+            make_container(BAD, waiting=("PodInitializing", "")),
+            make_container("migrate:v1", name="migrate", init=True, restarts=1, terminated=CRASHED),
         )
     )
 
     assert found.fault.title == "init container fails"
-    assert found.fault.sentence == "Init container `migrate` crashed 2 times; its last exit code is 1."
+    assert found.fault.explanation == "Init container `migrate` crashed 2 times; its last exit code is 1."
     assert found.blame == ""  # the image of another container explains nothing here
 
 
 def test_an_init_container_that_has_done_its_work_is_no_fault() -> None:
     done = Terminated("Completed", 0, "", NOW)
     states = [
-        container(BAD, waiting=("PodInitializing", "")),
-        container("m", name="migrate", init=True, terminated=done),
+        make_container(BAD, waiting=("PodInitializing", "")),
+        make_container("m", name="migrate", init=True, terminated=done),
     ]
 
-    assert diagnose(workload(BAD), NEW, [pod("myapp-2-a", *states)], (), now=NOW, since=BEGAN) is None
+    assert diagnose_rollout(make_workload(BAD), NEW, [make_pod("myapp-2-a", *states)], (), now=NOW, since=BEGAN) is None
 
 
 def test_a_restart_that_fails_points_outside_the_object() -> None:
@@ -242,7 +244,7 @@ def test_a_restart_that_fails_points_outside_the_object() -> None:
 def test_a_changed_variable_is_named_without_its_value() -> None:
     path = "spec.template.spec.containers[name=web].env[name=DB_PASSWORD].value"
     found = cause(
-        pod("myapp-2-a", container(BAD, restarts=1, terminated=CRASHED)),
+        make_pod("myapp-2-a", make_container(BAD, restarts=1, terminated=CRASHED)),
         changes=(FieldChange(path, "hunter2", "hunter3"),),
     )
 
@@ -251,57 +253,57 @@ def test_a_changed_variable_is_named_without_its_value() -> None:
 
 def test_a_certain_fault_goes_before_a_hint_and_equal_ones_are_counted() -> None:
     found = cause(
-        pod("myapp-2-a", container(BAD, terminated=CRASHED)),
-        pod("myapp-2-b", container(BAD, waiting=("ErrImagePull", NOT_FOUND))),
-        pod("myapp-2-c", container(BAD, waiting=("ImagePullBackOff", NOT_FOUND))),
+        make_pod("myapp-2-a", make_container(BAD, terminated=CRASHED)),
+        make_pod("myapp-2-b", make_container(BAD, waiting=("ErrImagePull", NOT_FOUND))),
+        make_pod("myapp-2-c", make_container(BAD, waiting=("ImagePullBackOff", NOT_FOUND))),
     )
 
-    assert (found.fault.pod, found.alike) == ("myapp-2-b", 1)
+    assert (found.fault.pod, found.similar_pods) == ("myapp-2-b", 1)
 
 
 def test_pods_that_leave_and_containers_that_are_ready_explain_nothing() -> None:
-    leaving = pod("myapp-2-a", container(BAD, waiting=("ErrImagePull", NOT_FOUND)), deleting=True)
-    well = pod("myapp-2-b", container(BAD, ready=True, restarts=4, last=CRASHED), ready=True)
+    leaving = make_pod("myapp-2-a", make_container(BAD, waiting=("ErrImagePull", NOT_FOUND)), deleting=True)
+    well = make_pod("myapp-2-b", make_container(BAD, ready=True, restarts=4, last=CRASHED), ready=True)
 
-    assert diagnose(workload(BAD, replicas=1), NEW, [leaving, well], (), now=NOW, since=BEGAN) is None
+    assert diagnose_rollout(make_workload(BAD, replicas=1), NEW, [leaving, well], (), now=NOW, since=BEGAN) is None
 
 
 def test_a_long_text_of_the_cluster_is_cut() -> None:
     found = cause(waiting("CreateContainerConfigError", "x" * 5000))
 
-    assert len(found.fault.sentence) < 400
+    assert len(found.fault.explanation) < 400
     assert found.fault.evidence.endswith("…")
 
 
 @pytest.mark.parametrize("reason", ["PreStartHookError", "PreCreateHookError", "a reason that nobody has heard of"])
-def test_every_reason_of_a_container_that_cannot_start_is_told(reason: str) -> None:
+def test_every_reason_for_a_failed_container_start_is_reported(reason: str) -> None:
     """The kubelet writes any error of a start as the reason, in whatever words."""
     found = cause(waiting(reason, "the device plugin gave no answer"))
 
     assert found.certain
-    assert found.fault.sentence == "Container `web` cannot be started: the device plugin gave no answer."
+    assert found.fault.explanation == "Container `web` cannot be started: the device plugin gave no answer."
 
 
 @pytest.mark.parametrize("reason", ["", "ContainerCreating", "PodInitializing", "RestartingAllContainers"])
 def test_a_container_that_is_on_its_way_has_no_fault(reason: str) -> None:
-    assert diagnose(workload(BAD), NEW, [waiting(reason)], (), now=NOW, since=BEGAN) is None
+    assert diagnose_rollout(make_workload(BAD), NEW, [waiting(reason)], (), now=NOW, since=BEGAN) is None
 
 
-def test_the_made_up_exit_code_of_a_lost_container_is_not_told() -> None:
+def test_made_up_exit_code_of_a_lost_container_is_not_shown() -> None:
     """A kubelet that was away writes 137 for a run whose end it did not see."""
     lost = Terminated("ContainerStatusUnknown", 137, "The container could not be located", None)
-    found = cause(pod("myapp-2-a", container(BAD, restarts=1, last=lost)))
+    found = cause(make_pod("myapp-2-a", make_container(BAD, restarts=1, last=lost)))
 
     assert found.fault.title == "container was lost"
-    assert "137" not in found.fault.sentence
+    assert "137" not in found.fault.explanation
     assert (found.fault.log, found.blame) == (None, "")
 
 
 def test_containers_that_are_restarted_together_have_not_crashed() -> None:
     together = Terminated("RestartingAllContainers", 137, "", None)
-    running = pod("myapp-2-a", container(BAD, restarts=1, last=together))
+    running = make_pod("myapp-2-a", make_container(BAD, restarts=1, last=together))
 
-    assert diagnose(workload(BAD), NEW, [running], (), now=NOW, since=BEGAN) is None
+    assert diagnose_rollout(make_workload(BAD), NEW, [running], (), now=NOW, since=BEGAN) is None
 
 
 DATA = "example/data:v9"
@@ -321,19 +323,23 @@ def test_the_image_of_a_volume_is_named_and_not_the_containers_own(reason: str, 
     own = FieldChange(IMAGE_PATH, "myapp:v1", "myapp:v2")
     volume = FieldChange("spec.template.spec.volumes[name=data].image.reference", "example/data:v8", DATA)
     found = cause(
-        pod("myapp-2-a", container("myapp:v2", waiting=(reason, message), volumes=("example/other:v1", DATA))),
-        events=(event("myapp-2-a", "Failed", DATA_MISSING),),
+        make_pod(
+            "myapp-2-a", make_container("myapp:v2", waiting=(reason, message), volumes=("example/other:v1", DATA))
+        ),
+        events=(make_event("myapp-2-a", "Failed", DATA_MISSING),),
         changes=(own, volume),
     )
 
     assert found.fault.title == "image of a volume cannot be pulled"
-    assert found.fault.sentence == f"The registry has no image `{DATA}`."
+    assert found.fault.explanation == f"The registry has no image `{DATA}`."
     assert found.blame == "a volume (`data.image.reference`) changed from `example/data:v8` to `example/data:v9`"
 
 
 def test_a_container_with_image_volumes_may_lack_its_own_image() -> None:
     volume = FieldChange("spec.template.spec.volumes[name=data].image.reference", "example/data:v8", DATA)
-    mounting = pod("myapp-2-a", container(BAD, waiting=("ErrImagePull", NOT_FOUND), volumes=(DATA, "myapp:v-bad-2")))
+    mounting = make_pod(
+        "myapp-2-a", make_container(BAD, waiting=("ErrImagePull", NOT_FOUND), volumes=(DATA, "myapp:v-bad-2"))
+    )
     found = cause(mounting, changes=(volume, *CHANGED))
 
     assert found.fault.title == "image cannot be pulled"
@@ -341,9 +347,11 @@ def test_a_container_with_image_volumes_may_lack_its_own_image() -> None:
 
 
 def test_a_sidecar_that_crashes_is_called_one_and_a_healthy_one_is_no_fault() -> None:
-    healthy = container("proxy:1", name="proxy", sidecar=True, started=True, ready=True)
-    broken = container("log:1", name="log", sidecar=True, restarts=2, waiting=("CrashLoopBackOff", ""), last=CRASHED)
-    found = cause(pod("myapp-2-a", container(BAD, waiting=("PodInitializing", "")), healthy, broken))
+    healthy = make_container("proxy:1", name="proxy", sidecar=True, started=True, ready=True)
+    broken = make_container(
+        "log:1", name="log", sidecar=True, restarts=2, waiting=("CrashLoopBackOff", ""), last=CRASHED
+    )
+    found = cause(make_pod("myapp-2-a", make_container(BAD, waiting=("PodInitializing", "")), healthy, broken))
 
     assert found.fault.title == "sidecar crashes"
-    assert found.fault.sentence == "Sidecar `log` crashed 3 times; its last exit code is 1."
+    assert found.fault.explanation == "Sidecar `log` crashed 3 times; its last exit code is 1."

@@ -4,14 +4,14 @@ from dataclasses import replace
 from datetime import timedelta
 
 import pytest
-from rigs.rollouts import BEGAN, IMAGE_PATH, event, pod, revision, workload
+from rigs.rollouts import BEGAN, IMAGE_PATH, make_event, make_pod, make_revision, make_workload
 
 from bot.core.plan import FieldChange
 from bot.core.pod import Event, Pod
-from bot.core.rollouts.diagnosis import Cause, diagnose
-from bot.core.workload import Condition, Kind, Workload
+from bot.core.rollouts.diagnosis import Cause, diagnose_rollout
+from bot.core.workload import Condition, Workload, WorkloadKind
 
-NEW = revision(2, "myapp:v2")
+NEW = make_revision(2, "myapp:v2")
 QUOTA = (
     'pods "myapp-2-x" is forbidden: exceeded quota: compute, requested: requests.cpu=500m, '
     "used: requests.cpu=2, limited: requests.cpu=2"
@@ -21,11 +21,11 @@ QUOTA = (
 def cause(
     of: Workload, *pods: Pod, events: tuple[Event, ...] = (), changes: tuple[FieldChange, ...] = ()
 ) -> Cause | None:
-    return diagnose(of, NEW, pods, events, now=BEGAN + timedelta(seconds=20), since=BEGAN, changes=changes)
+    return diagnose_rollout(of, NEW, pods, events, now=BEGAN + timedelta(seconds=20), since=BEGAN, changes=changes)
 
 
 def refused(message: str) -> Workload:
-    return workload(conditions=[Condition("ReplicaFailure", "True", "FailedCreate", message)])
+    return make_workload(conditions=[Condition("ReplicaFailure", "True", "FailedCreate", message)])
 
 
 def test_a_full_quota_is_certain_and_blames_the_number_of_replicas() -> None:
@@ -34,7 +34,7 @@ def test_a_full_quota_is_certain_and_blames_the_number_of_replicas() -> None:
     assert found is not None
     assert found.certain
     assert found.fault.title == "quota is full"
-    assert found.fault.sentence == (
+    assert found.fault.explanation == (
         "The namespace's quota allows no more pods: exceeded quota: compute, requested: requests.cpu=500m, "
         "used: requests.cpu=2, limited: requests.cpu=2."
     )
@@ -66,7 +66,7 @@ def test_a_full_quota_is_certain_and_blames_the_number_of_replicas() -> None:
         ('pods "myapp-2-x" is forbidden: because', "pods cannot be created"),
     ],
 )
-def test_every_refusal_has_its_words(message: str, title: str) -> None:
+def test_every_refusal_has_a_message(message: str, title: str) -> None:
     found = cause(refused(message))
 
     assert found is not None
@@ -77,17 +77,17 @@ def test_a_condition_about_an_older_revisions_pods_is_not_ours() -> None:
     assert cause(refused(QUOTA.replace("myapp-2", "myapp-1"))) is None
 
 
-def test_nothing_is_refused_where_all_pods_exist() -> None:
-    pods = [pod(f"myapp-2-{name}", ready=True) for name in "abc"]
+def test_refusal_is_not_reported_if_all_pods_exist() -> None:
+    pods = [make_pod(f"myapp-2-{name}", ready=True) for name in "abc"]
 
     assert cause(refused(QUOTA), *pods) is None
 
 
 def test_the_kinds_without_the_condition_tell_it_by_events() -> None:
-    sts = workload(kind=Kind.STATEFUL_SET)
-    failed = event("myapp", "FailedCreate", QUOTA, kind="StatefulSet", at=3)
-    made = event("myapp", "SuccessfulCreate", "create Pod myapp-0", kind="StatefulSet", at=4)
-    before = event("myapp", "FailedCreate", QUOTA, kind="StatefulSet", at=-60)
+    sts = make_workload(kind=WorkloadKind.STATEFUL_SET)
+    failed = make_event("myapp", "FailedCreate", QUOTA, kind="StatefulSet", at=3)
+    made = make_event("myapp", "SuccessfulCreate", "create Pod myapp-0", kind="StatefulSet", at=4)
+    before = make_event("myapp", "FailedCreate", QUOTA, kind="StatefulSet", at=-60)
 
     found = cause(sts, events=(failed,))
     assert found is not None
@@ -96,13 +96,13 @@ def test_the_kinds_without_the_condition_tell_it_by_events() -> None:
     assert cause(sts, events=(before,)) is None
 
 
-def test_a_cause_is_the_same_story_until_its_words_change() -> None:
+def test_cause_stays_the_same_until_its_text_changes() -> None:
     found = cause(refused(QUOTA))
 
     assert found is not None
-    assert found.same_as(replace(found, output="lines", alike=3))
-    assert not found.same_as(None)
-    assert not found.same_as(cause(refused('pods "myapp-2-x" is forbidden: because')))
+    assert found.is_same_as(replace(found, output="lines", similar_pods=3))
+    assert not found.is_same_as(None)
+    assert not found.is_same_as(cause(refused('pods "myapp-2-x" is forbidden: because')))
 
 
 def test_an_image_change_is_not_blamed_for_a_quota() -> None:
@@ -129,7 +129,7 @@ def test_a_quota_is_not_always_full(reason: str, title: str, certain: bool) -> N
 
     assert found is not None
     assert (found.fault.title, found.certain) == (title, certain)
-    assert found.fault.sentence.endswith(f": {reason}.")
+    assert found.fault.explanation.endswith(f": {reason}.")
 
 
 def test_a_name_with_the_word_quota_says_nothing_about_a_quota() -> None:
@@ -153,11 +153,11 @@ def test_a_quota_on_storage_stops_the_claims_of_a_stateful_set() -> None:
         "create Claim data-db-0 for Pod db-0 in StatefulSet db failed error: persistentvolumeclaims "
         '"data-db-0" is forbidden: exceeded quota: storage, requested: requests.storage=5Gi'
     )
-    failed = event("myapp", "FailedCreate", said, kind="StatefulSet", at=3)
-    found = cause(workload(kind=Kind.STATEFUL_SET), events=(failed,))
+    failed = make_event("myapp", "FailedCreate", said, kind="StatefulSet", at=3)
+    found = cause(make_workload(kind=WorkloadKind.STATEFUL_SET), events=(failed,))
 
     assert found is not None
-    assert found.fault.sentence == (
+    assert found.fault.explanation == (
         "The namespace's quota allows no more volume claims: exceeded quota: storage, requested: requests.storage=5Gi."
     )
 
@@ -166,7 +166,7 @@ def test_a_long_name_is_cut_in_the_names_of_pods() -> None:
     name = f"{'a-long-name-' * 6}5d8f7c6b9"
     message = QUOTA.replace("myapp-2-x", f"{name[:58]}x7k2p")
 
-    assert diagnose(refused(message), replace(NEW, name=name), (), (), now=BEGAN, since=BEGAN) is not None
+    assert diagnose_rollout(refused(message), replace(NEW, name=name), (), (), now=BEGAN, since=BEGAN) is not None
 
 
 def test_two_workloads_that_fail_on_one_quota_have_one_cause() -> None:
@@ -176,8 +176,8 @@ def test_two_workloads_that_fail_on_one_quota_have_one_cause() -> None:
     assert first is not None
     assert second is not None
     assert other is not None
-    assert first.fault.same_cause(second.fault)
-    assert not first.fault.same_cause(other.fault)
+    assert first.fault.has_same_cause(second.fault)
+    assert not first.fault.has_same_cause(other.fault)
 
 
 def test_a_restart_is_no_reason_for_a_full_quota() -> None:

@@ -12,47 +12,67 @@ from hypothesis import strategies as st
 from rigs.audit_chains import (
     BEGAN,
     TAMPERINGS,
-    chained,
-    checkpoint,
-    edited,
-    head,
-    made_anew,
-    record,
-    renumbered,
-    tampering,
-    verify,
+    build_chain,
+    edit_record,
+    get_head,
+    make_checkpoint,
+    make_record,
+    make_rng,
+    renumber_entries,
+    verify_chain,
+    with_rebuilt_chain,
 )
 
 from bot.core.audit import hash_chain
-from bot.core.audit.checkpoints import Head
-from bot.core.audit.hash_chain import ALTERED, GENESIS, link
-from bot.core.audit.verify import Broken, Cut, Misplaced, Missing, Proof, Rewritten, Unreadable, Untrusted, words
-from bot.core.ledger import Entry, Record
+from bot.core.audit.checkpoints import ChainHead
+from bot.core.audit.hash_chain import ALTERED, GENESIS, compute_record_hash
+from bot.core.audit.verify import (
+    HashMismatch,
+    MisplacedRecord,
+    MissingRecords,
+    Proof,
+    RewrittenChain,
+    TruncatedChain,
+    UnreadableRecord,
+    UntrustedCheckpoint,
+    describe_report,
+)
+from bot.core.ledger import AuditEntry, AuditRecord
 from bot.core.people import Actor
 from bot.core.plan import Place
 
 ROUNDS = 1_000 if os.environ.get("STEERSMAN_SOAK") else 100
 
 
-def audit(count: int = 20) -> list[Entry]:
-    return chained([record(number) for number in range(1, count + 1)])
+def audit(count: int = 20) -> list[AuditEntry]:
+    return build_chain([make_record(number) for number in range(1, count + 1)])
 
 
 class TestLink:
-    def test_depends_on_the_record_its_place_and_all_before_it(self) -> None:
-        one, other = record(1), record(2)
+    def test_hash_depends_on_the_record_its_position_and_all_earlier_records(self) -> None:
+        audit_record, other = make_record(1), make_record(2)
 
-        assert len({link(GENESIS, 1, one), link(GENESIS, 1, other), link(GENESIS, 2, one), link("f" * 64, 1, one)}) == 4
+        assert (
+            len(
+                {
+                    compute_record_hash(GENESIS, 1, audit_record),
+                    compute_record_hash(GENESIS, 1, other),
+                    compute_record_hash(GENESIS, 2, audit_record),
+                    compute_record_hash("f" * 64, 1, audit_record),
+                }
+            )
+            == 4
+        )
 
-    def test_is_the_same_on_every_machine(self) -> None:
-        known = Record(BEGAN, "STARTED", "a1", Actor("U1", "alice"), "al", "deploy ü", Place("dev", "shop"))
+    def test_hash_is_the_same_on_every_machine(self) -> None:
+        known = AuditRecord(BEGAN, "STARTED", "a1", Actor("U1", "alice"), "al", "deploy ü", Place("dev", "shop"))
         sealed = (
             f'[1,"{GENESIS}",'
             '{"action":"a1","actor":{"id":"U1","name":"alice"},"at":"2026-11-24T10:00:00+00:00","identity":"al",'
             '"kind":"STARTED","line":"deploy ü","place":{"cluster":"dev","namespace":"shop"}}]'
         )
 
-        assert link(GENESIS, 1, known) == hashlib.sha256(sealed.encode()).hexdigest()
+        assert compute_record_hash(GENESIS, 1, known) == hashlib.sha256(sealed.encode()).hexdigest()
 
     def test_a_field_that_a_later_version_adds_changes_no_old_hash(self) -> None:
         @dataclass(frozen=True)
@@ -66,28 +86,34 @@ class TestLink:
             kind: str
             approvals: tuple[str, ...] = ()
 
-        assert hash_chain.link(GENESIS, 1, Later("DONE")) == hash_chain.link(GENESIS, 1, Now("DONE"))
-        assert hash_chain.link(GENESIS, 1, Later("DONE", ("x",))) != hash_chain.link(GENESIS, 1, Now("DONE"))
+        assert hash_chain.compute_record_hash(GENESIS, 1, Later("DONE")) == hash_chain.compute_record_hash(
+            GENESIS, 1, Now("DONE")
+        )
+        assert hash_chain.compute_record_hash(GENESIS, 1, Later("DONE", ("x",))) != hash_chain.compute_record_hash(
+            GENESIS, 1, Now("DONE")
+        )
 
 
 class TestWholeAudits:
     def test_an_empty_audit_says_so(self) -> None:
-        assert words(verify([])) == ("There is no record yet.",)
+        assert describe_report(verify_chain([])) == ("There is no record yet.",)
 
     def test_without_a_checkpoint_only_the_chain_vouches(self) -> None:
-        found = verify(audit(3))
+        verification_report = verify_chain(audit(3))
 
-        assert found.total == 0
-        assert words(found)[0] == "3 records, and each fits the chain."
-        assert words(found)[1].startswith("No checkpoint was given")
+        assert verification_report.total == 0
+        assert describe_report(verification_report)[0] == "3 records, and each fits the chain."
+        assert describe_report(verification_report)[1].startswith("No checkpoint was given")
 
     def test_the_proof_ends_at_the_last_checkpoint(self) -> None:
         entries = audit(20)
 
-        found = verify(entries, [checkpoint(entries[4]), checkpoint(entries[11])], lambda *_: True, head(entries))
+        verification_report = verify_chain(
+            entries, [make_checkpoint(entries[4]), make_checkpoint(entries[11])], lambda *_: True, get_head(entries)
+        )
 
-        assert found.proof == Proof(12, entries[11].record.at, 2)
-        assert words(found) == (
+        assert verification_report.proof == Proof(12, entries[11].record.at, 2)
+        assert describe_report(verification_report) == (
             "20 records, and each fits the chain.",
             "Up to record 12 of 2026-11-24 10:12 UTC this is proved by checkpoint 2; "
             "the 8 after it only by the chain itself.",
@@ -96,22 +122,27 @@ class TestWholeAudits:
     def test_a_single_record_after_the_proof_is_worded_as_one(self) -> None:
         entries = audit(3)
 
-        assert "; the one after it only by the chain itself." in words(verify(entries, [checkpoint(entries[1])]))[1]
+        assert (
+            "; the one after it only by the chain itself."
+            in describe_report(verify_chain(entries, [make_checkpoint(entries[1])]))[1]
+        )
 
-    def test_a_proof_of_all_needs_no_but(self) -> None:
+    def test_complete_proof_has_no_caveat(self) -> None:
         entries = audit(3)
 
-        assert words(verify(entries, [checkpoint(entries[2])], lambda *_: True))[1].endswith("by checkpoint 1.")
+        assert describe_report(verify_chain(entries, [make_checkpoint(entries[2])], lambda *_: True))[1].endswith(
+            "by checkpoint 1."
+        )
 
     def test_checkpoints_without_a_key_prove_as_much_as_their_keeper(self) -> None:
         entries = audit(3)
 
-        assert "no key was given" in words(verify(entries, [checkpoint(entries[2])]))[-1]
+        assert "no key was given" in describe_report(verify_chain(entries, [make_checkpoint(entries[2])]))[-1]
 
     def test_records_that_come_during_the_walk_are_no_finding(self) -> None:
         entries = audit(5)
 
-        assert verify(entries, head=head(entries[:3])).total == 0
+        assert verify_chain(entries, head=get_head(entries[:3])).total == 0
 
 
 class TestFindings:
@@ -119,87 +150,91 @@ class TestFindings:
         entries = audit()
         entries[6] = replace(entries[6], record=replace(entries[6].record, detail="nothing happened"))
 
-        found = verify(entries)
+        verification_report = verify_chain(entries)
 
-        assert found.found == (Broken(7, entries[6].record.at),)
-        assert "Record 7 of 2026-11-24 10:07 UTC does not fit" in words(found)[1]
+        assert verification_report.findings == (HashMismatch(7, entries[6].record.at),)
+        assert "Record 7 of 2026-11-24 10:07 UTC does not fit" in describe_report(verification_report)[1]
 
     def test_an_edit_with_its_hash_made_again_breaks_the_next(self) -> None:
         entries = audit()
         new = replace(entries[6].record, detail="nothing happened")
-        entries[6] = Entry(7, new, link(entries[5].hash, 7, new))
+        entries[6] = AuditEntry(7, new, compute_record_hash(entries[5].hash, 7, new))
 
-        assert verify(entries).found == (Broken(8, entries[7].record.at),)
+        assert verify_chain(entries).findings == (HashMismatch(8, entries[7].record.at),)
 
     def test_a_deletion_leaves_a_gap(self) -> None:
         entries = audit()
 
-        assert verify(entries[:4] + entries[7:]).found == (Missing(5, 7),)
-        assert verify(entries[:4] + entries[5:]).found == (Missing(5, 5),)
-        assert verify(entries[2:]).found == (Missing(1, 2),)
+        assert verify_chain(entries[:4] + entries[7:]).findings == (MissingRecords(5, 7),)
+        assert verify_chain(entries[:4] + entries[5:]).findings == (MissingRecords(5, 5),)
+        assert verify_chain(entries[2:]).findings == (MissingRecords(1, 2),)
 
     def test_a_deletion_that_counts_on_breaks_the_chain(self) -> None:
         entries = audit()
 
-        assert isinstance(verify(renumbered(entries[:4] + entries[7:])).found[0], Broken)
+        assert isinstance(verify_chain(renumber_entries(entries[:4] + entries[7:])).findings[0], HashMismatch)
 
     def test_a_record_below_the_first_or_a_second_of_a_number_is_misplaced(self) -> None:
         entries = audit(3)
 
-        assert verify([Entry(0, record(9), "x"), *entries]).found == (Misplaced(0),)
-        assert verify([*entries[:2], entries[1], entries[2]]).found == (Misplaced(2),)
+        assert verify_chain([AuditEntry(0, make_record(9), "x"), *entries]).findings == (MisplacedRecord(0),)
+        assert verify_chain([*entries[:2], entries[1], entries[2]]).findings == (MisplacedRecord(2),)
 
-    def test_a_row_that_nobody_wrote_is_a_finding_even_with_a_fitting_hash(self) -> None:
-        entries = chained([record(1), record(2, kind=ALTERED), record(3)])
+    def test_forged_row_is_a_finding_even_with_a_matching_hash(self) -> None:
+        entries = build_chain([make_record(1), make_record(2, kind=ALTERED), make_record(3)])
 
-        assert verify(entries).found == (Unreadable(2),)
+        assert verify_chain(entries).findings == (UnreadableRecord(2),)
 
-    def test_a_chain_made_anew_is_found_by_the_checkpoint(self) -> None:
+    def test_rebuilt_chain_is_detected_by_the_checkpoint(self) -> None:
         entries = audit()
-        seals = [checkpoint(entries[4]), checkpoint(entries[9])]
-        forged = chained([replace(entry.record, detail="x") if entry.seq == 8 else entry.record for entry in entries])
+        seals = [make_checkpoint(entries[4]), make_checkpoint(entries[9])]
+        forged = build_chain(
+            [replace(entry.record, detail="x") if entry.seq == 8 else entry.record for entry in entries]
+        )
 
-        found = verify(forged, seals)
+        verification_report = verify_chain(forged, seals)
 
-        assert found.found == (Rewritten(10, 2),)
-        assert found.proof == Proof(5, entries[4].record.at, 1)
+        assert verification_report.findings == (RewrittenChain(10, 2),)
+        assert verification_report.proof == Proof(5, entries[4].record.at, 1)
 
-    def test_a_chain_made_anew_behind_the_last_checkpoint_is_found_by_the_head(self) -> None:
+    def test_chain_rebuilt_after_the_last_checkpoint_is_detected_by_the_head(self) -> None:
         entries = audit()
-        forged = chained([*(entry.record for entry in entries[:-1]), record(99)])
+        forged = build_chain([*(entry.record for entry in entries[:-1]), make_record(99)])
 
-        assert verify(forged, head=head(entries)).found == (Rewritten(20, 0),)
+        assert verify_chain(forged, head=get_head(entries)).findings == (RewrittenChain(20, 0),)
 
     def test_a_cut_off_end_is_found_by_the_checkpoint_or_the_head(self) -> None:
         entries = audit()
 
-        assert verify(entries[:5], [checkpoint(entries[9])]).found == (Cut(5, 10, 1),)
-        assert verify(entries[:15], [checkpoint(entries[9])], head=head(entries)).found == (Cut(15, 20, 0),)
-        assert verify([], [checkpoint(entries[9])]).found == (Cut(0, 10, 1),)
+        assert verify_chain(entries[:5], [make_checkpoint(entries[9])]).findings == (TruncatedChain(5, 10, 1),)
+        assert verify_chain(entries[:15], [make_checkpoint(entries[9])], head=get_head(entries)).findings == (
+            TruncatedChain(15, 20, 0),
+        )
+        assert verify_chain([], [make_checkpoint(entries[9])]).findings == (TruncatedChain(0, 10, 1),)
 
     def test_a_checkpoint_that_is_not_trusted_proves_nothing_and_takes_nothing_away(self) -> None:
         entries = audit()
-        good, forged = checkpoint(entries[4], lambda _: "good"), checkpoint(entries[9], lambda _: "forged")
+        good, forged = make_checkpoint(entries[4], lambda _: "good"), make_checkpoint(entries[9], lambda _: "forged")
 
-        found = verify(entries, [good, forged], lambda _, signature: signature == "good")
+        verification_report = verify_chain(entries, [good, forged], lambda _, signature: signature == "good")
 
-        assert found.found == (Untrusted(2),)
-        assert found.proof == Proof(5, entries[4].record.at, 1)
+        assert verification_report.findings == (UntrustedCheckpoint(2),)
+        assert verification_report.proof == Proof(5, entries[4].record.at, 1)
 
-    def test_nothing_is_proved_behind_a_finding(self) -> None:
+    def test_proof_stops_at_a_finding(self) -> None:
         entries = audit()
-        seals = [checkpoint(entries[4]), checkpoint(entries[14])]
-        entries[9] = replace(entries[9], record=record(99))
+        seals = [make_checkpoint(entries[4]), make_checkpoint(entries[14])]
+        entries[9] = replace(entries[9], record=make_record(99))
 
-        found = verify(entries, seals)
+        verification_report = verify_chain(entries, seals)
 
-        assert found.proof == Proof(5, entries[4].record.at, 1)
-        assert words(found)[-2].startswith("Up to record 5")
+        assert verification_report.proof == Proof(5, entries[4].record.at, 1)
+        assert describe_report(verification_report)[-2].startswith("Up to record 5")
 
-    def test_of_a_thousand_findings_the_first_are_told(self) -> None:
+    def test_only_the_first_of_a_thousand_findings_are_listed(self) -> None:
         entries = [replace(entry, hash="0") for entry in audit(1000)]
 
-        told = words(verify(entries))
+        told = describe_report(verify_chain(entries))
 
         assert told[0] == "1000 findings in 1000 records:"
         assert "  … and 980 more." in told
@@ -207,10 +242,10 @@ class TestFindings:
 
 
 def never_the_same(
-    tamper: Callable[[list[Entry], random.Random], list[Entry]], entries: list[Entry], seed: int
-) -> list[Entry]:
+    tamper: Callable[[list[AuditEntry], random.Random], list[AuditEntry]], entries: list[AuditEntry], seed: int
+) -> list[AuditEntry]:
     """Tampered with so that something did change: two equal records may have changed places."""
-    luck = tampering(seed)
+    luck = make_rng(seed)
     while (tampered := tamper(list(entries), luck)) == entries:
         pass
     return tampered
@@ -218,47 +253,47 @@ def never_the_same(
 
 @pytest.mark.parametrize("tamper", TAMPERINGS)
 def test_every_tampering_before_a_checkpoint_is_found(
-    tamper: Callable[[list[Entry], random.Random], list[Entry]],
+    tamper: Callable[[list[AuditEntry], random.Random], list[AuditEntry]],
 ) -> None:
     entries = audit(30)
-    seals = [checkpoint(entries[9]), checkpoint(entries[-1])]
+    seals = [make_checkpoint(entries[9]), make_checkpoint(entries[-1])]
 
     for seed in range(ROUNDS):
-        assert verify(never_the_same(tamper, entries, seed), seals).total, seed
+        assert verify_chain(never_the_same(tamper, entries, seed), seals).total, seed
 
 
 @pytest.mark.parametrize("tamper", TAMPERINGS)
-def test_every_tampering_by_somebody_who_makes_the_chain_again_is_found(
-    tamper: Callable[[list[Entry], random.Random], list[Entry]],
+def test_tampering_is_detected_even_if_the_chain_is_rebuilt(
+    tamper: Callable[[list[AuditEntry], random.Random], list[AuditEntry]],
 ) -> None:
     entries = audit(30)
-    seals = [checkpoint(entries[9]), checkpoint(entries[-1])]
+    seals = [make_checkpoint(entries[9]), make_checkpoint(entries[-1])]
 
     for seed in range(ROUNDS):
-        found = verify(never_the_same(made_anew(tamper), entries, seed), seals)
-        assert found.total, seed
-        assert found.proof is None or found.proof.seq == 10
+        verification_report = verify_chain(never_the_same(with_rebuilt_chain(tamper), entries, seed), seals)
+        assert verification_report.total, seed
+        assert verification_report.proof is None or verification_report.proof.seq == 10
 
 
 @given(st.integers(2, 25), st.integers(1, 25), st.integers())
-def test_what_is_proved_is_as_it_was(count: int, seal: int, seed: int) -> None:
+def test_proved_records_are_unchanged(count: int, seal: int, seed: int) -> None:
     entries = audit(count)
     sealed = entries[min(seal, count) - 1]
-    luck = tampering(seed)
+    luck = make_rng(seed)
     tampered = luck.choice(TAMPERINGS)(list(entries), luck)
-    tampered = luck.choice((tampered, chained([entry.record for entry in tampered])))
+    tampered = luck.choice((tampered, build_chain([entry.record for entry in tampered])))
 
-    found = verify(tampered, [checkpoint(sealed)])
+    verification_report = verify_chain(tampered, [make_checkpoint(sealed)])
 
     if tampered[: sealed.seq] != entries[: sealed.seq]:
-        assert found.total
-        assert found.proof is None
-    elif found.proof is not None:
-        assert found.proof.seq == sealed.seq
+        assert verification_report.total
+        assert verification_report.proof is None
+    elif verification_report.proof is not None:
+        assert verification_report.proof.seq == sealed.seq
 
 
 def test_an_edit_changes_something() -> None:
     entries = audit(5)
 
-    assert all(edited(list(entries), tampering(seed)) != entries for seed in range(50))
-    assert Head(5, entries[-1].hash) == head(entries)
+    assert all(edit_record(list(entries), make_rng(seed)) != entries for seed in range(50))
+    assert ChainHead(5, entries[-1].hash) == get_head(entries)

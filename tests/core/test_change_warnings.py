@@ -3,11 +3,11 @@
 import json
 
 import pytest
-from rigs.planning import revision, workload
+from rigs.planning import make_revision, make_workload
 
 from bot.core.reply import Tone
-from bot.core.rollouts.change_warnings import undone, warn_of_owner
-from bot.core.workload import Owner, Reverts
+from bot.core.rollouts.change_warnings import warn_of_owner, warn_of_undo
+from bot.core.workload import Owner, RevertTrigger
 
 
 @pytest.mark.parametrize(
@@ -18,9 +18,11 @@ from bot.core.workload import Owner, Reverts
 def test_an_apply_is_warned_of_only_where_it_may_bring_back_what_is_undone(applied: str, warns: bool) -> None:
     containers = [{"name": "myapp", "image": applied}] if applied else []
     text = json.dumps({"spec": {"template": {"spec": {"containers": containers}}}})
-    now = workload(images={"myapp": "myapp:v2"}, annotations={"kubectl.kubernetes.io/last-applied-configuration": text})
+    now = make_workload(
+        images={"myapp": "myapp:v2"}, annotations={"kubectl.kubernetes.io/last-applied-configuration": text}
+    )
 
-    notes = undone(now, revision(now, 1, "myapp:v1"), "/k8s")
+    notes = warn_of_undo(now, make_revision(now, 1, "myapp:v1"), "/k8s")
 
     assert any("the next apply may revert this" in note.text for note in notes) is warns
 
@@ -28,10 +30,10 @@ def test_an_apply_is_warned_of_only_where_it_may_bring_back_what_is_undone(appli
 @pytest.mark.parametrize(
     ("owner", "text"),
     [
-        (Owner("Argo CD", "s", Reverts.SYNC), "Argo CD (`s`) owns deploy/myapp"),
-        (Owner("Helm", "shop", Reverts.UPGRADE), "next upgrade may revert this"),
-        (Owner("Flux", "shop", Reverts.DRIFT), "its next upgrade or its drift detection may revert this."),
-        (Owner("Kafka", "main", Reverts.OPERATOR), "its operator may revert this. Change the Kafka to keep it."),
+        (Owner("Argo CD", "s", RevertTrigger.SYNC), "Argo CD (`s`) owns deploy/myapp"),
+        (Owner("Helm", "shop", RevertTrigger.UPGRADE), "next upgrade may revert this"),
+        (Owner("Flux", "shop", RevertTrigger.DRIFT), "its next upgrade or its drift detection may revert this."),
+        (Owner("Kafka", "main", RevertTrigger.OPERATOR), "its operator may revert this. Change the Kafka to keep it."),
     ],
 )
 def test_owner_warning_says_how_the_change_may_be_reverted(owner: Owner, text: str) -> None:

@@ -7,21 +7,28 @@ from datetime import datetime, timedelta
 import pytest
 from rigs.audit_chains import BEGAN
 
-from bot.core.audit.checkpoints import Checkpoint, Checkpointer, CheckpointSchedule, Head, from_lines, to_line
+from bot.core.audit.checkpoints import (
+    ChainHead,
+    Checkpoint,
+    Checkpointer,
+    CheckpointSchedule,
+    format_checkpoint,
+    parse_checkpoints,
+)
 from bot.core.errors import StoreUnavailable
 
 SEALED = Checkpoint(412, "ab" * 32, BEGAN, "cd" * 64)
-OFTEN = CheckpointSchedule(records=10, at_latest=timedelta(minutes=5), look=timedelta(seconds=15))
+OFTEN = CheckpointSchedule(records=10, max_delay=timedelta(minutes=5), poll_interval=timedelta(seconds=15))
 
 
 class TestLines:
     def test_a_line_is_read_back_as_it_was(self) -> None:
-        assert list(from_lines([to_line(SEALED)])) == [SEALED]
+        assert list(parse_checkpoints([format_checkpoint(SEALED)])) == [SEALED]
 
-    def test_what_else_a_log_holds_is_passed_over(self) -> None:
-        log = ["starting", "", f"2026-11-24T10:00:00Z stdout F {to_line(SEALED)}\n", '{"event":"bug"}', "{"]
+    def test_other_log_lines_are_skipped(self) -> None:
+        log = ["starting", "", f"2026-11-24T10:00:00Z stdout F {format_checkpoint(SEALED)}\n", '{"event":"bug"}', "{"]
 
-        assert list(from_lines(log)) == [SEALED]
+        assert list(parse_checkpoints(log)) == [SEALED]
 
     @pytest.mark.parametrize(
         "said",
@@ -38,7 +45,7 @@ class TestLines:
     )
     def test_a_checkpoint_that_cannot_be_read_is_named_by_its_line(self, said: str) -> None:
         with pytest.raises(ValueError, match="Line 2 is a checkpoint that cannot be read"):
-            list(from_lines(["fine", f'{{"checkpoint":{said}']))
+            list(parse_checkpoints(["fine", f'{{"checkpoint":{said}']))
 
     def test_number_hash_and_time_are_all_signed(self) -> None:
         others = (
@@ -64,12 +71,12 @@ class Watched:
     slept: asyncio.Condition = field(default_factory=asyncio.Condition)
     looks: int = 0
 
-    async def head(self) -> Head:
+    async def head(self) -> ChainHead:
         if self.hangs:
             await asyncio.Event().wait()
         if self.fails:
             raise StoreUnavailable("The database is away.")
-        return Head(self.seq, f"hash {self.seq}")
+        return ChainHead(self.seq, f"hash {self.seq}")
 
     def now(self) -> datetime:
         return self.time
@@ -83,7 +90,7 @@ class Watched:
 
     @property
     def sealed(self) -> list[int]:
-        return [one.seq for one in from_lines(self.lines)]
+        return [checkpoint.seq for checkpoint in parse_checkpoints(self.lines)]
 
     async def after(self, looks: int) -> None:
         """Wait until so many more looks were taken."""
@@ -105,7 +112,7 @@ class Watched:
 
 async def during(watched: Watched, looks: int) -> None:
     """So many looks, and no proper stop: what is new at the end stays unsigned."""
-    async with watched.checkpointer().at_work():
+    async with watched.checkpointer().run_in_background():
         await watched.after(looks)
         watched.fails = True
     watched.fails = False
@@ -135,14 +142,14 @@ class TestWhenOneIsDue:
 
         assert early == []
         assert watched.sealed == [3]
-        [sealed] = from_lines(watched.lines)
+        [sealed] = parse_checkpoints(watched.lines)
         assert sealed.hash == "hash 3"
         assert sealed.signature.startswith("signed")
 
     async def test_a_store_that_is_away_is_asked_again(self) -> None:
         watched = Watched(seq=10, fails=True)
 
-        async with watched.checkpointer().at_work():
+        async with watched.checkpointer().run_in_background():
             await watched.after(3)
             assert watched.lines == []
             watched.fails = False
@@ -152,7 +159,7 @@ class TestWhenOneIsDue:
     async def test_a_log_that_cannot_be_written_is_reported_and_tried_again(self) -> None:
         watched = Watched(seq=10, closed=True)
 
-        async with watched.checkpointer().at_work():
+        async with watched.checkpointer().run_in_background():
             await watched.after(2)
             watched.closed = False
             await watched.after(2)
@@ -164,19 +171,19 @@ class TestWhenOneIsDue:
         watched = Watched(seq=1)
         checkpointer = watched.checkpointer()
 
-        async with checkpointer.at_work():
+        async with checkpointer.run_in_background():
             pass
-        async with checkpointer.at_work():
+        async with checkpointer.run_in_background():
             pass
 
         assert watched.sealed == [1]
 
-    async def test_a_store_that_hangs_does_not_hold_up_the_stop(self) -> None:
+    async def test_hanging_store_does_not_delay_shutdown(self) -> None:
         watched = Watched(seq=1, hangs=True)
 
         async with (
             asyncio.timeout(5),
-            watched.checkpointer(CheckpointSchedule(patience=timedelta(milliseconds=20))).at_work(),
+            watched.checkpointer(CheckpointSchedule(read_timeout=timedelta(milliseconds=20))).run_in_background(),
         ):
             pass
 

@@ -10,10 +10,10 @@ from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
 from bot.core.actions.proposal import Proposal
-from bot.core.actions.work import Work
-from bot.core.cluster import Stamp
+from bot.core.actions.work import ResumeState
+from bot.core.cluster import WriteIds
 from bot.core.codec import dumps, encode, loads
-from bot.core.ledger import ActionRecord, Fate, Record, RevisionFate
+from bot.core.ledger import ActionRecord, AuditRecord, RevisionOutcome, RevisionRecord
 from bot.core.message import Message
 from bot.core.people import Actor, Identity, Impersonated, KubeconfigUser
 from bot.core.plan import (
@@ -24,9 +24,9 @@ from bot.core.plan import (
     ObjectRef,
     Plan,
     Preview,
-    Same,
     StateWrite,
-    TakenBack,
+    Unchanged,
+    UndoInfo,
 )
 from bot.core.reply import Reply, Table, Text
 from bot.core.request import Request
@@ -49,23 +49,37 @@ st.register_type_strategy(ObjectChange, st.builds(ObjectChange, refs, st.lists(f
 bodies = st.dictionaries(st.text(), json_values, max_size=3)
 st.register_type_strategy(
     ClusterWrite,
-    st.builds(ClusterWrite, body=bodies, expects=st.builds(Absent) | st.builds(Same)),
+    st.builds(ClusterWrite, body=bodies, expects=st.builds(Absent) | st.builds(Unchanged)),
 )
 st.register_type_strategy(
     StateWrite,
-    st.builds(StateWrite, body=bodies, expects=st.builds(Absent) | st.builds(Same)),
+    st.builds(StateWrite, body=bodies, expects=st.builds(Absent) | st.builds(Unchanged)),
 )
 
 steps = st.lists(st.from_type(ClusterWrite) | st.from_type(StateWrite), max_size=2).map(tuple)
 former = st.lists(st.from_type(ObjectChange), max_size=1).map(tuple)
-st.register_type_strategy(Plan, st.builds(Plan, steps=steps, former=former, takes_back=st.from_type(TakenBack | None)))
+st.register_type_strategy(
+    Plan, st.builds(Plan, steps=steps, previous_values=former, undoes=st.from_type(UndoInfo | None))
+)
 
 cells = st.lists(st.text(), max_size=3).map(tuple)
 st.register_type_strategy(Table, st.builds(Table, cells, st.lists(cells, max_size=2).map(tuple)))
 preface = st.lists(st.from_type(Table) | st.from_type(Text), max_size=2).map(tuple)
 st.register_type_strategy(Proposal, st.builds(Proposal, preface=preface))
 
-KEPT = [Work, Reply, Plan, TrackedWrite, ActionRecord, Record, Preview, Stamp, Message, Request, RevisionFate]
+KEPT = [
+    ResumeState,
+    Reply,
+    Plan,
+    TrackedWrite,
+    ActionRecord,
+    AuditRecord,
+    Preview,
+    WriteIds,
+    Message,
+    Request,
+    RevisionRecord,
+]
 
 
 @dataclass(frozen=True, slots=True)
@@ -82,7 +96,7 @@ class Holder:
 @pytest.mark.parametrize("kind", KEPT, ids=lambda kind: kind.__name__)
 @settings(suppress_health_check=[HealthCheck.too_slow])  # a busy machine draws large values slowly
 @given(data=st.data())
-def test_whatever_is_kept_comes_back_as_it_was(kind: type, data: st.DataObject) -> None:
+def test_every_stored_value_survives_a_round_trip(kind: type, data: st.DataObject) -> None:
     value = data.draw(st.from_type(kind))
 
     text = dumps(value)
@@ -101,13 +115,13 @@ def test_a_value_has_one_text_and_it_is_canonical() -> None:
 
 def test_times_are_in_utc_and_durations_whole_microseconds() -> None:
     berlin = timezone(timedelta(hours=1))
-    record = RevisionFate("u", "r", Fate.STUCK, datetime(2026, 11, 24, 10, 30, tzinfo=berlin))
+    record = RevisionRecord("u", "r", RevisionOutcome.STUCK, datetime(2026, 11, 24, 10, 30, tzinfo=berlin))
 
     assert json.loads(dumps(record))["at"] == "2026-11-24T09:30:00+00:00"
     assert encode(timedelta(seconds=1, microseconds=1)) == 1_000_001
 
 
-def test_who_of_a_union_it_was_is_told_by_name() -> None:
+def test_union_member_is_identified_by_name() -> None:
     person = Holder(Impersonated("alice", ("devs",)), frozenset({"b", "a"}), timedelta(seconds=2), 1)
     login = Holder(KubeconfigUser(), frozenset(), timedelta(0), 0.5)
 
@@ -117,7 +131,7 @@ def test_who_of_a_union_it_was_is_told_by_name() -> None:
     assert loads(Holder, dumps(login)) == login
 
 
-def test_what_an_older_program_did_not_write_takes_its_default() -> None:
+def test_field_missing_from_older_data_takes_its_default() -> None:
     assert loads(Reply, '{"headline":"Hello."}') == Reply("Hello.")
 
 
@@ -141,8 +155,8 @@ def test_json_of_a_cluster_is_kept_as_it_is_whatever_its_keys() -> None:
         (Reply, '{"headline":"a","parts":[{"$":"Table","columns":"abc","rows":[]}]}'),
         (Reply, '{"headline":"a","parts":[{"$":"Progress","done":true,"total":3,"text":""}]}'),
         (Reply, '{"headline":"a","parts":[{"$":"Fields","items":[["one"]]}]}'),
-        (RevisionFate, '{"uid":"u","revision":"r","fate":"stuck","at":"2026-11-24T09:30:00"}'),
-        (RevisionFate, '{"uid":"u","revision":"r","fate":"stuck","at":"yesterday"}'),
+        (RevisionRecord, '{"uid":"u","revision":"r","fate":"stuck","at":"2026-11-24T09:30:00"}'),
+        (RevisionRecord, '{"uid":"u","revision":"r","fate":"stuck","at":"yesterday"}'),
         (ObjectRef, '{"cluster":"c","api_version":"v1","kind":"Pod","resource":"pods","namespace":"n","name":""}'),
         (Holder, '{"who":{"$":"KubeconfigUser"},"names":[],"waits":1.5,"share":0}'),
     ],
@@ -160,19 +174,19 @@ def test_a_shape_that_is_not_ours_is_refused(kind: type, text: str) -> None:
         float("nan"),
         Reply(1),
         Reply("a", parts=("text",)),
-        RevisionFate("u", "r", "stuck", NOW),
-        RevisionFate("u", "r", Fate.STUCK, NOW.replace(tzinfo=None)),
+        RevisionRecord("u", "r", "stuck", NOW),
+        RevisionRecord("u", "r", RevisionOutcome.STUCK, NOW.replace(tzinfo=None)),
         {1: "a key that is no text"},
     ],
     ids=lambda value: type(value).__name__,
 )
-def test_what_json_cannot_say_is_refused(value: object) -> None:
+def test_value_that_json_cannot_represent_is_refused(value: object) -> None:
     with pytest.raises(ValueError, match=r"."):
         dumps(value)
 
 
 def test_a_member_of_an_enum_is_text_where_text_is_meant() -> None:
-    assert loads(Actor, dumps(Actor(Fate.STUCK, "b"))) == Actor("stuck", "b")
+    assert loads(Actor, dumps(Actor(RevisionOutcome.STUCK, "b"))) == Actor("stuck", "b")
 
 
 def test_a_message_keeps_its_reply_whole() -> None:

@@ -5,7 +5,7 @@ from datetime import UTC, datetime
 import pytest
 from rigs.chat import as_text
 
-from bot.core.objects.describe import describe
+from bot.core.objects.describe import describe_object
 from bot.core.reply import Code, Reply
 
 NOW = datetime(2026, 11, 23, 9, tzinfo=UTC)
@@ -13,7 +13,7 @@ WEB = {"matchLabels": {"app": "web"}}
 
 
 def words(api_version: str, kind: str, **fields) -> str:
-    parts = describe({"apiVersion": api_version, "kind": kind, "metadata": {"name": "x"}, **fields}, NOW)
+    parts = describe_object({"apiVersion": api_version, "kind": kind, "metadata": {"name": "x"}, **fields}, NOW)
     assert not any(isinstance(part, Code) for part in parts)
     return as_text(Reply("", parts=parts))
 

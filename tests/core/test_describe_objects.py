@@ -10,7 +10,7 @@ from rigs.chat import as_text
 
 import bot.demo
 from bot.core.json_values import Json
-from bot.core.objects.describe import describe
+from bot.core.objects.describe import describe_object
 from bot.core.reply import Code, Reply
 
 NOW = datetime(2026, 11, 23, 9, tzinfo=UTC)
@@ -24,7 +24,7 @@ def seed() -> dict[str, Json]:
 
 
 def words(manifest: Json, **more: object) -> str:
-    return as_text(Reply("", parts=describe(manifest, NOW, **more)))
+    return as_text(Reply("", parts=describe_object(manifest, NOW, **more)))
 
 
 def of(kind: str, **more: object) -> Json:
@@ -88,7 +88,7 @@ def of(kind: str, **more: object) -> Json:
         ),
     ],
 )
-def test_each_kind_of_the_seed_application_is_told_in_words(kind: str, told: list[str]) -> None:
+def test_each_kind_of_the_seed_application_is_described(kind: str, told: list[str]) -> None:
     text = words(seed()[kind])
 
     for line in told:
@@ -148,7 +148,7 @@ def test_a_secret_of_another_group_is_masked_too() -> None:
 def test_a_long_manifest_is_cut_and_says_so() -> None:
     manifest: Json = {"apiVersion": "example.com/v1", "kind": "Widget", "spec": {f"key{n}": n for n in range(500)}}
 
-    [code] = [part for part in describe(manifest, NOW) if isinstance(part, Code)]
+    [code] = [part for part in describe_object(manifest, NOW) if isinstance(part, Code)]
 
     assert len(code.text.splitlines()) == 120
     assert code.cut == "381 more of 501 lines are not shown."
@@ -256,7 +256,7 @@ def test_a_node_tells_taints_capacity_and_that_it_is_cordoned() -> None:
     assert "cordoned" in text
 
 
-def test_what_is_being_deleted_says_what_it_waits_for() -> None:
+def test_terminating_object_says_what_it_waits_for() -> None:
     metadata: Json = {"name": "x", "deletionTimestamp": "2026-11-23T08:56:00Z", "finalizers": ["example.com/hold"]}
 
     assert "It is being deleted since 4 m; waits for example.com/hold." in words(of("Service", metadata=metadata))
@@ -269,13 +269,13 @@ def test_what_is_being_deleted_says_what_it_waits_for() -> None:
 def test_an_object_of_an_unexpected_shape_is_described_without_an_error(kind: str, odd: dict[str, object]) -> None:
     group = {"Deployment": "apps/v1", "Ingress": "networking.k8s.io/v1"}.get(kind, "v1")
 
-    assert describe({"apiVersion": group, "kind": kind, **odd}, NOW)
+    assert describe_object({"apiVersion": group, "kind": kind, **odd}, NOW)
 
 
-def test_of_thousands_of_keys_the_first_are_shown_with_the_number_of_all() -> None:
+def test_only_the_first_of_thousands_of_keys_are_shown_with_the_total() -> None:
     manifest = of("ConfigMap", data={f"key-{number}": "on" for number in range(5_000)})
 
-    table = describe(manifest, NOW)[0]
+    table = describe_object(manifest, NOW)[0]
 
     assert (len(table.rows), table.total) == (200, 5_000)
     assert "key-200" not in words(manifest)

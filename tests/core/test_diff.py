@@ -6,10 +6,10 @@ import yaml
 from hypothesis import given
 from hypothesis import strategies as st
 
-from bot.core.json_values import pick
-from bot.core.objects.diff import changes, lines, yaml_lines
+from bot.core.json_values import get_path
+from bot.core.objects.diff import diff_objects, render_diff, render_yaml_lines
 from bot.core.plan import FieldChange, ObjectChange, ObjectRef
-from bot.core.reply import Sign
+from bot.core.reply import DiffSign
 
 REF = ObjectRef("dev", "apps/v1", "Deployment", "deployments", "shop", "myapp")
 
@@ -24,28 +24,28 @@ def deployment(image: str = "myapp:v1", **metadata: Any) -> dict[str, Any]:
 
 
 def test_a_new_image_is_one_field_named_by_its_container() -> None:
-    assert changes(deployment(), deployment("myapp:v2")) == (
+    assert diff_objects(deployment(), deployment("myapp:v2")) == (
         FieldChange("spec.template.spec.containers[name=myapp].image", "myapp:v1", "myapp:v2"),
     )
 
 
-def test_what_the_server_keeps_for_itself_is_noise() -> None:
+def test_server_managed_fields_are_ignored() -> None:
     noisy = deployment(resourceVersion="7", generation=3, managedFields=[{"manager": "x"}])
     noisy["metadata"]["annotations"] = {"steersman.dev/action-id": "a1", "deployment.kubernetes.io/revision": "4"}
     noisy["metadata"]["annotations"]["deprecated.daemonset.template.generation"] = "2"
 
-    assert changes(deployment(), noisy | {"status": {"replicas": 3}}) == ()
+    assert diff_objects(deployment(), noisy | {"status": {"replicas": 3}}) == ()
 
 
 def test_absent_and_empty_are_the_same() -> None:
-    assert changes(deployment(), deployment(labels={})) == ()
+    assert diff_objects(deployment(), deployment(labels={})) == ()
 
 
 def test_the_first_annotation_is_a_field_of_its_own() -> None:
     after = deployment()
     after["spec"]["template"]["metadata"] = {"annotations": {"kubectl.kubernetes.io/restartedAt": "now"}}
 
-    assert changes(deployment(), after) == (
+    assert diff_objects(deployment(), after) == (
         FieldChange('spec.template.metadata.annotations."kubectl.kubernetes.io/restartedAt"', None, "now"),
     )
 
@@ -54,7 +54,7 @@ def test_values_of_secrets_are_never_shown() -> None:
     before: dict[str, Any] = {"kind": "Secret", "data": {"token": "b2xk", "gone": "eA=="}}
     after: dict[str, Any] = {"kind": "Secret", "data": {"token": "bmV3"}, "stringData": {"plain": "hunter2"}}
 
-    text = str(changes(before, after))
+    text = str(diff_objects(before, after))
 
     assert "b2xk" not in text
     assert "bmV3" not in text
@@ -63,23 +63,23 @@ def test_values_of_secrets_are_never_shown() -> None:
 
 
 def test_one_change_reads_as_two_lines_under_its_container() -> None:
-    shown = lines(ObjectChange(REF, changes(deployment(), deployment("myapp:v2"))))
+    diff = render_diff(ObjectChange(REF, diff_objects(deployment(), deployment("myapp:v2"))))
 
-    assert shown.title == "deployment/myapp"
-    assert shown.lines == (
-        (Sign.WHERE, "spec.template.spec.containers[name=myapp]"),
-        (Sign.GONE, "image: myapp:v1"),
-        (Sign.NEW, "image: myapp:v2"),
+    assert diff.title == "deployment/myapp"
+    assert diff.lines == (
+        (DiffSign.WHERE, "spec.template.spec.containers[name=myapp]"),
+        (DiffSign.GONE, "image: myapp:v1"),
+        (DiffSign.NEW, "image: myapp:v2"),
     )
 
 
-def test_changes_at_several_places_say_where_each_stands() -> None:
+def test_changes_at_several_places_show_their_paths() -> None:
     after = deployment("myapp:v2")
     after["spec"]["replicas"] = 5
 
-    shown = lines(ObjectChange(REF, changes(deployment(), after)))
+    diff = render_diff(ObjectChange(REF, diff_objects(deployment(), after)))
 
-    assert [text for sign, text in shown.lines if sign is Sign.WHERE] == [
+    assert [text for sign, text in diff.lines if sign is DiffSign.WHERE] == [
         "spec",
         "spec.template.spec.containers[name=myapp]",
     ]
@@ -89,9 +89,9 @@ def test_an_added_list_reads_as_yaml() -> None:
     after = deployment()
     after["spec"]["template"]["spec"]["containers"][0]["env"] = [{"name": "A", "value": "true"}]
 
-    shown = lines(ObjectChange(REF, changes(deployment(), after)))
+    diff = render_diff(ObjectChange(REF, diff_objects(deployment(), after)))
 
-    assert [text for _, text in shown.lines[1:]] == ["env:", "  - name: A", '    value: "true"']
+    assert [text for _, text in diff.lines[1:]] == ["env:", "  - name: A", '    value: "true"']
 
 
 TEXT = st.text("aZ0.-_:#=?!'\"\\ {}[]&*|>%@`,~/éß\n", max_size=12)
@@ -103,8 +103,8 @@ JSON = st.recursive(
 
 
 @given(st.dictionaries(TEXT.filter(bool), JSON, max_size=4))
-def test_what_is_written_as_yaml_reads_back_the_same(value: dict[str, Any]) -> None:
-    text = "\n".join(yaml_lines(value))
+def test_yaml_output_reads_back_the_same(value: dict[str, Any]) -> None:
+    text = "\n".join(render_yaml_lines(value))
 
     assert yaml.safe_load(text) == value
 
@@ -114,6 +114,6 @@ def test_every_changed_path_leads_back_to_its_value(before: dict[str, int], new:
     key = next(iter(before))
     after = before | {key: new}
 
-    for change in changes(before, after):
-        assert pick(before, change.path) == change.before
-        assert pick(after, change.path) == change.after
+    for change in diff_objects(before, after):
+        assert get_path(before, change.path) == change.before
+        assert get_path(after, change.path) == change.after

@@ -5,24 +5,24 @@ from typing import Any, cast
 
 import pytest
 from rigs.memory_alerts import MemoryAlerts
-from rigs.memory_holds import MemoryHolds
+from rigs.memory_holds import MemoryLockStore
 from rigs.memory_subscriptions import MemorySubscriptions
 
 from bot.core.actions.executor import Executor, Interrupted
 from bot.core.actions.proposal import Proposal
 from bot.core.actions.step_handler import Resumption
-from bot.core.actions.work import Work
-from bot.core.cluster import Clusters, Stamp, Writer, Written
+from bot.core.actions.work import ResumeState
+from bot.core.cluster import Clusters, WriteIds, Writer, WriteResult
 from bot.core.errors import Refused, Stale
-from bot.core.json_values import Json, pick
+from bot.core.json_values import Json, get_path
 from bot.core.people import Identity, Impersonated
-from bot.core.plan import ClusterWrite, ObjectRef, PatchType, Plan, Preview, Risk, Verb, same
+from bot.core.plan import ClusterWrite, ObjectRef, PatchType, Plan, Preview, Risk, Verb, expect_unchanged
 
 ALICE = Impersonated("alice")
 REF = ObjectRef("dev", "apps/v1", "Deployment", "deployments", "shop", "bank")
 HIDDEN = "hunter2-and-more"
 IMAGE = "spec.template.spec.containers[name=bank].image"
-STAMPS = (Stamp("a1", "audit-1"),)
+STAMPS = (WriteIds("a1", "audit-1"),)
 
 
 def body(*env: Json) -> Json:
@@ -43,7 +43,7 @@ class OneObject:
     async def read(self, target: ObjectRef) -> Json:
         return self.manifest
 
-    async def send(self, write: ClusterWrite, **_: object) -> Written:
+    async def send(self, write: ClusterWrite, **_: object) -> WriteResult:
         raise AssertionError(f"{write.body} was sent")
 
 
@@ -55,63 +55,69 @@ class Still:
         return None
 
 
-def work(manifest: Json, change: Json) -> Work:
-    write = ClusterWrite(REF, Verb.PATCH, change, PatchType.STRATEGIC, same("u1", manifest, IMAGE))
-    return Work(Proposal(Plan("Undo bank", (write,), Risk.CHANGE), Preview(())), STAMPS)
+def work(manifest: Json, change: Json) -> ResumeState:
+    write = ClusterWrite(REF, Verb.PATCH, change, PatchType.STRATEGIC, expect_unchanged("u1", manifest, IMAGE))
+    return ResumeState(Proposal(Plan("Undo bank", (write,), Risk.CHANGE), Preview(())), STAMPS)
 
 
-async def resumed(cluster: OneObject, kept: Work) -> None:
+async def resumed(cluster: OneObject, resume_state: ResumeState) -> None:
     async def held(step: int, signature: str) -> None:
         return None
 
     async def overtaken(target: ObjectRef) -> bool:
         return False
 
-    executor = Executor(cast("Clusters", cluster), MemoryHolds(), MemorySubscriptions(), MemoryAlerts(), Still())
-    await executor.resume(kept.offer.plan, ALICE, STAMPS, held, Resumption(None, ("",), overtaken))
+    executor = Executor(cast("Clusters", cluster), MemoryLockStore(), MemorySubscriptions(), MemoryAlerts(), Still())
+    await executor.resume(resume_state.proposal.plan, ALICE, STAMPS, held, Resumption(None, ("",), overtaken))
 
 
 def test_a_change_without_secrets_is_kept_whole() -> None:
     plain = work(OneObject().manifest, body({"name": "COLOR", "value": "blue"}))
 
-    assert Work.read(plain.written()) == plain
+    assert ResumeState.from_json(plain.to_json()) == plain
 
 
-def test_a_change_that_holds_a_secret_is_kept_without_its_body() -> None:
-    kept = work(OneObject().manifest, body({"name": "DB_PASSWORD", "value": HIDDEN})).written()
+def test_change_containing_a_secret_is_stored_without_its_body() -> None:
+    kept = work(OneObject().manifest, body({"name": "DB_PASSWORD", "value": HIDDEN})).to_json()
 
     assert HIDDEN not in kept
-    (step,) = Work.read(kept).offer.plan.steps
+    (step,) = ResumeState.from_json(kept).proposal.plan.steps
     assert (step.target, step.body) == (REF, {})
 
 
-async def test_it_is_recognised_after_a_restart_when_it_was_done() -> None:
+async def test_applied_secret_change_is_recognised_after_a_restart() -> None:
     cluster = OneObject()
-    kept = Work.read(work(cluster.manifest, body({"name": "DB_PASSWORD", "value": HIDDEN})).written())
+    resume_state = ResumeState.from_json(
+        work(cluster.manifest, body({"name": "DB_PASSWORD", "value": HIDDEN})).to_json()
+    )
     cluster.manifest["metadata"]["annotations"] = {"steersman.dev/action-id": "a1"}
 
-    await resumed(cluster, kept)
+    await resumed(cluster, resume_state)
 
-    assert pick(cluster.manifest, "metadata.uid") == "u1"
+    assert get_path(cluster.manifest, "metadata.uid") == "u1"
 
 
-async def test_it_is_not_done_after_a_restart_when_it_was_not() -> None:
+async def test_unapplied_secret_change_is_not_run_after_a_restart() -> None:
     cluster = OneObject()
-    kept = Work.read(work(cluster.manifest, body({"name": "DB_PASSWORD", "value": HIDDEN})).written())
+    resume_state = ResumeState.from_json(
+        work(cluster.manifest, body({"name": "DB_PASSWORD", "value": HIDDEN})).to_json()
+    )
 
     with pytest.raises(Interrupted, match="changes with secrets are not stored") as stopped:
-        await resumed(cluster, kept)
+        await resumed(cluster, resume_state)
 
     assert isinstance(stopped.value.cause, Refused)
     assert stopped.value.hint == "Run the command again."
 
 
-async def test_what_somebody_changed_since_is_stale_all_the_same() -> None:
+async def test_secret_change_is_stale_if_another_writer_changed_the_object() -> None:
     cluster = OneObject()
-    kept = Work.read(work(cluster.manifest, body({"name": "DB_PASSWORD", "value": HIDDEN})).written())
+    resume_state = ResumeState.from_json(
+        work(cluster.manifest, body({"name": "DB_PASSWORD", "value": HIDDEN})).to_json()
+    )
     cluster.manifest["spec"]["template"]["spec"]["containers"][0]["image"] = "bank:v9"
 
     with pytest.raises(Interrupted) as stopped:
-        await resumed(cluster, kept)
+        await resumed(cluster, resume_state)
 
     assert isinstance(stopped.value.cause, Stale)

@@ -7,7 +7,7 @@ import pytest
 
 from bot.core.objects.edit_summary import describe_edit
 from bot.core.objects.managed_fields import FieldsEdit
-from bot.core.workload import Kind, Revision
+from bot.core.workload import Revision, WorkloadKind
 
 AT = datetime(2026, 1, 5, tzinfo=UTC)
 IMAGES = tuple(f"spec.template.spec.containers[name={name}].image" for name in ("proxy", "web"))
@@ -22,8 +22,8 @@ def build_revision(number, seconds, image):
 OLD, NEW = build_revision(1, -600, "web:v1"), build_revision(2, 1, "web:v2")
 
 
-def test_an_edit_is_told_by_the_revision_that_it_made():
-    assert describe_edit(HELM, Kind.DEPLOYMENT, (OLD, NEW)) == "changed image of web (revision 2)"
+def test_edit_is_described_by_the_revision_that_it_made():
+    assert describe_edit(HELM, WorkloadKind.DEPLOYMENT, (OLD, NEW)) == "changed image of web (revision 2)"
 
 
 @pytest.mark.parametrize(
@@ -39,7 +39,7 @@ def test_an_edit_is_told_by_the_revision_that_it_made():
     ],
 )
 def test_an_edit_that_no_revision_explains_names_what_its_tool_manages(revisions):
-    assert describe_edit(HELM, Kind.DEPLOYMENT, revisions) == (
+    assert describe_edit(HELM, WorkloadKind.DEPLOYMENT, revisions) == (
         "not known what changed; it manages image of proxy, image of web, replicas"
     )
 
@@ -47,4 +47,4 @@ def test_an_edit_that_no_revision_explains_names_what_its_tool_manages(revisions
 def test_an_edit_is_not_blamed_for_the_revision_of_another_writer():
     other = replace(HELM, fields=(IMAGES[0], "spec.replicas"))
 
-    assert describe_edit(other, Kind.DEPLOYMENT, (OLD, NEW)).startswith("not known what changed")
+    assert describe_edit(other, WorkloadKind.DEPLOYMENT, (OLD, NEW)).startswith("not known what changed")

@@ -7,12 +7,12 @@ from typing import Any, cast
 
 import pytest
 from rigs.memory_alerts import MemoryAlerts
-from rigs.memory_holds import MemoryHolds
+from rigs.memory_holds import MemoryLockStore
 from rigs.memory_subscriptions import MemorySubscriptions
 
 from bot.core.actions.executor import Executor, Interrupted
-from bot.core.actions.step_handler import Resumption, Step
-from bot.core.cluster import Clusters, Stamp, Writer, Written
+from bot.core.actions.step_handler import AppliedStep, Resumption
+from bot.core.cluster import Clusters, WriteIds, Writer, WriteResult
 from bot.core.errors import (
     NotFound,
     Refused,
@@ -25,12 +25,12 @@ from bot.core.errors import (
 )
 from bot.core.json_values import Json
 from bot.core.people import Identity, Impersonated
-from bot.core.plan import Absent, ClusterWrite, ObjectRef, PatchType, Plan, Risk, Verb, same
+from bot.core.plan import Absent, ClusterWrite, ObjectRef, PatchType, Plan, Risk, Verb, expect_unchanged
 
 ALICE = Impersonated("alice")
 REF = ObjectRef("dev", "apps/v1", "Deployment", "deployments", "shop", "myapp")
 ANNOTATION = "steersman.dev/action-id"
-STAMPS = (Stamp("a1", "audit-1"),)
+STAMPS = (WriteIds("a1", "audit-1"),)
 
 
 class StillClock:
@@ -67,7 +67,9 @@ class OneObject:
             raise NotFound(f"There is no {target}.")
         return self.manifest
 
-    async def send(self, write: ClusterWrite, *, resource_version: str, stamp: Stamp | None, dry_run: bool) -> Written:
+    async def send(
+        self, write: ClusterWrite, *, resource_version: str, write_ids: WriteIds | None, dry_run: bool
+    ) -> WriteResult:
         if self.before_send:
             self.before_send.pop(0)(self)
         if resource_version != self.manifest["metadata"]["resourceVersion"]:
@@ -75,7 +77,7 @@ class OneObject:
         image = write.body["spec"]
         after = {**self.manifest, "spec": image}
         if not dry_run:
-            annotations = {ANNOTATION: stamp.action} if stamp else {}
+            annotations = {ANNOTATION: write_ids.action} if write_ids else {}
             metadata = {
                 **self.manifest["metadata"],
                 "resourceVersion": "9",
@@ -83,11 +85,11 @@ class OneObject:
                 "annotations": annotations,
             }
             self.manifest = {**after, "metadata": metadata}
-            self.sent.append(stamp.audit if stamp else "")
+            self.sent.append(write_ids.audit if write_ids else "")
             after = self.manifest
         if self.after_send:
             self.after_send.pop(0)(self)
-        return Written(after, ("deprecated",))
+        return WriteResult(after, ("deprecated",))
 
 
 def cluster(**faults: Any) -> OneObject:
@@ -98,14 +100,14 @@ def cluster(**faults: Any) -> OneObject:
 
 def plan(manifest: Json, image: str = "v2") -> Plan:
     write = ClusterWrite(
-        REF, Verb.PATCH, {"spec": {"image": image}}, PatchType.MERGE, same("u1", manifest, "spec.image")
+        REF, Verb.PATCH, {"spec": {"image": image}}, PatchType.MERGE, expect_unchanged("u1", manifest, "spec.image")
     )
     return Plan("Deploy", (write,), Risk.CHANGE)
 
 
 def executor(backend: OneObject, clock: StillClock | None = None) -> Executor:
     return Executor(
-        cast("Clusters", backend), MemoryHolds(), MemorySubscriptions(), MemoryAlerts(), clock or StillClock()
+        cast("Clusters", backend), MemoryLockStore(), MemorySubscriptions(), MemoryAlerts(), clock or StillClock()
     )
 
 
@@ -129,7 +131,7 @@ def failing(error: SteersmanError) -> Callable[[OneObject], None]:
     return fail
 
 
-async def test_a_preview_changes_nothing_and_tells_fields_and_warnings() -> None:
+async def test_preview_changes_nothing_and_lists_fields_and_warnings() -> None:
     backend = cluster()
 
     preview = await executor(backend).preview(plan(backend.manifest), ALICE)
@@ -152,7 +154,7 @@ async def test_a_write_is_stamped_and_sent_as_the_person() -> None:
     assert backend.identities == [ALICE, ALICE], "for the write and for the release of its fields"
 
 
-async def test_a_status_in_between_is_looked_past() -> None:
+async def test_status_update_in_between_is_ignored() -> None:
     backend = cluster(before_send=[bump, bump])
     clock = StillClock()
 
@@ -162,7 +164,7 @@ async def test_a_status_in_between_is_looked_past() -> None:
     assert len(clock.slept) == 2
 
 
-async def test_somebody_elses_change_of_the_same_field_is_never_overwritten() -> None:
+async def test_concurrent_change_of_the_same_field_is_never_overwritten() -> None:
     backend = cluster(before_send=[lambda it: bump(it, image="v7")])
 
     with pytest.raises(Interrupted) as stopped:
@@ -173,7 +175,7 @@ async def test_somebody_elses_change_of_the_same_field_is_never_overwritten() ->
     assert backend.manifest["spec"] == {"image": "v7"}
 
 
-async def test_an_object_made_anew_under_the_same_name_is_another_one() -> None:
+async def test_recreated_object_with_the_same_name_counts_as_a_different_object() -> None:
     backend = cluster()
     decided = plan(backend.manifest)
     backend.manifest["metadata"]["uid"] = "u2"
@@ -206,7 +208,7 @@ async def test_a_busy_server_is_asked_again_when_it_says() -> None:
     assert len(backend.sent) == 1
 
 
-async def test_a_lost_answer_to_a_write_that_happened_counts_as_done_once() -> None:
+async def test_applied_write_with_a_lost_response_counts_as_done_once() -> None:
     backend = cluster(after_send=[failing(TimedOut("No answer."))])
 
     steps = await executor(backend).run(plan(backend.manifest), ALICE, STAMPS, held)
@@ -215,7 +217,7 @@ async def test_a_lost_answer_to_a_write_that_happened_counts_as_done_once() -> N
     assert len(backend.sent) == 1
 
 
-async def test_a_lost_answer_to_a_write_that_did_not_happen_is_said_to_be_unsure() -> None:
+async def test_unapplied_write_with_a_lost_response_is_reported_as_uncertain() -> None:
     backend = cluster(before_send=[failing(TimedOut("No answer."))])
 
     with pytest.raises(Interrupted) as stopped:
@@ -225,10 +227,12 @@ async def test_a_lost_answer_to_a_write_that_did_not_happen_is_said_to_be_unsure
     assert backend.sent == []
 
 
-async def test_steps_after_the_first_failure_are_not_tried_and_those_before_are_told() -> None:
+async def test_steps_after_a_failure_are_skipped_and_earlier_steps_are_reported() -> None:
     backend = cluster(before_send=[lambda _: None, failing(Unavailable("It is down."))])
     first = plan(backend.manifest).steps[0]
-    second = ClusterWrite(REF, Verb.PATCH, {"spec": {"image": "v3"}}, PatchType.MERGE, same("u1", {}, "spec.nothing"))
+    second = ClusterWrite(
+        REF, Verb.PATCH, {"spec": {"image": "v3"}}, PatchType.MERGE, expect_unchanged("u1", {}, "spec.nothing")
+    )
 
     with pytest.raises(Interrupted) as stopped:
         await executor(backend).run(Plan("Two", (first, second, second), Risk.CHANGE), ALICE, STAMPS * 3, held)
@@ -238,7 +242,7 @@ async def test_steps_after_the_first_failure_are_not_tried_and_those_before_are_
     assert not stopped.value.unsure
 
 
-async def test_who_lost_the_work_to_another_process_writes_nothing() -> None:
+async def test_process_that_lost_the_action_writes_nothing() -> None:
     backend = cluster()
 
     async def lost(step: int, signature: str) -> None:
@@ -255,14 +259,14 @@ async def test_who_lost_the_work_to_another_process_writes_nothing() -> None:
 
 async def resume(
     backend: OneObject, decided: Plan, *, barred: Refused | None = None, sent: tuple[str, ...] = ("",)
-) -> tuple[Step, ...]:
+) -> tuple[AppliedStep, ...]:
     async def overtaken(target: ObjectRef) -> bool:
         raise AssertionError("an object that bears a signature speaks for itself")
 
     return await executor(backend).resume(decided, ALICE, STAMPS, held, Resumption(barred, sent, overtaken))
 
 
-async def test_what_happened_before_the_crash_is_not_repeated() -> None:
+async def test_write_applied_before_a_crash_is_not_repeated() -> None:
     backend = cluster()
     decided = plan(backend.manifest)
     await executor(backend).run(decided, ALICE, STAMPS, held)
@@ -273,7 +277,7 @@ async def test_what_happened_before_the_crash_is_not_repeated() -> None:
     assert backend.sent == ["audit-1"]
 
 
-async def test_what_did_not_happen_before_the_crash_is_done_now() -> None:
+async def test_write_not_applied_before_a_crash_runs_on_resume() -> None:
     backend = cluster()
 
     await resume(backend, plan(backend.manifest))
@@ -281,7 +285,7 @@ async def test_what_did_not_happen_before_the_crash_is_done_now() -> None:
     assert backend.sent == ["audit-1"]
 
 
-async def test_what_did_not_happen_and_is_no_longer_permitted_stays_undone() -> None:
+async def test_unapplied_write_that_is_no_longer_permitted_does_not_run() -> None:
     backend = cluster()
 
     with pytest.raises(Interrupted) as stopped:
@@ -291,7 +295,7 @@ async def test_what_did_not_happen_and_is_no_longer_permitted_stays_undone() -> 
     assert backend.sent == []
 
 
-async def test_what_somebody_changed_since_is_stale_and_not_overwritten() -> None:
+async def test_object_changed_by_another_writer_is_stale_and_not_overwritten() -> None:
     backend = cluster()
     decided = plan(backend.manifest)
     bump(backend, image="v7")
@@ -304,7 +308,7 @@ async def test_what_somebody_changed_since_is_stale_and_not_overwritten() -> Non
     assert backend.sent == []
 
 
-async def test_what_another_action_of_ours_wrote_over_may_have_happened() -> None:
+async def test_write_overwritten_by_another_action_is_uncertain() -> None:
     backend = cluster()
     decided = plan(backend.manifest)
     bump(backend, image="v7")
@@ -317,7 +321,7 @@ async def test_what_another_action_of_ours_wrote_over_may_have_happened() -> Non
     assert backend.sent == []
 
 
-async def test_what_another_action_of_ours_took_back_is_not_done_once_more() -> None:
+async def test_write_undone_by_another_action_is_not_repeated() -> None:
     backend = cluster()
     decided = plan(backend.manifest)
     backend.manifest["metadata"]["annotations"] = {ANNOTATION: "a2"}  # the image is the one that it was decided from
@@ -329,7 +333,7 @@ async def test_what_another_action_of_ours_took_back_is_not_done_once_more() -> 
     assert backend.sent == []
 
 
-async def test_what_bears_the_same_signature_as_before_was_not_written_since() -> None:
+async def test_unchanged_signature_means_the_write_was_not_applied() -> None:
     backend = cluster()
     decided = plan(backend.manifest)
     backend.manifest["metadata"]["annotations"] = {ANNOTATION: "a2"}
@@ -339,7 +343,7 @@ async def test_what_bears_the_same_signature_as_before_was_not_written_since() -
     assert backend.sent == ["audit-1"]
 
 
-async def test_what_was_never_sent_is_known_not_to_have_happened() -> None:
+async def test_unsent_write_is_known_not_to_be_applied() -> None:
     backend = cluster()
     decided = plan(backend.manifest)
     backend.manifest["metadata"]["annotations"] = {ANNOTATION: "a2"}
@@ -349,7 +353,7 @@ async def test_what_was_never_sent_is_known_not_to_have_happened() -> None:
     assert backend.sent == ["audit-1"]
 
 
-async def test_what_the_dead_process_had_sent_may_come_in_late() -> None:
+async def test_write_sent_by_a_dead_process_may_arrive_late() -> None:
     backend = cluster()
     decided = plan(backend.manifest)
     read, looks = backend.read, 0
@@ -389,7 +393,7 @@ async def test_a_cluster_that_comes_back_late_is_waited_for() -> None:
     assert backend.sent == ["audit-1"]
 
 
-async def test_a_cluster_that_stays_away_leaves_it_open() -> None:
+async def test_outcome_stays_unknown_if_the_cluster_stays_unreachable() -> None:
     backend = cluster()
     decided = plan(backend.manifest)
 

@@ -3,35 +3,45 @@
 from dataclasses import dataclass, field, replace
 
 import pytest
-from rigs.rollouts import Frame, HeldClock, Playback, pin_to, played, revision, workload
+from rigs.rollouts import (
+    Frame,
+    HeldClock,
+    PlaybackReader,
+    make_revision,
+    make_tracked_write,
+    make_workload,
+    play_frames,
+)
 
 from bot.core.errors import StoreUnavailable
-from bot.core.ledger import Fate
+from bot.core.ledger import RevisionOutcome
 from bot.core.rollouts.follow import RolloutFollower
 from bot.core.rollouts.follower import run_phases
-from bot.core.rollouts.progress import Ending, Phase
-from bot.core.rollouts.status import Verdict
-from bot.core.rollouts.watcher import Limits
-from bot.core.workload import Status
+from bot.core.rollouts.progress import FollowResult, Phase
+from bot.core.rollouts.status import RolloutOutcome
+from bot.core.rollouts.watcher import FollowLimits
+from bot.core.workload import WorkloadStatus
 
-REVISIONS = (revision(1, "myapp:v1"), revision(2, "myapp:v2"))
-ROLLED_OUT = {0.0: Frame(workload(), REVISIONS)}
-WRITE = pin_to(workload())
+REVISIONS = (make_revision(1, "myapp:v1"), make_revision(2, "myapp:v2"))
+ROLLED_OUT = {0.0: Frame(make_workload(), REVISIONS)}
+WRITE = make_tracked_write(make_workload())
 
 
 @dataclass
 class FixedPhase:
     """A phase that gives every write the same verdict at once, and changes the fields in `learns`."""
 
-    verdict: Verdict
+    verdict: RolloutOutcome
     learns: dict = field(default_factory=dict)
     ran: bool = False
 
-    async def follow(self, writes, tell, on_ending):
+    async def follow(self, writes, on_update, on_ending):
         self.ran = True
-        endings = tuple(Ending(replace(write, **self.learns), self.verdict, "fixed", None, "") for write in writes)
-        for ending in endings:
-            await on_ending(ending)
+        endings = tuple(
+            FollowResult(replace(write, **self.learns), self.verdict, "fixed", None, "") for write in writes
+        )
+        for follow_result in endings:
+            await on_ending(follow_result)
         return endings
 
 
@@ -40,46 +50,47 @@ async def no_author(_workload) -> str:
 
 
 @pytest.mark.parametrize(
-    ("verdict", "outcomes"), [(Verdict.ROLLED_OUT, [("myapp-2", Fate.ROLLED_OUT)]), (Verdict.FAILED, [])]
+    ("verdict", "outcomes"),
+    [(RolloutOutcome.ROLLED_OUT, [("myapp-2", RevisionOutcome.ROLLED_OUT)]), (RolloutOutcome.FAILED, [])],
 )
 async def test_last_phase_decides_whether_the_revision_is_good(verdict, outcomes) -> None:
-    story = await played(ROLLED_OUT, WRITE, after=[FixedPhase(verdict)])
+    story = await play_frames(ROLLED_OUT, WRITE, after=[FixedPhase(verdict)])
 
-    assert story.only.verdict is verdict
-    assert story.fates == outcomes
+    assert story.only.outcome is verdict
+    assert story.outcomes == outcomes
 
 
 async def test_failed_phase_skips_the_later_ones() -> None:
-    last_phase = FixedPhase(Verdict.ROLLED_OUT)
+    last_phase = FixedPhase(RolloutOutcome.ROLLED_OUT)
 
-    story = await played(ROLLED_OUT, WRITE, before=[FixedPhase(Verdict.FAILED)], after=[last_phase])
+    story = await play_frames(ROLLED_OUT, WRITE, before=[FixedPhase(RolloutOutcome.FAILED)], after=[last_phase])
 
-    assert story.only.verdict is Verdict.FAILED
-    assert (story.updates, story.fates, last_phase.ran) == ([], [], False)
+    assert story.only.outcome is RolloutOutcome.FAILED
+    assert (story.updates, story.outcomes, last_phase.ran) == ([], [], False)
 
 
 async def test_next_phase_follows_the_write_as_the_earlier_one_left_it() -> None:
-    first_phase = FixedPhase(Verdict.ROLLED_OUT, learns={"uid": WRITE.uid})
+    first_phase = FixedPhase(RolloutOutcome.ROLLED_OUT, learns={"uid": WRITE.uid})
 
-    story = await played(ROLLED_OUT, replace(WRITE, uid="not known yet"), before=[first_phase])
+    story = await play_frames(ROLLED_OUT, replace(WRITE, uid="not known yet"), before=[first_phase])
 
-    assert story.only.verdict is Verdict.ROLLED_OUT
+    assert story.only.outcome is RolloutOutcome.ROLLED_OUT
 
 
 async def test_good_revision_is_recorded_while_another_workload_still_rolls_out() -> None:
     clock, recorded_after = HeldClock(), []
     began = clock.now()
-    slow = workload(name="worker", status=Status(replicas=4, updated=1, ready=3, available=3))
-    worker = Playback(clock, {0.0: Frame(slow), 60.0: Frame(workload(name="worker"))})
+    slow = make_workload(name="worker", status=WorkloadStatus(replicas=4, updated=1, ready=3, available=3))
+    worker = PlaybackReader(clock, {0.0: Frame(slow), 60.0: Frame(make_workload(name="worker"))})
 
     async def remember(write, *_outcome) -> None:
-        recorded_after.append((write.followed.ref.name, (clock.now() - began).total_seconds()))
+        recorded_after.append((write.target.ref.name, (clock.now() - began).total_seconds()))
 
     async def tell(_update) -> None: ...
 
-    reader = Playback(clock, ROLLED_OUT, {"worker": worker}).reader
-    rollout = RolloutFollower(reader, clock, Limits(), remember, no_author, "")
-    await clock.run(run_phases([rollout], (WRITE, pin_to(slow)), tell, remember))
+    reader = PlaybackReader(clock, ROLLED_OUT, {"worker": worker}).reader
+    rollout = RolloutFollower(reader, clock, FollowLimits(), remember, no_author, "")
+    await clock.run(run_phases([rollout], (WRITE, make_tracked_write(slow)), tell, remember))
 
     assert recorded_after[0] == ("myapp", 0.0)
     assert (clock.now() - began).total_seconds() >= 60
@@ -94,7 +105,7 @@ async def test_success_is_not_reported_if_the_good_revision_cannot_be_recorded()
     async def tell(update) -> None:
         updates.append(update)
 
-    rollout = RolloutFollower(Playback(clock, ROLLED_OUT).reader, clock, Limits(), remember, no_author, "")
+    rollout = RolloutFollower(PlaybackReader(clock, ROLLED_OUT).reader, clock, FollowLimits(), remember, no_author, "")
     with pytest.raises(StoreUnavailable):
         await clock.run(run_phases([rollout], (WRITE,), tell, remember))
 

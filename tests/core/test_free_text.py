@@ -6,7 +6,7 @@ from dataclasses import replace
 import pytest
 
 import commands
-from bot.core.args import AppRef, Where
+from bot.core.args import AppRef, TypedPlace
 from bot.core.command import Action, CommandRegistry
 from bot.core.command_words import Keywords, Synonyms
 from bot.core.parsing.command_parser import CommandParser
@@ -31,7 +31,7 @@ PLACES = {"": "", "prod": "prod", "in production": "prod", "on the prod cluster"
 
 
 def interpret(line: str, names: KnownNames = NAMES) -> Interpretation:
-    return INTERPRETER.interpret(GRAMMAR.words(line), names)
+    return INTERPRETER.interpret(GRAMMAR.split_words(line), names)
 
 
 def meant(line: str) -> tuple[str, str, str] | None:
@@ -61,7 +61,7 @@ def test_a_change_is_about_what_was_named(verb: str) -> None:
         "delete service myapp now or never",
     ],
 )  # fmt: skip
-def test_what_is_not_clear_changes_nothing(line: str) -> None:
+def test_unclear_sentence_changes_nothing(line: str) -> None:
     assert meant(line) is None
 
 
@@ -75,9 +75,9 @@ def test_what_is_not_clear_changes_nothing(line: str) -> None:
     ],
 )
 def test_the_numbers_of_options_stay_theirs(typed: str, means: str) -> None:
-    found = interpret(typed).parsed
+    parsed = interpret(typed).parsed
 
-    assert found.args == GRAMMAR.parse(means).args
+    assert parsed.args == GRAMMAR.parse(means).args
 
 
 def test_an_option_of_kubectl_that_is_not_served_is_named() -> None:
@@ -119,7 +119,7 @@ def test_keywords_offer_no_change_that_leaves_a_part_of_the_sentence_out(line: s
     assert offered_changes(line) == []
 
 
-def test_a_command_of_kubectl_that_is_not_served_is_told_as_that() -> None:
+def test_unsupported_kubectl_command_is_reported_as_unsupported() -> None:
     result = interpret("kubectl api-versions")
 
     assert isinstance(result, Refuse)
@@ -133,18 +133,20 @@ def test_no_kind_of_an_object_is_lost() -> None:
 
 
 def test_an_emergency_is_never_about_an_app_that_was_not_named() -> None:
-    known = KnownNames(apps=NAMES.apps, topic="myapp")
+    known = KnownNames(apps=NAMES.apps, default_app="myapp")
 
     assert interpret("restart --break-glass fire", known) == Unknown()
     assert interpret("restart", known).parsed.assumed
 
 
 def test_the_place_of_the_last_app_goes_with_it() -> None:
-    known = KnownNames(apps=NAMES.apps, topic="cart", topic_at=("--cluster", "prod", "--namespace", "shop"))
+    known = KnownNames(
+        apps=NAMES.apps, default_app="cart", default_app_place=("--cluster", "prod", "--namespace", "shop")
+    )
 
     parsed = interpret("restart", known).parsed
 
-    assert (parsed.args.app, parsed.where) == (AppRef("cart"), Where("prod", "shop"))
+    assert (parsed.args.app, parsed.where) == (AppRef("cart"), TypedPlace("prod", "shop"))
     assert isinstance(parsed.command, Action)
 
 
@@ -170,7 +172,7 @@ def test_a_paste_is_no_sentence() -> None:
     ],
 )
 def test_a_result_names_its_reader_and_rule(line: str, kind: type, reader: str, rule: str) -> None:
-    result = interpret(line, replace(NAMES, here=("cart", "myapp")))
+    result = interpret(line, replace(NAMES, channel_apps=("cart", "myapp")))
 
     assert (type(result), result.reader, result.rule) == (kind, reader, rule)
 
@@ -188,7 +190,7 @@ def test_a_new_command_is_found_by_the_words_that_it_declares() -> None:
     interpreter = FreeTextInterpreter(parser)
 
     synonym, shared, keywords = (
-        interpreter.interpret(parser.words(line), NAMES)
+        interpreter.interpret(parser.split_words(line), NAMES)
         for line in ("heat up cart", "bounce cart", "prime the cold caches of cart")
     )
 

@@ -10,19 +10,19 @@ from rigs.grammar_commands import (
     Size,
     TopArgs,
     UndoArgs,
-    sample_registry,
+    make_sample_registry,
 )
 
-from bot.core.args import AppRef, Args, Where
+from bot.core.args import AppRef, Args, TypedPlace
 from bot.core.command import CommandRegistry, Query
 from bot.core.errors import HelpWanted, UsageError
 from bot.core.parsing.command_parser import CommandParser, Parsed
-from bot.core.workload import Kind
+from bot.core.workload import WorkloadKind
 
 
 @pytest.fixture(scope="module")
 def grammar() -> CommandParser:
-    return CommandParser(sample_registry())
+    return CommandParser(make_sample_registry())
 
 
 @pytest.fixture(scope="module")
@@ -36,76 +36,74 @@ def refusal(grammar: CommandParser) -> Callable[[str], UsageError]:
 
 
 class TestCommand:
-    def test_is_found_by_its_alias_and_said_by_its_name(self, grammar: CommandParser) -> None:
+    def test_command_is_found_by_alias_and_shown_by_name(self, grammar: CommandParser) -> None:
         assert grammar.parse("ship myapp v2").line == "deploy myapp v2"
 
-    def test_of_two_words_wins_over_the_first_alone(self, grammar: CommandParser) -> None:
+    def test_two_word_command_wins_over_its_first_word(self, grammar: CommandParser) -> None:
         assert grammar.parse("rollout status myapp").command.name == "rollout status"
 
-    def test_is_the_list_of_apps_when_nothing_is_said(self, grammar: CommandParser) -> None:
+    def test_empty_line_lists_the_apps(self, grammar: CommandParser) -> None:
         assert grammar.parse("").command.name == "apps"
 
-    def test_is_the_card_when_a_single_unknown_word_may_be_an_app(self, grammar: CommandParser) -> None:
+    def test_single_unknown_word_is_read_as_an_app_card(self, grammar: CommandParser) -> None:
         parsed = grammar.parse("myapp in shop")
 
         assert (parsed.line, parsed.guessed, parsed.where.words) == ("app myapp", True, ("shop",))
 
-    def test_that_was_named_is_no_guess(self, grammar: CommandParser) -> None:
+    def test_named_command_is_not_marked_as_a_guess(self, grammar: CommandParser) -> None:
         assert not grammar.parse("app myapp").guessed
 
-    def test_that_is_misspelt_is_offered_with_the_line_that_would_run(
-        self, refusal: Callable[[str], UsageError]
-    ) -> None:
+    def test_misspelt_command_is_offered_as_a_corrected_line(self, refusal: Callable[[str], UsageError]) -> None:
         error = refusal("sacle myapp 5 in shop")
 
         assert error.message == "There is no command `sacle`. Did you mean `scale`?"
         assert [choice.line for choice in error.choices] == ["scale myapp 5 in shop"]
 
-    def test_that_would_not_run_either_is_no_choice(self, refusal: Callable[[str], UsageError]) -> None:
+    def test_correction_that_would_not_run_is_not_offered(self, refusal: Callable[[str], UsageError]) -> None:
         error = refusal("sacle myapp lots")
 
         assert (error.suggestions, error.choices) == (("scale",), ())
 
-    def test_behind_the_app_is_put_first(self, refusal: Callable[[str], UsageError]) -> None:
+    def test_command_after_the_app_is_moved_first(self, refusal: Callable[[str], UsageError]) -> None:
         error = refusal("myapp rollout status on prod")
 
         assert error.message == "The command comes first: `rollout status`, then `myapp`."
         assert [choice.line for choice in error.choices] == ["rollout status myapp in prod"]
 
-    def test_of_two_words_with_a_wrong_second_names_the_right_ones(self, refusal: Callable[[str], UsageError]) -> None:
+    def test_wrong_second_command_word_lists_the_valid_ones(self, refusal: Callable[[str], UsageError]) -> None:
         error = refusal("rollout staus myapp")
 
         assert error.message == "`rollout` must be followed by `status` or `undo`, not by `staus`."
         assert [choice.line for choice in error.choices] == ["rollout status myapp"]
 
-    def test_of_two_words_may_be_misspelt_in_the_first(self, refusal: Callable[[str], UsageError]) -> None:
+    def test_two_word_command_may_have_a_misspelt_first_word(self, refusal: Callable[[str], UsageError]) -> None:
         assert [choice.line for choice in refusal("rolout status myapp").choices] == ["rollout status myapp"]
 
-    def test_that_nothing_resembles_points_to_help(self, refusal: Callable[[str], UsageError]) -> None:
+    def test_unknown_command_without_a_match_points_to_help(self, refusal: Callable[[str], UsageError]) -> None:
         error = refusal("xyzzy quux 12")
 
         assert (error.message, error.suggestions) == ("There is no command `xyzzy`.", ())
         assert error.hint == "`/k8s help` lists the commands."
 
-    def test_guessed_wrongly_is_answered_with_commands_and_apps(self, grammar: CommandParser) -> None:
-        error = grammar.unknown("lgos", ["logstash", "shop"])
+    def test_wrong_guess_is_answered_with_commands_and_apps(self, grammar: CommandParser) -> None:
+        error = grammar.explain_unknown_word("lgos", ["logstash", "shop"])
 
         assert error.message.startswith("There is no command or app `lgos`. Did you mean `logs`")
 
-    def test_guessed_wrongly_offers_the_card_of_the_app_that_was_meant(self, grammar: CommandParser) -> None:
-        assert [choice.line for choice in grammar.unknown("myap", ["myapp"]).choices] == ["app myapp"]
+    def test_wrong_guess_offers_the_card_of_the_intended_app(self, grammar: CommandParser) -> None:
+        assert [choice.line for choice in grammar.explain_unknown_word("myap", ["myapp"]).choices] == ["app myapp"]
 
-    def test_quoted_is_no_command(self, grammar: CommandParser, refusal: Callable[[str], UsageError]) -> None:
+    def test_quoted_word_is_not_a_command(self, grammar: CommandParser, refusal: Callable[[str], UsageError]) -> None:
         assert grammar.parse('"rollout"').line == "app rollout"
         assert refusal('"deploy" myapp v2').message.startswith("There is no command `deploy`")
 
-    def test_with_two_options_of_one_name_stops_the_start(self) -> None:
+    def test_command_with_duplicate_option_names_stops_the_start(self) -> None:
         class Twice(UndoArgs):
             """Say it twice."""
 
             to: int = 0
 
-        twice = next(each for each in sample_registry() if each.name == "app")
+        twice = next(each for each in make_sample_registry() if each.name == "app")
         assert isinstance(twice, Query)
 
         with pytest.raises(ValueError, match="two options of `app` are called `--to`"):
@@ -113,30 +111,30 @@ class TestCommand:
 
 
 class TestArguments:
-    def test_are_typed(self, grammar: CommandParser) -> None:
+    def test_arguments_are_typed(self, grammar: CommandParser) -> None:
         args = grammar.parse("scale sts/db 5 --current 3").args
 
-        assert args == ScaleArgs(app=AppRef("db", Kind.STATEFUL_SET), replicas=5, current=3)
+        assert args == ScaleArgs(app=AppRef("db", WorkloadKind.STATEFUL_SET), replicas=5, current=3)
 
-    def test_that_are_optional_may_be_left_out(self, grammar: CommandParser) -> None:
+    def test_optional_arguments_may_be_left_out(self, grammar: CommandParser) -> None:
         assert grammar.parse("deploy myapp").args == DeployArgs(app=AppRef("myapp"))
 
-    def test_may_be_durations_and_flags(self, grammar: CommandParser) -> None:
+    def test_arguments_may_be_durations_and_flags(self, grammar: CommandParser) -> None:
         parsed = grammar.parse("logs myapp --since 1h30m -p")
 
         assert parsed.args == LogsArgs(app=AppRef("myapp"), since=timedelta(minutes=90), previous=True)
         assert parsed.line == "logs myapp --since 1h30m --previous"
 
-    def test_may_be_closed_choices(self, grammar: CommandParser) -> None:
+    def test_arguments_may_be_closed_choices(self, grammar: CommandParser) -> None:
         assert grammar.parse("top nodes --size large").args == TopArgs(what="nodes", size=Size.LARGE)
 
-    def test_may_be_many(self, grammar: CommandParser) -> None:
+    def test_argument_may_take_many_values(self, grammar: CommandParser) -> None:
         parsed = grammar.parse("label web a=1 b=2 -o me -o you --why 'so it is'")
 
         assert parsed.args == LabelArgs(name="web", labels=("a=1", "b=2"), owner=("me", "you"), why="so it is")
         assert parsed.line == 'label web a=1 b=2 --owner me --owner you --why "so it is"'
 
-    def test_behind_two_dashes_are_words(self, grammar: CommandParser) -> None:
+    def test_arguments_after_two_dashes_are_plain_words(self, grammar: CommandParser) -> None:
         assert grammar.parse("label web --why so -- in -x").args == LabelArgs(name="web", labels=("in", "-x"), why="so")
 
     @pytest.mark.parametrize(
@@ -179,7 +177,7 @@ class TestArguments:
             ("deploy myapp -z", "`deploy` has no option `-z`."),
         ],
     )
-    def test_that_are_wrong_get_one_sentence(
+    def test_wrong_arguments_get_one_sentence(
         self, refusal: Callable[[str], UsageError], line: str, message: str
     ) -> None:
         error = refusal(line)
@@ -187,23 +185,23 @@ class TestArguments:
         assert error.message.startswith(message)
         assert error.usage.startswith(f"/k8s {line.split()[0]} ")
 
-    def test_that_resemble_a_choice_bring_it(self, refusal: Callable[[str], UsageError]) -> None:
+    def test_argument_that_resembles_a_choice_suggests_it(self, refusal: Callable[[str], UsageError]) -> None:
         error = refusal("top pots")
 
         assert (error.hint, error.suggestions) == ("Did you mean `pods`?", ("pods",))
 
-    def test_with_a_misspelt_option_are_offered_with_the_right_one(self, refusal: Callable[[str], UsageError]) -> None:
+    def test_misspelt_option_is_offered_corrected(self, refusal: Callable[[str], UsageError]) -> None:
         error = refusal("deploy myapp v2 --contaner=web to prod")
 
         assert [choice.line for choice in error.choices] == ["deploy myapp v2 --container web in prod"]
 
-    def test_of_several_words_want_quotes(self, refusal: Callable[[str], UsageError]) -> None:
+    def test_argument_of_several_words_needs_quotes(self, refusal: Callable[[str], UsageError]) -> None:
         error = refusal("deploy myapp v2 --reason fix the cart")
 
         assert error.message == "`deploy` takes <app> [version]. Remove `the` and `cart`."
         assert error.hint == "Put text with spaces in double quotes."
 
-    def test_with_hundreds_of_wrong_options_are_refused_as_any_other(
+    def test_line_with_hundreds_of_wrong_options_is_refused_normally(
         self, refusal: Callable[[str], UsageError]
     ) -> None:
         error = refusal("deploy myapp " + " ".join(f"--contane{at}" for at in range(280)))
@@ -211,12 +209,12 @@ class TestArguments:
         assert error.message == "`deploy` has no option `--contane0`. Did you mean `--container`?"
         assert error.choices == ()
 
-    def test_never_shout_a_whole_paste_back(self, refusal: Callable[[str], UsageError]) -> None:
+    def test_error_never_repeats_a_whole_paste(self, refusal: Callable[[str], UsageError]) -> None:
         assert len(refusal(f"scale myapp {'9' * 3000}").message) < 200
 
 
 class TestPlace:
-    def test_may_be_said_anywhere_among_the_words(self, grammar: CommandParser) -> None:
+    def test_place_may_appear_anywhere_in_the_line(self, grammar: CommandParser) -> None:
         lines = (
             "deploy myapp v2 to prod",
             "deploy to prod myapp v2",
@@ -224,18 +222,18 @@ class TestPlace:
             "deploy myapp@prod v2",
         )
 
-        assert {grammar.parse(line).where for line in lines} == {Where(words=("prod",))}
+        assert {grammar.parse(line).where for line in lines} == {TypedPlace(words=("prod",))}
 
-    def test_is_never_taken_from_the_value_of_an_option(self, grammar: CommandParser) -> None:
+    def test_place_is_never_taken_from_an_option_value(self, grammar: CommandParser) -> None:
         parsed = grammar.parse("deploy myapp v2 --reason in --container to")
 
         assert parsed.args == DeployArgs(app=AppRef("myapp"), version="v2", reason="in", container="to")
 
-    def test_of_options(self, grammar: CommandParser) -> None:
-        assert grammar.parse("apps --context prod -n shop").where == Where("prod", "shop")
+    def test_place_can_be_given_by_options(self, grammar: CommandParser) -> None:
+        assert grammar.parse("apps --context prod -n shop").where == TypedPlace("prod", "shop")
 
-    def test_may_be_everywhere(self, grammar: CommandParser) -> None:
-        assert grammar.parse("apps -A on prod").where == Where(words=("prod",), everywhere=True)
+    def test_place_may_be_everywhere(self, grammar: CommandParser) -> None:
+        assert grammar.parse("apps -A on prod").where == TypedPlace(words=("prod",), everywhere=True)
 
     @pytest.mark.parametrize(
         ("line", "message"),
@@ -254,15 +252,13 @@ class TestPlace:
             ("apps -n a -n a", "`--namespace` is given twice."),
         ],
     )
-    def test_that_cannot_be_one_place_is_refused(
-        self, refusal: Callable[[str], UsageError], line: str, message: str
-    ) -> None:
+    def test_ambiguous_place_is_refused(self, refusal: Callable[[str], UsageError], line: str, message: str) -> None:
         assert refusal(line).message.startswith(message)
 
-    def test_may_be_a_context_with_slashes_and_colons(self, grammar: CommandParser) -> None:
+    def test_place_may_be_a_context_with_slashes_and_colons(self, grammar: CommandParser) -> None:
         arn = "arn:aws:eks:eu-central-1:1:cluster/prod"
 
-        assert grammar.parse(f"apps on {arn} in shop").where == Where(words=(arn, "shop"))
+        assert grammar.parse(f"apps on {arn} in shop").where == TypedPlace(words=(arn, "shop"))
 
 
 class TestLineWithItsPlace:
@@ -276,14 +272,16 @@ class TestLineWithItsPlace:
             ("help", "shop", "help"),
         ],
     )
-    def test_reads_back_as_the_same(self, grammar: CommandParser, line: str, namespace: str, expected: str) -> None:
+    def test_line_with_its_place_reads_back_the_same(
+        self, grammar: CommandParser, line: str, namespace: str, expected: str
+    ) -> None:
         parsed = grammar.parse(line)
 
-        assert parsed.line_at("dev", namespace) == expected
+        assert parsed.format_line_at("dev", namespace) == expected
         assert self.without_place(grammar.parse(expected)) == self.without_place(parsed)
 
     def without_place(self, parsed: Parsed) -> Args:
-        return parsed.args.model_copy(update={"where": Where()})
+        return parsed.args.model_copy(update={"where": TypedPlace()})
 
 
 class TestHelp:
@@ -299,14 +297,14 @@ class TestHelp:
             ("sacle --help", "sacle"),
         ],
     )
-    def test_is_a_wish_behind_a_command(self, grammar: CommandParser, line: str, command: str) -> None:
+    def test_help_after_a_command_is_a_help_request(self, grammar: CommandParser, line: str, command: str) -> None:
         with pytest.raises(HelpWanted) as wish:
             grammar.parse(line)
 
         assert wish.value.command == command
 
     @pytest.mark.parametrize("line", ["help", "?", "--help", "-h"])
-    def test_alone_is_a_command(self, grammar: CommandParser, line: str) -> None:
+    def test_help_alone_is_a_command(self, grammar: CommandParser, line: str) -> None:
         assert grammar.parse(line).line == "help"
 
 
@@ -332,8 +330,10 @@ class TestCompletion:
             ("xyzzy ", ()),
         ],
     )
-    def test_offers_what_may_follow(self, grammar: CommandParser, typed: str, words: tuple[str, ...]) -> None:
+    def test_completion_offers_what_may_follow(
+        self, grammar: CommandParser, typed: str, words: tuple[str, ...]
+    ) -> None:
         assert grammar.complete(typed) == words
 
-    def test_begins_with_every_command(self, grammar: CommandParser) -> None:
+    def test_completion_begins_with_every_command(self, grammar: CommandParser) -> None:
         assert set(grammar.complete("")) == {name.split()[0] for name in grammar.registry.names}

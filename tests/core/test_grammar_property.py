@@ -11,17 +11,17 @@ from enum import Enum
 import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
-from rigs.grammar_commands import sample_registry
+from rigs.grammar_commands import make_sample_registry
 from rigs.phone_lines import PHONE_LINES
 
 import commands
-from bot.core.args import AppRef, Args, Where
+from bot.core.args import AppRef, Args, TypedPlace
 from bot.core.command import CommandRegistry
 from bot.core.errors import HelpWanted, UsageError
 from bot.core.parsing.command_parser import CommandParser, Parsed
-from bot.core.parsing.usage import parameters, place_parameters
+from bot.core.parsing.usage import list_parameters, list_place_parameters
 from bot.core.text.characters import find_invisible
-from bot.core.text.tokenizer import quote, visible, words
+from bot.core.text.tokenizer import quote, strip_invisible, tokenize
 
 SOAK = bool(os.environ.get("STEERSMAN_SOAK"))
 _MANY = settings(
@@ -38,14 +38,14 @@ _NASTY = (
 )  # fmt: skip
 
 _JUNK = st.lists(st.sampled_from(_NASTY) | st.characters(), max_size=6).map("".join)
-_REGISTRIES = {"sample": sample_registry(), "real": CommandRegistry.of(commands)}
+_REGISTRIES = {"sample": make_sample_registry(), "real": CommandRegistry.of(commands)}
 
 
 def _vocabulary(registry: CommandRegistry) -> Iterator[str]:
     for command in registry:
         yield from command.name.split()
         yield from (word for example in command.examples for word in example.split())
-        for parameter in (*parameters(command.args), *place_parameters(command.args)):
+        for parameter in (*list_parameters(command.args), *list_place_parameters(command.args)):
             yield from parameter.spellings
             yield from parameter.choices
     yield from (
@@ -89,9 +89,9 @@ def _lines(registry: CommandRegistry) -> st.SearchStrategy[str]:
     )
 
 
-def _read(grammar: CommandParser, line: str) -> Parsed | HelpWanted | UsageError:
+def _read(command_parser: CommandParser, line: str) -> Parsed | HelpWanted | UsageError:
     try:
-        return grammar.parse(line)
+        return command_parser.parse(line)
     except (HelpWanted, UsageError) as said:
         return said
 
@@ -105,7 +105,7 @@ def _texts(value: object) -> Iterator[str]:
         case tuple():
             for item in value:
                 yield from _texts(item)
-        case Where():
+        case TypedPlace():
             yield from (text for text in (value.cluster, value.namespace) if text)
             yield from value.words
         case Enum() | int() | timedelta() | None:
@@ -123,51 +123,51 @@ def _assert_sound(parsed: Parsed) -> None:
     assert not find_invisible(parsed.line)
 
 
-def _at(args: Args, where: Where) -> Args:
+def _at(args: Args, where: TypedPlace) -> Args:
     return args.model_copy(update={"where": where}) if args.takes_cluster else args
 
 
 @pytest.mark.timeout(3600)
 @pytest.mark.parametrize("which", _REGISTRIES)
 def test_every_line_ends_in_a_command_or_a_sentence(which: str) -> None:
-    grammar = CommandParser(_REGISTRIES[which])
+    command_parser = CommandParser(_REGISTRIES[which])
 
     @_MANY
-    @given(_lines(grammar.registry))
+    @given(_lines(command_parser.registry))
     def check(line: str) -> None:
-        match _read(grammar, line):
+        match _read(command_parser, line):
             case Parsed() as parsed:
                 _assert_sound(parsed)
-                _assert_reads_back(grammar, parsed)
-            case HelpWanted() as wish:
-                assert wish.command
+                _assert_reads_back(command_parser, parsed)
+            case HelpWanted() as help_wanted:
+                assert help_wanted.command
             case UsageError() as error:
                 assert error.message
                 assert not find_invisible(error.message)
                 for choice in error.choices:
-                    grammar.parse(choice.line)
+                    command_parser.parse(choice.line)
 
     check()
 
 
-def _assert_reads_back(grammar: CommandParser, parsed: Parsed) -> None:
+def _assert_reads_back(command_parser: CommandParser, parsed: Parsed) -> None:
     model = parsed.command.args
-    everywhere = grammar.parse(parsed.line_at("dev", ""))
-    there = grammar.parse(parsed.line_at("user@dev.io", "shop"))
+    everywhere = command_parser.parse(parsed.format_line_at("dev", ""))
+    there = command_parser.parse(parsed.format_line_at("user@dev.io", "shop"))
 
     assert (there.command, there.line) == (parsed.command, parsed.line)
-    assert there.args == _at(parsed.args, Where("user@dev.io", "shop" if model.takes_namespace else ""))
-    assert everywhere.args == _at(parsed.args, Where("dev", everywhere=model.takes_everywhere))
+    assert there.args == _at(parsed.args, TypedPlace("user@dev.io", "shop" if model.takes_namespace else ""))
+    assert everywhere.args == _at(parsed.args, TypedPlace("dev", everywhere=model.takes_everywhere))
 
 
 @pytest.mark.parametrize("which", _REGISTRIES)
 def test_completion_never_fails(which: str) -> None:
-    grammar = CommandParser(_REGISTRIES[which])
+    command_parser = CommandParser(_REGISTRIES[which])
 
     @settings(max_examples=500 if SOAK else 150, deadline=None)
-    @given(_lines(grammar.registry))
+    @given(_lines(command_parser.registry))
     def check(line: str) -> None:
-        assert all(word and word.isprintable() for word in grammar.complete(line))
+        assert all(word and word.isprintable() for word in command_parser.complete(line))
 
     check()
 
@@ -175,15 +175,15 @@ def test_completion_never_fails(which: str) -> None:
 @settings(max_examples=2_000 if SOAK else 500, deadline=None)
 @given(st.lists(_JUNK, max_size=5))
 def test_quoted_words_are_read_back_as_they_are(typed: list[str]) -> None:
-    texts = [visible(text) for text in typed]
+    texts = [strip_invisible(text) for text in typed]
 
-    assert [word.text for word in words(" ".join(map(quote, texts)))] == texts
+    assert [word.text for word in tokenize(" ".join(map(quote, texts)))] == texts
 
 
 def test_every_example_of_every_command_parses() -> None:
-    grammar = CommandParser(_REGISTRIES["real"])
-    examples = [(command, example) for command in grammar.registry for example in command.examples]
+    command_parser = CommandParser(_REGISTRIES["real"])
+    examples = [(command, example) for command in command_parser.registry for example in command.examples]
 
     assert examples
     for command, example in examples:
-        assert grammar.parse(example).command is command
+        assert command_parser.parse(example).command is command

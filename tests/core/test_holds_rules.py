@@ -11,20 +11,20 @@ from bot.core.codec import dumps, loads
 from bot.core.errors import Stale
 from bot.core.locks import (
     ChangeLock,
-    HoldKind,
-    Waiting,
-    after,
-    blocking_locks,
-    drop,
-    freeze_id,
-    id_of,
-    lock_id,
-    put,
-    sentence,
+    LockKind,
+    QueueEntry,
+    apply_write,
+    build_delete_write,
+    build_put_write,
+    describe_lock,
+    get_lock_id,
+    make_freeze_id,
+    make_lock_id,
+    select_blocking_locks,
 )
 from bot.core.people import Actor
 from bot.core.plan import Absent, ObjectRef, Place, Plan, Risk
-from bot.core.text.calendar import Week
+from bot.core.text.calendar import WeeklyWindow
 
 NOW = datetime(2026, 11, 24, 9, 0, tzinfo=UTC)
 HOUR = timedelta(hours=1)
@@ -33,17 +33,17 @@ SHOP = Place("prod", "shop")
 
 
 def lock(name: str = "myapp", owner: Actor = CAROL, *queue: Actor, place: Place = SHOP) -> ChangeLock:
-    waiting = tuple(Waiting(actor, f"{actor.name}'s turn", HOUR) for actor in queue)
+    waiting = tuple(QueueEntry(actor, f"{actor.name}'s turn", HOUR) for actor in queue)
     until, why = NOW + 5 * HOUR, "database migration"
-    return ChangeLock(lock_id(place, name), HoldKind.LOCK, place, name, owner, why, NOW, until, waiting)
+    return ChangeLock(make_lock_id(place, name), LockKind.LOCK, place, name, owner, why, NOW, until, waiting)
 
 
 def freeze(
-    place: Place = SHOP, since: datetime = NOW, until: datetime = NOW + HOUR, week: Week | None = None
+    place: Place = SHOP, since: datetime = NOW, until: datetime = NOW + HOUR, week: WeeklyWindow | None = None
 ) -> ChangeLock:
-    name = freeze_id(place, since, until, CAROL)
+    name = make_freeze_id(place, since, until, CAROL)
     return ChangeLock(
-        name, HoldKind.FREEZE, place, "", CAROL, "the sale", since, until, zone="Europe/Berlin", week=week
+        name, LockKind.FREEZE, place, "", CAROL, "the sale", since, until, zone="Europe/Berlin", week=week
     )
 
 
@@ -52,9 +52,9 @@ def target(name: str = "myapp", place: Place = SHOP) -> ObjectRef:
 
 
 def stopped(
-    hold: ChangeLock, name: str = "myapp", *names: str, by: Actor = BOB, place: Place = SHOP, at: datetime = NOW
+    change_lock: ChangeLock, name: str = "myapp", *names: str, by: Actor = BOB, place: Place = SHOP, at: datetime = NOW
 ) -> bool:
-    return bool(blocking_locks([hold], [target(name, place)], names, by, at))
+    return bool(select_blocking_locks([change_lock], [target(name, place)], names, by, at))
 
 
 def test_a_lock_stops_everybody_but_its_owner() -> None:
@@ -71,7 +71,7 @@ def test_a_freeze_stops_its_owner_too() -> None:
     ("place", "yes"),
     [(SHOP, True), (Place("prod", "data"), False), (Place("dev", "shop"), False), (Place("prod", ""), False)],
 )
-def test_a_hold_of_a_namespace_is_about_that_namespace(place: Place, *, yes: bool) -> None:
+def test_namespace_lock_or_freeze_covers_that_namespace(place: Place, *, yes: bool) -> None:
     assert stopped(freeze(), place=place) is yes
 
 
@@ -93,17 +93,17 @@ def test_a_lock_of_an_app_is_about_the_app_by_all_of_its_names() -> None:
     assert not stopped(cart, "search", "search")
 
 
-def test_one_object_of_many_is_enough() -> None:
+def test_one_locked_object_blocks_the_whole_plan() -> None:
     objects = [target("search"), target("myapp")]
 
-    assert blocking_locks([lock()], objects, (), BOB, NOW) == (lock(),)
+    assert select_blocking_locks([lock()], objects, (), BOB, NOW) == (lock(),)
 
 
 def test_locks_and_freezes_themselves_are_never_stopped() -> None:
-    assert blocking_locks([freeze(), lock()], [lock().ref, freeze().ref], ("myapp",), BOB, NOW) == ()
+    assert select_blocking_locks([freeze(), lock()], [lock().ref, freeze().ref], ("myapp",), BOB, NOW) == ()
 
 
-def test_a_hold_stops_from_its_first_moment_to_its_last() -> None:
+def test_lock_or_freeze_blocks_from_its_start_to_its_end() -> None:
     later = freeze(since=NOW + HOUR, until=NOW + 2 * HOUR)
     moment = timedelta(microseconds=1)
 
@@ -113,12 +113,12 @@ def test_a_hold_stops_from_its_first_moment_to_its_last() -> None:
     assert not stopped(later, at=NOW + 2 * HOUR)
 
 
-def test_an_expired_lock_is_the_next_ones_from_that_very_moment() -> None:
+def test_expired_lock_passes_at_once_to_the_next_in_the_queue() -> None:
     queued = lock("myapp", CAROL, ALICE, BOB)
 
     def owner(hours: float) -> str:
-        hold = queued.at(NOW + hours * HOUR)
-        return hold.owner.name if hold else ""
+        change_lock = queued.as_of(NOW + hours * HOUR)
+        return change_lock.owner.name if change_lock else ""
 
     assert [owner(hours) for hours in (0, 4.9, 5, 5.9, 6, 6.9, 7)] == [
         "carol",
@@ -129,20 +129,20 @@ def test_an_expired_lock_is_the_next_ones_from_that_very_moment() -> None:
         "bob",
         "",
     ]
-    assert queued.ends == NOW + 7 * HOUR
+    assert queued.queue_ends_at == NOW + 7 * HOUR
 
 
 def test_a_weekly_freeze_never_ends_and_shows_the_window_that_counts() -> None:
     weekend = freeze(
         since=datetime(2026, 11, 27, 15, tzinfo=UTC),
         until=datetime(2026, 11, 30, 7, tzinfo=UTC),
-        week=Week((4 * 24 + 16) * 60, 8 * 60),
+        week=WeeklyWindow((4 * 24 + 16) * 60, 8 * 60),
     )
     saturday = datetime(2026, 12, 12, 12, tzinfo=UTC)
 
-    before, then = weekend.at(NOW), weekend.at(saturday)
+    before, then = weekend.as_of(NOW), weekend.as_of(saturday)
 
-    assert weekend.ends is None
+    assert weekend.queue_ends_at is None
     assert before is not None
     assert not stopped(before, at=NOW)
     assert before.since == weekend.since  # not the weekend before it was said
@@ -151,12 +151,12 @@ def test_a_weekly_freeze_never_ends_and_shows_the_window_that_counts() -> None:
     assert (then.since.day, then.until.day) == (11, 14)
 
 
-def test_of_two_who_lock_the_same_the_second_is_told_who_was_first() -> None:
-    mine = put(lock(owner=ALICE), Absent())
+def test_second_user_to_lock_learns_who_was_first() -> None:
+    mine = build_put_write(lock(owner=ALICE), Absent())
 
-    assert after(mine, None, NOW) == lock(owner=ALICE)
+    assert apply_write(mine, None, NOW) == lock(owner=ALICE)
     with pytest.raises(Stale, match="myapp in prod/shop is locked by @carol until 14:00 UTC: database migration"):
-        after(mine, lock(), NOW)
+        apply_write(mine, lock(), NOW)
 
 
 @pytest.mark.parametrize(
@@ -170,16 +170,16 @@ def test_of_two_who_lock_the_same_the_second_is_told_who_was_first() -> None:
     ids=["over", "written", "in other hands", "longer"],
 )
 def test_a_write_to_what_has_changed_since_is_refused(meanwhile: ChangeLock | None) -> None:
-    assert after(drop(lock()), lock(), NOW) is None
+    assert apply_write(build_delete_write(lock()), lock(), NOW) is None
     with pytest.raises(Stale, match="changed by another user"):
-        after(drop(lock()), meanwhile, NOW)
+        apply_write(build_delete_write(lock()), meanwhile, NOW)
 
 
-def test_what_begins_at_once_begins_by_the_hour_of_whoever_writes_it() -> None:
+def test_immediate_start_uses_the_writers_clock() -> None:
     late = NOW + 3 * HOUR
 
-    locked = after(put(lock(), Absent(), from_now=True), None, late)
-    frozen = after(put(freeze(until=NOW + 9 * HOUR), Absent(), from_now=True), None, late)
+    locked = apply_write(build_put_write(lock(), Absent(), from_now=True), None, late)
+    frozen = apply_write(build_put_write(freeze(until=NOW + 9 * HOUR), Absent(), from_now=True), None, late)
 
     assert locked is not None
     assert (locked.since, locked.until) == (late, late + 5 * HOUR)
@@ -188,32 +188,43 @@ def test_what_begins_at_once_begins_by_the_hour_of_whoever_writes_it() -> None:
 
 
 def test_every_write_names_the_row_that_it_is_about() -> None:
-    for hold in (lock(), lock(""), freeze(), freeze(Place("prod", ""))):
-        assert id_of(put(hold, Absent())) == id_of(drop(hold)) == hold.id
-    assert len({lock_id(SHOP, "a"), lock_id(SHOP, ""), lock_id(Place("dev", "shop"), "a")}) == 3
+    for change_lock in (lock(), lock(""), freeze(), freeze(Place("prod", ""))):
+        assert (
+            get_lock_id(build_put_write(change_lock, Absent()))
+            == get_lock_id(build_delete_write(change_lock))
+            == change_lock.id
+        )
+    assert len({make_lock_id(SHOP, "a"), make_lock_id(SHOP, ""), make_lock_id(Place("dev", "shop"), "a")}) == 3
 
 
 def test_a_plan_of_locks_is_kept_and_has_one_fingerprint() -> None:
-    plan = Plan("Lock", (put(lock("myapp", CAROL, BOB), Absent(), from_now=True), drop(freeze())), Risk.LOW)
+    plan = Plan(
+        "Lock",
+        (build_put_write(lock("myapp", CAROL, BOB), Absent(), from_now=True), build_delete_write(freeze())),
+        Risk.LOW,
+    )
 
     again = loads(Plan, dumps(plan))
 
     assert again == plan
     assert again.fingerprint == plan.fingerprint
-    assert plan.fingerprint != replace(plan, steps=(put(lock(owner=BOB), Absent(), from_now=True),)).fingerprint
+    assert (
+        plan.fingerprint
+        != replace(plan, steps=(build_put_write(lock(owner=BOB), Absent(), from_now=True),)).fingerprint
+    )
 
 
 @given(st.lists(st.sampled_from([ALICE, BOB]), max_size=4), st.integers(0, 12 * 60))
-def test_a_lock_is_in_one_hand_until_its_queue_is_over(queue: list[Actor], minutes: int) -> None:
-    hold, now = lock("myapp", CAROL, *queue), NOW + timedelta(minutes=minutes)
+def test_lock_has_one_owner_at_a_time_until_its_queue_ends(queue: list[Actor], minutes: int) -> None:
+    change_lock, now = lock("myapp", CAROL, *queue), NOW + timedelta(minutes=minutes)
 
-    stands = hold.at(now)
+    stands = change_lock.as_of(now)
 
-    assert (stands is None) == (hold.ends is not None and hold.ends <= now)
+    assert (stands is None) == (change_lock.queue_ends_at is not None and change_lock.queue_ends_at <= now)
     if stands:
         assert stands.since <= now < stands.until
-        assert stands.at(now) == stands
-        assert stands.ends == hold.ends
+        assert stands.as_of(now) == stands
+        assert stands.queue_ends_at == change_lock.queue_ends_at
 
 
 @pytest.mark.parametrize(
@@ -228,19 +239,19 @@ def test_a_lock_is_in_one_hand_until_its_queue_is_over(queue: list[Actor], minut
             "until Thu 2026-11-26 10:00 Europe/Berlin (09:00 UTC): the sale",
         ),
         (
-            freeze(week=Week(600, 700)),
+            freeze(week=WeeklyWindow(600, 700)),
             "prod/shop is frozen by @carol until 11:00 Europe/Berlin (10:00 UTC), "
             "every week from Mon 10:00 to Mon 11:40 Europe/Berlin: the sale",
         ),
     ],
 )
-def test_a_hold_is_told_with_what_who_until_when_and_why(hold: ChangeLock, words: str) -> None:
-    assert sentence(hold, NOW) == words
+def test_lock_or_freeze_text_names_scope_owner_end_and_reason(hold: ChangeLock, words: str) -> None:
+    assert describe_lock(hold, NOW) == words
 
 
 def test_a_freeze_that_would_be_over_when_it_is_written_is_not_written() -> None:
     until = NOW + timedelta(hours=1)
-    freeze = replace(lock(), kind=HoldKind.FREEZE, name="", until=until)
+    freeze = replace(lock(), kind=LockKind.FREEZE, name="", until=until)
 
     with pytest.raises(Stale, match="in the past"):
-        after(put(freeze, Absent(), from_now=True), None, until)
+        apply_write(build_put_write(freeze, Absent(), from_now=True), None, until)

@@ -4,7 +4,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from bot.core.image import Image, older, version_of
+from bot.core.image import Image, format_version, is_older
 
 SHA = "sha256:" + "a1" * 32
 
@@ -81,10 +81,10 @@ def test_a_version_that_is_no_tag_is_refused() -> None:
 
 
 def test_the_version_for_people_is_the_tag_else_a_short_digest_else_latest() -> None:
-    assert version_of(f"myapp:v2@{SHA}") == "v2"
-    assert version_of(f"myapp@{SHA}") == "sha256:a1a1a1a1a1a1"
-    assert version_of("reg.io:5000/myapp") == "latest"
-    assert version_of("Not An Image") == "Not An Image"
+    assert format_version(f"myapp:v2@{SHA}") == "v2"
+    assert format_version(f"myapp@{SHA}") == "sha256:a1a1a1a1a1a1"
+    assert format_version("reg.io:5000/myapp") == "latest"
+    assert format_version("Not An Image") == "Not An Image"
 
 
 @pytest.mark.parametrize(
@@ -92,17 +92,17 @@ def test_the_version_for_people_is_the_tag_else_a_short_digest_else_latest() -> 
     [("v2", "v14"), ("1.8.1", "1.9"), ("v1.9.0", "v1.10.0"), ("2024.01.02", "2024.1.3"), ("v1.2.3-alpine", "v1.3.0")],
 )
 def test_versions_are_compared_number_by_number(version: str, than: str) -> None:
-    assert older(version, than)
-    assert not older(than, version)
+    assert is_older(version, than)
+    assert not is_older(than, version)
 
 
 @pytest.mark.parametrize(
     ("version", "than"),
     [("v2", "v2"), ("1.8", "1.8.1"), ("v1", "2"), ("main", "v2"), ("v2", "main"), ("v1.0-rc1", "v1.0"), ("abc", "abd")],
 )
-def test_what_is_not_surely_older_is_not_called_so(version: str, than: str) -> None:
-    assert not older(version, than)
-    assert not older(than, version)
+def test_version_is_called_older_only_if_that_is_certain(version: str, than: str) -> None:
+    assert not is_older(version, than)
+    assert not is_older(than, version)
 
 
 @given(st.text(max_size=300))

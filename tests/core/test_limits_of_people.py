@@ -24,12 +24,12 @@ class SlowAnswers:
     begun: list[str] = field(default_factory=list)
     open: asyncio.Event = field(default_factory=asyncio.Event)
 
-    async def handle(self, request: Request, to: Conversation) -> bool:
+    async def handle(self, request: Request, conversation: Conversation) -> bool:
         self.begun.append(request.actor_id)
         await self.open.wait()
         return True
 
-    async def keep(self, to: Conversation) -> None: ...
+    async def run_maintenance(self, conversation: Conversation) -> None: ...
 
 
 @pytest.mark.parametrize(("flood", "places"), [("person", 4), ("channel", 8)])
@@ -40,9 +40,9 @@ async def test_the_others_are_answered_while_one_floods(flood: str, places: int)
         view.outbox,
         answers,
         Ahead(),
-        at_once=16,
-        keep_every=1.0,
-        said=lambda: None,
+        concurrency=16,
+        maintenance_interval=1.0,
+        wake_outbox=lambda: None,
         report=lambda what, error: pytest.fail(f"{what}: {error}"),
     )
     flooding = [
@@ -60,7 +60,7 @@ async def test_the_others_are_answered_while_one_floods(flood: str, places: int)
     await asyncio.gather(running, return_exceptions=True)
 
 
-def test_a_person_who_types_too_much_is_told_when_to_go_on() -> None:
+def test_rate_limited_user_learns_when_to_retry() -> None:
     limit = RateLimit(3)
     typed = [Request(f"r{number}", "alice", "C1", "pods") for number in range(4)]
     for number, request in enumerate(typed[:3]):

@@ -7,7 +7,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from bot.core.json_values import Json, JsonValue
-from bot.core.objects.managed_fields import describe_fields, edits, tool
+from bot.core.objects.managed_fields import describe_fields, list_edits, name_tool
 
 IMAGE: Json = {"f:spec": {"f:template": {"f:spec": {"f:containers": {'k:{"name":"web"}': {".": {}, "f:image": {}}}}}}}
 REPLICAS: Json = {"f:spec": {"f:replicas": {}}}
@@ -28,13 +28,13 @@ def managed(*entries: JsonValue) -> Json:
 
 
 def test_the_newest_writer_comes_first_and_one_without_a_time_last() -> None:
-    found = edits(
+    fields_edits = list_edits(
         managed(entry("old", time="2026-11-01T00:00:00Z"), entry("ancient"), entry("new", time="2026-11-02T00:00:00Z"))
     )
 
-    assert [one.manager for one in found] == ["new", "old", "ancient"]
-    assert found[0].at == datetime(2026, 11, 2, tzinfo=UTC)
-    assert found[0].fields == ("spec.template.spec.containers[name=web].image",)
+    assert [edit.manager for edit in fields_edits] == ["new", "old", "ancient"]
+    assert fields_edits[0].at == datetime(2026, 11, 2, tzinfo=UTC)
+    assert fields_edits[0].fields == ("spec.template.spec.containers[name=web].image",)
 
 
 @pytest.mark.parametrize(
@@ -55,22 +55,22 @@ def test_the_newest_writer_comes_first_and_one_without_a_time_last() -> None:
     ],
 )
 def test_writers_are_called_as_people_call_them(one: Json, who: str, wanted: bool) -> None:
-    [found] = edits(managed(one))
+    [fields_edit] = list_edits(managed(one))
 
-    assert (found.who, found.wanted) == (who, wanted)
+    assert (fields_edit.tool_name, fields_edit.is_intentional) == (who, wanted)
 
 
-def test_scale_and_apply_are_told_apart_from_an_update() -> None:
-    found = edits(managed(entry("a", sub="scale"), entry("b", "Apply"), entry("c")))
+def test_scale_and_apply_are_distinguished_from_an_update() -> None:
+    fields_edits = list_edits(managed(entry("a", sub="scale"), entry("b", "Apply"), entry("c")))
 
-    assert {one.manager: one.how for one in found} == {
+    assert {edit.manager: edit.method for edit in fields_edits} == {
         "a": "update of scale",
         "b": "server-side apply",
         "c": "update",
     }
 
 
-def test_fields_are_told_as_people_mean_them_the_most_telling_first() -> None:
+def test_fields_get_readable_names_with_the_most_relevant_first() -> None:
     fields: Json = {
         "f:metadata": {"f:labels": {"f:app": {}}, "f:annotations": {"f:a.b/c": {}, "f:steersman.dev/action-id": {}}},
         "f:spec": {
@@ -90,19 +90,19 @@ def test_fields_are_told_as_people_mean_them_the_most_telling_first() -> None:
         },
         "f:status": {"f:replicas": {}},
     }
-    [found] = edits(managed(entry("kubectl-create", fields=fields)))
+    [fields_edit] = list_edits(managed(entry("kubectl-create", fields=fields)))
 
-    assert describe_fields(found.fields[:0]) == ""
-    assert describe_fields(found.fields).startswith("image of web, replicas, ")
-    assert "env DB_URL of web" in describe_fields(found.fields)
-    assert "steersman.dev/action-id" not in " ".join(found.fields)
-    assert describe_fields(found.fields).endswith(" more")
+    assert describe_fields(fields_edit.fields[:0]) == ""
+    assert describe_fields(fields_edit.fields).startswith("image of web, replicas, ")
+    assert "env DB_URL of web" in describe_fields(fields_edit.fields)
+    assert "steersman.dev/action-id" not in " ".join(fields_edit.fields)
+    assert describe_fields(fields_edit.fields).endswith(" more")
     assert describe_fields(("metadata.labels.app", 'metadata.annotations."a.b/c"')) == "label app, annotation a.b/c"
 
 
 def test_kubectls_managers_are_its_commands() -> None:
-    assert tool("kubectl-set") == "kubectl set"
-    assert tool("somebody") == "somebody"
+    assert name_tool("kubectl-set") == "kubectl set"
+    assert name_tool("somebody") == "somebody"
 
 
 JUNK = st.recursive(
@@ -122,6 +122,6 @@ def test_no_managed_fields_are_a_bug(whole: JsonValue, fields: JsonValue) -> Non
         managed({"manager": fields, "fieldsV1": fields, "time": whole}),
         {"metadata": whole},
     ):
-        for one in edits(manifest):
-            assert isinstance(describe_fields(one.fields), str)
-            assert isinstance(one.who, str)
+        for fields_edit in list_edits(manifest):
+            assert isinstance(describe_fields(fields_edit.fields), str)
+            assert isinstance(fields_edit.tool_name, str)

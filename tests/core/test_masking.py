@@ -7,8 +7,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from bot.core.json_values import Json
-from bot.core.masking import discloses, hidden, masked, secretive, secrets_in, without
-from bot.core.objects.diff import changes
+from bot.core.masking import collect_secrets, has_secrets, hidden, is_secret_name, redact_json, remove_secrets
+from bot.core.objects.diff import diff_objects
 
 PRIVATE = "PRIVATE KEY-----"
 
@@ -17,16 +17,16 @@ PRIVATE = "PRIVATE KEY-----"
     "name",
     ["password", "DB_PASSWORD", "dbPassword", "jwt.secret", "JWT_SECRET", "apiKey", "API_KEY", "access-key", "token"],
 )
-def test_a_name_that_promises_a_secret(name: str) -> None:
-    assert secretive(name)
+def test_secret_name_is_recognised(name: str) -> None:
+    assert is_secret_name(name)
 
 
 @pytest.mark.parametrize(
     "name",
     ["secretName", "secretRef", "tokenPath", "password_file", "max_tokens", "tokenizer", "keyboard", "monkey", ""],
 )
-def test_a_name_that_only_speaks_of_one(name: str) -> None:
-    assert not secretive(name)
+def test_name_that_only_mentions_a_secret_is_not_secret(name: str) -> None:
+    assert not is_secret_name(name)
 
 
 @pytest.mark.parametrize(
@@ -46,7 +46,7 @@ def test_text_keeps_all_but_the_secret(line: str, shown: str) -> None:
     assert hidden(line) == shown
 
 
-def test_hiding_takes_no_longer_than_the_text_is_long() -> None:
+def test_masking_takes_linear_time() -> None:
     started = time.perf_counter()
     for text in ("a" * 500_000, "a." * 250_000, "://" * 150_000, "x://y:" * 80_000, "password=" * 50_000):
         hidden(text)
@@ -61,9 +61,9 @@ def test_hiding_takes_no_longer_than_the_text_is_long() -> None:
     )
 )
 def test_hiding_twice_changes_nothing_more(value: object) -> None:
-    once = masked(value)
+    once = redact_json(value)
 
-    assert masked(once) == once
+    assert redact_json(once) == once
 
 
 @pytest.mark.parametrize(
@@ -91,7 +91,7 @@ def test_a_sentence_keeps_all_but_the_secret(said: str, shown: str) -> None:
 
 
 def test_the_values_of_an_object_are_known() -> None:
-    found = secrets_in(
+    found = collect_secrets(
         {
             "env": [{"name": "DB_PASSWORD", "value": "hunter2-x"}, {"name": "COLOR", "value": "turquoise-1"}],
             "args": ["--api-token", "s3cr3t-0", "--verbose"],
@@ -104,9 +104,9 @@ def test_the_values_of_an_object_are_known() -> None:
 
 
 def test_a_plain_word_as_a_password_does_not_take_the_word_out_of_every_sentence() -> None:
-    known = secrets_in({"env": [{"name": "PGPASSWORD", "value": "postgres"}, {"name": "TOKEN", "value": "x1"}]})
+    known = collect_secrets({"env": [{"name": "PGPASSWORD", "value": "postgres"}, {"name": "TOKEN", "value": "x1"}]})
 
-    assert without("Pulling image postgres:16, x1 of 3", known) == "Pulling image postgres:16, x1 of 3"
+    assert remove_secrets("Pulling image postgres:16, x1 of 3", known) == "Pulling image postgres:16, x1 of 3"
 
 
 @pytest.mark.parametrize(
@@ -123,24 +123,24 @@ def test_a_plain_word_as_a_password_does_not_take_the_word_out_of_every_sentence
     ],
 )
 def test_a_known_value_is_found_in_every_form(said: str, shown: str) -> None:
-    assert without(said, {"hunter2-Ünd-more!"}) == shown
+    assert remove_secrets(said, {"hunter2-Ünd-more!"}) == shown
 
 
 @given(st.text(max_size=60), st.text(min_size=8, max_size=40), st.text(max_size=60))
 def test_without_leaves_no_value_and_loses_nothing_around_it(before: str, secret: str, after: str) -> None:
-    known = secrets_in({"password": secret})
-    said = without(f"{before}{secret}{after}", known)
+    known = collect_secrets({"password": secret})
+    said = remove_secrets(f"{before}{secret}{after}", known)
 
     if known:
         assert secret.strip() not in said
-    assert without("", known) == ""
-    assert without(said, frozenset()) == said
+    assert remove_secrets("", known) == ""
+    assert remove_secrets(said, frozenset()) == said
 
 
 def test_a_long_text_costs_no_more_than_its_length() -> None:
     began = time.perf_counter()
 
-    without("a=b " * 50_000, {"x" * 4_000, "hunter2-hunter2"})
+    remove_secrets("a=b " * 50_000, {"x" * 4_000, "hunter2-hunter2"})
     hidden("DB_PASSWORD=" * 20_000)
     hidden("\\" * 50_000 + "'" * 50_000 + "=" * 1000)
 
@@ -151,35 +151,35 @@ def env(name: str, value: str) -> Json:
     return {"spec": {"containers": [{"name": "web", "image": "web:v1", "env": [{"name": name, "value": value}]}]}}
 
 
-def test_a_change_of_a_secretive_variable_is_told_without_its_values() -> None:
-    (change,) = changes(env("DB_PASSWORD", "hunter2"), env("DB_PASSWORD", "hunter3"))
+def test_secret_variable_change_is_shown_without_its_values() -> None:
+    (change,) = diff_objects(env("DB_PASSWORD", "hunter2"), env("DB_PASSWORD", "hunter3"))
 
     assert change.path == "spec.containers[name=web].env[name=DB_PASSWORD].value"
     assert (change.before, change.after) == ("*** (before)", "*** (after)")
 
 
-def test_a_change_of_any_other_variable_is_told_in_full() -> None:
-    (change,) = changes(env("COLOR", "blue"), env("COLOR", "red"))
+def test_other_variable_change_is_shown_in_full() -> None:
+    (change,) = diff_objects(env("COLOR", "blue"), env("COLOR", "red"))
 
     assert (change.before, change.after) == ("blue", "red")
 
 
-def test_a_secretive_variable_that_comes_or_goes_is_told_without_its_value() -> None:
-    (new,) = changes(env("COLOR", "blue"), {**env("COLOR", "blue"), "password": "hunter2"})
-    (gone,) = changes({"data": {"db.password": "hunter2"}}, {"data": {}})
+def test_added_or_removed_secret_variable_is_shown_without_its_value() -> None:
+    (new,) = diff_objects(env("COLOR", "blue"), {**env("COLOR", "blue"), "password": "hunter2"})
+    (gone,) = diff_objects({"data": {"db.password": "hunter2"}}, {"data": {}})
 
     assert (new.before, new.after) == (None, "***")
     assert (gone.before, gone.after) == ("***", None)
 
 
 def test_a_whole_container_that_is_new_hides_what_is_in_it() -> None:
-    (change,) = changes({}, env("DB_PASSWORD", "hunter2"))
+    (change,) = diff_objects({}, env("DB_PASSWORD", "hunter2"))
 
     assert "hunter2" not in str(change)
     assert "DB_PASSWORD" in str(change)
 
 
 def test_a_body_discloses_what_would_be_hidden_in_it() -> None:
-    assert discloses(env("DB_PASSWORD", "hunter2"))
-    assert not discloses(env("COLOR", "blue"))
-    assert not discloses({"args": ("--color", "blue")})
+    assert has_secrets(env("DB_PASSWORD", "hunter2"))
+    assert not has_secrets(env("COLOR", "blue"))
+    assert not has_secrets({"args": ("--color", "blue")})

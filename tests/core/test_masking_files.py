@@ -4,7 +4,7 @@ import time
 
 import pytest
 
-from bot.core.masking import hidden, holds_secret, masked, redact_line
+from bot.core.masking import contains_secret, hidden, redact_json, redact_line
 
 MADE_UP = "Qz08xKw9pLm"  # pragma: allowlist secret
 ADDRESS = "postgres://app:§@db:5432/shop"  # pragma: allowlist secret
@@ -61,7 +61,7 @@ def test_a_secret_in_a_file_is_hidden_and_nothing_else(form):
 @pytest.mark.parametrize(
     "value", ["Qz90/xKw9", "/Qz90xK", "Qz90xK/", "a/b+c/d==", "a@b/c#d?e", "12/xKw9pLm", 'a"b/c', "a:b/c", "a'b/[c"]
 )
-def test_a_password_in_an_address_is_hidden_whatever_it_holds(value):
+def test_password_in_an_address_is_hidden_whatever_it_contains(value):
     assert hidden(ADDRESS.replace("§", value)) == ADDRESS.replace("§", "***")
 
 
@@ -103,10 +103,10 @@ def test_a_typed_secret_is_redacted(word):
         "A=\n- name: LOG_LEVEL\n  value: debug\n- name: API_TOKEN\n  valueFrom: {}\n- value: info\n  name: MODE",
     ],
 )
-def test_what_only_resembles_a_secret_is_shown(text):
+def test_text_that_only_resembles_a_secret_is_shown(text):
     name, _, value = text.partition("=")
 
-    assert not holds_secret(name, value)
+    assert not contains_secret(name, value)
     assert hidden(text) == text
 
 
@@ -118,7 +118,7 @@ def test_a_value_in_braces_after_a_secret_name_is_hidden(form):
 
 
 def test_a_list_or_a_value_below_a_secret_name_is_hidden_in_an_object():
-    shown = masked({"apiKeys": [MADE_UP], "pin": {"value": "4821"}, "keys": ["name"]})
+    shown = redact_json({"apiKeys": [MADE_UP], "pin": {"value": "4821"}, "keys": ["name"]})
 
     assert shown == {"apiKeys": ["***"], "pin": {"value": "***"}, "keys": ["name"]}
 

@@ -9,8 +9,8 @@ import pytest
 from rigs.made_up_secrets import read_secrets
 
 from bot.core.audit.redaction import redact_record
-from bot.core.ledger import Record
-from bot.core.masking import hidden, hidden_value, hidden_words, holds_secret, masked, redact_line
+from bot.core.ledger import AuditRecord
+from bot.core.masking import contains_secret, hidden, redact_command, redact_json, redact_line, redact_value
 from bot.core.people import Actor
 from bot.core.plan import Place
 
@@ -103,18 +103,18 @@ TEXTS = (
 
 @pytest.mark.parametrize("row", read_secrets(), ids=lambda row: row.key)
 def test_a_made_up_secret_is_hidden_and_stays_hidden(row):
-    shown = hidden_value(row.key, row.text)
+    shown = redact_value(row.key, row.text)
 
-    assert not row.shows_in(shown)
-    assert masked({row.key: row.text}) == {row.key: shown}
-    assert not holds_secret(row.key, shown)
+    assert not row.is_visible_in(shown)
+    assert redact_json({row.key: row.text}) == {row.key: shown}
+    assert not contains_secret(row.key, shown)
 
 
 @pytest.mark.parametrize("setting", SETTINGS.strip().splitlines())
 def test_a_setting_that_is_no_secret_is_shown(setting):
     name, _, value = setting.partition(" ")
 
-    assert hidden_value(name, value) == value
+    assert redact_value(name, value) == value
     assert hidden(f"{name}={value}") == f"{name}={value}"
 
 
@@ -143,11 +143,15 @@ def test_only_the_secret_is_hidden(form):
 
 @pytest.mark.parametrize("command", ["redis-cli -a § ping", "redis-server --requirepass §", "sshpass -p § ssh db"])
 def test_a_password_in_the_words_of_a_command_is_hidden(command):
-    assert hidden_words(command.replace("§", PASSWORD).split()) == command.replace("§", "***")
+    assert redact_command(command.replace("§", PASSWORD).split()) == command.replace("§", "***")
 
 
 def test_a_number_is_hidden_only_as_a_password():
-    assert masked({"pin": 4821, "token": 3600, "password": True}) == {"pin": "***", "token": 3600, "password": True}
+    assert redact_json({"pin": 4821, "token": 3600, "password": True}) == {
+        "pin": "***",
+        "token": 3600,
+        "password": True,
+    }
 
 
 def test_a_secret_that_is_longer_than_what_is_judged_is_hidden_to_its_end():
@@ -204,16 +208,21 @@ def test_an_audit_record_of_an_earlier_version_is_shown_without_its_secret():
     line, diff = f"env set myapp PGPASSWORD={PASSWORD} in prod", ("configmap/db", f"+ PGPASSWORD: {PASSWORD}")
     at, detail = datetime(2026, 1, 1, tzinfo=UTC), f"myapp has PGPASSWORD={PASSWORD}"
 
-    shown = redact_record(Record(at, "DONE", "", Actor("a", "a"), "", line, Place("prod", "shop"), detail, diff=diff))
+    audit_record = redact_record(
+        AuditRecord(at, "DONE", "", Actor("a", "a"), "", line, Place("prod", "shop"), detail, diff=diff)
+    )
 
-    assert (shown.line, shown.detail) == ("env set myapp PGPASSWORD=*** in prod", "myapp has PGPASSWORD=***")
-    assert shown.diff == ("configmap/db", "+ PGPASSWORD: ***")
+    assert (audit_record.line, audit_record.detail) == (
+        "env set myapp PGPASSWORD=*** in prod",
+        "myapp has PGPASSWORD=***",
+    )
+    assert audit_record.diff == ("configmap/db", "+ PGPASSWORD: ***")
 
 
 def test_a_generated_password_is_hardly_ever_taken_for_a_reference():
     generator = Random(1)  # noqa: S311 - the same at every run
     passwords = ["".join(generator.choices(ascii_letters + digits + punctuation, k=16)) for _ in range(5_000)]
 
-    shown = [password for password in passwords if not holds_secret("DB_PASSWORD", password)]
+    shown = [password for password in passwords if not contains_secret("DB_PASSWORD", password)]
 
     assert len(shown) <= 5, shown

@@ -4,11 +4,11 @@ from datetime import timedelta
 
 import pytest
 from rigs.apiserver import eventually
-from rigs.rollouts import BEGAN, event, pod, revision, workload
+from rigs.rollouts import BEGAN, make_event, make_pod, make_revision, make_workload
 
 from bot.app import SystemClock
-from bot.core.rollouts.diagnosis import diagnose
-from bot.core.rollouts.node_groups import node_groups
+from bot.core.rollouts.diagnosis import diagnose_rollout
+from bot.core.rollouts.node_groups import describe_node_groups
 
 YAML = """\
 autoscalerStatus: Running
@@ -47,24 +47,24 @@ NodeGroups:
 
 
 def told(*events) -> str:
-    waits = pod("myapp-2-a", unschedulable="0/3 nodes are available: 3 Insufficient cpu.", phase="Pending")
+    waits = make_pod("myapp-2-a", unschedulable="0/3 nodes are available: 3 Insufficient cpu.", phase="Pending")
     now = BEGAN + timedelta(seconds=70)
-    found = diagnose(workload(), revision(2, "myapp:v2"), (waits,), events, now=now, since=BEGAN)
-    assert found is not None
-    return found.fault.sentence
+    cause = diagnose_rollout(make_workload(), make_revision(2, "myapp:v2"), (waits,), events, now=now, since=BEGAN)
+    assert cause is not None
+    return cause.fault.explanation
 
 
-def test_a_node_that_does_not_come_is_said_with_the_reason() -> None:
+def test_node_that_is_not_added_is_reported_with_the_reason() -> None:
     why = "pod didn't trigger scale-up: 1 max node group size reached, 2 Insufficient cpu"
 
-    sentence = told(event("myapp-2-a", "NotTriggerScaleUp", why))
+    sentence = told(make_event("myapp-2-a", "NotTriggerScaleUp", why))
 
     assert "the cluster autoscaler adds none (1 node group at the maximum size, 2 Insufficient cpu)" in sentence
 
 
-def test_the_newest_word_counts() -> None:
-    stays = event("myapp-2-a", "NotTriggerScaleUp", "pod didn't trigger scale-up: ")
-    grows = event("myapp-2-a", "TriggeredScaleUp", "pod triggered scale-up: [{workers-a 3->4 (max: 5)}]")
+def test_newest_autoscaler_event_counts() -> None:
+    stays = make_event("myapp-2-a", "NotTriggerScaleUp", "pod didn't trigger scale-up: ")
+    grows = make_event("myapp-2-a", "TriggeredScaleUp", "pod triggered scale-up: [{workers-a 3->4 (max: 5)}]")
 
     assert "the cluster autoscaler adds one" in told(stays, grows)
     assert "the cluster autoscaler adds none:" in told(grows, stays)
@@ -75,12 +75,12 @@ def test_the_newest_word_counts() -> None:
 def test_the_published_status_tells_which_groups_may_grow(status: str) -> None:
     said = "Node groups: `workers-a` 5 of 5 nodes (full), `workers-b` 2 of 10 nodes (its last attempt to grow failed)."
 
-    assert node_groups(status) == said
+    assert describe_node_groups(status) == said
 
 
 @pytest.mark.parametrize("status", ["", "name:", "- name: a\n  maxSize: x", "\0"])
 def test_a_status_that_cannot_be_read_says_nothing(status: str) -> None:
-    assert node_groups(status) == ""
+    assert describe_node_groups(status) == ""
 
 
 async def test_why_names_the_groups_where_a_pod_waits_for_a_node(demo, monkeypatch) -> None:

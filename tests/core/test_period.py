@@ -6,7 +6,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from bot.core.text.time_range import TimeRange, moment, period
+from bot.core.text.time_range import TimeRange, parse_moment, parse_time_range
 
 NOW = datetime(2026, 11, 24, 10, 2, tzinfo=UTC)
 
@@ -35,8 +35,8 @@ def day(number: int, month: int = 11) -> datetime:
         ("2026-11-01..9999-12-31", day(1), None),
     ],
 )
-def test_a_time_means(said: str, since: datetime | None, until: datetime | None) -> None:
-    assert period(said, NOW) == TimeRange(since, until)
+def test_past_time_is_parsed(said: str, since: datetime | None, until: datetime | None) -> None:
+    assert parse_time_range(said, NOW) == TimeRange(since, until)
 
 
 @pytest.mark.parametrize(
@@ -55,9 +55,9 @@ def test_a_time_means(said: str, since: datetime | None, until: datetime | None)
         ("9999-12-31", "must begin in the past"),
     ],
 )
-def test_what_is_no_time_is_said(said: str, complaint: str) -> None:
+def test_invalid_time_is_explained(said: str, complaint: str) -> None:
     with pytest.raises(ValueError, match=complaint):
-        period(said, NOW)
+        parse_time_range(said, NOW)
 
 
 @pytest.mark.parametrize(
@@ -69,21 +69,21 @@ def test_what_is_no_time_is_said(said: str, complaint: str) -> None:
         ("..", "ever"),
     ],
 )
-def test_it_is_said_in_words(said: str, words: str) -> None:
-    assert period(said, NOW).words() == words
+def test_time_range_is_described_in_words(said: str, words: str) -> None:
+    assert parse_time_range(said, NOW).describe() == words
 
 
 def test_days_are_utc_wherever_the_clock_is() -> None:
     tokyo = NOW.astimezone(datetime.fromisoformat("2026-11-24T00:00:00+09:00").tzinfo)
 
-    assert period("today", tokyo) == period("today", NOW)
-    assert moment("2h", tokyo) == NOW - timedelta(hours=2)
+    assert parse_time_range("today", tokyo) == parse_time_range("today", NOW)
+    assert parse_moment("2h", tokyo) == NOW - timedelta(hours=2)
 
 
 @given(st.text("0123456789.-:TZhdwm+y ", max_size=30))
-def test_no_text_is_a_bug(said: str) -> None:
+def test_any_text_is_parsed_or_refused_without_a_crash(said: str) -> None:
     try:
-        span = period(said, NOW)
+        span = parse_time_range(said, NOW)
     except ValueError:
         return
     assert span.since is None or span.since < NOW

@@ -20,7 +20,7 @@ def test_the_corpus_is_large() -> None:
 
 
 @pytest.mark.parametrize(("typed", "meant"), PHONE_LINES)
-def test_is_read_as_it_was_meant(grammar: CommandParser, typed: str, meant: str | None) -> None:
+def test_phone_line_is_read_as_it_was_meant(grammar: CommandParser, typed: str, meant: str | None) -> None:
     if meant is None:
         with pytest.raises(UsageError):
             grammar.parse(typed)
@@ -28,5 +28,5 @@ def test_is_read_as_it_was_meant(grammar: CommandParser, typed: str, meant: str 
 
     parsed = grammar.parse(typed)
 
-    assert parsed.line + place_words.place_options(parsed.where) == meant
+    assert parsed.line + place_words.format_place_options(parsed.where) == meant
     assert grammar.parse(meant).args == parsed.args

@@ -8,14 +8,14 @@ from typing import cast
 import pytest
 from rigs.chat import Bot, Recorder
 from rigs.pipelines import build_pipeline, build_services
-from rigs.planning import Held, workload
-from rigs.process_ledger import MemoryLedger
+from rigs.planning import PlanningReader, make_workload
+from rigs.process_ledger import ProcessLedger
 from rigs.rollouts import HeldClock
 
 from bot.core.args import AppArgs, Args
-from bot.core.cluster import Clusters, Reach, Reader
+from bot.core.cluster import Clusters, NamespaceScope, Reader
 from bot.core.command import Action, CommandRegistry, Context, Query
-from bot.core.errors import Forbidden, Judge, StoreUnavailable, Superseded, Unavailable
+from bot.core.errors import Forbidden, RefusedBy, StoreUnavailable, Superseded, Unavailable
 from bot.core.message import Message
 from bot.core.people import Identity
 from bot.core.plan import Place, Plan, Risk
@@ -24,7 +24,7 @@ from bot.core.policy.engine import Policy
 from bot.core.policy.rules import ChannelRule, ClusterRule, Environment, Gate, Grant, Person, Role
 from bot.core.reply import Button, Buttons, Reply, Tone
 from bot.core.request import Request
-from bot.core.requests.pipeline import Limits
+from bot.core.requests.pipeline import PipelineLimits
 
 POLICY = Policy(
     name="test",
@@ -50,8 +50,8 @@ class OneCluster:
 
     names = ("dev",)
 
-    def reader(self, cluster: str, identity: Identity, reach: Reach) -> Reader:
-        return cast(Reader, Held(there=(workload(),)))
+    def reader(self, cluster: str, identity: Identity, reach: NamespaceScope) -> Reader:
+        return cast(Reader, PlanningReader(all_workloads=(make_workload(),)))
 
 
 def talking(
@@ -59,14 +59,14 @@ def talking(
     plan: Callable[[Context, Args], Awaitable[Plan | Reply]] | None = None,
     *,
     answer: timedelta = timedelta(seconds=5),
-) -> tuple[Bot, MemoryLedger, list[tuple[str, Exception]]]:
+) -> tuple[Bot, ProcessLedger, list[tuple[str, Exception]]]:
     """A bot with the commands `tell` and `change`, its ledger, and the bugs that it reports."""
     commands: list[Query | Action] = []
     if run:
         commands.append(Query("tell", Nothing, (), ("tell",), (), run))
     if plan:
         commands.append(Action("change", OnApp, (), ("change myapp",), (), Risk.LOW, plan))
-    ledger = MemoryLedger()
+    ledger = ProcessLedger()
     bugs: list[tuple[str, Exception]] = []
     pipeline = build_pipeline(
         PolicyDirectory(POLICY),
@@ -75,7 +75,7 @@ def talking(
         build_services(ledger),
         registry=CommandRegistry(commands),
         report=lambda reference, error: bugs.append((reference, error)),
-        limits=Limits(answer=answer),
+        limits=PipelineLimits(answer=answer),
     )
     return Bot(pipeline), ledger, bugs
 
@@ -94,7 +94,7 @@ def planning(answer: Plan | Reply) -> Callable[[Context, Args], Awaitable[Plan |
     return plan
 
 
-async def test_a_reply_begins_with_where_it_speaks_of() -> None:
+async def test_reply_begins_with_its_place() -> None:
     async def run(ctx: Context, args: Args) -> Reply:
         return Reply("All is well.", Tone.GOOD)
 
@@ -113,7 +113,7 @@ async def test_an_error_is_answered_with_its_sentence_and_its_hint() -> None:
     assert bugs == []
 
 
-async def test_what_takes_too_long_is_given_up_with_a_sentence() -> None:
+async def test_slow_command_times_out_with_a_message() -> None:
     async def run(ctx: Context, args: Args) -> Reply:
         await asyncio.Event().wait()
         raise AssertionError("an event that nobody sets")
@@ -129,7 +129,7 @@ async def test_what_takes_too_long_is_given_up_with_a_sentence() -> None:
         assert answer.reply.headline == "This took too long, so I stopped waiting."
         assert "Try again in a moment" in answer.text
     assert bugs == []
-    assert await ledger.records() == ()
+    assert await ledger.list_records() == ()
 
 
 async def test_a_bug_is_reported_whole_and_shown_as_a_reference() -> None:
@@ -156,7 +156,7 @@ async def test_a_plan_that_changes_nothing_is_no_action() -> None:
     answer = await bot.says("change myapp")
 
     assert (answer.reply.headline, answer.reply.tone) == ("myapp is as it should be.", Tone.GOOD)
-    assert await ledger.records() == ()
+    assert await ledger.list_records() == ()
 
 
 async def test_a_command_that_asks_back_is_shown_with_buttons_that_are_stored() -> None:
@@ -164,7 +164,7 @@ async def test_a_command_that_asks_back_is_shown_with_buttons_that_are_stored() 
     bot, ledger, _ = talking(plan=planning(asks))
 
     await bot.says("change myapp")
-    stored = await ledger.button(bot.button("This").id)
+    stored = await ledger.get_button(bot.button("This").id)
 
     assert stored.line == "change myapp"
     assert (await bot.clicks("This")).reply.headline == "Which one?"
@@ -177,38 +177,45 @@ async def test_a_command_that_asks_back_is_shown_with_buttons_that_are_stored() 
         ("tell", "mallory", "@mallory is not in the policy yet."),
     ],
 )
-async def test_who_may_not_is_told_and_nothing_is_asked_of_the_command(line: str, by: str, says: str) -> None:
+async def test_denied_user_gets_a_refusal_and_the_command_is_not_called(line: str, by: str, says: str) -> None:
     bot, _, bugs = talking(raising(AssertionError("it ran")), planning(Plan("", (), Risk.LOW)))
 
     assert (await bot.says(line, by=by)).reply.headline == says
     assert bugs == []
 
 
-async def test_a_denial_is_recorded_once_with_the_words_that_were_said() -> None:
+async def test_denial_is_recorded_once_with_the_typed_line() -> None:
     bot, ledger, _ = talking(plan=planning(Plan("", (), Risk.LOW)))
 
     await bot.says("change  myapp", by="bob")
 
-    assert [(one.kind, one.actor.id, one.line, str(one.place)) for one in await ledger.records()] == [
-        ("DENIED", "bob", "change  myapp", "dev/shop")
-    ]
+    assert [
+        (audit_record.kind, audit_record.actor.id, audit_record.line, str(audit_record.place))
+        for audit_record in await ledger.list_records()
+    ] == [("DENIED", "bob", "change  myapp", "dev/shop")]
 
 
-async def test_what_a_stranger_tries_is_recorded_too() -> None:
+async def test_unknown_users_attempt_is_recorded_too() -> None:
     bot, ledger, _ = talking()
 
     await bot.says("tell", by="mallory")
 
-    assert [(one.kind, one.actor.id, one.line) for one in await ledger.records()] == [("DENIED", "mallory", "tell")]
+    assert [
+        (audit_record.kind, audit_record.actor.id, audit_record.line) for audit_record in await ledger.list_records()
+    ] == [("DENIED", "mallory", "tell")]
 
 
-async def test_what_the_cluster_forbids_is_said_to_be_the_clusters_word() -> None:
-    bot, ledger, _ = talking(raising(Forbidden("alice may not list pods.", judge=Judge.CLUSTER, hint="Missing: list.")))
+async def test_cluster_refusal_is_attributed_to_the_cluster() -> None:
+    bot, ledger, _ = talking(
+        raising(Forbidden("alice may not list pods.", refused_by=RefusedBy.CLUSTER, hint="Missing: list."))
+    )
 
     answer = await bot.says("tell")
 
     assert answer.reply.headline == "The cluster refused: alice may not list pods."
-    assert [(one.kind, one.detail) for one in await ledger.records()] == [("DENIED", answer.reply.headline)]
+    assert [(audit_record.kind, audit_record.detail) for audit_record in await ledger.list_records()] == [
+        ("DENIED", answer.reply.headline)
+    ]
 
 
 async def test_a_request_that_another_process_has_taken_over_is_left_to_it() -> None:
@@ -218,20 +225,20 @@ async def test_a_request_that_another_process_has_taken_over_is_left_to_it() -> 
     bot, _, bugs = talking(run)
 
     assert not await bot.pipeline.handle(Request("r1", "alice", "shop", "tell"), bot.recorder)
-    assert (bot.recorder.said, bugs) == ([], [])
+    assert (bot.recorder.replies, bugs) == ([], [])
 
 
-async def test_a_request_that_the_store_could_not_take_is_told_so_and_not_answered_yet() -> None:
+async def test_request_that_could_not_be_stored_gets_a_notice_and_stays_open() -> None:
     async def run(context: Context, args: Args) -> Reply:
         raise StoreUnavailable("The database is away.")
 
     bot, _, _ = talking(run)
 
     assert not await bot.pipeline.handle(Request("r1", "alice", "shop", "tell"), bot.recorder)
-    assert [reply.headline for reply in bot.recorder.said] == ["The database is away."]
+    assert [reply.headline for reply in bot.recorder.replies] == ["The database is away."]
 
 
-async def test_an_answer_for_one_person_among_others_can_be_shared_and_is_then_asked_anew() -> None:
+async def test_private_answer_can_be_shared_and_is_then_run_again() -> None:
     asked: list[str] = []
 
     async def run(ctx: Context, args: Args) -> Reply:
@@ -245,7 +252,7 @@ async def test_an_answer_for_one_person_among_others_can_be_shared_and_is_then_a
         async def post(self, message: Message) -> None:
             told.append(message)
 
-    await bot.pipeline.handle(Request("q1", "alice", "shop", "tell", among=True), Among())
+    await bot.pipeline.handle(Request("q1", "alice", "shop", "tell", is_shared=True), Among())
     [share] = told[0].reply.buttons()
     await bot.pipeline.handle(Request("q2", "bob", "shop", button=share.id), Among())
 

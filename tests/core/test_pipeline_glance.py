@@ -6,12 +6,12 @@ import pytest
 
 from bot.core import fan_out as module
 from bot.core.errors import TimedOut, Unavailable
-from bot.core.fan_out import ask_all
+from bot.core.fan_out import query_clusters
 
 
 @pytest.fixture
 def hurried(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(module, "_SECONDS", 0.02)
+    monkeypatch.setattr(module, "_TIMEOUT_SECONDS", 0.02)
 
 
 async def look(cluster: str) -> str:
@@ -26,8 +26,8 @@ async def look(cluster: str) -> str:
 
 
 @pytest.mark.usefixtures("hurried")
-async def test_one_answers_though_others_do_not() -> None:
-    found, failed = await ask_all(["dev", "slow", "down"], look)
+async def test_one_cluster_answers_though_others_do_not() -> None:
+    found, failed = await query_clusters(["dev", "slow", "down"], look)
 
     assert found == {"dev": "DEV"}
     assert [(type(error), error.message) for error in failed] == [
@@ -37,10 +37,10 @@ async def test_one_answers_though_others_do_not() -> None:
 
 
 @pytest.mark.usefixtures("hurried")
-async def test_the_only_one_is_waited_for() -> None:
-    assert await ask_all(["slow"], look) == ({"slow": "SLOW"}, [])
+async def test_single_cluster_is_waited_for() -> None:
+    assert await query_clusters(["slow"], look) == ({"slow": "SLOW"}, [])
 
 
-async def test_a_bug_is_no_bad_weather() -> None:
+async def test_bug_is_not_treated_as_a_cluster_outage() -> None:
     with pytest.raises(ZeroDivisionError):
-        await ask_all(["dev", "odd"], look)
+        await query_clusters(["dev", "odd"], look)

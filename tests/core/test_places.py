@@ -7,16 +7,18 @@ from typing import cast
 
 import pytest
 
-from bot.core.apps import apps_of, match
-from bot.core.args import AppRef, Where
+from bot.core.apps import group_into_apps, match_workloads
+from bot.core.args import AppRef, TypedPlace
 from bot.core.cluster import Access, Reader, Right
-from bot.core.errors import Ambiguous, Forbidden, Judge, NotFound, Unavailable, UsageError
+from bot.core.errors import Ambiguous, Forbidden, NotFound, RefusedBy, Unavailable, UsageError
 from bot.core.plan import Place
-from bot.core.resolving.place_resolver import PlaceQuery, UnknownApp, resolve
-from bot.core.workload import Kind, Status, Strategy, Workload
+from bot.core.resolving.place_resolver import PlaceQuery, UnknownApp, resolve_target
+from bot.core.workload import Strategy, Workload, WorkloadKind, WorkloadStatus
 
 
-def workload(place: str, name: str, labels: Mapping[str, str] | None = None, kind: Kind = Kind.DEPLOYMENT) -> Workload:
+def workload(
+    place: str, name: str, labels: Mapping[str, str] | None = None, kind: WorkloadKind = WorkloadKind.DEPLOYMENT
+) -> Workload:
     cluster, _, namespace = place.partition("/")
     at = Place(cluster, namespace)
     return Workload(
@@ -31,7 +33,7 @@ def workload(place: str, name: str, labels: Mapping[str, str] | None = None, kin
         replicas=1,
         containers=(),
         strategy=Strategy(),
-        status=Status(),
+        status=WorkloadStatus(),
         paused=False,
         owner=None,
         edits=(),
@@ -55,7 +57,9 @@ class ClusterOf:
         return Access(right.resource not in self.unlisted, "")
 
     async def named(self, kind, namespace, name) -> tuple[Workload, ...]:
-        return tuple(one for one in await self.list(namespace) if (one.kind, one.name) == (kind, name))
+        return tuple(
+            workload for workload in await self.list(namespace) if (workload.kind, workload.name) == (kind, name)
+        )
 
     async def list(self, namespace: str | None, *, manifest_if=None) -> tuple[Workload, ...]:
         self.reads.append(namespace)
@@ -72,13 +76,13 @@ class ClusterOf:
 @dataclass
 class Ground:
     backends: Mapping[str, ClusterOf]
-    default: Place | None = None
+    default_place: Place | None = None
     production_clusters: tuple[str, ...] = ("prod",)
     denied: tuple[str, ...] = ()
     closed: tuple[str, ...] = ()  # clusters that one sees, and may not do this on
     homes: Mapping[str, str] = field(default_factory=dict)
 
-    def home(self, app: str) -> str:
+    def get_home_namespace(self, app: str) -> str:
         return self.homes.get(app, "")
 
     @property
@@ -86,18 +90,18 @@ class Ground:
         return tuple(name for name in self.backends if name not in self.closed)
 
     @property
-    def seen(self) -> tuple[str, ...]:
+    def visible_clusters(self) -> tuple[str, ...]:
         return tuple(self.backends)
 
-    async def reader(self, cluster: str) -> Reader:
+    async def get_reader(self, cluster: str) -> Reader:
         return cast("Reader", self.backends[cluster])
 
-    def production(self, cluster: str) -> bool:
+    def is_production(self, cluster: str) -> bool:
         return cluster in self.production_clusters
 
-    def permit(self, place: Place) -> None:
+    def require_permission(self, place: Place) -> None:
         if str(place) in self.denied or place.cluster in self.closed:
-            raise Forbidden(f"You may not see anything in {place}.", judge=Judge.POLICY)
+            raise Forbidden(f"You may not see anything in {place}.", refused_by=RefusedBy.POLICY)
 
 
 def ground(
@@ -119,27 +123,27 @@ def ground(
     return Ground(backends, Place(cluster, namespace) if default else None, denied=denied)
 
 
-NOWHERE = Where()
+NOWHERE = TypedPlace()
 
 
-def wish(app: str = "", where: Where = NOWHERE, *, writes: bool = False, namespaced: bool = True) -> PlaceQuery:
+def wish(app: str = "", where: TypedPlace = NOWHERE, *, writes: bool = False, namespaced: bool = True) -> PlaceQuery:
     return PlaceQuery(
         where, AppRef.parse(app) if app else None, writes, namespaced, lambda c, n: f"line --cluster {c} -n {n}"
     )
 
 
 async def test_an_app_is_found_in_the_channels_default_place() -> None:
-    target = await resolve(wish("myapp"), ground("dev/shop:myapp", "prod/shop:myapp", default="dev/shop"))
+    target = await resolve_target(wish("myapp"), ground("dev/shop:myapp", "prod/shop:myapp", default="dev/shop"))
 
     assert target.place == Place("dev", "shop")
     assert target.app is not None
     assert [item.name for item in target.app.workloads] == ["myapp"]
 
 
-async def test_a_said_cluster_keeps_the_default_namespace() -> None:
-    where = Where(words=("prod",))
+async def test_explicit_cluster_keeps_the_default_namespace() -> None:
+    where = TypedPlace(words=("prod",))
 
-    target = await resolve(wish("myapp", where), ground("dev/shop:myapp", "prod/shop:myapp", default="dev/shop"))
+    target = await resolve_target(wish("myapp", where), ground("dev/shop:myapp", "prod/shop:myapp", default="dev/shop"))
 
     assert target.place == Place("prod", "shop")
 
@@ -148,46 +152,52 @@ async def test_an_app_that_the_policy_gives_a_home_is_looked_for_there_first() -
     grounds = ground("dev/shop:db", "dev/data:db", default="dev/shop")
     grounds.homes = {"db": "data"}
 
-    assert (await resolve(wish("db"), grounds)).place == Place("dev", "data")
-    assert (await resolve(wish("db", Where(words=("shop",))), grounds)).place == Place("dev", "shop")
+    assert (await resolve_target(wish("db"), grounds)).place == Place("dev", "data")
+    assert (await resolve_target(wish("db", TypedPlace(words=("shop",))), grounds)).place == Place("dev", "shop")
 
 
-async def test_a_said_namespace_keeps_the_default_cluster() -> None:
-    target = await resolve(
-        wish("db", Where(words=("data",))), ground("dev/shop:db", "dev/data:db", "prod/x:y", default="dev/shop")
+async def test_explicit_namespace_keeps_the_default_cluster() -> None:
+    target = await resolve_target(
+        wish("db", TypedPlace(words=("data",))), ground("dev/shop:db", "dev/data:db", "prod/x:y", default="dev/shop")
     )
 
     assert target.place == Place("dev", "data")
 
 
 async def test_an_app_that_is_elsewhere_is_found_if_it_is_the_only_match() -> None:
-    target = await resolve(wish("agent", writes=True), ground("dev/shop:myapp", "dev/ops:agent", default="dev/shop"))
+    target = await resolve_target(
+        wish("agent", writes=True), ground("dev/shop:myapp", "dev/ops:agent", default="dev/shop")
+    )
 
     assert target.place == Place("dev", "ops")
 
 
 async def test_a_write_never_falls_on_production_by_default() -> None:
     with pytest.raises(Ambiguous) as asked:
-        await resolve(wish("ledger", writes=True), ground("dev/shop:myapp", "prod/shop:ledger", default="dev/shop"))
+        await resolve_target(
+            wish("ledger", writes=True), ground("dev/shop:myapp", "prod/shop:ledger", default="dev/shop")
+        )
 
     assert [choice.line for choice in asked.value.choices] == ["line --cluster prod -n shop"]
 
 
 async def test_a_write_may_fall_on_production_where_the_channel_is_productions_own() -> None:
-    target = await resolve(wish("ledger", writes=True), ground("prod/shop:ledger", "dev/a:b", default="prod/shop"))
+    target = await resolve_target(
+        wish("ledger", writes=True), ground("prod/shop:ledger", "dev/a:b", default="prod/shop")
+    )
 
     assert target.place == Place("prod", "shop")
 
 
 async def test_reading_may_fall_on_production() -> None:
-    target = await resolve(wish("ledger"), ground("dev/shop:myapp", "prod/shop:ledger", default="dev/shop"))
+    target = await resolve_target(wish("ledger"), ground("dev/shop:myapp", "prod/shop:ledger", default="dev/shop"))
 
     assert target.place == Place("prod", "shop")
 
 
 async def test_several_matches_become_choices() -> None:
     with pytest.raises(Ambiguous) as asked:
-        await resolve(wish("db"), ground("dev/data:db", "dev/ops:db", "dev/shop:x", default="dev/shop"))
+        await resolve_target(wish("db"), ground("dev/data:db", "dev/ops:db", "dev/shop:x", default="dev/shop"))
 
     assert [choice.label for choice in asked.value.choices] == ["dev/data", "dev/ops"]
 
@@ -198,54 +208,55 @@ async def test_an_app_may_be_of_a_kind_that_the_person_may_not_list() -> None:
     places.backends["dev"].unlisted = frozenset({"statefulsets"})
 
     with pytest.raises(Ambiguous, match=r"`myapp` is in prod/shop\.") as asked:
-        await resolve(wish("myapp"), places)
+        await resolve_target(wish("myapp"), places)
     with pytest.raises(UnknownApp, match="I cannot tell whether there is an app `queue` in dev/shop") as unknown:
-        await resolve(wish("queue"), places)
+        await resolve_target(wish("queue"), places)
 
     assert "Not checked: You may not list statefulsets in dev/shop." in asked.value.hint
-    assert unknown.value.hidden
+    assert unknown.value.may_be_hidden
 
 
 async def test_a_word_that_is_a_cluster_and_a_namespace_is_asked_about() -> None:
     with pytest.raises(Ambiguous, match="both a cluster and a namespace"):
-        await resolve(wish("myapp", Where(words=("prod",))), ground("dev/prod:myapp", "prod/shop:myapp"))
+        await resolve_target(wish("myapp", TypedPlace(words=("prod",))), ground("dev/prod:myapp", "prod/shop:myapp"))
 
 
 async def test_an_unknown_app_gets_the_nearest_names() -> None:
     with pytest.raises(UnknownApp) as missing:
-        await resolve(wish("myap"), ground("dev/shop:myapp", "dev/shop:cart", default="dev/shop"))
+        await resolve_target(wish("myap"), ground("dev/shop:myapp", "dev/shop:cart", default="dev/shop"))
 
     assert missing.value.hint == "Did you mean `myapp`?"
-    assert "cart" in missing.value.known
+    assert "cart" in missing.value.known_names
 
 
 @pytest.mark.parametrize(
     ("where", "message"),
     [
-        (Where(cluster="prd"), "no cluster `prd`"),
-        (Where(namespace="shpo"), "no namespace `shpo` on dev"),
-        (Where(words=("shpo",)), "no cluster or namespace `shpo`"),
-        (Where(words=("dev/shpo",)), "no namespace `shpo` on dev"),
+        (TypedPlace(cluster="prd"), "no cluster `prd`"),
+        (TypedPlace(namespace="shpo"), "no namespace `shpo` on dev"),
+        (TypedPlace(words=("shpo",)), "no cluster or namespace `shpo`"),
+        (TypedPlace(words=("dev/shpo",)), "no namespace `shpo` on dev"),
     ],
 )
-async def test_an_unknown_place_gets_the_nearest_names(where: Where, message: str) -> None:
+async def test_an_unknown_place_gets_the_nearest_names(where: TypedPlace, message: str) -> None:
     with pytest.raises(NotFound, match=message) as missing:
-        await resolve(wish("myapp", where), ground("dev/shop:myapp", "prod/shop:x", default="dev/shop"))
+        await resolve_target(wish("myapp", where), ground("dev/shop:myapp", "prod/shop:x", default="dev/shop"))
 
     assert "Did you mean" in missing.value.hint
 
 
-async def test_the_place_said_twice_differently_is_refused() -> None:
+async def test_two_conflicting_places_are_refused() -> None:
     with pytest.raises(Ambiguous, match="You said both"):
-        await resolve(wish("x", Where(cluster="dev", words=("prod",))), ground("dev/a:x", "prod/a:x"))
+        await resolve_target(wish("x", TypedPlace(cluster="dev", words=("prod",))), ground("dev/a:x", "prod/a:x"))
 
 
 @pytest.mark.parametrize(
-    ("where", "namespaced"), [(Where(words=("dev/a",)), False), (Where(words=("dev/a",), everywhere=True), True)]
+    ("where", "namespaced"),
+    [(TypedPlace(words=("dev/a",)), False), (TypedPlace(words=("dev/a",), everywhere=True), True)],
 )
-async def test_a_namespace_is_refused_where_a_whole_cluster_is_meant(where: Where, namespaced: bool) -> None:
+async def test_a_namespace_is_refused_where_a_whole_cluster_is_meant(where: TypedPlace, namespaced: bool) -> None:
     with pytest.raises(UsageError, match="`dev/a` names a namespace, and this is about a whole cluster"):
-        await resolve(wish(where=where, namespaced=namespaced), ground("dev/a:x"))
+        await resolve_target(wish(where=where, namespaced=namespaced), ground("dev/a:x"))
 
 
 EKS = "arn:aws:eks:eu-west-1:123456789012:cluster/shop-dev"
@@ -257,7 +268,7 @@ def contexts(*names: str) -> Ground:
     there = {
         name: ClusterOf(
             name,
-            [replace(workload("c/shop", "x"), ref=Kind.DEPLOYMENT.ref(Place(name, "shop"), "x"))],
+            [replace(workload("c/shop", "x"), ref=WorkloadKind.DEPLOYMENT.ref(Place(name, "shop"), "x"))],
             ("shop",),
             False,
         )
@@ -273,8 +284,10 @@ async def test_a_cluster_may_be_called_as_any_context(name: str, others: tuple[s
     place = Place(name, "shop")
 
     for said in ((str(place),), (name, "shop"), ("shop", name)):
-        assert (await resolve(wish("x", Where(words=said)), where)).place == place
-    assert (await resolve(wish(where=Where(words=(name,)), namespaced=False), where)).place == Place(name, "")
+        assert (await resolve_target(wish("x", TypedPlace(words=said)), where)).place == place
+    assert (await resolve_target(wish(where=TypedPlace(words=(name,)), namespaced=False), where)).place == Place(
+        name, ""
+    )
 
 
 @pytest.mark.parametrize(
@@ -287,7 +300,7 @@ async def test_a_cluster_may_be_called_as_any_context(name: str, others: tuple[s
 )
 async def test_an_unknown_cluster_with_slashes_is_named_whole(said: str, unknown: str) -> None:
     with pytest.raises(NotFound) as missing:
-        await resolve(wish("x", Where(words=(said,))), contexts(EKS))
+        await resolve_target(wish("x", TypedPlace(words=(said,))), contexts(EKS))
 
     assert missing.value.message == f"There is no cluster `{unknown}` that you may see."
     assert EKS in missing.value.hint
@@ -295,7 +308,7 @@ async def test_an_unknown_cluster_with_slashes_is_named_whole(said: str, unknown
 
 async def test_a_word_that_is_a_cluster_and_a_place_on_another_is_asked_about() -> None:
     with pytest.raises(Ambiguous, match="`team/shop` is a cluster, and may be the namespace `shop` on `team`") as asked:
-        await resolve(wish("x", Where(words=("team/shop",))), contexts("team", "team/shop"))
+        await resolve_target(wish("x", TypedPlace(words=("team/shop",))), contexts("team", "team/shop"))
 
     assert [choice.line for choice in asked.value.choices] == [
         "line --cluster team/shop -n ",
@@ -303,11 +316,11 @@ async def test_a_word_that_is_a_cluster_and_a_place_on_another_is_asked_about() 
     ]
 
 
-async def test_nothing_is_read_where_the_policy_denies() -> None:
+async def test_denied_place_is_not_read() -> None:
     where = ground("dev/shop:myapp", default="dev/shop", denied=("dev/shop",))
 
     with pytest.raises(Forbidden):
-        await resolve(wish("myapp"), where)
+        await resolve_target(wish("myapp"), where)
 
     assert where.backends["dev"].reads == []
 
@@ -321,25 +334,25 @@ async def test_a_cluster_that_one_sees_and_may_not_act_on_is_denied_and_not_unkn
     where.closed = closed
 
     with pytest.raises(Forbidden, match="in prod/shop"):
-        await resolve(wish("myapp", Where(words=words)), where)
+        await resolve_target(wish("myapp", TypedPlace(words=words)), where)
 
     assert where.backends["prod"].reads == []
 
 
 async def test_a_broken_cluster_does_not_hide_the_others() -> None:
     with pytest.raises(Ambiguous) as asked:
-        await resolve(wish("myapp"), ground("dev/shop:myapp", "old/shop:x", broken=("old",)))
+        await resolve_target(wish("myapp"), ground("dev/shop:myapp", "old/shop:x", broken=("old",)))
 
     assert [choice.label for choice in asked.value.choices] == ["dev/shop"]
 
 
-async def test_without_any_visible_cluster_it_says_so() -> None:
+async def test_missing_visible_cluster_is_reported() -> None:
     with pytest.raises(NotFound, match="no cluster that you may see"):
-        await resolve(wish("myapp"), Ground({}))
+        await resolve_target(wish("myapp"), Ground({}))
 
 
 async def test_a_list_for_all_namespaces_has_no_namespace() -> None:
-    target = await resolve(wish(where=Where(everywhere=True)), ground("dev/shop:x", default="dev/shop"))
+    target = await resolve_target(wish(where=TypedPlace(everywhere=True)), ground("dev/shop:x", default="dev/shop"))
 
     assert target.place == Place("dev", "")
 
@@ -349,19 +362,19 @@ def test_an_app_is_several_workloads_with_one_label() -> None:
     worker = workload("dev/shop", "cart-worker", {"app.kubernetes.io/part-of": "cart"})
     alone = workload("dev/shop", "myapp")
 
-    apps = apps_of(Place("dev", "shop"), [web, worker, alone])
+    apps = group_into_apps(Place("dev", "shop"), [web, worker, alone])
 
     assert [(app.name, len(app.workloads)) for app in apps] == [("cart", 2), ("myapp", 1)]
-    assert match(AppRef("cart"), [web, worker, alone]) == (web, worker)
-    assert match(AppRef("cart-web"), [web, worker, alone]) == (web,)
-    assert match(AppRef("cart-web", Kind.DEPLOYMENT), [web, worker, alone]) == (web,)
-    assert match(AppRef("cart-web", Kind.STATEFUL_SET), [web, worker, alone]) == ()
+    assert match_workloads(AppRef("cart"), [web, worker, alone]) == (web, worker)
+    assert match_workloads(AppRef("cart-web"), [web, worker, alone]) == (web,)
+    assert match_workloads(AppRef("cart-web", WorkloadKind.DEPLOYMENT), [web, worker, alone]) == (web,)
+    assert match_workloads(AppRef("cart-web", WorkloadKind.STATEFUL_SET), [web, worker, alone]) == ()
 
 
 def test_an_app_is_whole_by_its_name_though_its_workloads_carry_it_in_different_labels() -> None:
     web = workload("dev/shop", "blog", {"app.kubernetes.io/name": "blog"})
     database = workload("dev/shop", "blog-db", {"app": "blog"})
 
-    (app,) = apps_of(Place("dev", "shop"), [web, database])
+    (app,) = group_into_apps(Place("dev", "shop"), [web, database])
 
-    assert match(AppRef("blog"), [web, database]) == app.workloads == (web, database)
+    assert match_workloads(AppRef("blog"), [web, database]) == app.workloads == (web, database)

@@ -59,19 +59,19 @@ def test_a_viewer_reads_but_does_not_change() -> None:
     assert denial == Deny("You may not `deploy` in prod/shop.", "The role deployer or sre may: ask @bob.")
 
 
-def test_somebody_without_a_grant_may_not_even_look() -> None:
+def test_user_without_a_grant_cannot_read() -> None:
     denial = policy().decide(EVE, pods, DEV, Risk.LOW)
 
     assert isinstance(denial, Deny)
     assert denial.reason == "You may not see anything in dev/shop."
-    assert "@alice or @bob" in denial.way_out
+    assert "@alice or @bob" in denial.hint
 
 
 def test_a_namespace_outside_the_grant_is_refused() -> None:
     assert isinstance(policy().decide(ALICE, pods, Place("dev", "data"), Risk.LOW), Deny)
 
 
-def test_a_gate_opens_from_its_risk_on_and_never_for_reading() -> None:
+def test_gate_applies_from_its_risk_level_up_and_never_to_reads() -> None:
     danger = policy(Gate(from_risk=Risk.DANGER, reason="dangerous"))
 
     assert danger.decide(BOB, deploy, DEV, Risk.CHANGE) == Allow()
@@ -80,23 +80,23 @@ def test_a_gate_opens_from_its_risk_on_and_never_for_reading() -> None:
 
 
 def test_an_unknown_cluster_counts_as_production() -> None:
-    assert policy().production("elsewhere")
+    assert policy().is_production("elsewhere")
 
 
 def test_the_identity_carries_the_groups_of_the_roles_held_on_that_cluster_only() -> None:
-    assert policy().identity(ALICE, "dev").groups == ("steersman:deployer",)
-    assert policy().identity(ALICE, "prod").groups == ("steersman:viewer",)
+    assert policy().get_identity(ALICE, "dev").groups == ("steersman:deployer",)
+    assert policy().get_identity(ALICE, "prod").groups == ("steersman:viewer",)
 
 
-def test_in_role_mode_the_user_is_the_widest_roles_and_the_person_rides_along() -> None:
+def test_role_mode_uses_the_widest_roles_user_and_passes_the_person_along() -> None:
     roles = replace(policy(), mode=Mode.ROLE)
 
-    here = roles.identity(ALICE, "dev")
+    here = roles.get_identity(ALICE, "dev")
 
     assert (here.user, here.groups) == ("steersman:deployer", ("steersman:deployer",))
     assert here.extra == {"steersman/person": ("alice",)}
-    assert roles.identity(EVE, "dev").user == "steersman:nobody"
-    assert roles.identity(EVE, "dev").groups == ()
+    assert roles.get_identity(EVE, "dev").user == "steersman:nobody"
+    assert roles.get_identity(EVE, "dev").groups == ()
 
 
 def test_a_role_without_reads_reads_only_what_it_names() -> None:
@@ -106,11 +106,11 @@ def test_a_role_without_reads_reads_only_what_it_names() -> None:
     denial = narrow.decide(ALICE, pods, DEV, Risk.LOW)
 
     assert denial == Deny("You may not `pods` in dev/shop.", "The role sre may: ask @bob.")
-    assert narrow.clusters_of(ALICE, pods) == ()
-    assert narrow.reach(ALICE, "dev", pods).patterns == ()
+    assert narrow.list_clusters(ALICE, pods) == ()
+    assert narrow.find_visible_namespaces(ALICE, "dev", pods).patterns == ()
 
 
-def test_a_role_that_nobody_described_gives_nothing() -> None:
+def test_undefined_role_grants_nothing() -> None:
     loose = replace(policy(), roles=())
 
     assert isinstance(loose.decide(ALICE, pods, DEV, Risk.LOW), Deny)
@@ -121,11 +121,11 @@ def test_a_decision_names_the_rule_behind_it() -> None:
     decided = policy(gate).decide(BOB, deploy, PROD, Risk.CHANGE)
 
     assert isinstance(decided, Confirm)
-    assert decided.by is gate
+    assert decided.gate is gate
 
 
-def test_everybody_who_may_is_told_with_their_grant() -> None:
-    holders = policy().holders(deploy, DEV)
+def test_permitted_users_are_listed_with_their_grants() -> None:
+    holders = policy().list_permitted_people(deploy, DEV)
 
     assert [(person.name, grant.role) for person, grant in holders] == [("alice", "deployer"), ("bob", "sre")]
 
@@ -134,7 +134,7 @@ NAMES = st.sampled_from(["alice", "bob", "eve", "mallory", "dev", "prod", "shop"
 
 
 @given(who=NAMES, cluster=NAMES, namespace=NAMES, grant_to=NAMES, where=NAMES, risk=st.sampled_from(list(Risk)))
-def test_nothing_is_allowed_without_a_grant_that_names_the_person(
+def test_every_permission_needs_a_grant_that_names_the_user(
     who: str, cluster: str, namespace: str, grant_to: str, where: str, risk: Risk
 ) -> None:
     rules = Policy(

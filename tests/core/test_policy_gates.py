@@ -11,8 +11,8 @@ from bot.core.args import AppArgs
 from bot.core.command import Action, Context, action
 from bot.core.people import Actor
 from bot.core.plan import Place, Plan, Risk
-from bot.core.policy.engine import Allow, Ask, Confirm, Deny, Policy, PolicyDecision
-from bot.core.policy.rules import ClusterRule, Consent, Environment, Gate, Glass, Grant, Person, Role
+from bot.core.policy.engine import Allow, Confirm, Deny, NeedsApproval, Policy, PolicyDecision
+from bot.core.policy.rules import ApprovalRule, BreakGlassRule, ClusterRule, Environment, Gate, Grant, Person, Role
 
 PEOPLE = tuple(
     Person(name, name, f"{name}@example.com", (f"{name}-2", f"{name}-3"))
@@ -21,8 +21,8 @@ PEOPLE = tuple(
 NAMES = tuple(person.id for person in PEOPLE)
 ALICE, BOB, DAVE, SHIP = (Actor(name, name) for name in ("alice", "bob", "dave", "ship"))
 DEV, PROD = Place("dev", "shop"), Place("prod", "shop")
-SRE = Consent(("bob", "dave", "erin"), ("sre",))
-PRODUCTION = Gate(environments=(Environment.PRODUCTION,), consent=SRE, reason="Two pairs of eyes.")
+SRE = ApprovalRule(("bob", "dave", "erin"), ("sre",))
+PRODUCTION = Gate(environments=(Environment.PRODUCTION,), approval_rule=SRE, reason="Two pairs of eyes.")
 
 
 class Aim(AppArgs):
@@ -39,7 +39,7 @@ def acting(name: str) -> Action:
 DEPLOY, UNDO = acting("deploy"), acting("undo")
 
 
-def policy(*gates: Gate, glass: tuple[Glass, ...] = ()) -> Policy:
+def policy(*gates: Gate, glass: tuple[BreakGlassRule, ...] = ()) -> Policy:
     """Everybody is granted everything, so that the gates alone decide."""
     return Policy(
         name="test",
@@ -52,7 +52,7 @@ def policy(*gates: Gate, glass: tuple[Glass, ...] = ()) -> Policy:
         roles=(Role("sre", ("*",)),),
         grants=(Grant(NAMES, "sre"),),
         gates=gates,
-        glass=glass,
+        break_glass=glass,
     )
 
 
@@ -63,52 +63,52 @@ def decide(rules: Policy, actor: Actor = ALICE, place: Place = PROD, risk: Risk 
 def test_asking_others_outranks_a_confirmation() -> None:
     both = policy(Gate(reason="Look twice."), PRODUCTION)
 
-    assert decide(both) == Ask("@bob, @dave or @erin", "Two pairs of eyes.", (SRE,))
+    assert decide(both) == NeedsApproval("@bob, @dave or @erin", "Two pairs of eyes.", (SRE,))
     assert decide(both, place=DEV) == Confirm("Look twice.")
 
 
 def test_every_gate_that_asks_must_be_satisfied() -> None:
-    owners = Consent(("bob", "ship"), within=timedelta(minutes=5), reason=True)
+    owners = ApprovalRule(("bob", "ship"), within=timedelta(minutes=5), reason=True)
 
-    decision = decide(policy(PRODUCTION, Gate(consent=owners, reason="Ask its owners.")))
+    decision = decide(policy(PRODUCTION, Gate(approval_rule=owners, reason="Ask its owners.")))
 
-    assert isinstance(decision, Ask)
-    assert decision.consents == (SRE, owners)
+    assert isinstance(decision, NeedsApproval)
+    assert decision.approval_rules == (SRE, owners)
     assert decision.approvers == "@bob, @dave or @erin and @bob or @ship"
     assert decision.reason == "Two pairs of eyes. Ask its owners."
-    assert (decision.within, decision.wants_reason) == (timedelta(minutes=5), True)
+    assert (decision.timeout, decision.needs_reason) == (timedelta(minutes=5), True)
     assert decision.people == ("bob", "dave", "erin", "ship")
 
 
-def test_the_one_who_asks_is_not_among_those_who_are_asked() -> None:
+def test_requester_is_not_among_the_approvers() -> None:
     decision = decide(policy(PRODUCTION), BOB)
 
-    assert isinstance(decision, Ask)
+    assert isinstance(decision, NeedsApproval)
     assert decision.approvers == "@dave or @erin"
 
 
-def test_an_account_of_the_one_who_asks_is_not_somebody_else() -> None:
-    rules = policy(replace(PRODUCTION, consent=Consent(("alice-2", "bob-3"))))
+def test_requesters_other_account_is_not_an_approver() -> None:
+    rules = policy(replace(PRODUCTION, approval_rule=ApprovalRule(("alice-2", "bob-3"))))
 
     decision = decide(rules, ALICE)
 
-    assert isinstance(decision, Ask)
+    assert isinstance(decision, NeedsApproval)
     assert decision.approvers == "@bob"
-    assert isinstance(decide(policy(replace(PRODUCTION, consent=Consent(("alice-2", "alice-3"))))), Deny)
+    assert isinstance(decide(policy(replace(PRODUCTION, approval_rule=ApprovalRule(("alice-2", "alice-3"))))), Deny)
 
 
-def test_a_quorum_is_said() -> None:
-    decision = decide(policy(replace(PRODUCTION, consent=replace(SRE, quorum=2))))
+def test_approval_text_names_the_quorum() -> None:
+    decision = decide(policy(replace(PRODUCTION, approval_rule=replace(SRE, quorum=2))))
 
-    assert isinstance(decision, Ask)
+    assert isinstance(decision, NeedsApproval)
     assert decision.approvers == "2 of @bob, @dave or @erin"
 
 
-def test_what_too_few_could_approve_is_refused_and_says_so() -> None:
-    three = policy(replace(PRODUCTION, consent=replace(SRE, quorum=3)))
-    self_alone = policy(replace(PRODUCTION, consent=Consent(("bob",))))
+def test_request_with_too_few_possible_approvers_is_refused_with_the_reason() -> None:
+    three = policy(replace(PRODUCTION, approval_rule=replace(SRE, quorum=3)))
+    self_alone = policy(replace(PRODUCTION, approval_rule=ApprovalRule(("bob",))))
 
-    assert isinstance(decide(three, ALICE), Ask)
+    assert isinstance(decide(three, ALICE), NeedsApproval)
     assert isinstance(denial := decide(three, BOB), Deny)
     assert "the approval of 3 others" in denial.reason
     assert isinstance(denial := decide(self_alone, BOB), Deny)
@@ -134,13 +134,13 @@ def test_what_too_few_could_approve_is_refused_and_says_so() -> None:
         (Gate(clusters=("prod",), namespaces=("shop",), commands=("deploy",), apps=("web",)), False),
     ],
 )
-def test_a_gate_stands_where_all_that_it_names_matches(gate: Gate, stands: bool) -> None:
+def test_gate_applies_if_all_its_conditions_match(gate: Gate, stands: bool) -> None:
     decision = policy(gate).decide(ALICE, DEPLOY, PROD, Risk.CHANGE, names=("cart", "payments-worker"))
 
     assert isinstance(decision, Confirm if stands else Allow)
 
 
-def test_a_gate_of_one_app_stands_before_its_workloads_by_their_names_too() -> None:
+def test_app_gate_also_applies_to_its_workloads_by_name() -> None:
     rules = policy(Gate(apps=("payments-*",)))
 
     assert isinstance(rules.decide(ALICE, DEPLOY, PROD, Risk.LOW, names=("pay", "payments-worker")), Confirm)
@@ -148,41 +148,41 @@ def test_a_gate_of_one_app_stands_before_its_workloads_by_their_names_too() -> N
 
 
 def test_an_unknown_cluster_counts_as_production() -> None:
-    assert isinstance(decide(policy(PRODUCTION), place=Place("elsewhere", "shop")), Ask)
+    assert isinstance(decide(policy(PRODUCTION), place=Place("elsewhere", "shop")), NeedsApproval)
 
 
-def test_a_gate_does_not_stand_before_those_who_are_exempt() -> None:
+def test_gate_does_not_apply_to_exempt_users() -> None:
     rules = policy(replace(PRODUCTION, exempt=("ship",)))
 
     assert isinstance(decide(rules, SHIP), Allow)
-    assert isinstance(decide(rules, ALICE), Ask)
+    assert isinstance(decide(rules, ALICE), NeedsApproval)
 
 
-def test_who_is_exempt_from_one_gate_meets_the_next() -> None:
+def test_user_exempt_from_one_gate_still_meets_the_next() -> None:
     rules = policy(replace(PRODUCTION, exempt=("ship",)), Gate(reason="Look twice."))
 
     assert decide(rules, SHIP) == Confirm("Look twice.")
 
 
 def test_on_call_goes_back_to_the_last_good_revision_alone_and_no_further() -> None:
-    rules = policy(replace(PRODUCTION, consent=replace(SRE, undo_alone=("dave",))))
+    rules = policy(replace(PRODUCTION, approval_rule=replace(SRE, undo_alone=("dave",))))
 
     assert isinstance(rules.decide(DAVE, UNDO, PROD, Risk.CHANGE, restores=True), Allow)
-    assert isinstance(rules.decide(DAVE, UNDO, PROD, Risk.CHANGE, restores=False), Ask)
-    assert isinstance(rules.decide(BOB, UNDO, PROD, Risk.CHANGE, restores=True), Ask)
+    assert isinstance(rules.decide(DAVE, UNDO, PROD, Risk.CHANGE, restores=False), NeedsApproval)
+    assert isinstance(rules.decide(BOB, UNDO, PROD, Risk.CHANGE, restores=True), NeedsApproval)
 
 
-def test_undoing_alone_is_of_the_gate_that_says_so_and_still_confirmed() -> None:
-    alone = replace(PRODUCTION, consent=replace(SRE, undo_alone=("dave",)))
-    other = policy(alone, Gate(consent=Consent(("erin", "ship"))))
+def test_undo_without_approval_is_set_per_gate_and_still_needs_confirmation() -> None:
+    alone = replace(PRODUCTION, approval_rule=replace(SRE, undo_alone=("dave",)))
+    other = policy(alone, Gate(approval_rule=ApprovalRule(("erin", "ship"))))
     confirmed = policy(alone, Gate(reason="Look twice."))
 
-    assert isinstance(other.decide(DAVE, UNDO, PROD, Risk.CHANGE, restores=True), Ask)
+    assert isinstance(other.decide(DAVE, UNDO, PROD, Risk.CHANGE, restores=True), NeedsApproval)
     assert confirmed.decide(DAVE, UNDO, PROD, Risk.CHANGE, restores=True) == Confirm("Look twice.")
 
 
-def test_the_glass_is_broken_only_by_whom_and_where_the_policy_says() -> None:
-    rules = policy(glass=(Glass(("dave",), ("prod",), ("shop", "web-*")),))
+def test_break_glass_is_limited_to_the_users_and_places_in_the_policy() -> None:
+    rules = policy(glass=(BreakGlassRule(("dave",), ("prod",), ("shop", "web-*")),))
 
     assert rules.may_break_glass(DAVE, PROD)
     assert rules.may_break_glass(DAVE, Place("prod", "web-1"))
@@ -193,10 +193,10 @@ def test_the_glass_is_broken_only_by_whom_and_where_the_policy_says() -> None:
 
 
 def test_all_accounts_of_a_person_are_that_person() -> None:
-    assert policy().same_person("alice-2", "alice-3")
-    assert policy().same_person("alice", "alice-2")
-    assert not policy().same_person("alice-2", "bob-2")
-    assert not policy().same_person("nobody", "alice")
+    assert policy().is_same_person("alice-2", "alice-3")
+    assert policy().is_same_person("alice", "alice-2")
+    assert not policy().is_same_person("alice-2", "bob-2")
+    assert not policy().is_same_person("nobody", "alice")
 
 
 # -- properties: over any gates
@@ -207,7 +207,7 @@ PLACES = st.builds(
     Place, st.sampled_from(["dev", "stage", "prod", "elsewhere"]), st.sampled_from(["", "shop", "data", "web-1"])
 )
 CONSENTS = st.builds(
-    Consent,
+    ApprovalRule,
     approvers=st.lists(PERSON, unique=True, min_size=1).map(tuple),
     quorum=st.integers(1, 4),
     within=st.integers(1, 10_080).map(lambda minutes: timedelta(minutes=minutes)),
@@ -225,7 +225,7 @@ GATES = st.builds(
     clusters=_patterns("dev", "prod", "st*"),
     commands=_patterns("deploy", "un*"),
     from_risk=st.sampled_from(Risk),
-    consent=st.none() | CONSENTS,
+    approval_rule=st.none() | CONSENTS,
     reason=st.sampled_from(["", "Look.", "Wait."]),
     environments=st.lists(st.sampled_from(Environment), unique=True, min_size=1).map(tuple),
     namespaces=_patterns("shop", "web-*"),
@@ -264,7 +264,7 @@ SITUATIONS = st.builds(
 
 
 def strictness(decision: PolicyDecision) -> int:
-    return [Allow, Confirm, Ask, Deny].index(type(decision))
+    return [Allow, Confirm, NeedsApproval, Deny].index(type(decision))
 
 
 @given(SITUATIONS, MANY, GATES, st.integers(0, 4))
@@ -275,10 +275,10 @@ def test_a_further_gate_never_makes_anything_easier(
     after = situation.under((*gates[:at], further, *gates[at:]))
 
     assert strictness(after) >= strictness(before)
-    if isinstance(before, Ask) and isinstance(after, Ask):
-        assert set(before.consents) <= set(after.consents)
-        assert after.within <= before.within
-        assert after.wants_reason >= before.wants_reason
+    if isinstance(before, NeedsApproval) and isinstance(after, NeedsApproval):
+        assert set(before.approval_rules) <= set(after.approval_rules)
+        assert after.timeout <= before.timeout
+        assert after.needs_reason >= before.needs_reason
 
 
 @given(SITUATIONS, MANY, GATES, PERSON)
@@ -296,13 +296,13 @@ def test_an_exemption_changes_nothing_for_anybody_else(
 
 
 @given(SITUATIONS, MANY, CONSENTS, PERSON)
-def test_undoing_alone_changes_nothing_for_anybody_else_and_nothing_but_the_way_back(
-    situation: Situation, gates: tuple[Gate, ...], consent: Consent, alone: str
+def test_undo_without_approval_affects_no_other_user_or_action(
+    situation: Situation, gates: tuple[Gate, ...], consent: ApprovalRule, alone: str
 ) -> None:
     given_to = replace(consent, undo_alone=(*consent.undo_alone, alone))
 
-    with_it = situation.under((*gates, Gate(consent=given_to)))
-    without = situation.under((*gates, Gate(consent=consent)))
+    with_it = situation.under((*gates, Gate(approval_rule=given_to)))
+    without = situation.under((*gates, Gate(approval_rule=consent)))
 
     if situation.restores and situation.actor.id == alone:
         assert with_it == situation.under(gates)
@@ -311,22 +311,26 @@ def test_undoing_alone_changes_nothing_for_anybody_else_and_nothing_but_the_way_
 
 
 @given(SITUATIONS, MANY)
-def test_nobody_is_asked_about_what_they_ask_for_themselves(situation: Situation, gates: tuple[Gate, ...]) -> None:
+def test_requester_is_never_asked_to_approve_their_own_request(situation: Situation, gates: tuple[Gate, ...]) -> None:
     decision = situation.under(gates)
 
-    if isinstance(decision, Ask):
+    if isinstance(decision, NeedsApproval):
         rules = policy(*gates)
         assert f"@{situation.actor.name}" not in decision.approvers
-        for consent in decision.consents:
-            others = {one for one in consent.approvers if not rules.same_person(one, situation.actor.id)}
-            assert len(others) >= consent.quorum
+        for approval_rule in decision.approval_rules:
+            others = {
+                approver
+                for approver in approval_rule.approvers
+                if not rules.is_same_person(approver, situation.actor.id)
+            }
+            assert len(others) >= approval_rule.quorum
 
 
 @given(PERSON, PERSON, st.sampled_from(["", "-2", "-3"]), st.sampled_from(["", "-2", "-3"]))
 def test_two_ids_are_one_human_being_exactly_where_they_are_accounts_of_one(
     one: str, other: str, first: str, second: str
 ) -> None:
-    assert policy().same_person(one + first, other + second) == (one == other)
+    assert policy().is_same_person(one + first, other + second) == (one == other)
 
 
 @given(SITUATIONS, MANY)
@@ -339,18 +343,18 @@ def test_an_unknown_cluster_is_judged_as_production(situation: Situation, gates:
     assert unknown.under(everywhere) == known.under(everywhere)
 
 
-def test_of_many_approvers_the_first_are_named() -> None:
+def test_only_the_first_of_many_approvers_are_named() -> None:
     crowd = tuple(Person(f"p{number}", f"p{number}", f"p{number}") for number in range(40))
-    gate = Gate(consent=Consent(tuple(person.id for person in crowd)))
+    gate = Gate(approval_rule=ApprovalRule(tuple(person.id for person in crowd)))
     rules = replace(policy(gate), people=(*PEOPLE, *crowd))
 
     decision = rules.decide(ALICE, DEPLOY, PROD, Risk.CHANGE)
 
-    assert isinstance(decision, Ask)
+    assert isinstance(decision, NeedsApproval)
     assert decision.approvers == "@p0, @p1, @p2, @p3, @p4 or 35 more"
 
 
-def test_what_is_about_a_whole_cluster_meets_the_gates_of_each_namespace() -> None:
+def test_cluster_wide_action_meets_the_gates_of_each_namespace() -> None:
     rules = policy(Gate(namespaces=("payments",)))
 
     assert isinstance(rules.decide(ALICE, DEPLOY, Place("prod", ""), Risk.LOW), Confirm)

@@ -5,9 +5,16 @@ from datetime import timedelta
 import pytest
 
 from bot.core.plan import Risk
-from bot.core.policy.engine import Ask, Confirm, Policy
-from bot.core.policy.rules import Consent, Environment, Gate, Glass, Person
-from bot.core.policy.wording import gate_reach, gate_words, glass_words, lasting, people, terms
+from bot.core.policy.engine import Confirm, NeedsApproval, Policy
+from bot.core.policy.rules import ApprovalRule, BreakGlassRule, Environment, Gate, Person
+from bot.core.policy.wording import (
+    describe_break_glass,
+    describe_condition,
+    describe_gate,
+    describe_gate_scope,
+    format_duration,
+    format_people,
+)
 
 NAMES = ("ann", "bob", "cat", "dan", "eve", "fay", "gus", "hal")
 POLICY = Policy("test", (), tuple(Person(name.upper(), name, name) for name in NAMES), (), ())
@@ -25,8 +32,8 @@ POLICY = Policy("test", (), tuple(Person(name.upper(), name, name) for name in N
         (timedelta(), "0 s"),
     ],
 )
-def test_a_time_is_said_as_it_was_set(length: timedelta, said: str) -> None:
-    assert lasting(length) == said
+def test_time_is_shown_as_it_was_set(length: timedelta, said: str) -> None:
+    assert format_duration(length) == said
 
 
 @pytest.mark.parametrize(
@@ -40,18 +47,26 @@ def test_a_time_is_said_as_it_was_set(length: timedelta, said: str) -> None:
     ],
 )
 def test_people_are_named_and_many_are_counted(count: int, said: str) -> None:
-    assert people([name.upper() for name in NAMES[:count]], POLICY) == said
+    assert format_people([name.upper() for name in NAMES[:count]], POLICY) == said
 
 
-def test_a_confirmation_and_an_approval_are_said_as_conditions() -> None:
-    one, two = Consent(("BOB",)), Consent(("BOB", "CAT"), quorum=2, within=timedelta(hours=2), reason=True)
+def test_confirmation_and_approval_are_worded_as_conditions() -> None:
+    approval_rule, two = (
+        ApprovalRule(("BOB",)),
+        ApprovalRule(("BOB", "CAT"), quorum=2, within=timedelta(hours=2), reason=True),
+    )
 
-    assert terms(Confirm("Look.")) == "once confirmed"
-    assert terms(Ask("@bob", "", (one,))) == "once another person approves: @bob, within 30 min"
-    assert terms(Ask("2 of @bob or @cat", "", (two,))) == (
+    assert describe_condition(Confirm("Look.")) == "once confirmed"
+    assert (
+        describe_condition(NeedsApproval("@bob", "", (approval_rule,)))
+        == "once another person approves: @bob, within 30 min"
+    )
+    assert describe_condition(NeedsApproval("2 of @bob or @cat", "", (two,))) == (
         "once others approve: 2 of @bob or @cat, within 2 h, and with a `--reason`"
     )
-    assert terms(Ask("@bob and @cat", "", (one, Consent(("CAT",))))).startswith("once others approve: ")
+    assert describe_condition(NeedsApproval("@bob and @cat", "", (approval_rule, ApprovalRule(("CAT",))))).startswith(
+        "once others approve: "
+    )
 
 
 @pytest.mark.parametrize(
@@ -66,7 +81,7 @@ def test_a_confirmation_and_an_approval_are_said_as_conditions() -> None:
                 environments=(Environment.PRODUCTION, Environment.STAGING),
                 namespaces=("shop",),
                 apps=("cart", "pay*"),
-                consent=Consent(("BOB", "CAT"), quorum=2, reason=True, undo_alone=("DAN",)),
+                approval_rule=ApprovalRule(("BOB", "CAT"), quorum=2, reason=True, undo_alone=("DAN",)),
             ),
             "production, staging, on prod-*, in shop, commands deploy, undo, apps cart, pay*",
             "2 of @bob or @cat approve within 30 min, and the requester says why; "
@@ -74,15 +89,15 @@ def test_a_confirmation_and_an_approval_are_said_as_conditions() -> None:
         ),
     ],
 )
-def test_a_gate_is_said_in_words(gate: Gate, reach: str, words: str) -> None:
-    assert gate_reach(gate) == reach
-    assert gate_words(gate, POLICY) == words
+def test_gate_is_described_in_words(gate: Gate, reach: str, words: str) -> None:
+    assert describe_gate_scope(gate) == reach
+    assert describe_gate(gate, POLICY) == words
 
 
-def test_who_may_break_the_glass_is_said_in_words() -> None:
-    assert glass_words(Glass(("ANN", "BOB")), POLICY) == (
+def test_break_glass_rule_is_described_in_words() -> None:
+    assert describe_break_glass(BreakGlassRule(("ANN", "BOB")), POLICY) == (
         "@ann or @bob may use break-glass on every cluster, in every namespace"
     )
-    assert glass_words(Glass(("ANN",), ("prod",), ("shop", "web-*")), POLICY) == (
+    assert describe_break_glass(BreakGlassRule(("ANN",), ("prod",), ("shop", "web-*")), POLICY) == (
         "@ann may use break-glass on prod, in shop, web-*"
     )

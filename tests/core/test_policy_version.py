@@ -3,12 +3,12 @@
 from dataclasses import fields, make_dataclass, replace
 
 import pytest
-from rigs.approval_rig import ApprovalRig, FakeObject, approval_policy
+from rigs.approval_rig import ApprovalRig, FakeObject, make_approval_policy
 from rigs.rollouts import HeldClock
 
 from bot.app import load_registry
 from bot.core.policy.engine import Policy
-from bot.policyfile.load import load
+from bot.policyfile.load import load_policy as load
 
 SAMPLE = """\
 version: 1
@@ -75,14 +75,14 @@ def test_version_changes_with_a_rule(old: str, new: str) -> None:
 
 
 async def test_approval_requested_under_an_older_version_stays_valid(monkeypatch: pytest.MonkeyPatch) -> None:
-    rig = ApprovalRig(FakeObject(), approval_policy(), clock=HeldClock())
+    rig = ApprovalRig(FakeObject(), make_approval_policy(), clock=HeldClock())
     old_version = "sample@536c3c9a453a"
     with monkeypatch.context() as older_release:
         older_release.setattr(Policy, "version", property(lambda _: old_version))
-        await rig.asked()
+        await rig.request_change()
 
     await rig.clicks("Approve", by="bob")
 
-    assert [write.image for write in rig.thing.writes] == ["myapp:v2"]
-    records = await rig.ledger.records()
+    assert [write.image for write in rig.fake_object.writes] == ["myapp:v2"]
+    records = await rig.ledger.list_records()
     assert {record.policy for record in records if record.policy} == {old_version, rig.directory.policy.version}

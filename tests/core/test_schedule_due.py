@@ -5,7 +5,7 @@ from datetime import UTC, datetime, timedelta
 
 from rigs.store_values import ALICE, SHOP
 
-from bot.core.schedules.due import due
+from bot.core.schedules.due import list_due_slots
 from bot.core.schedules.subscriptions import Pause, Subscription
 from bot.core.schedules.typed import parse_schedule
 
@@ -19,7 +19,7 @@ def daily(time: str = "09:00", name: str = "s1") -> Subscription:
 
 
 def told(subscriptions: list[Subscription], now: datetime) -> list[tuple[str, str, timedelta]]:
-    return [(slot.subscription.id, f"{slot.at:%a %H:%M}", slot.late) for slot in due(subscriptions, now)]
+    return [(slot.subscription.id, f"{slot.at:%a %H:%M}", slot.late) for slot in list_due_slots(subscriptions, now)]
 
 
 def test_a_slot_is_due_at_its_minute_and_not_before() -> None:
@@ -28,14 +28,14 @@ def test_a_slot_is_due_at_its_minute_and_not_before() -> None:
 
 
 def test_a_posted_slot_is_not_due_again() -> None:
-    posted = replace(daily(), posted=MONDAY + 9 * HOUR)
+    posted = replace(daily(), last_posted=MONDAY + 9 * HOUR)
 
     assert told([posted], MONDAY + 20 * HOUR) == []
     assert told([posted], MONDAY + 33 * HOUR) == [("s1", "Tue 09:00", timedelta(0))]
 
 
 def test_after_a_downtime_only_the_newest_slot_is_due_and_says_how_late_it_is() -> None:
-    posted = replace(daily(), posted=MONDAY + 9 * HOUR)
+    posted = replace(daily(), last_posted=MONDAY + 9 * HOUR)
 
     assert told([posted], MONDAY + timedelta(days=3, hours=11)) == [("s1", "Thu 09:00", 2 * HOUR)]
 
@@ -56,14 +56,14 @@ def test_a_pause_without_an_end_lasts() -> None:
     paused = replace(daily(), pause=Pause(None, "the channel is archived"))
 
     assert told([paused], MONDAY + timedelta(days=365)) == []
-    assert paused.next(MONDAY) is None
+    assert paused.find_next_slot(MONDAY) is None
 
 
 def test_the_next_time_is_the_first_after_a_pause() -> None:
     paused = replace(daily(), pause=Pause(MONDAY + 34 * HOUR))
 
-    assert daily().next(MONDAY) == MONDAY + 9 * HOUR
-    assert paused.next(MONDAY) == MONDAY + 57 * HOUR
+    assert daily().find_next_slot(MONDAY) == MONDAY + 9 * HOUR
+    assert paused.find_next_slot(MONDAY) == MONDAY + 57 * HOUR
 
 
 def test_the_oldest_slot_comes_first() -> None:

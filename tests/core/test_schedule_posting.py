@@ -7,7 +7,7 @@ from datetime import datetime, timedelta
 
 import pytest
 from rigs.apiserver import eventually
-from rigs.memory_ledger import DAWN
+from rigs.memory_ledger import START_TIME
 from rigs.memory_subscriptions import MemorySubscriptions
 from rigs.store_values import ALICE, SHOP
 from rigs.stores import MORE_THAN_A_LEASE, MemoryStores
@@ -16,9 +16,9 @@ from bot.core.errors import StoreUnavailable, Unavailable
 from bot.core.message import Message
 from bot.core.plan import Absent
 from bot.core.reply import Reply
-from bot.core.schedules.leases import run_as_only_one
-from bot.core.schedules.posting import Outcome, Rendered, SlotPoster
-from bot.core.schedules.subscriptions import Pause, Slot, Subscription, put
+from bot.core.schedules.leases import run_as_leader
+from bot.core.schedules.posting import RenderedSlot, SlotOutcome, SlotPoster
+from bot.core.schedules.subscriptions import Pause, Slot, Subscription, build_put_write
 from bot.core.schedules.typed import parse_schedule
 
 LEASE = timedelta(seconds=15)
@@ -28,7 +28,7 @@ LEASE = timedelta(seconds=15)
 class Hour:
     """A clock that moves when somebody sleeps."""
 
-    moment: datetime = DAWN + timedelta(hours=9)
+    moment: datetime = START_TIME + timedelta(hours=9)
 
     def now(self) -> datetime:
         return self.moment
@@ -47,13 +47,13 @@ class Replica:
     clock: Hour = field(default_factory=Hour)
     rendered: list[Slot] = field(default_factory=list)
     broken: list[str] = field(default_factory=list)
-    outcomes: list[Outcome] = field(default_factory=list)
-    renders: Callable[[Slot], Rendered] = lambda slot: Rendered(
+    outcomes: list[SlotOutcome] = field(default_factory=list)
+    renders: Callable[[Slot], RenderedSlot] = lambda slot: RenderedSlot(
         [Message(slot.key, "C1", "alice", Reply("All is well."))]
     )
 
     async def wake(self) -> None:
-        async def render(slot: Slot) -> Rendered:
+        async def render(slot: Slot) -> RenderedSlot:
             self.rendered.append(slot)
             await asyncio.sleep(0)
             return self.renders(slot)
@@ -63,22 +63,25 @@ class Replica:
             subscriptions,
             render,
             self.clock,
-            said=lambda: None,
+            wake_outbox=lambda: None,
             report=lambda what, _: self.broken.append(what),
-            ended=lambda _, outcome: self.outcomes.append(outcome),
+            on_outcome=lambda _, outcome: self.outcomes.append(outcome),
         )
         await poster.post_due()
 
     async def said(self) -> list[str]:
-        return [one.message.reply.headline for one in await self.stores.of("door").outbox.due(9)]
+        return [
+            outgoing_message.message.reply.headline
+            for outgoing_message in await self.stores.of("door").outbox.claim_due(9)
+        ]
 
 
 @pytest.fixture
 async def stores() -> MemoryStores:
     stores = MemoryStores()
     schedule = parse_schedule("daily 09:00 UTC")
-    daily = Subscription("s1", "C1", ALICE, SHOP, {}, schedule, created=DAWN, since=DAWN)
-    await stores.of("me").subscriptions.apply(put(daily, Absent()), "a1")
+    daily = Subscription("s1", "C1", ALICE, SHOP, {}, schedule, created=START_TIME, since=START_TIME)
+    await stores.of("me").subscriptions.apply(build_put_write(daily, Absent()), "a1")
     return stores
 
 
@@ -92,8 +95,8 @@ async def test_several_replicas_that_wake_at_once_post_one_message(stores: Memor
     assert await replicas[0].said() == ["All is well."]
 
 
-async def test_what_cannot_be_rendered_now_is_tried_again(stores: MemoryStores) -> None:
-    def away(slot: Slot) -> Rendered:
+async def test_failed_rendering_is_retried(stores: MemoryStores) -> None:
+    def away(slot: Slot) -> RenderedSlot:
         raise Unavailable("Slack does not answer.")
 
     replica = Replica(stores, renders=away)
@@ -104,10 +107,10 @@ async def test_what_cannot_be_rendered_now_is_tried_again(stores: MemoryStores) 
     await other.wake()
 
     assert await other.said() == ["All is well."]
-    assert (replica.outcomes, other.outcomes) == ([Outcome.FAILED], [Outcome.POSTED])
+    assert (replica.outcomes, other.outcomes) == ([SlotOutcome.FAILED], [SlotOutcome.POSTED])
 
 
-async def test_what_is_due_while_the_store_is_away_is_posted_when_it_is_back(
+async def test_slot_due_during_a_store_outage_is_posted_afterwards(
     stores: MemoryStores, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def away(_: MemorySubscriptions) -> tuple[Subscription, ...]:
@@ -115,7 +118,7 @@ async def test_what_is_due_while_the_store_is_away_is_posted_when_it_is_back(
 
     replica = Replica(stores)
     with monkeypatch.context() as patch:
-        patch.setattr(MemorySubscriptions, "standing", away)
+        patch.setattr(MemorySubscriptions, "list_active", away)
         await replica.wake()
     assert replica.broken == []
 
@@ -124,32 +127,32 @@ async def test_what_is_due_while_the_store_is_away_is_posted_when_it_is_back(
     assert await replica.said() == ["All is well."]
 
 
-async def test_the_channel_is_told_of_a_bug_by_its_reference_alone(stores: MemoryStores) -> None:
-    def breaks(slot: Slot) -> Rendered:
+async def test_channel_sees_only_the_reference_of_a_bug(stores: MemoryStores) -> None:
+    def breaks(slot: Slot) -> RenderedSlot:
         raise ZeroDivisionError("a secret")
 
     replica = Replica(stores, renders=breaks)
     await replica.wake()
     await replica.wake()
 
-    [outgoing] = await stores.of("door").outbox.due(9)
+    [outgoing] = await stores.of("door").outbox.claim_due(9)
     assert "s1@2026-01-01T09:00Z" in str(outgoing.message.reply)
     assert "secret" not in str(outgoing.message.reply)
     assert replica.broken == ["s1@2026-01-01T09:00Z"]
-    assert replica.outcomes == [Outcome.FAILED]
+    assert replica.outcomes == [SlotOutcome.FAILED]
 
 
 async def test_a_renderer_can_pause_the_subscription(stores: MemoryStores) -> None:
-    replica = Replica(stores, renders=lambda _: Rendered([], Pause(None, "the channel is archived")))
+    replica = Replica(stores, renders=lambda _: RenderedSlot([], Pause(None, "the channel is archived")))
 
     await replica.wake()
     replica.clock.moment += timedelta(days=3)
     await replica.wake()
 
     assert len(replica.rendered) == 1
-    [paused] = await stores.of("me").subscriptions.standing()
+    [paused] = await stores.of("me").subscriptions.list_active()
     assert paused.pause == Pause(None, "the channel is archived")
-    assert replica.outcomes == [Outcome.PAUSED]
+    assert replica.outcomes == [SlotOutcome.PAUSED]
 
 
 async def test_a_process_that_is_stopped_while_it_renders_gives_the_slot_back(stores: MemoryStores) -> None:
@@ -164,7 +167,7 @@ async def test_a_process_that_is_stopped_while_it_renders_gives_the_slot_back(st
     assert await heir.said() == ["All is well."]
 
 
-async def test_of_several_replicas_one_runs_a_job_and_another_takes_it_over(stores: MemoryStores) -> None:
+async def test_one_replica_runs_a_job_and_another_takes_it_over(stores: MemoryStores) -> None:
     running: list[str] = []
 
     def replica(name: str) -> asyncio.Task[None]:
@@ -175,7 +178,7 @@ async def test_of_several_replicas_one_runs_a_job_and_another_takes_it_over(stor
             finally:
                 running.remove(name)
 
-        return asyncio.create_task(run_as_only_one(stores.of(name).leases, "watch", LEASE, Hour(), run))
+        return asyncio.create_task(run_as_leader(stores.of(name).leases, "watch", LEASE, Hour(), run))
 
     first, second = replica("first"), replica("second")
     await eventually(lambda: running == ["first"])
@@ -184,7 +187,7 @@ async def test_of_several_replicas_one_runs_a_job_and_another_takes_it_over(stor
     await eventually(lambda: running == ["second"])
 
     await stores.pass_time(MORE_THAN_A_LEASE)  # as if the second could not renew its lease
-    assert await stores.of("third").leases.hold("watch")
+    assert await stores.of("third").leases.acquire("watch")
     await eventually(lambda: running == [])
     second.cancel()
     await asyncio.gather(first, second, return_exceptions=True)

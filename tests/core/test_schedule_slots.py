@@ -22,7 +22,7 @@ ZONES = (
 
 
 def days_of(schedule: Schedule, first: datetime, days: int) -> list[str]:
-    slots = schedule.between(first, first + timedelta(days=days))
+    slots = schedule.list_slots_between(first, first + timedelta(days=days))
     return [f"{slot.astimezone(ZoneInfo(schedule.zone)):%m-%d %H:%M %z}" for slot in slots]
 
 
@@ -40,7 +40,7 @@ def test_a_time_that_the_clocks_show_twice_is_due_the_first_time() -> None:
 
 def test_nine_stays_nine_in_summer_and_winter() -> None:
     slots = [
-        *Schedule("0 9 * * *", "Europe/Berlin").between(
+        *Schedule("0 9 * * *", "Europe/Berlin").list_slots_between(
             datetime(2027, 1, 1, tzinfo=UTC), datetime(2028, 1, 1, tzinfo=UTC)
         )
     ]
@@ -53,8 +53,8 @@ def test_nine_stays_nine_in_summer_and_winter() -> None:
 def test_numbers_of_weekdays_are_those_of_a_crontab() -> None:
     sunday = datetime(2026, 11, 1, tzinfo=UTC)
 
-    assert f"{Schedule('0 9 * * 1', 'UTC').next(sunday):%A}" == "Monday"
-    assert f"{Schedule('0 9 * * 7', 'UTC').next(sunday):%A}" == "Sunday"
+    assert f"{Schedule('0 9 * * 1', 'UTC').find_next_slot(sunday):%A}" == "Monday"
+    assert f"{Schedule('0 9 * * 7', 'UTC').find_next_slot(sunday):%A}" == "Sunday"
 
 
 @seed(0)
@@ -65,19 +65,19 @@ def test_numbers_of_weekdays_are_those_of_a_crontab() -> None:
 )
 def test_looking_back_finds_the_slot_that_looking_ahead_found(line: str, zone: str, later: timedelta) -> None:
     schedule, moment = Schedule(line, zone), datetime(2026, 1, 1, tzinfo=UTC) + later
-    last, following = schedule.last(moment), schedule.next(moment)
+    last, following = schedule.find_last_slot(moment), schedule.find_next_slot(moment)
 
     assert last <= moment < following
-    assert schedule.next(last) == following
-    assert schedule.last(following) == following
-    assert schedule.last(following - timedelta(microseconds=1)) == last
+    assert schedule.find_next_slot(last) == following
+    assert schedule.find_last_slot(following) == following
+    assert schedule.find_last_slot(following - timedelta(microseconds=1)) == last
 
 
 @pytest.mark.parametrize("zone", ZONES)
 @pytest.mark.parametrize("line", ["30 2 * * *", "0 0 * * *", "45 1 * * *"])
 def test_every_day_of_a_year_has_its_slot_once(line: str, zone: str) -> None:
     schedule = Schedule(line, zone)
-    year = schedule.between(datetime(2026, 12, 31, 12, tzinfo=UTC), datetime(2027, 12, 31, 12, tzinfo=UTC))
+    year = schedule.list_slots_between(datetime(2026, 12, 31, 12, tzinfo=UTC), datetime(2027, 12, 31, 12, tzinfo=UTC))
 
     days = [slot.astimezone(ZoneInfo(zone)).date() for slot in year]
 

@@ -61,16 +61,16 @@ NOT_UNDERSTOOD = [
 
 @pytest.mark.parametrize(("text", "words"), UNDERSTOOD)
 def test_a_schedule_is_understood_as_people_write_it(text: str, words: str) -> None:
-    assert parse_schedule(text, "Europe/Paris").words == words
+    assert parse_schedule(text, "Europe/Paris").description == words
 
 
 @pytest.mark.parametrize("text", [text for text, _ in UNDERSTOOD])
 def test_a_schedule_can_be_typed_again_as_it_is_shown(text: str) -> None:
     schedule = parse_schedule(text, "Europe/Paris")
 
-    again = parse_schedule(schedule.typed)
+    again = parse_schedule(schedule.command_text)
 
-    assert (again.words, again.typed) == (schedule.words, schedule.typed)
+    assert (again.description, again.command_text) == (schedule.description, schedule.command_text)
 
 
 @pytest.mark.parametrize(("text", "why"), NOT_UNDERSTOOD)
@@ -111,7 +111,7 @@ def test_a_command_with_a_schedule_knows_times_from_places(line: str, words: str
     args = parser.parse(line).args
 
     assert isinstance(args, DigestArgs)
-    assert parse_schedule(" ".join(args.schedule)).words == words
+    assert parse_schedule(" ".join(args.schedule)).description == words
     assert args.where.words == places
 
 

@@ -1,6 +1,6 @@
 import pytest
 
-from bot.core.text.suggest import did_you_mean, listed, nearest
+from bot.core.text.suggest import find_nearest, format_did_you_mean, join_names
 
 _NAMES = ("deploy", "events", "history", "logs", "nodes", "pods", "restart", "scale", "status", "undo", "versions")
 
@@ -12,26 +12,26 @@ _NAMES = ("deploy", "events", "history", "logs", "nodes", "pods", "restart", "sc
         ("node", "nodes"), ("POD", "pods"), ("restrat", "restart"), ("vers", "versions"),
     ],
 )  # fmt: skip
-def test_a_slip_or_a_piece_finds_the_name(typed: str, meant: str) -> None:
-    assert nearest(typed, _NAMES)[0] == meant
+def test_typo_or_fragment_finds_the_name(typed: str, meant: str) -> None:
+    assert find_nearest(typed, _NAMES)[0] == meant
 
 
 def test_a_piece_of_a_longer_name_is_enough() -> None:
-    assert nearest("pay", ["checkout", "payments", "shop-payments"]) == ("payments", "shop-payments")
+    assert find_nearest("pay", ["checkout", "payments", "shop-payments"]) == ("payments", "shop-payments")
 
 
 @pytest.mark.parametrize("typed", ["", "x", "zzz", "kubernetes"])
-def test_what_resembles_nothing_finds_nothing(typed: str) -> None:
-    assert nearest(typed, _NAMES) == ()
+def test_dissimilar_word_finds_nothing(typed: str) -> None:
+    assert find_nearest(typed, _NAMES) == ()
 
 
-def test_what_is_far_behind_the_best_is_left_out() -> None:
-    assert nearest("stat", _NAMES) == ("status",)
+def test_much_weaker_match_is_left_out() -> None:
+    assert find_nearest("stat", _NAMES) == ("status",)
 
 
 def test_names_are_read_as_a_sentence() -> None:
-    assert did_you_mean(()) == ""
-    assert did_you_mean(("a",)) == "Did you mean `a`?"
-    assert did_you_mean(("a", "b", "c")) == "Did you mean `a`, `b` or `c`?"
-    assert listed(["a", "b"]) == "`a` and `b`"
-    assert listed([]) == ""
+    assert format_did_you_mean(()) == ""
+    assert format_did_you_mean(("a",)) == "Did you mean `a`?"
+    assert format_did_you_mean(("a", "b", "c")) == "Did you mean `a`, `b` or `c`?"
+    assert join_names(["a", "b"]) == "`a` and `b`"
+    assert join_names([]) == ""

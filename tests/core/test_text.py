@@ -1,7 +1,7 @@
 import pytest
 
 from bot.core.errors import UsageError
-from bot.core.text.tokenizer import LONGEST, Token, plain, quote, short, visible, words
+from bot.core.text.tokenizer import MAX_LINE_LENGTH, Token, normalize_text, quote, shorten, strip_invisible, tokenize
 
 
 @pytest.mark.parametrize(
@@ -25,16 +25,16 @@ from bot.core.text.tokenizer import LONGEST, Token, plain, quote, short, visible
     ],
 )
 def test_a_line_is_what_was_meant(typed: str, meant: str) -> None:
-    assert plain(typed) == meant
+    assert normalize_text(typed) == meant
 
 
 def test_a_typed_entity_does_not_become_a_mention() -> None:
-    assert plain(plain("&lt;@U1|bob&gt;")) != "<@U1|bob>"
-    assert plain("&lt;@U1|bob&gt;") == "<@U1|bob>"
+    assert normalize_text(normalize_text("&lt;@U1|bob&gt;")) != "<@U1|bob>"
+    assert normalize_text("&lt;@U1|bob&gt;") == "<@U1|bob>"
 
 
 def test_an_accented_letter_is_seen() -> None:
-    assert visible("Grüße, 東京 👋") == "Grüße, 東京 👋"
+    assert strip_invisible("Grüße, 東京 👋") == "Grüße, 東京 👋"
 
 
 @pytest.mark.parametrize(
@@ -57,19 +57,19 @@ def test_an_accented_letter_is_seen() -> None:
     ],
 )
 def test_words_are_cut_as_people_mean_them(typed: str, cut: tuple[Token, ...]) -> None:
-    assert words(typed) == cut
+    assert tokenize(typed) == cut
 
 
 @pytest.mark.parametrize("typed", ["'never closed", 'a "b', "\u201cnever closed", "the users' cart"])
 def test_an_open_quote_is_refused(typed: str) -> None:
     with pytest.raises(UsageError, match="A quote is opened and never closed"):
-        words(typed)
+        tokenize(typed)
 
 
 def test_a_line_has_an_end() -> None:
-    assert words("x" * LONGEST)
+    assert tokenize("x" * MAX_LINE_LENGTH)
     with pytest.raises(UsageError, match="This line is too long: 4,001 characters, and 4,000 is the most"):
-        words("x" * (LONGEST + 1))
+        tokenize("x" * (MAX_LINE_LENGTH + 1))
 
 
 @pytest.mark.parametrize(
@@ -88,9 +88,9 @@ def test_a_line_has_an_end() -> None:
 )
 def test_a_quoted_value_is_read_back(value: str, said: str) -> None:
     assert quote(value) == said
-    assert [word.text for word in words(said)] == [value]
+    assert [word.text for word in tokenize(said)] == [value]
 
 
 def test_a_long_word_is_cut_where_an_error_names_it() -> None:
-    assert short("x" * 500) == "x" * 60 + "…"
-    assert short("x" * 60) == "x" * 60
+    assert shorten("x" * 500) == "x" * 60 + "…"
+    assert shorten("x" * 60) == "x" * 60

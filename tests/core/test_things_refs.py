@@ -7,7 +7,7 @@ from bot.core.command import CommandRegistry
 from bot.core.errors import UsageError
 from bot.core.parsing.command_parser import CommandParser
 from bot.core.parsing.object_args import KindAndName, PodRef
-from bot.core.workload import Kind
+from bot.core.workload import WorkloadKind
 from commands import logs, show
 
 GRAMMAR = CommandParser(CommandRegistry([show.show, logs.logs]))
@@ -17,8 +17,8 @@ GRAMMAR = CommandParser(CommandRegistry([show.show, logs.logs]))
     ("line", "meant"),
     [
         ("show myapp", AppRef("myapp")),
-        ("show deploy/web", AppRef("web", Kind.DEPLOYMENT)),
-        ("show deploy web", AppRef("web", Kind.DEPLOYMENT)),
+        ("show deploy/web", AppRef("web", WorkloadKind.DEPLOYMENT)),
+        ("show deploy web", AppRef("web", WorkloadKind.DEPLOYMENT)),
         ("show ingress web", KindAndName("ingress", "web")),
         ("show svc/web", KindAndName("svc", "web")),
         ("show clusterrole system:node", KindAndName("clusterrole", "system:node")),
@@ -27,16 +27,16 @@ GRAMMAR = CommandParser(CommandRegistry([show.show, logs.logs]))
         ("logs pods/web-7f9c", PodRef("pod", "web-7f9c")),
     ],
 )
-def test_is_read_as_it_is_meant_and_again_from_its_own_line(line: str, meant: object) -> None:
+def test_object_reference_is_parsed_and_survives_a_round_trip(line: str, meant: object) -> None:
     parsed = GRAMMAR.parse(line)
 
     assert getattr(parsed.args, "app", None) == meant
-    assert getattr(GRAMMAR.parse(parsed.line_at("dev", "shop")).args, "app", None) == meant
+    assert getattr(GRAMMAR.parse(parsed.format_line_at("dev", "shop")).args, "app", None) == meant
 
 
 @pytest.mark.parametrize(
     "line", ["show svc/", "show /web", "show svc/../x", "show svc/a/b", "logs svc/web", "logs pod/", "show deploy/"]
 )
-def test_a_name_that_is_none_is_refused(line: str) -> None:
+def test_invalid_name_is_refused(line: str) -> None:
     with pytest.raises(UsageError):
         GRAMMAR.parse(line)

@@ -12,7 +12,7 @@ from bot.core.command import CommandRegistry
 from bot.core.errors import UsageError
 from bot.core.parsing.command_parser import CommandParser
 from bot.core.text.slack_text import decode_text, encode_text
-from bot.core.text.tokenizer import quote, words
+from bot.core.text.tokenizer import quote, tokenize
 
 GRAMMAR = CommandParser(CommandRegistry.of(commands))
 PIECES = (*"\"'`\\ =<>|&;.,!?@#-a1", "&lt;", "&amp;", "<a:b>", "<@U1>", "<!here>", "it's", "--reason")
@@ -147,4 +147,4 @@ def quote_as_released(value: str) -> str:
 def test_value_stored_by_the_first_release_is_read_back(value: str) -> None:
     line = f"--reason {quote_as_released(value)} -n shop"
 
-    assert [word.text for word in words(line)] == ["--reason", value, "-n", "shop"]
+    assert [word.text for word in tokenize(line)] == ["--reason", value, "-n", "shop"]

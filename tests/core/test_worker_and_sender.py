@@ -9,14 +9,14 @@ import pytest
 from rigs.apiserver import eventually
 
 from bot.core.errors import SteersmanError, StoreUnavailable, TimedOut, TooManyRequests, Unavailable
-from bot.core.message import Message, Outgoing
+from bot.core.message import Message, OutgoingMessage
 from bot.core.reply import Reply
 from bot.core.request import Conversation, Request
 from bot.core.requests.inbox_worker import InboxWorker
-from bot.core.requests.outbox_worker import OutboxWorker, Undeliverable, Unfinished
+from bot.core.requests.outbox_worker import OutboxWorker, PartlySent, Undeliverable
 
 ASKED = Request("r1", "alice", "shop", "pods myapp")
-SAID = Outgoing(Message("r1", "shop", "alice", Reply("Two pods.")), 1)
+SAID = OutgoingMessage(Message("r1", "shop", "alice", Reply("Two pods.")), 1)
 
 
 class Quick:
@@ -37,7 +37,7 @@ class Box:
     """An inbox and an outbox that give what they are told to, and remember what was done with it."""
 
     requests: list[tuple[Request, ...]] = field(default_factory=list)
-    messages: list[tuple[Outgoing, ...]] = field(default_factory=list)
+    messages: list[tuple[OutgoingMessage, ...]] = field(default_factory=list)
     happened: list[str] = field(default_factory=list)
     on_due: Callable[[], None] = lambda: None
     outages: int = 0
@@ -69,21 +69,21 @@ class Box:
     async def post(self, message: Message) -> None:
         self.happened.append(f"said {message.reply.headline}")
 
-    async def due(self, limit: int) -> tuple[Outgoing, ...]:
+    async def claim_due(self, limit: int) -> tuple[OutgoingMessage, ...]:
         self.on_due()
         return self.messages.pop(0) if self.messages else ()
 
-    async def posted(self, outgoing: Outgoing, handle: str) -> None:
+    async def mark_posted(self, outgoing: OutgoingMessage, handle: str) -> None:
         self.record(f"posted as {handle}")
 
-    async def handle(self, key: str) -> str:
+    async def get_handle(self, key: str) -> str:
         return ""
 
-    async def key(self, channel: str, called: str) -> str:
+    async def find_key(self, channel: str, message_id: str) -> str:
         return ""
 
-    async def failed(self, outgoing: Outgoing, retry_in: float) -> None:
-        again = ", it may be out" if outgoing.again else ""
+    async def mark_failed(self, outgoing: OutgoingMessage, retry_in: float) -> None:
+        again = ", it may be out" if outgoing.may_have_arrived else ""
         self.happened.append(f"failed for {retry_in:g} s as {outgoing.handle or 'nothing'}{again}")
 
 
@@ -95,14 +95,14 @@ class Road:
     trouble: Exception | None = None
     begun: int = 0
 
-    async def handle(self, request: Request, to: Conversation) -> bool:
+    async def handle(self, request: Request, conversation: Conversation) -> bool:
         self.begun += 1
         await self.open.wait()
         if self.trouble:
             raise self.trouble
         return True
 
-    async def keep(self, to: Conversation) -> None:
+    async def run_maintenance(self, conversation: Conversation) -> None:
         return None
 
 
@@ -114,7 +114,7 @@ class Door:
     trouble: Exception | None = None
     posts: int = 0
 
-    async def post(self, outgoing: Outgoing) -> str:
+    async def post(self, outgoing: OutgoingMessage) -> str:
         self.posts += 1
         await self.open.wait()
         if self.trouble:
@@ -134,7 +134,9 @@ def no_trouble(error: SteersmanError) -> None:
 
 
 def worker(box: Box, road: Road) -> "asyncio.Task[None]":
-    made = InboxWorker(box, box, road, Quick(), at_once=4, keep_every=1.0, said=lambda: None, report=fail)
+    made = InboxWorker(
+        box, box, road, Quick(), concurrency=4, maintenance_interval=1.0, wake_outbox=lambda: None, report=fail
+    )
     return asyncio.create_task(made.run())
 
 
@@ -165,7 +167,7 @@ async def test_a_request_that_the_store_fails_is_left_to_its_lease() -> None:
     assert box.happened == []
 
 
-async def test_who_is_stopped_gives_back_what_is_not_answered() -> None:
+async def test_stopped_worker_releases_unanswered_requests() -> None:
     box, road = Box(requests=[(ASKED,)]), Road()
     running = worker(box, road)
     await eventually(lambda: road.begun == 1)
@@ -174,9 +176,11 @@ async def test_who_is_stopped_gives_back_what_is_not_answered() -> None:
     assert box.happened == ["gave back r1"]
 
 
-async def test_who_is_stopped_notes_what_is_being_posted() -> None:
+async def test_stopped_worker_records_the_post_in_progress() -> None:
     box, door = Box(messages=[(SAID,)]), Door()
-    running = asyncio.create_task(OutboxWorker(box, door, Quick(), fail, trouble=no_trouble, lease=LEASE).run())
+    running = asyncio.create_task(
+        OutboxWorker(box, door, Quick(), fail, on_temporary_error=no_trouble, lease=LEASE).run()
+    )
     await eventually(lambda: door.posts == 1)
 
     running.cancel()
@@ -187,7 +191,7 @@ async def test_who_is_stopped_notes_what_is_being_posted() -> None:
     assert box.happened == ["posted as ts"]
 
 
-async def test_who_slept_for_a_lease_after_taking_a_message_does_not_post_it() -> None:
+async def test_worker_does_not_post_a_message_after_its_lease_expired() -> None:
     clock, door = Quick(), Door()
     door.open.set()
     box = Box(messages=[(SAID,)])
@@ -196,7 +200,9 @@ async def test_who_slept_for_a_lease_after_taking_a_message_does_not_post_it() -
         clock.ahead += timedelta(seconds=10) if box.messages else timedelta()
 
     box.on_due = sleep_over
-    running = asyncio.create_task(OutboxWorker(box, door, clock, fail, trouble=no_trouble, lease=LEASE).run())
+    running = asyncio.create_task(
+        OutboxWorker(box, door, clock, fail, on_temporary_error=no_trouble, lease=LEASE).run()
+    )
     await eventually(lambda: not box.messages)
     box.messages.append(())  # it looks again, so it is through with the first
     await eventually(lambda: not box.messages)
@@ -209,15 +215,15 @@ async def sent(door: Door, reported: list[str], troubles: list[SteersmanError] |
     """What became of one message that this door was to post; of more, where `troubles` are looked for."""
     door.open.set()
     box = Box(messages=[(SAID,)] * (1 if troubles is None else 3))
-    told = OutboxWorker(
+    outbox_worker = OutboxWorker(
         box,
         door,
         Quick(),
         lambda what, error: reported.append(f"{what}: {error}"),
-        trouble=(troubles if troubles is not None else []).append,
+        on_temporary_error=(troubles if troubles is not None else []).append,
         lease=timedelta(9),
     )
-    running = asyncio.create_task(told.run())
+    running = asyncio.create_task(outbox_worker.run())
     await eventually(lambda: len(box.happened) == (1 if troubles is None else 3))
     await stop(running)
     return box.happened
@@ -229,19 +235,17 @@ async def sent(door: Door, reported: list[str], troubles: list[SteersmanError] |
         (TooManyRequests("Wait.", retry_after=7), "failed for 7 s as nothing"),
         (Unavailable("Slack is away."), "failed for 2 s as nothing"),
         (TimedOut("No answer."), "failed for 2 s as nothing, it may be out"),
-        (Unfinished("More.", handle="half", retry_in=0), "failed for 0 s as half"),
+        (PartlySent("More.", handle="half", retry_in=0), "failed for 0 s as half"),
     ],
 )
-async def test_what_could_not_be_posted_now_waits_with_all_that_is_known_of_it(
-    trouble: SteersmanError, became: str
-) -> None:
+async def test_failed_post_waits_for_a_retry_with_its_state(trouble: SteersmanError, became: str) -> None:
     reported: list[str] = []
 
     assert await sent(Door(trouble=trouble), reported) == [became]
     assert reported == []
 
 
-async def test_why_nothing_can_be_posted_is_told_once_and_not_for_each_message() -> None:
+async def test_posting_outage_is_reported_once_and_not_per_message() -> None:
     troubles: list[SteersmanError] = []
 
     await sent(Door(trouble=Unavailable("Slack is away.")), [], troubles)
@@ -249,23 +253,25 @@ async def test_why_nothing_can_be_posted_is_told_once_and_not_for_each_message()
     assert [error.message for error in troubles] == ["Slack is away."]
 
 
-async def test_what_can_never_be_posted_is_told_and_holds_up_nothing() -> None:
+async def test_unpostable_message_is_reported_and_blocks_nothing() -> None:
     reported: list[str] = []
 
     assert await sent(Door(trouble=Undeliverable("Nobody reads this.")), reported) == ["posted as "]
     assert reported == ["r1: Nobody reads this."]
 
 
-async def test_a_bug_over_one_message_is_told_and_it_is_tried_again() -> None:
+async def test_bug_in_one_message_is_reported_and_the_message_is_retried() -> None:
     reported: list[str] = []
 
     assert await sent(Door(trouble=KeyError("ts")), reported) == ["failed for 2 s as nothing"]
     assert reported == ["r1: 'ts'"]
 
 
-async def test_what_is_posted_slowly_holds_up_nothing_else() -> None:
+async def test_slow_post_blocks_no_other_message() -> None:
     box, door = Box(messages=[(SAID,), (SAID,), (SAID,)]), Door()
-    running = asyncio.create_task(OutboxWorker(box, door, Quick(), fail, trouble=no_trouble, lease=LEASE).run())
+    running = asyncio.create_task(
+        OutboxWorker(box, door, Quick(), fail, on_temporary_error=no_trouble, lease=LEASE).run()
+    )
 
     await eventually(lambda: door.posts == 3)
 
@@ -276,7 +282,9 @@ async def test_what_is_posted_slowly_holds_up_nothing_else() -> None:
 
 async def test_a_worker_that_drains_gives_back_its_queue_at_once_and_finishes_the_rest() -> None:
     box, road = Box(requests=[tuple(replace(ASKED, id=f"r{number}") for number in (1, 2, 3))]), Road()
-    made = InboxWorker(box, box, road, Quick(), at_once=4, keep_every=1.0, said=lambda: None, report=fail)
+    made = InboxWorker(
+        box, box, road, Quick(), concurrency=4, maintenance_interval=1.0, wake_outbox=lambda: None, report=fail
+    )
     working = asyncio.create_task(made.run())
     await eventually(lambda: road.begun == 1)
 
@@ -305,10 +313,12 @@ async def test_a_request_is_not_answered_again_when_the_store_failed_after_its_a
 async def test_a_message_is_not_posted_again_when_the_store_failed_after_its_post() -> None:
     box, door = Box(messages=[(SAID,)], outages=1), Door()
     door.open.set()
-    sending = asyncio.create_task(OutboxWorker(box, door, Quick(), fail, trouble=no_trouble, lease=LEASE).run())
+    sending = asyncio.create_task(
+        OutboxWorker(box, door, Quick(), fail, on_temporary_error=no_trouble, lease=LEASE).run()
+    )
     await eventually(lambda: not box.outages)
 
-    box.messages.append((replace(SAID, again=True),))
+    box.messages.append((replace(SAID, may_have_arrived=True),))
     await eventually(lambda: box.happened)
     await stop(sending)
 

@@ -9,20 +9,20 @@ from pathlib import Path
 
 import aiohttp
 import pytest
-from rigs.apiserver import Api, Scripted
+from rigs.apiserver import ApiClient, ScriptedSources
 
 from bot.demo import admission
-from bot.demo.kubeconfig import Entry, write_kubeconfig
+from bot.demo.kubeconfig import KubeconfigEntry, write_kubeconfig
 from bot.demo.server import EmbeddedCluster
 
 
 @pytest.fixture
-def sources() -> Scripted:
-    return Scripted()
+def sources() -> ScriptedSources:
+    return ScriptedSources()
 
 
 @pytest.fixture
-async def api(sources: Scripted) -> AsyncIterator[Api]:
+async def api(sources: ScriptedSources) -> AsyncIterator[ApiClient]:
     """The cluster's administrator; namespaces ``default`` and ``shop`` exist."""
     numbers = itertools.count(1)
     cluster = EmbeddedCluster(
@@ -35,18 +35,18 @@ async def api(sources: Scripted) -> AsyncIterator[Api]:
     for namespace in ("default", "shop"):
         admission.create(cluster.store, "namespaces", {"metadata": {"name": namespace}})
     async with cluster, aiohttp.ClientSession() as session:
-        token = cluster.token("admin", ("system:masters",))
-        yield Api(cluster, session, [("Authorization", f"Bearer {token}")])
+        token = cluster.issue_token("admin", ("system:masters",))
+        yield ApiClient(cluster, session, [("Authorization", f"Bearer {token}")])
 
 
 @pytest.fixture
-def kubeconfig(api: Api, tmp_path: Path) -> Callable[[str], Path]:
+def kubeconfig(api: ApiClient, tmp_path: Path) -> Callable[[str], Path]:
     """Write a kubeconfig whose only context speaks with the given token."""
 
-    def written(token: str) -> Path:
+    def write(token: str) -> Path:
         path = tmp_path / f"kubeconfig-{token}"
-        entry = Entry("dev", api.cluster.url, api.cluster.ca_pem, token, "somebody", "shop")
+        entry = KubeconfigEntry("dev", api.cluster.url, api.cluster.ca_pem, token, "somebody", "shop")
         write_kubeconfig(path, [entry])
         return path
 
-    return written
+    return write

@@ -1,10 +1,10 @@
 """HorizontalPodAutoscalers: what they do to their target, and how they say why."""
 
 import pytest
-from rigs.virtual_cluster import DEPLOYMENTS, SPACE, Lab, deployed, template
+from rigs.virtual_cluster import DEPLOYMENTS, NAMESPACE, VirtualCluster, deploy_web, make_template
 
 from bot.demo.objects import Json
-from bot.demo.printers import printer_for
+from bot.demo.printers import get_printer
 
 HPAS = "horizontalpodautoscalers.autoscaling"
 CPU = {"type": "Resource", "resource": {"name": "cpu", "target": {"type": "Utilization", "averageUtilization": 80}}}
@@ -12,26 +12,28 @@ ASKED = {"requests": {"cpu": "100m", "memory": "128Mi"}}
 
 
 @pytest.fixture
-def lab() -> Lab:
-    return Lab(nodes=4)
+def lab() -> VirtualCluster:
+    return VirtualCluster(nodes=4)
 
 
-def running(lab: Lab, replicas: int, image: str = "web:v1", resources: Json = ASKED) -> None:
-    deployed(lab, replicas=replicas, template=template(image, resources=resources))
+def running(lab: VirtualCluster, replicas: int, image: str = "web:v1", resources: Json = ASKED) -> None:
+    deploy_web(lab, replicas=replicas, template=make_template(image, resources=resources))
 
 
-def autoscaled(lab: Lab, least: int, most: int, *, name: str = "web", target: str = "web", **more: object) -> None:
+def autoscaled(
+    lab: VirtualCluster, least: int, most: int, *, name: str = "web", target: str = "web", **more: object
+) -> None:
     ref = {"apiVersion": "apps/v1", "kind": "Deployment", "name": target}
     spec = {"scaleTargetRef": ref, "minReplicas": least, "maxReplicas": most, **more}
     lab.create(HPAS, {"metadata": {"name": name}, "spec": spec})
 
 
-def size(lab: Lab) -> int:
+def size(lab: VirtualCluster) -> int:
     replicas: int = lab.get(DEPLOYMENTS, "web")["spec"]["replicas"]
     return replicas
 
 
-def sizes(lab: Lab, seconds: int) -> list[int]:
+def sizes(lab: VirtualCluster, seconds: int) -> list[int]:
     """Let time pass and return the sizes that the deployment had, each once."""
     seen = [size(lab)]
     for _ in range(seconds // 5):
@@ -41,7 +43,7 @@ def sizes(lab: Lab, seconds: int) -> list[int]:
     return seen
 
 
-def said(lab: Lab, kind: str) -> tuple[str, str]:
+def said(lab: VirtualCluster, kind: str) -> tuple[str, str]:
     """Return the status and the reason of a condition."""
     found = lab.condition(HPAS, "web", kind)
     assert found is not None
@@ -52,7 +54,7 @@ def said(lab: Lab, kind: str) -> tuple[str, str]:
 
 
 @pytest.mark.parametrize(("wished", "kept"), [(1, 3), (3, 3), (5, 5), (9, 6)])
-def test_it_brings_the_replicas_back_into_its_bounds(lab: Lab, wished: int, kept: int) -> None:
+def test_hpa_brings_replicas_back_into_its_bounds(lab: VirtualCluster, wished: int, kept: int) -> None:
     running(lab, 4)
     autoscaled(lab, 3, 6)
     lab.wait(30)
@@ -67,7 +69,7 @@ def test_it_brings_the_replicas_back_into_its_bounds(lab: Lab, wished: int, kept
         assert ("SuccessfulRescale", reason) in lab.events("web")
 
 
-def test_zero_replicas_switch_it_off(lab: Lab) -> None:
+def test_zero_replicas_disable_the_hpa(lab: VirtualCluster) -> None:
     running(lab, 3)
     autoscaled(lab, 2, 6)
 
@@ -82,7 +84,7 @@ def test_zero_replicas_switch_it_off(lab: Lab) -> None:
 
 
 @pytest.mark.parametrize("percent", [30, 55, 80, 150])
-def test_traffic_fits_whatever_it_aims_at(lab: Lab, percent: int) -> None:
+def test_default_traffic_matches_any_hpa_target(lab: VirtualCluster, percent: int) -> None:
     running(lab, 3)
     target = {"type": "Utilization", "averageUtilization": percent}
     autoscaled(lab, 2, 6, metrics=[{"type": "Resource", "resource": {"name": "cpu", "target": target}}])
@@ -98,7 +100,7 @@ def test_traffic_fits_whatever_it_aims_at(lab: Lab, percent: int) -> None:
     assert said(lab, "ScalingLimited") == ("False", "DesiredWithinRange")
 
 
-def test_a_busy_version_gets_more_pods_until_there_are_enough_or_too_many(lab: Lab) -> None:
+def test_a_busy_version_gets_more_pods_until_there_are_enough_or_too_many(lab: VirtualCluster) -> None:
     running(lab, 3)
     autoscaled(lab, 2, 10)
     lab.wait(60)
@@ -112,7 +114,7 @@ def test_a_busy_version_gets_more_pods_until_there_are_enough_or_too_many(lab: L
     assert lab.get(HPAS, "web")["status"]["lastScaleTime"]
 
 
-def test_an_idle_version_loses_pods_after_five_minutes(lab: Lab) -> None:
+def test_an_idle_version_loses_pods_after_five_minutes(lab: VirtualCluster) -> None:
     running(lab, 6)
     autoscaled(lab, 2, 10)
     lab.wait(60)
@@ -125,7 +127,7 @@ def test_an_idle_version_loses_pods_after_five_minutes(lab: Lab) -> None:
     assert ("SuccessfulRescale", "New size: 2; reason: All metrics below target") in lab.events("web")
 
 
-def test_the_metric_that_asks_for_most_decides(lab: Lab) -> None:
+def test_highest_metric_decides_the_replicas(lab: VirtualCluster) -> None:
     running(lab, 3, "web:v1-busy")
     memory = {"name": "memory", "target": {"type": "AverageValue", "averageValue": "100Mi"}}
     inner = {"name": "cpu", "container": "main", "target": {"type": "Utilization", "averageUtilization": 50}}
@@ -148,7 +150,7 @@ def rules(**more: object) -> Json:
     return {"policies": [{"type": "Pods", "value": 1, "periodSeconds": 60}], **more}
 
 
-def test_a_policy_lets_it_add_one_pod_a_minute(lab: Lab) -> None:
+def test_scaling_policy_adds_one_pod_a_minute(lab: VirtualCluster) -> None:
     running(lab, 2, "web:v1-busy")
     autoscaled(lab, 2, 8, behavior={"scaleUp": rules()})
 
@@ -157,7 +159,7 @@ def test_a_policy_lets_it_add_one_pod_a_minute(lab: Lab) -> None:
     assert sizes(lab, 60) == [3, 4]
 
 
-def test_a_policy_and_a_window_of_its_own_for_the_way_down(lab: Lab) -> None:
+def test_scale_down_has_its_own_policy_and_window(lab: VirtualCluster) -> None:
     running(lab, 6, "web:v1-idle")
     autoscaled(lab, 2, 8, behavior={"scaleDown": rules(stabilizationWindowSeconds=0)})
 
@@ -165,14 +167,14 @@ def test_a_policy_and_a_window_of_its_own_for_the_way_down(lab: Lab) -> None:
     assert said(lab, "ScalingLimited") == ("True", "ScaleDownLimit")
 
 
-def test_one_direction_can_be_switched_off(lab: Lab) -> None:
+def test_one_direction_can_be_switched_off(lab: VirtualCluster) -> None:
     running(lab, 6, "web:v1-idle")
     autoscaled(lab, 2, 8, behavior={"scaleDown": {"selectPolicy": "Disabled", "stabilizationWindowSeconds": 0}})
 
     assert sizes(lab, 600) == [6]
 
 
-def test_the_smallest_change_can_be_chosen(lab: Lab) -> None:
+def test_the_smallest_change_can_be_chosen(lab: VirtualCluster) -> None:
     running(lab, 4, "web:v1-busy")
     policies = [
         {"type": "Percent", "value": 25, "periodSeconds": 600},
@@ -183,7 +185,7 @@ def test_the_smallest_change_can_be_chosen(lab: Lab) -> None:
     assert sizes(lab, 300) == [4, 5]
 
 
-def test_growth_waits_for_its_window_too(lab: Lab) -> None:
+def test_growth_waits_for_its_window_too(lab: VirtualCluster) -> None:
     running(lab, 2)
     autoscaled(lab, 2, 8, behavior={"scaleUp": {"stabilizationWindowSeconds": 120}})
     lab.wait(60)
@@ -198,7 +200,7 @@ def test_growth_waits_for_its_window_too(lab: Lab) -> None:
 # -- what goes wrong ---------------------------------------------------------------------------------------------------
 
 
-def test_without_its_target_it_says_so(lab: Lab) -> None:
+def test_hpa_reports_a_missing_target(lab: VirtualCluster) -> None:
     autoscaled(lab, 2, 6, target="gone")
     lab.wait(20)
 
@@ -208,7 +210,7 @@ def test_without_its_target_it_says_so(lab: Lab) -> None:
     assert 'deployments.apps "gone" not found' in able[2]
 
 
-def test_without_requests_there_is_no_percentage(lab: Lab) -> None:
+def test_without_requests_there_is_no_percentage(lab: VirtualCluster) -> None:
     running(lab, 3, resources={})
     autoscaled(lab, 2, 6)
     lab.wait(60)
@@ -220,7 +222,7 @@ def test_without_requests_there_is_no_percentage(lab: Lab) -> None:
     assert "FailedComputeMetricsReplicas" in lab.reasons("web")
 
 
-def test_a_metric_that_nobody_measures_does_not_keep_it_from_growing(lab: Lab) -> None:
+def test_unavailable_metric_does_not_block_scale_up(lab: VirtualCluster) -> None:
     running(lab, 3, "web:v1-busy")
     wanted = {"metric": {"name": "requests"}, "target": {"type": "AverageValue", "averageValue": "10"}}
     autoscaled(lab, 2, 5, metrics=[{"type": "Pods", "pods": wanted}, CPU])
@@ -240,16 +242,16 @@ QUEUE = {"kind": "Service", "apiVersion": "v1", "name": "queue"}
         (
             {"type": "Object", "object": {"describedObject": QUEUE, "metric": {"name": "length"}, "target": TEN}},
             "/10 (avg)",
-            f"unable to get metric length: Service on {SPACE} queue/",
+            f"unable to get metric length: Service on {NAMESPACE} queue/",
         ),
         (
             {"type": "External", "external": {"metric": {"name": "calls"}, "target": {"type": "Value", "value": "10"}}},
             "/10",
-            f"unable to get external metric {SPACE}/calls/nil: ",
+            f"unable to get external metric {NAMESPACE}/calls/nil: ",
         ),
     ],
 )
-def test_what_nobody_measures_is_named(lab: Lab, metric: Json, column: str, why: str) -> None:
+def test_unavailable_metric_is_named(lab: VirtualCluster, metric: Json, column: str, why: str) -> None:
     running(lab, 3)
     autoscaled(lab, 2, 5, metrics=[metric])
     lab.wait(20)
@@ -258,7 +260,7 @@ def test_what_nobody_measures_is_named(lab: Lab, metric: Json, column: str, why:
     assert active is not None
     assert active[:2] == ("False", f"FailedGet{metric['type']}Metric")
     assert f"the HPA was unable to compute the replica count: {why}" in active[2]
-    row = printer_for(HPAS).cells(lab.get(HPAS, "web"), lab.store.now)
+    row = get_printer(HPAS).build_cells(lab.get(HPAS, "web"), lab.store.now)
     assert row[2] == f"<unknown>{column}"
 
 
@@ -269,7 +271,7 @@ def test_what_nobody_measures_is_named(lab: Lab, metric: Json, column: str, why:
         ("example.org/v1", "Thing", 'no matches for kind "Thing" in group "example.org"'),
     ],
 )
-def test_what_has_no_scale_is_no_target(lab: Lab, version: str, kind: str, why: str) -> None:
+def test_kind_without_scale_is_no_valid_target(lab: VirtualCluster, version: str, kind: str, why: str) -> None:
     ref = {"apiVersion": version, "kind": kind, "name": "web"}
     autoscaled(lab, 2, 5, scaleTargetRef=ref)
     lab.wait(20)
@@ -277,7 +279,7 @@ def test_what_has_no_scale_is_no_target(lab: Lab, version: str, kind: str, why: 
     assert ("FailedGetScale", why) in lab.events("web")
 
 
-def test_two_for_the_same_pods_do_nothing(lab: Lab) -> None:
+def test_two_hpas_for_the_same_pods_do_nothing(lab: VirtualCluster) -> None:
     running(lab, 3, "web:v1-busy")
     autoscaled(lab, 2, 6)
     autoscaled(lab, 2, 9, name="other")
@@ -290,7 +292,7 @@ def test_two_for_the_same_pods_do_nothing(lab: Lab) -> None:
     assert active[2].startswith("pods by selector app=web are controlled by multiple HPAs: [")
 
 
-def test_the_replicas_are_its_own_afterwards(lab: Lab) -> None:
+def test_hpa_owns_the_replicas_after_scaling(lab: VirtualCluster) -> None:
     running(lab, 1)
     autoscaled(lab, 2, 6)
     lab.wait(40)
@@ -298,4 +300,4 @@ def test_the_replicas_are_its_own_afterwards(lab: Lab) -> None:
     (entry,) = lab.get(DEPLOYMENTS, "web")["metadata"]["managedFields"]
     assert (entry["manager"], entry["subresource"]) == ("kube-controller-manager", "scale")
     assert entry["fieldsV1"] == {"f:spec": {"f:replicas": {}}}
-    assert lab.store.find(HPAS, SPACE, "web") is not None
+    assert lab.store.find(HPAS, NAMESPACE, "web") is not None

@@ -1,35 +1,35 @@
 """Jobs: how many pods they run, when they end, and what they say of themselves."""
 
 import pytest
-from rigs.virtual_cluster import SPACE, Lab, container
+from rigs.virtual_cluster import NAMESPACE, VirtualCluster, make_container
 
-from bot.demo.objects import Json, annotations_of, labels_of, name_of
+from bot.demo.objects import Json, get_annotations, get_labels, get_name
 from bot.demo.status import Invalid
 
 JOBS = "jobs.batch"
 
 
 @pytest.fixture
-def lab() -> Lab:
-    return Lab()
+def lab() -> VirtualCluster:
+    return VirtualCluster()
 
 
-def job(lab: Lab, image: str = "report:v1", /, policy: str = "Never", **spec: object) -> None:
-    template = {"spec": {"containers": [container(image)], "restartPolicy": policy}}
+def job(lab: VirtualCluster, image: str = "report:v1", /, policy: str = "Never", **spec: object) -> None:
+    template = {"spec": {"containers": [make_container(image)], "restartPolicy": policy}}
     lab.create(JOBS, {"metadata": {"name": "report"}, "spec": {"template": template, **spec}})
 
 
-def conditions(lab: Lab) -> dict[str, str]:
+def conditions(lab: VirtualCluster) -> dict[str, str]:
     """Return the reason of each condition that holds."""
     listed = lab.status(JOBS, "report").get("conditions") or ()
     return {one["type"]: one["reason"] for one in listed if one["status"] == "True"}
 
 
-def phases(lab: Lab) -> list[str]:
+def phases(lab: VirtualCluster) -> list[str]:
     return sorted(pod["status"]["phase"] for pod in lab.pods())
 
 
-def test_a_job_runs_one_pod_to_its_end(lab: Lab) -> None:
+def test_a_job_runs_one_pod_to_its_end(lab: VirtualCluster) -> None:
     job(lab)
     lab.wait(3)
     running = lab.status(JOBS, "report")
@@ -47,18 +47,18 @@ def test_a_job_runs_one_pod_to_its_end(lab: Lab) -> None:
     assert lab.reasons("report") == {"SuccessfulCreate", "Completed"}
 
 
-def test_its_pods_carry_labels_that_only_they_have(lab: Lab) -> None:
+def test_job_pods_carry_unique_labels(lab: VirtualCluster) -> None:
     job(lab)
     lab.wait()
 
     made = lab.get(JOBS, "report")
-    labels = labels_of(lab.pod())
+    labels = get_labels(lab.pod())
     assert labels["batch.kubernetes.io/job-name"] == labels["job-name"] == "report"
     assert made["spec"]["selector"] == {"matchLabels": {"batch.kubernetes.io/controller-uid": made["metadata"]["uid"]}}
     assert labels["batch.kubernetes.io/controller-uid"] == made["metadata"]["uid"]
 
 
-def test_so_many_at_once_until_there_are_enough(lab: Lab) -> None:
+def test_job_runs_parallel_pods_until_its_completions_are_reached(lab: VirtualCluster) -> None:
     job(lab, completions=5, parallelism=2)
     most = 0
     for _ in range(60):
@@ -70,7 +70,7 @@ def test_so_many_at_once_until_there_are_enough(lab: Lab) -> None:
     assert lab.status(JOBS, "report")["succeeded"] == 5
 
 
-def test_a_work_queue_ends_with_its_pods_once_one_has_succeeded(lab: Lab) -> None:
+def test_a_work_queue_ends_with_its_pods_once_one_has_succeeded(lab: VirtualCluster) -> None:
     job(lab, parallelism=3)
     lab.wait(60)
 
@@ -78,20 +78,20 @@ def test_a_work_queue_ends_with_its_pods_once_one_has_succeeded(lab: Lab) -> Non
     assert "Complete" in conditions(lab)
 
 
-def test_each_index_is_done_once_and_knows_its_number(lab: Lab) -> None:
+def test_each_index_is_done_once_and_knows_its_number(lab: VirtualCluster) -> None:
     job(lab, completions=4, parallelism=2, completionMode="Indexed")
     lab.wait(2)
-    first = {annotations_of(pod)["batch.kubernetes.io/job-completion-index"]: pod for pod in lab.pods()}
+    first = {get_annotations(pod)["batch.kubernetes.io/job-completion-index"]: pod for pod in lab.pods()}
     lab.wait(60)
 
     assert set(first) == {"0", "1"}
-    assert name_of(first["1"]).startswith("report-1-")
+    assert get_name(first["1"]).startswith("report-1-")
     assert first["1"]["spec"]["hostname"] == "report-1"
     assert "JOB_COMPLETION_INDEX" in {one["name"] for one in first["1"]["spec"]["containers"][0]["env"]}
     assert lab.status(JOBS, "report")["completedIndexes"] == "0-3"
 
 
-def test_a_job_gives_up_after_its_last_retry_and_waits_longer_each_time(lab: Lab) -> None:
+def test_a_job_gives_up_after_its_last_retry_and_waits_longer_each_time(lab: VirtualCluster) -> None:
     job(lab, "report:crash", backoffLimit=2)
     lab.wait(4)
     early = len(lab.pods())
@@ -104,7 +104,7 @@ def test_a_job_gives_up_after_its_last_retry_and_waits_longer_each_time(lab: Lab
     assert ("BackoffLimitExceeded", "Job has reached the specified backoff limit") in lab.events("report")
 
 
-def test_restarts_in_place_count_as_retries_too(lab: Lab) -> None:
+def test_restarts_in_place_count_as_retries_too(lab: VirtualCluster) -> None:
     job(lab, "report:crash", "OnFailure", backoffLimit=2)
     lab.wait(120)
 
@@ -112,7 +112,7 @@ def test_restarts_in_place_count_as_retries_too(lab: Lab) -> None:
     assert lab.pods() == []  # the pod that still restarted was stopped
 
 
-def test_a_deadline_ends_what_runs(lab: Lab) -> None:
+def test_deadline_ends_running_pods(lab: VirtualCluster) -> None:
     job(lab, "report:v1-slow", activeDeadlineSeconds=10)
     lab.wait(60)
 
@@ -120,7 +120,7 @@ def test_a_deadline_ends_what_runs(lab: Lab) -> None:
     assert lab.pods() == []
 
 
-def test_a_suspended_job_stops_and_begins_anew_when_it_is_resumed(lab: Lab) -> None:
+def test_suspended_job_stops_and_restarts_when_resumed(lab: VirtualCluster) -> None:
     job(lab)
     lab.wait(3)
     lab.change(JOBS, "report", suspend=True)
@@ -138,22 +138,22 @@ def test_a_suspended_job_stops_and_begins_anew_when_it_is_resumed(lab: Lab) -> N
     assert lab.reasons("report") >= {"Suspended", "Resumed"}
 
 
-def test_a_job_with_a_time_to_live_goes_with_its_pods(lab: Lab) -> None:
+def test_a_job_with_a_time_to_live_goes_with_its_pods(lab: VirtualCluster) -> None:
     job(lab, ttlSecondsAfterFinished=20)
     lab.wait(15)
     assert "Complete" in conditions(lab)
 
     lab.wait(30)
 
-    assert lab.store.find(JOBS, SPACE, "report") is None
+    assert lab.store.find(JOBS, NAMESPACE, "report") is None
     assert lab.pods() == []
 
 
-def test_a_pod_of_a_deleted_job_can_go(lab: Lab) -> None:
+def test_a_pod_of_a_deleted_job_can_go(lab: VirtualCluster) -> None:
     job(lab)
     lab.wait(3)
     lab.delete(JOBS, "report")
-    lab.delete("pods", name_of(lab.pod()))
+    lab.delete("pods", get_name(lab.pod()))
     lab.wait()
 
     assert lab.pods() == []
@@ -167,14 +167,14 @@ def test_a_pod_of_a_deleted_job_can_go(lab: Lab) -> None:
         ({"backoffLimit": -1}, "spec.backoffLimit: Invalid value: -1: must be greater than or equal to 0"),
     ],
 )
-def test_what_a_job_may_not_say(lab: Lab, change: Json, said: str) -> None:
+def test_invalid_job_is_refused(lab: VirtualCluster, change: Json, said: str) -> None:
     with pytest.raises(Invalid) as refused:
         job(lab, **change)
 
     assert said in refused.value.message
 
 
-def test_the_template_of_a_job_is_fixed_once_it_runs(lab: Lab) -> None:
+def test_the_template_of_a_job_is_fixed_once_it_runs(lab: VirtualCluster) -> None:
     job(lab)
 
     with pytest.raises(Invalid, match="field is immutable"):

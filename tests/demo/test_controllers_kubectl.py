@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 from rigs.oracle_kubectl import KUBECTL, needs_kubectl
-from rigs.refused_manifests import parts
+from rigs.refused_manifests import load_parts
 
 from bot.demo.clusters import ADMIN, DemoClusters
 from bot.demo.controllers.tempo import FAST
@@ -19,13 +19,13 @@ pytestmark = needs_kubectl
 
 
 @dataclass(frozen=True)
-class Said:
+class KubectlResult:
     code: int
     out: str
     err: str
 
 
-Kubectl = Callable[..., Awaitable[Said]]
+Kubectl = Callable[..., Awaitable[KubectlResult]]
 
 
 @pytest.fixture
@@ -33,7 +33,7 @@ async def kubectl(tmp_path: Path) -> AsyncIterator[Kubectl]:
     """Run kubectl as the administrator of dev, in the namespace shop; an exit code other than ``code`` fails."""
     config = tmp_path / "config"
 
-    async def run(line: str, *, code: int = 0, text: str = "") -> Said:
+    async def run(line: str, *, code: int = 0, text: str = "") -> KubectlResult:
         process = await asyncio.create_subprocess_exec(
             str(KUBECTL),
             f"--kubeconfig={config}",
@@ -45,11 +45,11 @@ async def kubectl(tmp_path: Path) -> AsyncIterator[Kubectl]:
         )
         async with asyncio.timeout(30):
             out, err = await process.communicate(text.encode())
-        said = Said(process.returncode or 0, out.decode(), err.decode())
+        said = KubectlResult(process.returncode or 0, out.decode(), err.decode())
         assert said.code == code, f"{line}: {said}"
         return said
 
-    async with DemoClusters(tempo=FAST, clock=lambda: datetime.now(UTC), new_uid=lambda: str(uuid.uuid4())) as world:
+    async with DemoClusters(delays=FAST, clock=lambda: datetime.now(UTC), new_uid=lambda: str(uuid.uuid4())) as world:
         world.write_kubeconfig(config, ADMIN)
         yield run
         assert world.failures == 0
@@ -81,8 +81,8 @@ async def test_a_new_image_is_followed_to_its_end_and_undone(
 ) -> None:
     assert await revisions(kubectl, f"{target} {space}") == ["1", "2"]
     await kubectl(f"set image {target} {image}:v9 {space}")
-    said = await kubectl(f"rollout status {target} {space} --timeout=20s")
-    assert "successfully rolled out" in said.out or "roll out complete" in said.out
+    kubectl_result = await kubectl(f"rollout status {target} {space} --timeout=20s")
+    assert "successfully rolled out" in kubectl_result.out or "roll out complete" in kubectl_result.out
     assert await revisions(kubectl, f"{target} {space}") == ["1", "2", "3"]
     assert f"{image.partition('=')[2]}:v9" in (await kubectl(f"rollout history {target} {space} --revision=3")).out
     await kubectl(f"rollout undo {target} {space}")
@@ -91,8 +91,8 @@ async def test_a_new_image_is_followed_to_its_end_and_undone(
     await kubectl(f"rollout undo {target} {space} --to-revision=1")
     await kubectl(f"rollout status {target} {space} --timeout=20s")
     assert await revisions(kubectl, f"{target} {space}") == ["3", "4", "5"]
-    said = await kubectl(f"rollout undo {target} {space} --to-revision=77", code=1)
-    assert "unable to find" in said.err
+    kubectl_result = await kubectl(f"rollout undo {target} {space} --to-revision=77", code=1)
+    assert "unable to find" in kubectl_result.err
 
 
 @pytest.mark.parametrize(("target", "image", "space"), TARGETS)
@@ -111,15 +111,15 @@ async def test_a_restart_replaces_every_pod_with_the_same_image(
 
 
 async def test_an_undo_of_what_runs_already_is_skipped(kubectl: Kubectl) -> None:
-    said = await kubectl("rollout undo deployment/cart-web --to-revision=2")
-    assert "skipped rollback (current template already matches revision 2)" in said.out
+    kubectl_result = await kubectl("rollout undo deployment/cart-web --to-revision=2")
+    assert "skipped rollback (current template already matches revision 2)" in kubectl_result.out
 
 
 async def test_a_version_that_cannot_be_pulled_misses_its_deadline_and_is_described(kubectl: Kubectl) -> None:
     await kubectl('patch deployment/myapp -p {"spec":{"progressDeadlineSeconds":1}}')
     await kubectl("set image deployment/myapp myapp=myapp:v-bad")
-    said = await kubectl("rollout status deployment/myapp --timeout=20s", code=1)
-    assert "exceeded its progress deadline" in said.err
+    kubectl_result = await kubectl("rollout status deployment/myapp --timeout=20s", code=1)
+    assert "exceeded its progress deadline" in kubectl_result.err
     await until(kubectl, "get pods -l app=myapp", "ImagePullBackOff")
     described = (await kubectl("describe pods -l app=myapp --show-events=true")).out
     assert 'Failed to pull image "myapp:v-bad"' in described
@@ -138,7 +138,7 @@ async def test_a_crash_shows_in_the_list_and_in_the_previous_log(kubectl: Kubect
     assert "Back-off restarting failed container mailer" in events
 
 
-async def test_paused_is_paused_until_it_is_resumed(kubectl: Kubectl) -> None:
+async def test_deployment_stays_paused_until_resumed(kubectl: Kubectl) -> None:
     await kubectl("rollout pause deployment/search")
     assert "already paused" in (await kubectl("rollout pause deployment/search", code=1)).err
     await kubectl("set image deployment/search search=search:v9")
@@ -169,7 +169,7 @@ async def test_the_owner_of_the_replicas_takes_them_back(kubectl: Kubectl) -> No
     assert "New size: 3" in (await kubectl("describe hpa/myapp")).out
 
 
-async def test_top_and_logs_have_something_to_say(kubectl: Kubectl) -> None:
+async def test_top_and_logs_return_data(kubectl: Kubectl) -> None:
     assert "myapp" in (await kubectl("top pods")).out
     assert "dev-worker-1" in (await kubectl("top nodes")).out
     assert len((await kubectl("logs deployment/myapp --tail=5")).out.splitlines()) == 5
@@ -245,9 +245,9 @@ async def test_a_cron_job_runs_once_when_asked(kubectl: Kubectl) -> None:
 
 
 async def test_an_app_with_all_its_parts_is_applied_by_the_server(kubectl: Kubectl) -> None:
-    manifests = json.dumps({"apiVersion": "v1", "kind": "List", "items": [*parts("fresh").values()]})
+    manifests = json.dumps({"apiVersion": "v1", "kind": "List", "items": [*load_parts("fresh").values()]})
     await kubectl("create namespace fresh")
-    said = await kubectl("apply --server-side -f -", text=manifests)
-    assert said.out.count("serverside-applied") == len(parts("fresh"))
-    assert 'annotation "kubernetes.io/ingress.class" is deprecated' in said.err
+    kubectl_result = await kubectl("apply --server-side -f -", text=manifests)
+    assert kubectl_result.out.count("serverside-applied") == len(load_parts("fresh"))
+    assert 'annotation "kubernetes.io/ingress.class" is deprecated' in kubectl_result.err
     assert not (await kubectl("diff --server-side -f -", text=manifests)).out

@@ -1,38 +1,38 @@
 """Nodes that are cordoned, that go away and that come back, and what becomes of their pods."""
 
 import pytest
-from rigs.virtual_cluster import DEPLOYMENTS, SPACE, Lab, container, deployed, template
+from rigs.virtual_cluster import DEPLOYMENTS, NAMESPACE, VirtualCluster, deploy_web, make_container, make_template
 
 from bot.demo.faults import set_faults
-from bot.demo.objects import Json, copied, name_of
+from bot.demo.objects import Json, deep_copy, get_name
 
 LOST = "lab-worker-1"
 UNREACHABLE, UNSCHEDULABLE = "node.kubernetes.io/unreachable", "node.kubernetes.io/unschedulable"
 
 
 @pytest.fixture
-def lab() -> Lab:
-    lab = Lab()
+def lab() -> VirtualCluster:
+    lab = VirtualCluster()
     lab.create("namespaces", {"metadata": {"name": "kube-system"}}, namespace="")
     return lab
 
 
-def node(lab: Lab, name: str = LOST) -> Json:
+def node(lab: VirtualCluster, name: str = LOST) -> Json:
     return lab.store.get("nodes", "", name)
 
 
-def taints(lab: Lab) -> set[tuple[str, str]]:
+def taints(lab: VirtualCluster) -> set[tuple[str, str]]:
     return {(taint["key"], taint["effect"]) for taint in node(lab)["spec"].get("taints") or ()}
 
 
-def cordon(lab: Lab, *, on: bool = True) -> None:
-    changed = copied(node(lab))
+def cordon(lab: VirtualCluster, *, on: bool = True) -> None:
+    changed = deep_copy(node(lab))
     changed["spec"]["unschedulable"] = on
     lab.store.update("nodes", changed)
     lab.wait()
 
 
-def places(lab: Lab) -> dict[str, list[str]]:
+def places(lab: VirtualCluster) -> dict[str, list[str]]:
     """Return the pods' states by node: ready, unready or terminating."""
     found: dict[str, list[str]] = {}
     for pod in lab.pods():
@@ -42,12 +42,12 @@ def places(lab: Lab) -> dict[str, list[str]]:
     return found
 
 
-def states(lab: Lab) -> list[str]:
+def states(lab: VirtualCluster) -> list[str]:
     return [state for listed in places(lab).values() for state in listed]
 
 
-def test_a_cordoned_node_keeps_its_pods_and_gets_no_new_ones(lab: Lab) -> None:
-    deployed(lab, replicas=2)
+def test_a_cordoned_node_keeps_its_pods_and_gets_no_new_ones(lab: VirtualCluster) -> None:
+    deploy_web(lab, replicas=2)
     cordon(lab)
     lab.change(DEPLOYMENTS, "web", replicas=5)
     lab.wait()
@@ -60,8 +60,8 @@ def test_a_cordoned_node_keeps_its_pods_and_gets_no_new_ones(lab: Lab) -> None:
     assert taints(lab) == set()
 
 
-def test_a_lost_node_is_given_up_and_its_pods_are_replaced_elsewhere(lab: Lab) -> None:
-    deployed(lab, replicas=4)
+def test_a_lost_node_is_given_up_and_its_pods_are_replaced_elsewhere(lab: VirtualCluster) -> None:
+    deploy_web(lab, replicas=4)
 
     set_faults(lab.store, nodes=[LOST])
     lab.wait(5)
@@ -77,11 +77,11 @@ def test_a_lost_node_is_given_up_and_its_pods_are_replaced_elsewhere(lab: Lab) -
     assert taints(lab) == {(UNREACHABLE, "NoSchedule"), (UNREACHABLE, "NoExecute")}
     # Nothing on the node can end the old pods, so they stay.
     assert places(lab) == {LOST: ["terminating"] * 2, "lab-worker-2": ["ready"] * 4}
-    assert {"NodeNotReady"} <= {event["reason"] for event in lab.store.list("events", SPACE)}
+    assert {"NodeNotReady"} <= {event["reason"] for event in lab.store.list("events", NAMESPACE)}
 
 
-def test_a_node_that_comes_back_ends_what_was_replaced(lab: Lab) -> None:
-    deployed(lab, replicas=4)
+def test_returning_node_ends_its_replaced_pods(lab: VirtualCluster) -> None:
+    deploy_web(lab, replicas=4)
     set_faults(lab.store, nodes=[LOST])
     lab.wait(120)
 
@@ -94,37 +94,37 @@ def test_a_node_that_comes_back_ends_what_was_replaced(lab: Lab) -> None:
     assert conditions == {"MemoryPressure": "False", "DiskPressure": "False", "PIDPressure": "False", "Ready": "True"}
 
 
-def test_a_node_that_is_back_soon_keeps_its_pods(lab: Lab) -> None:
-    deployed(lab, replicas=4)
-    before = {name_of(pod) for pod in lab.pods()}
+def test_a_node_that_is_back_soon_keeps_its_pods(lab: VirtualCluster) -> None:
+    deploy_web(lab, replicas=4)
+    before = {get_name(pod) for pod in lab.pods()}
     set_faults(lab.store, nodes=[LOST])
     lab.wait(20)
 
     set_faults(lab.store)
     lab.wait()
 
-    assert {name_of(pod) for pod in lab.pods()} == before
+    assert {get_name(pod) for pod in lab.pods()} == before
     assert places(lab) == {LOST: ["ready"] * 2, "lab-worker-2": ["ready"] * 2}
 
 
-def test_a_taint_of_ones_own_drives_out_what_does_not_tolerate_it(lab: Lab) -> None:
-    deployed(lab, replicas=2)
+def test_custom_taint_evicts_pods_without_a_toleration(lab: VirtualCluster) -> None:
+    deploy_web(lab, replicas=2)
     tolerant = {"key": "upkeep", "operator": "Exists"}
-    body = {"metadata": {"name": "stays"}, "spec": {"containers": [container()], "tolerations": [tolerant]}}
+    body = {"metadata": {"name": "stays"}, "spec": {"containers": [make_container()], "tolerations": [tolerant]}}
     lab.create("pods", {**body, "spec": {**body["spec"], "nodeName": LOST}})
     lab.wait()
 
-    changed = copied(node(lab))
+    changed = deep_copy(node(lab))
     changed["spec"]["taints"] = [{"key": "upkeep", "effect": "NoExecute"}]
     lab.store.update("nodes", changed)
     lab.wait()
 
-    assert [name_of(pod) for pod in lab.pods() if pod["spec"]["nodeName"] == LOST] == ["stays"]
+    assert [get_name(pod) for pod in lab.pods() if pod["spec"]["nodeName"] == LOST] == ["stays"]
     assert len(lab.pods()) == 3
 
 
-def test_the_pods_of_a_deleted_node_are_collected(lab: Lab) -> None:
-    deployed(lab, replicas=2)
+def test_the_pods_of_a_deleted_node_are_collected(lab: VirtualCluster) -> None:
+    deploy_web(lab, replicas=2)
 
     lab.store.delete("nodes", "", LOST)
     lab.wait(60)
@@ -133,14 +133,14 @@ def test_the_pods_of_a_deleted_node_are_collected(lab: Lab) -> None:
 
 
 @pytest.mark.parametrize("named", ["cart", "shop/cart", "registry.example.com", "registry.example.com/shop/cart:v1"])
-def test_an_image_that_cannot_be_pulled_any_more_stops_new_pods_only(lab: Lab, named: str) -> None:
+def test_an_image_that_cannot_be_pulled_any_more_stops_new_pods_only(lab: VirtualCluster, named: str) -> None:
     image = "registry.example.com/shop/cart:v1"
-    deployed(lab, replicas=2, template=template(image))
+    deploy_web(lab, replicas=2, template=make_template(image))
 
     set_faults(lab.store, images=[named])
     lab.wait()
     running = states(lab)
-    lab.delete("pods", name_of(lab.pods()[0]))
+    lab.delete("pods", get_name(lab.pods()[0]))
     lab.wait()
     reasons = {
         one["state"].get("waiting", {}).get("reason")
@@ -155,8 +155,8 @@ def test_an_image_that_cannot_be_pulled_any_more_stops_new_pods_only(lab: Lab, n
     assert sorted(states(lab)) == ["ready", "ready"]
 
 
-def test_other_images_are_pulled_as_before(lab: Lab) -> None:
+def test_other_images_are_pulled_as_before(lab: VirtualCluster) -> None:
     set_faults(lab.store, images=["art", "shop"])
-    deployed(lab, replicas=1, template=template("registry.example.com/shop/cart:v1"))
+    deploy_web(lab, replicas=1, template=make_template("registry.example.com/shop/cart:v1"))
 
     assert places(lab) == {LOST: ["ready"]}

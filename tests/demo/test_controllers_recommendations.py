@@ -1,11 +1,11 @@
 """VerticalPodAutoscalers, a custom resource: what they recommend for the containers of their target."""
 
 import pytest
-from rigs.apiserver import MERGE, STRATEGIC, Api
-from rigs.virtual_cluster import DEPLOYMENTS, Lab, deployed, template
+from rigs.apiserver import MERGE, STRATEGIC, ApiClient
+from rigs.virtual_cluster import DEPLOYMENTS, VirtualCluster, deploy_web, make_template
 
 from bot.demo.objects import Json
-from bot.demo.quantity import value_of
+from bot.demo.quantity import parse_quantity
 
 VPAS = "verticalpodautoscalers.autoscaling.k8s.io"
 PATH = "/apis/autoscaling.k8s.io/v1/namespaces/shop/verticalpodautoscalers"
@@ -13,19 +13,19 @@ TARGET = {"apiVersion": "apps/v1", "kind": "Deployment", "name": "web"}
 
 
 @pytest.fixture
-def lab() -> Lab:
-    return Lab()
+def lab() -> VirtualCluster:
+    return VirtualCluster()
 
 
-def recommended(lab: Lab, **spec: object) -> Json:
+def recommended(lab: VirtualCluster, **spec: object) -> Json:
     """Return the status after a minute."""
     lab.create(VPAS, {"metadata": {"name": "web"}, "spec": {"targetRef": TARGET, **spec}})
     lab.wait(61)
     return lab.status(VPAS, "web")
 
 
-def test_it_recommends_what_the_last_day_needed(lab: Lab) -> None:
-    deployed(lab, template=template(resources={"requests": {"cpu": "1", "memory": "2Gi"}}))
+def test_vpa_recommends_from_the_last_days_usage(lab: VirtualCluster) -> None:
+    deploy_web(lab, template=make_template(resources={"requests": {"cpu": "1", "memory": "2Gi"}}))
 
     status = recommended(lab)
 
@@ -33,15 +33,15 @@ def test_it_recommends_what_the_last_day_needed(lab: Lab) -> None:
     assert found["containerName"] == "main"
     assert found["target"] == found["uncappedTarget"]
     for resource, least, most in (("cpu", "250m", "700m"), ("memory", "900Mi", "2Gi")):
-        bounds = [value_of(found[name][resource]) for name in ("lowerBound", "target", "upperBound")]
+        bounds = [parse_quantity(found[name][resource]) for name in ("lowerBound", "target", "upperBound")]
         assert sorted(bounds) == bounds
-        assert value_of(least) < bounds[0]
-        assert bounds[2] < value_of(most)
+        assert parse_quantity(least) < bounds[0]
+        assert bounds[2] < parse_quantity(most)
     assert [(one["type"], one["status"]) for one in status["conditions"]] == [("RecommendationProvided", "True")]
 
 
-def test_it_stays_within_what_is_allowed(lab: Lab) -> None:
-    deployed(lab, template=template(resources={"requests": {"cpu": "1", "memory": "2Gi"}}))
+def test_vpa_stays_within_its_allowed_range(lab: VirtualCluster) -> None:
+    deploy_web(lab, template=make_template(resources={"requests": {"cpu": "1", "memory": "2Gi"}}))
     policy = {"containerName": "*", "minAllowed": {"memory": "3Gi"}, "maxAllowed": {"cpu": "100m"}}
 
     status = recommended(lab, resourcePolicy={"containerPolicies": [policy]})
@@ -51,18 +51,18 @@ def test_it_stays_within_what_is_allowed(lab: Lab) -> None:
     assert found["uncappedTarget"] != found["target"]
 
 
-def test_without_pods_it_says_so_until_there_are_some(lab: Lab) -> None:
+def test_vpa_reports_missing_pods_until_some_exist(lab: VirtualCluster) -> None:
     status = recommended(lab)
     assert [one["reason"] for one in status["conditions"]] == ["NoPodsMatched"]
 
-    deployed(lab)
+    deploy_web(lab)
     lab.wait(61)
 
     assert lab.status(VPAS, "web")["recommendation"]
     assert lab.get(DEPLOYMENTS, "web")["spec"]["template"]["spec"]["containers"][0]["resources"] == {}
 
 
-async def test_it_is_a_custom_resource_and_takes_no_strategic_patch(api: Api) -> None:
+async def test_vpa_is_a_custom_resource_and_takes_no_strategic_patch(api: ApiClient) -> None:
     made = await api.post(PATH, {"metadata": {"name": "web"}, "spec": {"targetRef": TARGET}})
     body = {"spec": {"updatePolicy": {"updateMode": "Off"}}}
 

@@ -3,56 +3,56 @@
 from datetime import UTC, datetime
 
 import pytest
-from rigs.virtual_cluster import DEPLOYMENTS, SETS, SPACE, Lab, deployed, template, workload
+from rigs.virtual_cluster import DEPLOYMENTS, NAMESPACE, SETS, VirtualCluster, deploy_web, make_template, make_workload
 
-from bot.demo.controllers.podstate import deletion_order
-from bot.demo.objects import Json, name_of
+from bot.demo.controllers.podstate import sort_for_deletion
+from bot.demo.objects import Json, get_name
 
 
 @pytest.fixture
-def lab() -> Lab:
-    return Lab()
+def lab() -> VirtualCluster:
+    return VirtualCluster()
 
 
-def quota(lab: Lab, pods: str) -> None:
+def quota(lab: VirtualCluster, pods: str) -> None:
     lab.create("resourcequotas", {"metadata": {"name": "small"}, "spec": {"hard": {"pods": pods}}})
 
 
-def test_a_quota_that_is_full_is_told_as_an_event_and_up_to_the_deployment(lab: Lab) -> None:
+def test_full_quota_is_reported_as_an_event_and_on_the_deployment(lab: VirtualCluster) -> None:
     quota(lab, "2")
-    lab.create(DEPLOYMENTS, workload(replicas=3))
+    lab.create(DEPLOYMENTS, make_workload(replicas=3))
     lab.wait()
-    (one,) = lab.store.list(SETS, SPACE)
+    (one,) = lab.store.list(SETS, NAMESPACE)
     assert len(lab.pods()) == 2
-    failures = [message for reason, message in lab.events(name_of(one)) if reason == "FailedCreate"]
+    failures = [message for reason, message in lab.events(get_name(one)) if reason == "FailedCreate"]
     assert failures
     assert "exceeded quota: small, requested: pods=1, used: pods=2, limited: pods=2" in failures[0]
-    told = lab.condition(SETS, name_of(one), "ReplicaFailure")
+    told = lab.condition(SETS, get_name(one), "ReplicaFailure")
     assert told is not None
     assert told[:2] == ("True", "FailedCreate")
     assert lab.condition(DEPLOYMENTS, "web", "ReplicaFailure") == told
 
 
-def test_when_the_quota_grows_the_rest_is_made_and_the_failure_is_gone(lab: Lab) -> None:
+def test_when_the_quota_grows_the_rest_is_made_and_the_failure_is_gone(lab: VirtualCluster) -> None:
     quota(lab, "2")
-    lab.create(DEPLOYMENTS, workload(replicas=3))
+    lab.create(DEPLOYMENTS, make_workload(replicas=3))
     lab.wait()
-    lab.store.delete("resourcequotas", SPACE, "small")
+    lab.store.delete("resourcequotas", NAMESPACE, "small")
     lab.wait()
     assert len(lab.pods()) == 3
     assert lab.condition(DEPLOYMENTS, "web", "ReplicaFailure") is None
 
 
-def test_a_matching_pod_without_an_owner_is_counted_instead_of_a_new_one(lab: Lab) -> None:
-    lab.create("pods", {"metadata": {"name": "stray", "labels": {"app": "web"}}, "spec": template()["spec"]})
-    lab.create(SETS, workload(replicas=1))
+def test_a_matching_pod_without_an_owner_is_counted_instead_of_a_new_one(lab: VirtualCluster) -> None:
+    lab.create("pods", {"metadata": {"name": "stray", "labels": {"app": "web"}}, "spec": make_template()["spec"]})
+    lab.create(SETS, make_workload(replicas=1))
     lab.wait()
-    assert [name_of(pod) for pod in lab.pods()] == ["stray"]
+    assert [get_name(pod) for pod in lab.pods()] == ["stray"]
     assert lab.pod()["metadata"]["ownerReferences"][0]["kind"] == "ReplicaSet"
 
 
-def test_scaling_down_gives_up_the_pods_that_are_not_ready(lab: Lab) -> None:
-    deployed(lab, "myapp:v1", replicas=2)
+def test_scaling_down_gives_up_the_pods_that_are_not_ready(lab: VirtualCluster) -> None:
+    deploy_web(lab, "myapp:v1", replicas=2)
     lab.change(DEPLOYMENTS, "web", replicas=4)
     lab.wait(0.3)
     lab.change(DEPLOYMENTS, "web", replicas=2)
@@ -88,9 +88,9 @@ def pod(name: str, *, ready: bool = True, node: str = "a", since: int = 0, resta
         (pod("younger", since=9), pod("older", since=1)),
         (pod("restarted", restarts=3), pod("steady")),
     ],
-    ids=lambda one: name_of(one),
+    ids=lambda one: get_name(one),
 )
-def test_who_is_given_up_first(first: Json, second: Json) -> None:
+def test_scale_down_ranks_pods_for_deletion(first: Json, second: Json) -> None:
     neighbours = {"full": 3, "a": 1}
-    assert deletion_order([second, first], neighbours) == [first, second]
-    assert deletion_order([first, second], neighbours) == [first, second]
+    assert sort_for_deletion([second, first], neighbours) == [first, second]
+    assert sort_for_deletion([first, second], neighbours) == [first, second]

@@ -10,53 +10,53 @@ from rigs.virtual_cluster import DAEMONS, DEPLOYMENTS, SETS, STATEFUL
 
 from bot.demo import seed
 from bot.demo.access import Access, Attributes, User
-from bot.demo.clusters import DemoClusters, Dial
+from bot.demo.clusters import DemoClusters, SettableClock
 from bot.demo.controllers.control_plane import ControlPlane
 from bot.demo.controllers.tempo import FAST
-from bot.demo.objects import Json, annotations_of, labels_of, moment, name_of
+from bot.demo.objects import Json, get_annotations, get_labels, get_name, parse_time
 from bot.demo.seed_people import BOT, CLUSTERS, PEOPLE
 from bot.demo.status import Forbidden
-from bot.demo.store import Store
+from bot.demo.store import ObjectStore
 
 
 def world() -> DemoClusters:
-    return DemoClusters(tempo=FAST, clock=lambda: datetime.now(UTC), new_uid=lambda: str(uuid.uuid4()))
+    return DemoClusters(delays=FAST, clock=lambda: datetime.now(UTC), new_uid=lambda: str(uuid.uuid4()))
 
 
 @pytest.fixture(scope="module")
-def stores() -> dict[str, Store]:
+def stores() -> dict[str, ObjectStore]:
     """Return both clusters' objects as a visitor finds them."""
     return {name: lived(name) for name in CLUSTERS}
 
 
-def lived(cluster: str, now: datetime | None = None) -> Store:
-    dial = Dial(lambda: now or datetime.now(UTC))
-    store = Store(dial, lambda: str(uuid.uuid4()))
+def lived(cluster: str, now: datetime | None = None) -> ObjectStore:
+    dial = SettableClock(lambda: now or datetime.now(UTC))
+    store = ObjectStore(dial, lambda: str(uuid.uuid4()))
     plane = ControlPlane(store, FAST)
-    seed.play(store, plane, cluster, FAST, dial.turn)
+    seed.replay_releases(store, plane, cluster, FAST, dial.set_time)
     assert plane.loop.failures == 0
     return store
 
 
-def workloads(store: Store) -> list[Json]:
+def workloads(store: ObjectStore) -> list[Json]:
     return [obj for resource in (DEPLOYMENTS, STATEFUL, DAEMONS) for obj in store.list(resource)]
 
 
 @pytest.mark.parametrize("cluster", CLUSTERS)
-def test_everything_is_rolled_out(stores: dict[str, Store], cluster: str) -> None:
+def test_everything_is_rolled_out(stores: dict[str, ObjectStore], cluster: str) -> None:
     for obj in workloads(stores[cluster]):
         status = obj["status"]
         assert status["observedGeneration"] == obj["metadata"]["generation"]
         ready = status.get("readyReplicas", status.get("numberReady"))
-        assert ready == obj["spec"].get("replicas", status.get("desiredNumberScheduled")), name_of(obj)
+        assert ready == obj["spec"].get("replicas", status.get("desiredNumberScheduled")), get_name(obj)
     assert {pod["status"]["phase"] for pod in stores[cluster].list("pods")} == {"Running"}
 
 
-def test_myapp_runs_as_v1_for_three_days_with_all_that_belongs_to_it(stores: dict[str, Store]) -> None:
+def test_myapp_runs_as_v1_for_three_days_with_all_that_belongs_to_it(stores: dict[str, ObjectStore]) -> None:
     for store in stores.values():
         myapp = store.get(DEPLOYMENTS, "shop", "myapp")
         assert myapp["spec"]["template"]["spec"]["containers"][0]["image"] == "myapp:v1"
-        since = moment(myapp["metadata"]["creationTimestamp"])
+        since = parse_time(myapp["metadata"]["creationTimestamp"])
         assert (datetime.now(UTC) - since).days == 3
         for resource in ("services", "ingresses.networking.k8s.io", "horizontalpodautoscalers.autoscaling"):
             assert store.find(resource, "shop", "myapp") is not None
@@ -66,20 +66,20 @@ def test_myapp_runs_as_v1_for_three_days_with_all_that_belongs_to_it(stores: dic
         assert store.get("services", "shop", "myapp")["status"]["loadBalancer"]["ingress"]
 
 
-def test_some_apps_have_older_revisions_and_all_pods_are_older_than_an_hour(stores: dict[str, Store]) -> None:
+def test_some_apps_have_older_revisions_and_all_pods_are_older_than_an_hour(stores: dict[str, ObjectStore]) -> None:
     store = stores["prod"]
     revisions = {
-        annotations_of(one)["deployment.kubernetes.io/revision"]
+        get_annotations(one)["deployment.kubernetes.io/revision"]
         for one in store.list(SETS, "payments")
-        if labels_of(one).get("app") == "payments"
+        if get_labels(one).get("app") == "payments"
     }
     assert revisions == {"1", "2", "3"}
     assert len(store.list("controllerrevisions.apps", "data")) == 2
     recent = datetime.now(UTC) - timedelta(hours=1)
-    assert all(moment(pod["metadata"]["creationTimestamp"]) < recent for pod in store.list("pods"))
+    assert all(parse_time(pod["metadata"]["creationTimestamp"]) < recent for pod in store.list("pods"))
 
 
-def test_one_app_is_in_dev_only_and_the_owners_of_others_have_signed(stores: dict[str, Store]) -> None:
+def test_one_app_is_in_dev_only_and_others_carry_owner_marks(stores: dict[str, ObjectStore]) -> None:
     dev, prod = stores["dev"], stores["prod"]
     assert dev.find(DEPLOYMENTS, "shop", "recommender") is not None
     assert prod.find(DEPLOYMENTS, "shop", "recommender") is None
@@ -98,7 +98,7 @@ def test_releases_have_the_same_age_whenever_the_demo_starts(start: str) -> None
 
     store = lived("dev", now)
 
-    created = {name_of(app): moment(app["metadata"]["creationTimestamp"]) for app in store.list(DEPLOYMENTS)}
+    created = {get_name(app): parse_time(app["metadata"]["creationTimestamp"]) for app in store.list(DEPLOYMENTS)}
     assert now - created["myapp"] == timedelta(days=3, minutes=48)
     assert now - created["mailer"] == timedelta(days=75, minutes=18)
 
@@ -122,7 +122,9 @@ CORDON = Attributes("patch", "", "nodes", "", "", "x")
         ("eve", "prod", set()),
     ],
 )
-def test_what_each_person_may_do(stores: dict[str, Store], name: str, cluster: str, allowed: set[str]) -> None:
+def test_each_person_has_the_expected_rights(
+    stores: dict[str, ObjectStore], name: str, cluster: str, allowed: set[str]
+) -> None:
     person = next(person for person in PEOPLE if person.name == name)
     user = User(name, person.groups.get(cluster, ()))
     wanted = {"deploy": PATCH_DEPLOYMENT, "look": LIST_PODS, "cordon": CORDON, "secret": GET_SECRET}
@@ -143,8 +145,8 @@ def test_what_each_person_may_do(stores: dict[str, Store], name: str, cluster: s
         ([("Impersonate-User", "alice"), ("Impersonate-Uid", "1")], False),
     ],
 )
-def test_the_bot_may_only_speak_for_the_people_it_knows(
-    stores: dict[str, Store], headers: list[tuple[str, str]], is_allowed: bool
+def test_bot_may_impersonate_only_known_people(
+    stores: dict[str, ObjectStore], headers: list[tuple[str, str]], is_allowed: bool
 ) -> None:
     access = Access(stores["prod"])
     if is_allowed:
@@ -154,7 +156,7 @@ def test_the_bot_may_only_speak_for_the_people_it_knows(
             access.impersonate(User(BOT), headers)
 
 
-def test_the_bot_itself_may_do_nothing(stores: dict[str, Store]) -> None:
+def test_the_bot_itself_may_do_nothing(stores: dict[str, ObjectStore]) -> None:
     access = Access(stores["dev"])
     for attributes in (PATCH_DEPLOYMENT, LIST_PODS, GET_SECRET, CORDON):
         assert not access.decide(User(BOT), attributes).allowed
@@ -170,7 +172,7 @@ async def test_the_kubeconfig_has_a_context_for_each_cluster_and_is_private(tmp_
     assert path.stat().st_mode & 0o077 == 0
 
 
-def test_who_applied_an_app_did_so_when_its_newest_version_came(stores: dict[str, Store]) -> None:
+def test_apply_time_matches_the_apps_newest_version(stores: dict[str, ObjectStore]) -> None:
     edits = stores["dev"].get(DEPLOYMENTS, "shop", "cart-web")["metadata"]["managedFields"]
     applied = next(edit for edit in edits if edit["manager"] == "kubectl-client-side-apply")
-    assert timedelta(days=11) < datetime.now(UTC) - moment(applied["time"]) < timedelta(days=13)
+    assert timedelta(days=11) < datetime.now(UTC) - parse_time(applied["time"]) < timedelta(days=13)

@@ -1,55 +1,55 @@
 """The objects around workloads: endpoints, load balancers, volumes and usage metrics."""
 
 import pytest
-from rigs.virtual_cluster import SPACE, Lab, container, deployed, template
+from rigs.virtual_cluster import NAMESPACE, VirtualCluster, deploy_web, make_container, make_template
 
 from bot.demo.controllers.usage import Measurements
-from bot.demo.objects import Json, name_of
+from bot.demo.objects import Json, get_name
 from bot.demo.status import Forbidden, Invalid
 
 CLAIMS, CLASSES = "persistentvolumeclaims", "storageclasses.storage.k8s.io"
 
 
 @pytest.fixture
-def lab() -> Lab:
-    return Lab()
+def lab() -> VirtualCluster:
+    return VirtualCluster()
 
 
 # -- services ----------------------------------------------------------------------------------------------------------
 
 
-def served(lab: Lab, **spec: object) -> None:
+def served(lab: VirtualCluster, **spec: object) -> None:
     ports = [{"port": 80, "targetPort": "http", "name": "web"}]
     lab.create("services", {"metadata": {"name": "web"}, "spec": {"selector": {"app": "web"}, "ports": ports, **spec}})
     lab.wait()
 
 
-def test_endpoints_are_the_ready_pods_with_their_ports(lab: Lab) -> None:
-    deployed(lab, replicas=2, template=template(ports=[{"name": "http", "containerPort": 8080}]))
+def test_endpoints_are_the_ready_pods_with_their_ports(lab: VirtualCluster) -> None:
+    deploy_web(lab, replicas=2, template=make_template(ports=[{"name": "http", "containerPort": 8080}]))
     served(lab)
     (subset,) = lab.get("endpoints", "web")["subsets"]
     assert {one["ip"] for one in subset["addresses"]} == {pod["status"]["podIP"] for pod in lab.pods()}
     assert subset["ports"] == [{"name": "web", "port": 8080, "protocol": "TCP"}]
-    (piece,) = lab.store.list("endpointslices.discovery.k8s.io", SPACE)
+    (piece,) = lab.store.list("endpointslices.discovery.k8s.io", NAMESPACE)
     assert [one["conditions"]["ready"] for one in piece["endpoints"]] == [True, True]
 
 
-def test_a_pod_that_is_not_ready_gets_no_traffic(lab: Lab) -> None:
-    deployed(lab, "myapp:v-noready", replicas=1)
+def test_a_pod_that_is_not_ready_gets_no_traffic(lab: VirtualCluster) -> None:
+    deploy_web(lab, "myapp:v-noready", replicas=1)
     served(lab)
     (subset,) = lab.get("endpoints", "web")["subsets"]
     assert "addresses" not in subset
     assert len(subset["notReadyAddresses"]) == 1
 
 
-def test_endpoints_go_with_their_service(lab: Lab) -> None:
+def test_endpoints_go_with_their_service(lab: VirtualCluster) -> None:
     served(lab)
     lab.delete("services", "web")
     lab.wait()
-    assert lab.store.find("endpoints", SPACE, "web") is None
+    assert lab.store.find("endpoints", NAMESPACE, "web") is None
 
 
-def test_a_load_balancer_gets_an_address(lab: Lab) -> None:
+def test_a_load_balancer_gets_an_address(lab: VirtualCluster) -> None:
     served(lab, type="LoadBalancer")
     (ingress,) = lab.status("services", "web")["loadBalancer"]["ingress"]
     assert ingress["hostname"].endswith(".elb.example.com")
@@ -58,23 +58,23 @@ def test_a_load_balancer_gets_an_address(lab: Lab) -> None:
 # -- volumes -----------------------------------------------------------------------------------------------------------
 
 
-def storage(lab: Lab, **more: object) -> None:
+def storage(lab: VirtualCluster, **more: object) -> None:
     lab.create(CLASSES, {"metadata": {"name": "fast"}, "provisioner": "ebs", **more}, namespace="")
 
 
-def claimed(lab: Lab, *, of: str = "fast") -> None:
+def claimed(lab: VirtualCluster, *, of: str = "fast") -> None:
     spec = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}, "storageClassName": of}
     lab.create(CLAIMS, {"metadata": {"name": "data"}, "spec": spec})
     lab.wait()
 
 
-def user(lab: Lab) -> None:
+def user(lab: VirtualCluster) -> None:
     volume = {"name": "data", "persistentVolumeClaim": {"claimName": "data"}}
-    lab.create("pods", {"metadata": {"name": "user"}, "spec": {"containers": [container()], "volumes": [volume]}})
+    lab.create("pods", {"metadata": {"name": "user"}, "spec": {"containers": [make_container()], "volumes": [volume]}})
     lab.wait()
 
 
-def test_a_claim_is_bound_to_a_volume_made_for_it(lab: Lab) -> None:
+def test_a_claim_is_bound_to_a_volume_made_for_it(lab: VirtualCluster) -> None:
     storage(lab)
     claimed(lab)
     assert lab.status(CLAIMS, "data")["phase"] == "Bound"
@@ -82,7 +82,7 @@ def test_a_claim_is_bound_to_a_volume_made_for_it(lab: Lab) -> None:
     assert (volume["status"]["phase"], volume["spec"]["claimRef"]["name"]) == ("Bound", "data")
 
 
-def test_a_claim_of_a_class_that_is_not_there_says_so_and_is_bound_when_it_comes(lab: Lab) -> None:
+def test_a_claim_of_a_class_that_is_not_there_says_so_and_is_bound_when_it_comes(lab: VirtualCluster) -> None:
     claimed(lab)
     assert lab.status(CLAIMS, "data")["phase"] == "Pending"
     assert ("ProvisioningFailed", 'storageclass.storage.k8s.io "fast" not found') in lab.events("data")
@@ -91,7 +91,7 @@ def test_a_claim_of_a_class_that_is_not_there_says_so_and_is_bound_when_it_comes
     assert lab.status(CLAIMS, "data")["phase"] == "Bound"
 
 
-def test_a_class_that_waits_binds_only_when_a_pod_comes(lab: Lab) -> None:
+def test_a_class_that_waits_binds_only_when_a_pod_comes(lab: VirtualCluster) -> None:
     storage(lab, volumeBindingMode="WaitForFirstConsumer")
     claimed(lab)
     assert lab.status(CLAIMS, "data")["phase"] == "Pending"
@@ -100,12 +100,12 @@ def test_a_class_that_waits_binds_only_when_a_pod_comes(lab: Lab) -> None:
     assert lab.get("pods", "user")["status"]["phase"] == "Running"
 
 
-def grown(lab: Lab, size: str = "5Gi") -> None:
+def grown(lab: VirtualCluster, size: str = "5Gi") -> None:
     lab.change(CLAIMS, "data", resources={"requests": {"storage": size}})
     lab.wait()
 
 
-def test_a_claim_grows_at_once_when_a_pod_uses_it(lab: Lab) -> None:
+def test_a_claim_grows_at_once_when_a_pod_uses_it(lab: VirtualCluster) -> None:
     storage(lab, allowVolumeExpansion=True)
     claimed(lab)
     user(lab)
@@ -122,7 +122,7 @@ def test_a_claim_grows_at_once_when_a_pod_uses_it(lab: Lab) -> None:
     assert "FileSystemResizeSuccessful" in lab.reasons("user")
 
 
-def test_a_claim_that_grows_waits_for_a_pod_and_says_so(lab: Lab) -> None:
+def test_a_claim_that_grows_waits_for_a_pod_and_says_so(lab: VirtualCluster) -> None:
     storage(lab, allowVolumeExpansion=True)
     claimed(lab)
 
@@ -136,7 +136,7 @@ def test_a_claim_that_grows_waits_for_a_pod_and_says_so(lab: Lab) -> None:
     assert lab.status(CLAIMS, "data")["capacity"] == {"storage": "5Gi"}
 
 
-def test_a_second_wish_comes_after_the_first(lab: Lab) -> None:
+def test_second_claim_expansion_follows_the_first(lab: VirtualCluster) -> None:
     storage(lab, allowVolumeExpansion=True)
     claimed(lab)
     grown(lab, "5Gi")
@@ -147,7 +147,7 @@ def test_a_second_wish_comes_after_the_first(lab: Lab) -> None:
     assert lab.status(CLAIMS, "data")["capacity"] == {"storage": "8Gi"}
 
 
-def test_a_claim_cannot_grow_where_its_class_does_not_allow_it(lab: Lab) -> None:
+def test_a_claim_cannot_grow_where_its_class_does_not_allow_it(lab: VirtualCluster) -> None:
     storage(lab)
     claimed(lab)
 
@@ -155,7 +155,7 @@ def test_a_claim_cannot_grow_where_its_class_does_not_allow_it(lab: Lab) -> None
         grown(lab)
 
 
-def test_a_claim_without_a_volume_cannot_grow_and_none_shrinks(lab: Lab) -> None:
+def test_a_claim_without_a_volume_cannot_grow_and_none_shrinks(lab: VirtualCluster) -> None:
     claimed(lab)
     with pytest.raises(Invalid, match="spec is immutable after creation"):
         grown(lab)
@@ -166,23 +166,25 @@ def test_a_claim_without_a_volume_cannot_grow_and_none_shrinks(lab: Lab) -> None
         grown(lab, "512Mi")
 
 
-def test_a_claim_that_is_deleted_stays_while_a_pod_uses_it(lab: Lab) -> None:
+def test_a_claim_that_is_deleted_stays_while_a_pod_uses_it(lab: VirtualCluster) -> None:
     storage(lab)
     claimed(lab)
     user(lab)
 
     lab.delete(CLAIMS, "data")
     lab.wait()
-    held = lab.store.find(CLAIMS, SPACE, "data")
+    held = lab.store.find(CLAIMS, NAMESPACE, "data")
     lab.delete("pods", "user")
     lab.wait()
 
     assert held is not None
-    assert lab.store.find(CLAIMS, SPACE, "data") is None
+    assert lab.store.find(CLAIMS, NAMESPACE, "data") is None
 
 
 @pytest.mark.parametrize(("policy", "left"), [("Delete", []), ("Retain", ["Released"])])
-def test_what_becomes_of_a_volume_whose_claim_is_deleted(lab: Lab, policy: str, left: list[str]) -> None:
+def test_volume_follows_its_reclaim_policy_when_its_claim_is_deleted(
+    lab: VirtualCluster, policy: str, left: list[str]
+) -> None:
     storage(lab, reclaimPolicy=policy)
     claimed(lab)
     lab.delete(CLAIMS, "data")
@@ -193,35 +195,35 @@ def test_what_becomes_of_a_volume_whose_claim_is_deleted(lab: Lab, policy: str, 
 # -- figures of use ----------------------------------------------------------------------------------------------------
 
 
-def figures(lab: Lab) -> Measurements:
+def figures(lab: VirtualCluster) -> Measurements:
     return Measurements(lambda: lab.now, lab.pods)
 
 
-def with_requests(lab: Lab, replicas: int) -> None:
-    deployed(lab, replicas=replicas, template=template(resources={"requests": {"cpu": "100m"}}))
+def with_requests(lab: VirtualCluster, replicas: int) -> None:
+    deploy_web(lab, replicas=replicas, template=make_template(resources={"requests": {"cpu": "100m"}}))
 
 
-def test_use_is_the_same_at_the_same_moment_and_wanders_within_what_is_asked_for(lab: Lab) -> None:
+def test_usage_is_deterministic_and_varies_within_the_requests(lab: VirtualCluster) -> None:
     with_requests(lab, 1)
     seen = set()
     for _ in range(20):
         lab.wait(60)
-        (used,) = figures(lab).pod(lab.pod()).values()
-        assert figures(lab).pod(lab.pod()) == {"main": used}
+        (used,) = figures(lab).measure_pod(lab.pod()).values()
+        assert figures(lab).measure_pod(lab.pod()) == {"main": used}
         assert 25 <= used.cpu <= 60
         seen.add(used.cpu)
     assert len(seen) > 5
 
 
-def test_a_pod_that_does_not_run_uses_nothing(lab: Lab) -> None:
-    deployed(lab, "myapp:v-bad")
-    assert figures(lab).pod(lab.pod()) == {}
+def test_a_pod_that_does_not_run_uses_nothing(lab: VirtualCluster) -> None:
+    deploy_web(lab, "myapp:v-bad")
+    assert figures(lab).measure_pod(lab.pod()) == {}
 
 
-def test_a_node_uses_what_its_pods_use_and_a_little_more(lab: Lab) -> None:
+def test_a_node_uses_what_its_pods_use_and_a_little_more(lab: VirtualCluster) -> None:
     with_requests(lab, 4)
     measured = figures(lab)
     nodes: list[Json] = lab.store.list("nodes")
     for node in nodes:
-        pods = [pod for pod in lab.pods() if pod["spec"]["nodeName"] == name_of(node)]
-        assert measured.node(node).cpu == 150 + sum(measured.pod(pod)["main"].cpu for pod in pods)
+        pods = [pod for pod in lab.pods() if pod["spec"]["nodeName"] == get_name(node)]
+        assert measured.measure_node(node).cpu == 150 + sum(measured.measure_pod(pod)["main"].cpu for pod in pods)

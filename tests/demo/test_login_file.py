@@ -40,7 +40,7 @@ async def demo(steersman: list[str], file: Path, *more: str) -> AsyncIterator[as
             await process.communicate()
 
 
-async def test_only_its_owner_reads_it_and_it_goes_with_the_demo(steersman, tmp_path: Path) -> None:
+async def test_login_file_is_private_and_removed_with_the_demo(steersman, tmp_path: Path) -> None:
     file = tmp_path / "login"
 
     async with demo(steersman, file) as process:
@@ -55,7 +55,9 @@ async def test_only_its_owner_reads_it_and_it_goes_with_the_demo(steersman, tmp_
 
 
 @pytest.mark.parametrize("end", [signal.SIGTERM, signal.SIGHUP])
-async def test_it_goes_too_when_the_demo_is_told_to_end(steersman, tmp_path: Path, end: signal.Signals) -> None:
+async def test_login_file_is_removed_when_the_demo_is_terminated(
+    steersman, tmp_path: Path, end: signal.Signals
+) -> None:
     file = tmp_path / "login"
 
     async with demo(steersman, file) as process:

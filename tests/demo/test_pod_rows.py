@@ -3,27 +3,27 @@
 from datetime import UTC, datetime
 
 import pytest
-from rigs.pod_statuses import PODS, Shown
+from rigs.pod_statuses import PODS, PodCase
 
-from bot.demo.printers import printer_for
+from bot.demo.printers import get_printer
 
 NOW = datetime(2026, 1, 1, 1, tzinfo=UTC)
 
 
 @pytest.mark.parametrize("pod", PODS, ids=[pod.title for pod in PODS])
-def test_a_pod_is_printed_as_a_real_server_prints_it(pod: Shown) -> None:
-    printed = printer_for("pods").cells({**pod.manifest("a", "shop"), "status": pod.status}, NOW)
+def test_a_pod_is_printed_as_a_real_server_prints_it(pod: PodCase) -> None:
+    printed = get_printer("pods").build_cells({**pod.manifest("a", "shop"), "status": pod.status}, NOW)
 
     assert tuple(printed[1:4]) == pod.cells
 
 
-def test_a_pod_that_leaves_says_so_and_one_that_has_ended_keeps_its_word() -> None:
+def test_deleted_pod_shows_terminating_unless_it_has_ended() -> None:
     runs, ended = PODS[0], next(pod for pod in PODS if pod.phase == "Failed")
 
     words = []
     for pod in (runs, ended):
         manifest = {**pod.manifest("a", "shop"), "status": pod.status}
         manifest["metadata"]["deletionTimestamp"] = "2026-01-01T00:00:00Z"
-        words.append(printer_for("pods").cells(manifest, NOW)[2])
+        words.append(get_printer("pods").build_cells(manifest, NOW)[2])
 
     assert words == ["Terminating", "Evicted"]

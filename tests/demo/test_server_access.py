@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from rigs.apiserver import Api, pod
+from rigs.apiserver import ApiClient, make_pod
 
 from bot.demo.objects import Json
 
@@ -14,7 +14,7 @@ def _rule(verbs: list[str], group: str, resources: list[str], names: list[str] |
     return {"verbs": verbs, "apiGroups": [group], "resources": resources, **({"resourceNames": names} if names else {})}
 
 
-async def _grant(api: Api, name: str, rules: list[Json], *subjects: Json, namespace: str = "") -> None:
+async def _grant(api: ApiClient, name: str, rules: list[Json], *subjects: Json, namespace: str = "") -> None:
     role, where = ("roles", f"/namespaces/{namespace}") if namespace else ("clusterroles", "")
     kind = "Role" if namespace else "ClusterRole"
     assert (await api.post(f"{RBAC}{where}/{role}", {"metadata": {"name": name}, "rules": rules})).code == 201
@@ -35,30 +35,30 @@ def _user(name: str) -> Json:
     return {"kind": "User", "name": name}
 
 
-def _as(api: Api, user: str, *groups: str) -> Api:
+def _as(api: ApiClient, user: str, *groups: str) -> ApiClient:
     """The same token, speaking as somebody else."""
     said = [("Impersonate-User", user)] if user else []
-    return api.speaking([*said, *(("Impersonate-Group", group) for group in groups)])
+    return api.with_headers([*said, *(("Impersonate-Group", group) for group in groups)])
 
 
-async def test_a_wrong_token_is_401_and_none_is_anonymous(api: Api) -> None:
-    stranger = Api(api.cluster, api.session, [("Authorization", "Bearer wrong")])
+async def test_a_wrong_token_is_401_and_none_is_anonymous(api: ApiClient) -> None:
+    stranger = ApiClient(api.cluster, api.session, [("Authorization", "Bearer wrong")])
     reply = await stranger.get(PODS)
     assert (reply.code, reply.body["reason"], reply.body["message"]) == (401, "Unauthorized", "Unauthorized")
-    nobody = await Api(api.cluster, api.session).get(PODS)
+    nobody = await ApiClient(api.cluster, api.session).get(PODS)
     assert nobody.code == 403
     assert 'User "system:anonymous" cannot list resource "pods"' in nobody.body["message"]
-    assert (await Api(api.cluster, api.session).get("/readyz")).body == "ok"
+    assert (await ApiClient(api.cluster, api.session).get("/readyz")).body == "ok"
 
 
-async def test_rights_come_before_what_is_served(api: Api) -> None:
+async def test_rights_come_before_what_is_served(api: ApiClient) -> None:
     alice, scale = api.as_user("alice"), "/apis/apps/v1/namespaces/shop/daemonsets/web/scale"
     assert 'cannot patch resource "daemonsets/scale"' in (await alice.patch(scale, {})).body["message"]
     assert (await alice.get("/apis/example.com/v1/gadgets")).code == 403
     assert (await api.get("/apis/example.com/v1/gadgets")).code == 404
 
 
-async def test_a_403_says_what_was_wanted_where(api: Api) -> None:
+async def test_403_names_the_verb_resource_and_namespace(api: ApiClient) -> None:
     alice = api.as_user("alice")
     assert (await alice.get(PODS)).body["message"] == (
         'pods is forbidden: User "alice" cannot list resource "pods" in API group "" in the namespace "shop"'
@@ -71,7 +71,7 @@ async def test_a_403_says_what_was_wanted_where(api: Api) -> None:
     assert (await alice.get("/metrics")).body["message"] == 'forbidden: User "alice" cannot get path "/metrics"'
 
 
-async def test_a_role_holds_in_its_namespace_only(api: Api) -> None:
+async def test_role_applies_in_its_namespace_only(api: ApiClient) -> None:
     await _grant(api, "read-pods", [_rule(["get", "list"], "", ["pods"])], _group("viewers"), namespace="shop")
     bob = api.as_user("bob", "viewers")
     assert (await bob.get(PODS)).code == 200
@@ -81,26 +81,26 @@ async def test_a_role_holds_in_its_namespace_only(api: Api) -> None:
     assert (await bob.delete(f"{PODS}/x")).code == 403
 
 
-async def test_subresources_and_names_are_granted_apart(api: Api) -> None:
+async def test_subresources_and_names_are_granted_apart(api: ApiClient) -> None:
     rules = [_rule(["get"], "", ["pods"], ["mine"]), _rule(["get"], "", ["pods/log"])]
     await _grant(api, "narrow", rules, _user("bob"))
     bob = api.as_user("bob")
     for name in ("mine", "yours"):
-        api.cluster.store.create("pods", pod(name))
+        api.cluster.store.create("pods", make_pod(name))
     assert (await bob.get(f"{PODS}/mine")).code == 200
     assert (await bob.get(f"{PODS}/yours")).code == 403
     assert (await bob.get(f"{PODS}/yours/log")).code == 400
     assert (await bob.get(PODS)).code == 403
 
 
-async def test_a_list_of_one_name_is_authorised_as_that_name(api: Api) -> None:
+async def test_a_list_of_one_name_is_authorised_as_that_name(api: ApiClient) -> None:
     await _grant(api, "one", [_rule(["list", "watch"], "", ["pods"], ["mine"])], _user("bob"))
     bob = api.as_user("bob")
     assert (await bob.get(f"{PODS}?fieldSelector=metadata.name%3Dmine")).code == 200
     assert (await bob.get(f"{PODS}?fieldSelector=metadata.name%3Dyours")).code == 403
 
 
-async def test_the_bot_may_speak_only_as_those_it_is_allowed_to(api: Api) -> None:
+async def test_bot_may_impersonate_only_allowed_identities(api: ApiClient) -> None:
     allowed = [
         _rule(["impersonate"], "", ["users"], ["alice"]),
         _rule(["impersonate"], "", ["groups"], ["steersman:viewer", "steersman:deployer"]),
@@ -122,7 +122,7 @@ async def test_the_bot_may_speak_only_as_those_it_is_allowed_to(api: Api) -> Non
     assert (await _as(bot, "", "steersman:viewer").get(PODS)).code == 500
 
 
-async def test_the_audit_names_the_bot_and_whom_it_spoke_for(api: Api) -> None:
+async def test_audit_names_the_bot_and_the_impersonated_user(api: ApiClient) -> None:
     await _as(api, "alice", "steersman:viewer").get(PODS)
     entry = api.cluster.audit[-1]
     assert (entry.user, entry.impersonated_user, entry.code, entry.verb) == ("admin", "alice", 403, "list")
@@ -133,7 +133,7 @@ async def test_the_audit_names_the_bot_and_whom_it_spoke_for(api: Api) -> None:
     assert (entry.audit_id, entry.user_agent, entry.uri, entry.code) == ("mine-1", "steersman/1", PODS, 200)
 
 
-async def test_a_binding_to_a_role_that_is_gone_says_so(api: Api) -> None:
+async def test_a_binding_to_a_role_that_is_gone_says_so(api: ApiClient) -> None:
     await _grant(api, "gone", [_rule(["list"], "", ["pods"])], _user("bob"))
     await api.delete(f"{RBAC}/clusterroles/gone")
     message = (await api.as_user("bob").get(PODS)).body["message"]
@@ -143,14 +143,14 @@ async def test_a_binding_to_a_role_that_is_gone_says_so(api: Api) -> None:
 # -- reviews -----------------------------------------------------------------------------------------------------------
 
 
-async def _may(api: Api, **wanted: str) -> bool:
+async def _may(api: ApiClient, **wanted: str) -> bool:
     body = {"spec": {"resourceAttributes": wanted}}
     reply = await api.post("/apis/authorization.k8s.io/v1/selfsubjectaccessreviews", body)
     assert reply.code == 201
     return bool(reply.body["status"]["allowed"])
 
 
-async def test_a_self_review_answers_for_the_impersonated(api: Api) -> None:
+async def test_a_self_review_answers_for_the_impersonated(api: ApiClient) -> None:
     await _grant(api, "scale", [_rule(["patch"], "apps", ["deployments/scale"])], _user("alice"))
     asked = {"verb": "patch", "group": "apps", "resource": "deployments", "subresource": "scale", "namespace": "shop"}
     assert await _may(_as(api, "alice"), **asked)
@@ -158,7 +158,7 @@ async def test_a_self_review_answers_for_the_impersonated(api: Api) -> None:
     assert not await _may(_as(api, "alice"), **{**asked, "subresource": ""})
 
 
-async def test_a_review_of_somebody_needs_its_own_right(api: Api) -> None:
+async def test_review_of_another_user_needs_its_own_right(api: ApiClient) -> None:
     path = "/apis/authorization.k8s.io/v1/subjectaccessreviews"
     body = {"spec": {"user": "alice", "resourceAttributes": {"verb": "get", "resource": "pods"}}}
     assert (await api.as_user("bob").post(path, body)).code == 403
@@ -166,7 +166,7 @@ async def test_a_review_of_somebody_needs_its_own_right(api: Api) -> None:
     assert (await api.post(path, {"spec": {"user": "alice"}})).code == 422
 
 
-async def test_a_rules_review_lists_what_holds_in_the_namespace(api: Api) -> None:
+async def test_rules_review_lists_the_rules_of_the_namespace(api: ApiClient) -> None:
     await _grant(api, "read", [_rule(["get"], "", ["pods"])], _user("bob"), namespace="shop")
     path = "/apis/authorization.k8s.io/v1/selfsubjectrulesreviews"
     here = (await api.as_user("bob").post(path, {"spec": {"namespace": "shop"}})).body["status"]
@@ -175,7 +175,7 @@ async def test_a_rules_review_lists_what_holds_in_the_namespace(api: Api) -> Non
     assert _rule(["get"], "", ["pods"]) not in there["resourceRules"]
 
 
-async def test_who_am_i_tells_name_and_groups(api: Api) -> None:
+async def test_self_subject_review_returns_name_and_groups(api: ApiClient) -> None:
     reply = await _as(api, "alice", "a", "b").post("/apis/authentication.k8s.io/v1/selfsubjectreviews", {})
     info = reply.body["status"]["userInfo"]
     assert info == {"username": "alice", "groups": ["a", "b", "system:authenticated"]}

@@ -6,10 +6,10 @@ import random
 from typing import Any
 
 import pytest
-from rigs.apiserver import APPLY, JSON_PATCH, MERGE, STRATEGIC, TABLE, Api
+from rigs.apiserver import APPLY, JSON_PATCH, MERGE, STRATEGIC, TABLE, ApiClient
 
-from bot.demo.kinds import Kind, stored
-from bot.demo.schema import ListOf, MapOf, Scalar, Shape, Struct, types
+from bot.demo.kinds import ServedKind, list_stored_kinds
+from bot.demo.schema import ListOf, MapOf, Scalar, Shape, Struct, load_types
 
 _WRONG: list[Any] = [None, 1, -1, "", [], {}, "x y", True, "1Gi", 0, "80%"]
 _RIGHT: dict[str, list[Any]] = {
@@ -33,7 +33,7 @@ def _made(shape: Shape, dice: random.Random, depth: int) -> Any:
     match shape:
         case Struct():
             likely = 0.5 if depth < 2 else 0.25
-            fields = types()[shape.name].fields if depth < 9 else {}
+            fields = load_types()[shape.name].fields if depth < 9 else {}
             return {
                 key: _made(inner, dice, depth + 1)
                 for key, inner in fields.items()
@@ -47,7 +47,7 @@ def _made(shape: Shape, dice: random.Random, depth: int) -> Any:
             return dice.choice(_RIGHT[shape.kind])
 
 
-def _body(kind: Kind, dice: random.Random) -> Any:
+def _body(kind: ServedKind, dice: random.Random) -> Any:
     body = _made(Struct(kind.kind), dice, 0)
     if isinstance(body, dict) and dice.random() < 0.9:
         body["metadata"] = {"name": dice.choice("ab"), "labels": {"app": "web"}}
@@ -55,12 +55,12 @@ def _body(kind: Kind, dice: random.Random) -> Any:
 
 
 @pytest.mark.parametrize("seed", range(4))
-async def test_no_body_makes_the_server_fail(api: Api, seed: int) -> None:
+async def test_no_body_makes_the_server_fail(api: ApiClient, seed: int) -> None:
     dice = random.Random(seed)  # noqa: S311  # the same bodies at every run
-    kinds = list(stored())
+    kinds = list(list_stored_kinds())
     for _ in range(250):
         kind = dice.choice(kinds)
-        path = f"{kind.base}{'/namespaces/shop' if kind.namespaced else ''}/{kind.plural}"
+        path = f"{kind.base_path}{'/namespaces/shop' if kind.namespaced else ''}/{kind.plural}"
         body = _body(kind, dice)
         patch = dice.choice([MERGE, STRATEGIC, APPLY, JSON_PATCH])
         replies = [

@@ -11,14 +11,14 @@ from pathlib import Path
 
 import pytest
 import yaml
-from rigs.apiserver import Api, LogLine, Scripted, deployment, pod
+from rigs.apiserver import ApiClient, LogLine, ScriptedSources, make_deployment, make_pod
 from rigs.oracle_kubectl import KUBECTL, needs_kubectl
 
 pytestmark = needs_kubectl
 
 
 @dataclass(frozen=True)
-class Said:
+class KubectlResult:
     code: int
     out: str
     err: str
@@ -28,7 +28,7 @@ class Kubectl:
     def __init__(self, kubeconfig: Path, home: Path) -> None:
         self._environment = {"KUBECONFIG": str(kubeconfig), "HOME": str(home), "PATH": os.environ["PATH"]}
 
-    async def __call__(self, line: str, *, stdin: str = "") -> Said:
+    async def __call__(self, line: str, *, stdin: str = "") -> KubectlResult:
         process = await asyncio.create_subprocess_exec(
             str(KUBECTL),
             *line.split(),
@@ -39,21 +39,21 @@ class Kubectl:
         )
         async with asyncio.timeout(30):
             out, err = await process.communicate(stdin.encode())
-        return Said(process.returncode or 0, out.decode(), err.decode())
+        return KubectlResult(process.returncode or 0, out.decode(), err.decode())
 
     async def ok(self, line: str, *, stdin: str = "") -> str:
-        said = await self(line, stdin=stdin)
-        assert said.code == 0, f"kubectl {line}: {said.err or said.out}"
-        return said.out
+        kubectl_result = await self(line, stdin=stdin)
+        assert kubectl_result.code == 0, f"kubectl {line}: {kubectl_result.err or kubectl_result.out}"
+        return kubectl_result.out
 
 
 @pytest.fixture
-def kubectl(api: Api, kubeconfig: Callable[[str], Path], tmp_path: Path) -> Kubectl:
-    return Kubectl(kubeconfig(api.cluster.token("admin", ("system:masters",))), tmp_path)
+def kubectl(api: ApiClient, kubeconfig: Callable[[str], Path], tmp_path: Path) -> Kubectl:
+    return Kubectl(kubeconfig(api.cluster.issue_token("admin", ("system:masters",))), tmp_path)
 
 
 def _manifest(image: str = "web:v1", **spec: object) -> str:
-    obj = deployment(image=image)
+    obj = make_deployment(image=image)
     obj["spec"].update(spec)
     return yaml.safe_dump(obj)
 
@@ -72,17 +72,17 @@ async def test_apply_diff_and_apply_again(kubectl: Kubectl) -> None:
 
 
 async def test_apply_refuses_a_misspelt_field(kubectl: Kubectl) -> None:
-    said = await kubectl("apply -f -", stdin=_manifest(replcas=3))
-    assert said.code == 1
-    assert 'strict decoding error: unknown field "spec.replcas"' in said.err
+    kubectl_result = await kubectl("apply -f -", stdin=_manifest(replcas=3))
+    assert kubectl_result.code == 1
+    assert 'strict decoding error: unknown field "spec.replcas"' in kubectl_result.err
 
 
 async def test_server_side_apply_and_its_conflict(kubectl: Kubectl) -> None:
     assert "serverside-applied" in await kubectl.ok("apply --server-side -f -", stdin=_manifest())
     await kubectl.ok("scale deploy/web --replicas=5")
-    said = await kubectl("apply --server-side -f -", stdin=_manifest())
-    assert "Apply failed with 1 conflict: conflict with" in said.err
-    assert ".spec.replicas" in said.err
+    kubectl_result = await kubectl("apply --server-side -f -", stdin=_manifest())
+    assert "Apply failed with 1 conflict: conflict with" in kubectl_result.err
+    assert ".spec.replicas" in kubectl_result.err
     await kubectl.ok("apply --server-side --force-conflicts -f -", stdin=_manifest())
     assert await kubectl.ok("get deploy web -o jsonpath={.spec.replicas}") == "2"
 
@@ -112,8 +112,8 @@ async def test_the_imperative_commands_change_what_they_say(kubectl: Kubectl) ->
 async def test_scale_checks_its_precondition(kubectl: Kubectl) -> None:
     await kubectl.ok("apply -f -", stdin=_manifest())
     await kubectl.ok("scale deploy/web --current-replicas=2 --replicas=3")
-    said = await kubectl("scale deploy/web --current-replicas=2 --replicas=4")
-    assert "Expected replicas to be 2, was 3" in said.err
+    kubectl_result = await kubectl("scale deploy/web --current-replicas=2 --replicas=4")
+    assert "Expected replicas to be 2, was 3" in kubectl_result.err
     assert await kubectl.ok("get deploy web -o jsonpath={.spec.replicas}") == "3"
 
 
@@ -126,7 +126,7 @@ async def test_a_server_dry_run_stores_nothing(kubectl: Kubectl) -> None:
     assert (await kubectl("get cm c")).code == 1
 
 
-async def test_what_kubectl_makes_itself_is_understood(kubectl: Kubectl) -> None:
+async def test_objects_generated_by_kubectl_are_accepted(kubectl: Kubectl) -> None:
     """Since 1.32 these arrive as protobuf."""
     await kubectl.ok("create namespace extra")
     await kubectl.ok("create deployment made --image=web:v1 --port=8080 --replicas=0")
@@ -149,15 +149,15 @@ async def test_rights_are_asked_and_refused(kubectl: Kubectl) -> None:
     assert await kubectl.ok("auth can-i delete pods") == "yes\n"
     refused = await kubectl("auth can-i delete pods --as alice")
     assert refused.out == "no\n"
-    said = await kubectl("get pods --as alice --as-group dev --as-group ops")
-    assert 'pods is forbidden: User "alice" cannot list resource "pods"' in said.err
+    kubectl_result = await kubectl("get pods --as alice --as-group dev --as-group ops")
+    assert 'pods is forbidden: User "alice" cannot list resource "pods"' in kubectl_result.err
     assert "Username    alice" in await kubectl.ok("auth whoami --as alice")
     assert "selfsubjectaccessreviews" in await kubectl.ok("auth can-i --list --as alice")
 
 
-async def test_looking_around(api: Api, kubectl: Kubectl, sources: Scripted) -> None:
+async def test_read_commands_work(api: ApiClient, kubectl: Kubectl, sources: ScriptedSources) -> None:
     sources.log = [LogLine(datetime.now(UTC), "hello from the pod")]
-    one = pod("a", node="n1", labels={"app": "web"})
+    one = make_pod("a", node="n1", labels={"app": "web"})
     one["status"] = {
         "phase": "Running",
         "conditions": [{"type": "Ready", "status": "True"}],
@@ -205,5 +205,5 @@ async def test_delete_waits_until_it_is_gone(kubectl: Kubectl) -> None:
     assert (await kubectl.ok("delete deploy web --timeout=10s")).startswith('deployment.apps "web" deleted')
     await kubectl.ok("create namespace extra")
     await kubectl.ok("delete namespace extra --timeout=10s")
-    said = await kubectl("get deploy web")
-    assert 'deployments.apps "web" not found' in said.err
+    kubectl_result = await kubectl("get deploy web")
+    assert 'deployments.apps "web" not found' in kubectl_result.err

@@ -1,6 +1,6 @@
 """Objects with thousands of parts, on which a quadratic algorithm would not finish."""
 
-from rigs.apiserver import APPLY, Api, deployment
+from rigs.apiserver import APPLY, ApiClient, make_deployment
 
 from bot.demo.objects import Json
 
@@ -21,8 +21,8 @@ def _env(obj: Json) -> list[Json]:
     return env
 
 
-async def test_thousands_of_variables_are_patched_applied_and_taken_away(api: Api) -> None:
-    applied = {"apiVersion": "apps/v1", "kind": "Deployment", **deployment()}
+async def test_thousands_of_variables_are_patched_applied_and_taken_away(api: ApiClient) -> None:
+    applied = {"apiVersion": "apps/v1", "kind": "Deployment", **make_deployment()}
     applied["spec"]["template"]["spec"]["containers"][0]["env"] = _variables("one")
     made = await api.ask("PATCH", f"{WEB}?fieldManager=shop", applied, media=APPLY)
 

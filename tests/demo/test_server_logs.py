@@ -7,13 +7,15 @@ from datetime import UTC, datetime, timedelta
 from typing import Any
 
 import pytest
-from rigs.apiserver import Api, LogLine, Scripted, pod
+from rigs.apiserver import ApiClient, LogLine, ScriptedSources, make_pod
 
 LOG = "/api/v1/namespaces/shop/pods/a/log"
 
 
-def _store_pod(api: Api, state: dict[str, Any], last: dict[str, Any] | None = None, *, side: bool = False) -> None:
-    one = pod("a", node="n1")
+def _store_pod(
+    api: ApiClient, state: dict[str, Any], last: dict[str, Any] | None = None, *, side: bool = False
+) -> None:
+    one = make_pod("a", node="n1")
     if side:
         one["spec"]["containers"].append({"name": "side", "image": "side:1"})
     seen = {"name": "main", "restartCount": 0, "state": state, **({"lastState": last} if last else {})}
@@ -25,7 +27,7 @@ RUNNING = {"running": {"startedAt": "2026-01-01T00:00:00Z"}}
 ENDED = {"terminated": {"exitCode": 1, "finishedAt": "2026-01-01T00:00:00Z"}}
 
 
-async def test_lines_are_cut_by_tail_since_and_bytes(api: Api, sources: Scripted) -> None:
+async def test_lines_are_cut_by_tail_since_and_bytes(api: ApiClient, sources: ScriptedSources) -> None:
     now = datetime.now(UTC)
     sources.log = [LogLine(now - timedelta(seconds=60 * (3 - number)), f"line {number}") for number in range(3)]
     _store_pod(api, RUNNING)
@@ -38,7 +40,7 @@ async def test_lines_are_cut_by_tail_since_and_bytes(api: Api, sources: Scripted
     assert (await api.get(f"{LOG}?tailLines=-1")).code == 400
 
 
-async def test_the_run_before_is_there_only_when_there_was_one(api: Api, sources: Scripted) -> None:
+async def test_previous_log_exists_only_after_a_restart(api: ApiClient, sources: ScriptedSources) -> None:
     sources.log = [LogLine(datetime.now(UTC), "boom")]
     _store_pod(api, {"waiting": {"reason": "CrashLoopBackOff"}}, ENDED)
     assert (await api.get(f"{LOG}?previous=true")).body == "before: boom\n"
@@ -55,7 +57,7 @@ async def test_the_run_before_is_there_only_when_there_was_one(api: Api, sources
     ],
 )
 async def test_a_log_that_is_not_there_is_a_400_that_says_why(
-    api: Api, state: dict[str, Any], query: str, said: str
+    api: ApiClient, state: dict[str, Any], query: str, said: str
 ) -> None:
     _store_pod(api, state)
     reply = await api.get(f"{LOG}{query}")
@@ -63,13 +65,13 @@ async def test_a_log_that_is_not_there_is_a_400_that_says_why(
     assert said in reply.body["message"]
 
 
-async def test_with_several_containers_one_must_be_named(api: Api) -> None:
+async def test_with_several_containers_one_must_be_named(api: ApiClient) -> None:
     _store_pod(api, RUNNING, side=True)
     reply = await api.get(LOG)
     assert reply.body["message"] == "a container name must be specified for pod a, choose one of: [main side]"
 
 
-async def test_a_followed_log_grows_and_ends_with_its_pod(api: Api, sources: Scripted) -> None:
+async def test_a_followed_log_grows_and_ends_with_its_pod(api: ApiClient, sources: ScriptedSources) -> None:
     sources.log = [LogLine(datetime.now(UTC), "first")]
     _store_pod(api, RUNNING)
     async with asyncio.timeout(10), api.raw("GET", f"{LOG}?follow=true") as response:

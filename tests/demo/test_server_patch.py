@@ -6,12 +6,12 @@ from typing import Any
 
 import pytest
 
-from bot.demo.kinds import stored
+from bot.demo.kinds import list_stored_kinds
 from bot.demo.objects import Json
-from bot.demo.patch import json_patch, merge, strategic
+from bot.demo.patch import apply_json_patch, apply_merge_patch, apply_strategic_patch
 from bot.demo.protobuf import decode
-from bot.demo.quantity import canonical, value_of
-from bot.demo.schema import ListOf, MapOf, Scalar, Shape, Struct, conform, types
+from bot.demo.quantity import canonicalize_quantity, parse_quantity
+from bot.demo.schema import ListOf, MapOf, Scalar, Shape, Struct, conform_to_schema, load_types
 from bot.demo.selectors import LabelSelector
 from bot.demo.status import BadRequest, Invalid
 
@@ -36,7 +36,7 @@ BASE = _pod_spec(
 
 def test_lists_with_a_key_merge_and_others_are_replaced() -> None:
     patched = _spec(
-        strategic(
+        apply_strategic_patch(
             "Deployment",
             BASE,
             _pod_spec(containers=[{"name": "b", "args": ["three"]}, {"name": "c", "image": "c:1"}], tolerations=[]),
@@ -54,19 +54,21 @@ def test_an_item_goes_by_its_directive_and_the_order_is_the_patchs() -> None:
             "containers": [{"name": "a", "env": [{"name": "X", "$patch": "delete"}, {"name": "Z", "value": "3"}]}],
         }
     )
-    patched = _spec(strategic("Deployment", BASE, patch))
+    patched = _spec(apply_strategic_patch("Deployment", BASE, patch))
     assert [one["name"] for one in patched["containers"]] == ["b", "a"]
     assert [one["name"] for one in patched["containers"][1]["env"]] == ["Z", "Y"]
 
 
-def test_what_a_patch_brings_anew_goes_before_what_is_there() -> None:
-    patched = _spec(strategic("Deployment", BASE, _pod_spec(containers=[{"name": "new", "image": "new:1"}])))
+def test_new_patch_items_go_before_existing_ones() -> None:
+    patched = _spec(
+        apply_strategic_patch("Deployment", BASE, _pod_spec(containers=[{"name": "new", "image": "new:1"}]))
+    )
     assert [one["name"] for one in patched["containers"]] == ["new", "a", "b"]
 
 
 def test_replace_takes_a_structure_whole_as_controller_revisions_need_it() -> None:
     patch = {"spec": {"template": {"$patch": "replace", "spec": {"containers": [{"name": "only"}]}}}}
-    patched = strategic("StatefulSet", {**BASE, "status": {"replicas": 1}}, patch)
+    patched = apply_strategic_patch("StatefulSet", {**BASE, "status": {"replicas": 1}}, patch)
     assert patched["spec"]["template"] == {"spec": {"containers": [{"name": "only"}]}}
     assert patched["status"] == {"replicas": 1}
 
@@ -74,25 +76,27 @@ def test_replace_takes_a_structure_whole_as_controller_revisions_need_it() -> No
 def test_retain_keys_drops_what_is_not_named() -> None:
     live = {"spec": {"strategy": {"type": "RollingUpdate", "rollingUpdate": {"maxSurge": 1}}}}
     patch = {"spec": {"strategy": {"$retainKeys": ["type"], "type": "Recreate"}}}
-    assert strategic("Deployment", live, patch) == {"spec": {"strategy": {"type": "Recreate"}}}
+    assert apply_strategic_patch("Deployment", live, patch) == {"spec": {"strategy": {"type": "Recreate"}}}
 
 
 def test_values_go_from_a_primitive_list() -> None:
     live = {"metadata": {"finalizers": ["a", "b"]}}
     patch = {"metadata": {"$deleteFromPrimitiveList/finalizers": ["a"], "finalizers": ["c"]}}
-    assert strategic("Deployment", live, patch) == {"metadata": {"finalizers": ["c", "b"]}}
+    assert apply_strategic_patch("Deployment", live, patch) == {"metadata": {"finalizers": ["c", "b"]}}
 
 
 def test_an_item_without_its_key_is_refused() -> None:
     with pytest.raises(BadRequest, match="does not contain declared merge key: name"):
-        strategic("Deployment", BASE, _pod_spec(containers=[{"image": "x"}]))
+        apply_strategic_patch("Deployment", BASE, _pod_spec(containers=[{"image": "x"}]))
 
 
 def test_patches_leave_their_arguments_alone() -> None:
     before = repr(BASE)
-    strategic("Deployment", BASE, _pod_spec(containers=[{"name": "a", "env": [{"name": "X", "value": "9"}]}]))
-    merge(BASE, {"spec": {"template": {"spec": {"containers": None}}}})
-    json_patch(BASE, [{"op": "remove", "path": "/spec/template"}])
+    apply_strategic_patch(
+        "Deployment", BASE, _pod_spec(containers=[{"name": "a", "env": [{"name": "X", "value": "9"}]}])
+    )
+    apply_merge_patch(BASE, {"spec": {"template": {"spec": {"containers": None}}}})
+    apply_json_patch(BASE, [{"op": "remove", "path": "/spec/template"}])
     assert repr(BASE) == before
 
 
@@ -108,7 +112,7 @@ def test_patches_leave_their_arguments_alone() -> None:
     ],
 )
 def test_json_patch_operations(operations: list[Json], after: Json) -> None:
-    assert json_patch({"a": ["p", "q"]}, operations) == after
+    assert apply_json_patch({"a": ["p", "q"]}, operations) == after
 
 
 @pytest.mark.parametrize(
@@ -122,13 +126,13 @@ def test_json_patch_operations(operations: list[Json], after: Json) -> None:
 )
 def test_an_operation_that_cannot_be_done_is_invalid(operation: Json) -> None:
     with pytest.raises(Invalid):
-        json_patch({"a": ["p"]}, [operation])
+        apply_json_patch({"a": ["p"]}, [operation])
 
 
 @pytest.mark.parametrize("patch", [{}, ["x"], [{"op": "jump", "path": "/a"}], [{"op": "add", "path": "a"}], None])
 def test_a_malformed_json_patch_is_a_bad_request(patch: object) -> None:
     with pytest.raises(BadRequest):
-        json_patch({"a": 1}, patch)
+        apply_json_patch({"a": 1}, patch)
 
 
 @pytest.mark.parametrize(
@@ -146,19 +150,19 @@ def test_a_malformed_json_patch_is_a_bad_request(patch: object) -> None:
     ],
 )
 def test_quantities_have_one_spelling(said: str, written: str) -> None:
-    assert canonical(said) == written
-    assert value_of(said) == value_of(written)
+    assert canonicalize_quantity(said) == written
+    assert parse_quantity(said) == parse_quantity(written)
 
 
 @pytest.mark.parametrize("said", ["", "x", "1Q", "1 Gi", "--1", "1.5.2"])
-def test_what_is_no_quantity_is_refused(said: str) -> None:
+def test_invalid_quantity_is_refused(said: str) -> None:
     with pytest.raises(ValueError, match="not a quantity"):
-        value_of(said)
+        parse_quantity(said)
 
 
 def test_a_zero_that_go_would_not_write_is_not_kept_and_a_pointers_is() -> None:
     body = {"spec": {"replicas": 0, "paused": False, "minReadySeconds": 0, "selector": {"matchLabels": {}}}}
-    assert conform("Deployment", body).obj == {"spec": {"replicas": 0, "selector": {}}}
+    assert conform_to_schema("Deployment", body).obj == {"spec": {"replicas": 0, "selector": {}}}
 
 
 def _named(shape: Shape) -> set[str]:
@@ -174,9 +178,9 @@ def _named(shape: Shape) -> set[str]:
 
 
 def test_every_type_that_a_field_names_is_in_the_table() -> None:
-    named = {name for known in types().values() for shape in known.fields.values() for name in _named(shape)}
-    assert named <= set(types())
-    assert {kind.kind for kind in stored()} <= set(types())
+    named = {name for known in load_types().values() for shape in known.fields.values() for name in _named(shape)}
+    assert named <= set(load_types())
+    assert {kind.kind for kind in list_stored_kinds()} <= set(load_types())
 
 
 @pytest.mark.parametrize("body", [b"", b"k8s\x00", b"{}", b"k8s\x00\x0a\xff", b"k8s\x00" + b"\xff" * 40])

@@ -5,30 +5,30 @@ from __future__ import annotations
 import asyncio
 import json
 
-from rigs.apiserver import TABLE, Api, pod
+from rigs.apiserver import TABLE, ApiClient, make_pod
 
 from bot.demo.objects import Json
 
 PODS = "/api/v1/namespaces/shop/pods"
 
 
-async def _some_pods(api: Api, count: int) -> None:
+async def _some_pods(api: ApiClient, count: int) -> None:
     for number in range(count):
-        api.cluster.store.create("pods", pod(f"p{number}", labels={"n": str(number), "app": "web"}))
+        api.cluster.store.create("pods", make_pod(f"p{number}", labels={"n": str(number), "app": "web"}))
 
 
 def _names(listed: Json) -> list[str]:
     return [item["metadata"]["name"] for item in listed["items"]]
 
 
-async def test_a_missing_object_is_a_404_in_the_servers_words(api: Api) -> None:
+async def test_a_missing_object_is_a_404_in_the_servers_words(api: ApiClient) -> None:
     reply = await api.get("/apis/apps/v1/namespaces/shop/deployments/nope")
     assert reply.code == 404
     assert reply.body["message"] == 'deployments.apps "nope" not found'
     assert reply.body["details"] == {"name": "nope", "group": "apps", "kind": "deployments"}
 
 
-async def test_list_items_carry_no_kind_because_the_list_says_it(api: Api) -> None:
+async def test_list_items_carry_no_kind_because_the_list_says_it(api: ApiClient) -> None:
     await _some_pods(api, 1)
     listed = (await api.get(PODS)).body
     assert (listed["kind"], listed["apiVersion"]) == ("PodList", "v1")
@@ -36,9 +36,9 @@ async def test_list_items_carry_no_kind_because_the_list_says_it(api: Api) -> No
     assert listed["metadata"]["resourceVersion"] == api.cluster.store.resource_version
 
 
-async def test_label_and_field_selectors_narrow_a_list(api: Api) -> None:
+async def test_label_and_field_selectors_narrow_a_list(api: ApiClient) -> None:
     await _some_pods(api, 4)
-    api.cluster.store.create("pods", pod("bound", node="n1"))
+    api.cluster.store.create("pods", make_pod("bound", node="n1"))
     assert _names((await api.get(f"{PODS}?labelSelector=n+in+(1,3),app%3Dweb")).body) == ["p1", "p3"]
     assert _names((await api.get(f"{PODS}?labelSelector=!app")).body) == ["bound"]
     assert _names((await api.get(f"{PODS}?labelSelector=n!%3D0,n")).body) == ["p1", "p2", "p3"]
@@ -46,19 +46,19 @@ async def test_label_and_field_selectors_narrow_a_list(api: Api) -> None:
     assert _names((await api.get(f"{PODS}?fieldSelector=metadata.name!%3Dbound&labelSelector=n%3D2")).body) == ["p2"]
 
 
-async def test_an_unknown_field_selector_is_refused(api: Api) -> None:
+async def test_an_unknown_field_selector_is_refused(api: ApiClient) -> None:
     reply = await api.get(f"{PODS}?fieldSelector=spec.colour%3Dred")
     assert reply.code == 400
     assert '"spec.colour" is not a known field selector' in reply.body["message"]
 
 
-async def test_pages_show_the_list_as_it_was_when_the_first_was_read(api: Api) -> None:
+async def test_pages_show_the_list_as_it_was_when_the_first_was_read(api: ApiClient) -> None:
     await _some_pods(api, 5)
     first = (await api.get(f"{PODS}?limit=2")).body
     assert _names(first) == ["p0", "p1"]
     assert first["metadata"]["remainingItemCount"] == 3
     api.cluster.store.delete("pods", "shop", "p3")
-    api.cluster.store.create("pods", pod("p2a"))
+    api.cluster.store.create("pods", make_pod("p2a"))
     token = first["metadata"]["continue"]
     second = (await api.get(f"{PODS}?limit=2&continue={token}")).body
     assert _names(second) == ["p2", "p3"]
@@ -68,23 +68,23 @@ async def test_pages_show_the_list_as_it_was_when_the_first_was_read(api: Api) -
     assert "continue" not in third["metadata"]
 
 
-async def test_a_continue_token_expires_with_the_history(api: Api) -> None:
+async def test_a_continue_token_expires_with_the_history(api: ApiClient) -> None:
     await _some_pods(api, 3)
     token = (await api.get(f"{PODS}?limit=1")).body["metadata"]["continue"]
-    api.cluster.store.create("pods", pod("later"))
+    api.cluster.store.create("pods", make_pod("later"))
     api.cluster.store.compact()
     reply = await api.get(f"{PODS}?limit=1&continue={token}")
     assert (reply.code, reply.body["reason"]) == (410, "Expired")
     assert (await api.get(f"{PODS}?continue=nonsense")).code == 400
 
 
-async def test_a_version_from_the_future_is_a_timeout_with_retry_after(api: Api) -> None:
+async def test_a_version_from_the_future_is_a_timeout_with_retry_after(api: ApiClient) -> None:
     reply = await api.get(f"{PODS}?resourceVersion=99999999&resourceVersionMatch=NotOlderThan")
     assert (reply.code, reply.body["reason"]) == (504, "Timeout")
     assert reply.headers["Retry-After"] == "1"
 
 
-async def test_a_table_has_kubectls_columns_and_only_as_much_object_as_asked_for(api: Api) -> None:
+async def test_a_table_has_kubectls_columns_and_only_as_much_object_as_asked_for(api: ApiClient) -> None:
     await _some_pods(api, 1)
     bare = (await api.get(f"{PODS}?includeObject=None", TABLE)).body
     assert [column["name"] for column in bare["columnDefinitions"]][:5] == [
@@ -102,15 +102,15 @@ async def test_a_table_has_kubectls_columns_and_only_as_much_object_as_asked_for
     assert whole["spec"]["containers"][0]["image"] == "web:v1"
 
 
-async def test_a_pods_status_cell_names_what_keeps_it(api: Api) -> None:
-    waiting = pod("stuck", node="n1")
+async def test_a_pods_status_cell_names_what_keeps_it(api: ApiClient) -> None:
+    waiting = make_pod("stuck", node="n1")
     waiting["status"] = {
         "phase": "Pending",
         "containerStatuses": [
             {"name": "main", "restartCount": 0, "state": {"waiting": {"reason": "ImagePullBackOff"}}},
         ],
     }
-    crashing = pod("zz-crash", node="n1")
+    crashing = make_pod("zz-crash", node="n1")
     crashing["status"] = {
         "phase": "Running",
         "containerStatuses": [
@@ -130,25 +130,25 @@ async def test_a_pods_status_cell_names_what_keeps_it(api: Api) -> None:
     assert rows[1]["cells"][3].startswith("3 (")
 
 
-async def test_partial_metadata_leaves_spec_and_status_out(api: Api) -> None:
+async def test_partial_metadata_leaves_spec_and_status_out(api: ApiClient) -> None:
     await _some_pods(api, 1)
     listed = (await api.get(PODS, "application/json;as=PartialObjectMetadataList;v=v1;g=meta.k8s.io")).body
     assert listed["kind"] == "PartialObjectMetadataList"
     assert set(listed["items"][0]) == {"kind", "apiVersion", "metadata"}
 
 
-async def test_only_protobuf_is_not_acceptable(api: Api) -> None:
+async def test_only_protobuf_is_not_acceptable(api: ApiClient) -> None:
     assert (await api.get(PODS, "application/vnd.kubernetes.protobuf")).code == 406
 
 
 # -- watches -----------------------------------------------------------------------------------------------------------
 
 
-async def test_a_watch_from_a_version_tells_what_came_after_it(api: Api) -> None:
+async def test_a_watch_from_a_version_tells_what_came_after_it(api: ApiClient) -> None:
     store = api.cluster.store
     await _some_pods(api, 1)
     version = store.resource_version
-    store.create("pods", pod("new"))
+    store.create("pods", make_pod("new"))
     store.delete("pods", "shop", "new")
     store.create("configmaps", {"metadata": {"name": "other", "namespace": "shop"}})
     events = await api.watch(f"{PODS}?watch=1&resourceVersion={version}&timeoutSeconds=1")
@@ -159,18 +159,18 @@ async def test_a_watch_from_a_version_tells_what_came_after_it(api: Api) -> None
     assert events[0]["object"]["kind"] == "Pod"
 
 
-async def test_who_leaves_a_selector_is_deleted_for_the_watcher(api: Api) -> None:
+async def test_object_that_leaves_a_selector_is_deleted_for_the_watcher(api: ApiClient) -> None:
     store = api.cluster.store
-    store.create("pods", pod("a", labels={"app": "web"}))
+    store.create("pods", make_pod("a", labels={"app": "web"}))
     version = store.resource_version
-    changed = pod("a", labels={"app": "db"})
+    changed = make_pod("a", labels={"app": "db"})
     store.update("pods", changed)
-    store.update("pods", pod("a", labels={"app": "web"}))
+    store.update("pods", make_pod("a", labels={"app": "web"}))
     path = f"{PODS}?watch=1&labelSelector=app%3Dweb&resourceVersion={version}&timeoutSeconds=1"
     assert [event["type"] for event in await api.watch(path)] == ["DELETED", "ADDED"]
 
 
-async def test_a_watch_list_ends_its_initial_events_with_a_marked_bookmark(api: Api) -> None:
+async def test_a_watch_list_ends_its_initial_events_with_a_marked_bookmark(api: ApiClient) -> None:
     await _some_pods(api, 2)
     events = await api.watch(
         f"{PODS}?watch=1&sendInitialEvents=true&resourceVersionMatch=NotOlderThan&allowWatchBookmarks=true"
@@ -182,12 +182,12 @@ async def test_a_watch_list_ends_its_initial_events_with_a_marked_bookmark(api: 
     assert meta["resourceVersion"] == api.cluster.store.resource_version
 
 
-async def test_send_initial_events_needs_its_match(api: Api) -> None:
+async def test_send_initial_events_needs_its_match(api: ApiClient) -> None:
     reply = await api.get(f"{PODS}?watch=1&sendInitialEvents=true")
     assert (reply.code, reply.body["reason"]) == (422, "Invalid")
 
 
-async def test_a_watch_from_a_forgotten_version_is_an_error_event_with_410(api: Api) -> None:
+async def test_a_watch_from_a_forgotten_version_is_an_error_event_with_410(api: ApiClient) -> None:
     await _some_pods(api, 2)
     api.cluster.store.compact()
     (event,) = await api.watch(f"{PODS}?watch=1&resourceVersion=2&timeoutSeconds=5")
@@ -195,22 +195,22 @@ async def test_a_watch_from_a_forgotten_version_is_an_error_event_with_410(api: 
     assert (event["object"]["code"], event["object"]["reason"]) == (410, "Expired")
 
 
-async def test_a_running_watch_hears_of_changes_at_once(api: Api) -> None:
+async def test_running_watch_gets_changes_at_once(api: ApiClient) -> None:
     async with api.raw("GET", f"{PODS}?watch=1&timeoutSeconds=30") as response:
-        api.cluster.store.create("pods", pod("now"))
+        api.cluster.store.create("pods", make_pod("now"))
         async with asyncio.timeout(2):
             event = json.loads(await response.content.readline())
     assert (event["type"], event["object"]["metadata"]["name"]) == ("ADDED", "now")
 
 
-async def test_a_watched_table_says_its_columns_once(api: Api) -> None:
+async def test_a_watched_table_says_its_columns_once(api: ApiClient) -> None:
     await _some_pods(api, 2)
     async with api.raw("GET", f"{PODS}?watch=1&timeoutSeconds=1&includeObject=None", headers={"Accept": TABLE}) as got:
         events = [json.loads(line) for line in (await got.text()).splitlines()]
     assert [bool(event["object"]["columnDefinitions"]) for event in events] == [True, False]
 
 
-async def test_the_server_stops_while_a_client_watches(api: Api) -> None:
+async def test_the_server_stops_while_a_client_watches(api: ApiClient) -> None:
     async with api.raw("GET", f"{PODS}?watch=1&timeoutSeconds=600") as response:
         assert response.status == 200
         async with asyncio.timeout(5):
@@ -220,8 +220,8 @@ async def test_the_server_stops_while_a_client_watches(api: Api) -> None:
 # -- logs and metrics --------------------------------------------------------------------------------------------------
 
 
-async def test_metrics_are_measured_per_container(api: Api) -> None:
-    api.cluster.store.create("pods", pod("a", labels={"app": "web"}))
+async def test_metrics_are_measured_per_container(api: ApiClient) -> None:
+    api.cluster.store.create("pods", make_pod("a", labels={"app": "web"}))
     listed = (await api.get("/apis/metrics.k8s.io/v1beta1/namespaces/shop/pods?labelSelector=app%3Dweb")).body
     assert listed["kind"] == "PodMetricsList"
     assert listed["items"][0]["containers"] == [{"name": "main", "usage": {"cpu": "12m", "memory": "34816Ki"}}]

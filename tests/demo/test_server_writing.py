@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import pytest
-from rigs.apiserver import APPLY, JSON_PATCH, MERGE, STRATEGIC, Api, deployment, eventually, pod
+from rigs.apiserver import APPLY, JSON_PATCH, MERGE, STRATEGIC, ApiClient, eventually, make_deployment, make_pod
 
 from bot.demo.objects import Json
 
@@ -12,8 +12,8 @@ WEB = f"{DEPLOYMENTS}/web"
 PODS = "/api/v1/namespaces/shop/pods"
 
 
-async def _web(api: Api) -> Json:
-    reply = await api.post(DEPLOYMENTS, deployment())
+async def _web(api: ApiClient) -> Json:
+    reply = await api.post(DEPLOYMENTS, make_deployment())
     assert reply.code == 201
     body: Json = reply.body
     return body
@@ -27,8 +27,8 @@ def _main(obj: Json) -> Json:
 # -- create ------------------------------------------------------------------------------------------------------------
 
 
-async def test_a_created_deployment_comes_back_with_the_servers_defaults(api: Api) -> None:
-    made = (await api.post(DEPLOYMENTS, deployment(replicas=None))).body
+async def test_a_created_deployment_comes_back_with_the_servers_defaults(api: ApiClient) -> None:
+    made = (await api.post(DEPLOYMENTS, make_deployment(replicas=None))).body
     assert made["metadata"]["generation"] == 1
     assert made["metadata"]["uid"]
     spec = made["spec"]
@@ -44,19 +44,19 @@ async def test_a_created_deployment_comes_back_with_the_servers_defaults(api: Ap
     }
 
 
-async def test_creating_twice_is_a_conflict(api: Api) -> None:
+async def test_creating_twice_is_a_conflict(api: ApiClient) -> None:
     await _web(api)
-    reply = await api.post(DEPLOYMENTS, deployment())
+    reply = await api.post(DEPLOYMENTS, make_deployment())
     assert (reply.code, reply.body["reason"]) == (409, "AlreadyExists")
     assert reply.body["message"] == 'deployments.apps "web" already exists'
 
 
-async def test_a_namespace_that_is_not_there_takes_nothing(api: Api) -> None:
-    reply = await api.post("/apis/apps/v1/namespaces/none/deployments", deployment())
+async def test_a_namespace_that_is_not_there_takes_nothing(api: ApiClient) -> None:
+    reply = await api.post("/apis/apps/v1/namespaces/none/deployments", make_deployment())
     assert (reply.code, reply.body["message"]) == (404, 'namespaces "none" not found')
 
 
-async def test_a_secrets_plain_strings_become_data(api: Api) -> None:
+async def test_a_secrets_plain_strings_become_data(api: ApiClient) -> None:
     secret = {"metadata": {"name": "s"}, "stringData": {"PASSWORD": "not-a-real-one"}}  # pragma: allowlist secret
     made = (await api.post("/api/v1/namespaces/shop/secrets", secret)).body
     assert made["type"] == "Opaque"
@@ -64,8 +64,8 @@ async def test_a_secrets_plain_strings_become_data(api: Api) -> None:
     assert "stringData" not in made
 
 
-async def test_quantities_are_written_back_canonically(api: Api) -> None:
-    asked = deployment()
+async def test_quantities_are_written_back_canonically(api: ApiClient) -> None:
+    asked = make_deployment()
     _main(asked)["resources"] = {"limits": {"cpu": "0.5", "memory": "1024Mi"}, "requests": {"cpu": "1000m"}}
     reply = await api.post(DEPLOYMENTS, asked)
     assert reply.code == 422
@@ -77,7 +77,7 @@ async def test_quantities_are_written_back_canonically(api: Api) -> None:
 
 
 def _with(change: str) -> Json:
-    obj = deployment()
+    obj = make_deployment()
     spec, containers = obj["spec"], obj["spec"]["template"]["spec"]["containers"]
     match change:
         case "bad name":
@@ -112,7 +112,7 @@ def _with(change: str) -> Json:
         ("recreate with a rolling update", "spec.strategy.rollingUpdate", "may not be specified when strategy"),
     ],
 )
-async def test_what_is_wrong_is_said_with_its_field(api: Api, change: str, field: str, said: str) -> None:
+async def test_validation_error_names_its_field(api: ApiClient, change: str, field: str, said: str) -> None:
     reply = await api.post(DEPLOYMENTS, _with(change))
     assert (reply.code, reply.body["reason"]) == (422, "Invalid")
     causes = {cause["field"]: cause["message"] for cause in reply.body["details"]["causes"]}
@@ -121,8 +121,8 @@ async def test_what_is_wrong_is_said_with_its_field(api: Api, change: str, field
     assert api.cluster.store.list("deployments.apps") == []
 
 
-async def test_unknown_fields_are_refused_warned_of_or_ignored_as_asked(api: Api) -> None:
-    wrong = deployment()
+async def test_unknown_fields_are_refused_warned_of_or_ignored_as_asked(api: ApiClient) -> None:
+    wrong = make_deployment()
     wrong["spec"]["colour"] = "red"
     _main(wrong)["imgae"] = "x"
     strict = await api.post(f"{DEPLOYMENTS}?fieldValidation=Strict", wrong)
@@ -142,8 +142,8 @@ async def test_unknown_fields_are_refused_warned_of_or_ignored_as_asked(api: Api
     assert "colour" not in ignored.body["spec"]
 
 
-async def test_a_value_of_the_wrong_type_is_a_400_in_gos_words(api: Api) -> None:
-    wrong = deployment()
+async def test_a_value_of_the_wrong_type_is_a_400_in_gos_words(api: ApiClient) -> None:
+    wrong = make_deployment()
     wrong["spec"]["replicas"] = "three"
     reply = await api.post(DEPLOYMENTS, wrong)
     assert reply.code == 400
@@ -154,7 +154,7 @@ async def test_a_value_of_the_wrong_type_is_a_400_in_gos_words(api: Api) -> None
 
 
 @pytest.mark.parametrize("body", [b"", b"{", b"[]", b'"text"', b"\xff\xfe"])
-async def test_a_body_that_is_no_object_is_a_400(api: Api, body: bytes) -> None:
+async def test_a_body_that_is_no_object_is_a_400(api: ApiClient, body: bytes) -> None:
     async with api.raw("POST", DEPLOYMENTS, data=body, headers={"Content-Type": "application/json"}) as response:
         assert response.status in {400, 422}
         assert (await response.json())["kind"] == "Status"
@@ -163,7 +163,7 @@ async def test_a_body_that_is_no_object_is_a_400(api: Api, body: bytes) -> None:
 # -- update and patch --------------------------------------------------------------------------------------------------
 
 
-async def test_an_update_with_an_old_version_is_a_conflict_and_changes_nothing(api: Api) -> None:
+async def test_an_update_with_an_old_version_is_a_conflict_and_changes_nothing(api: ApiClient) -> None:
     made = await _web(api)
     await api.patch(WEB, {"spec": {"replicas": 5}})
     made["spec"]["replicas"] = 9
@@ -173,7 +173,7 @@ async def test_an_update_with_an_old_version_is_a_conflict_and_changes_nothing(a
     assert (await api.get(WEB)).body["spec"]["replicas"] == 5
 
 
-async def test_a_selector_cannot_be_changed(api: Api) -> None:
+async def test_a_selector_cannot_be_changed(api: ApiClient) -> None:
     made = await _web(api)
     made["spec"]["selector"]["matchLabels"]["tier"] = "x"
     made["spec"]["template"]["metadata"]["labels"]["tier"] = "x"
@@ -182,7 +182,7 @@ async def test_a_selector_cannot_be_changed(api: Api) -> None:
     assert "field is immutable" in reply.body["message"]
 
 
-async def test_a_strategic_patch_changes_one_container_and_leaves_the_other(api: Api) -> None:
+async def test_a_strategic_patch_changes_one_container_and_leaves_the_other(api: ApiClient) -> None:
     await _web(api)
     body = {"spec": {"template": {"spec": {"containers": [{"name": "main", "image": "web:v2"}]}}}}
     patched = (await api.patch(WEB, body)).body
@@ -190,7 +190,7 @@ async def test_a_strategic_patch_changes_one_container_and_leaves_the_other(api:
     assert patched["metadata"]["generation"] == 2
 
 
-async def test_a_merge_patch_replaces_lists_and_null_deletes(api: Api) -> None:
+async def test_a_merge_patch_replaces_lists_and_null_deletes(api: ApiClient) -> None:
     await _web(api)
     await api.patch(WEB, {"metadata": {"annotations": {"a": "1", "b": "2"}}}, MERGE)
     patched = (await api.patch(WEB, {"metadata": {"annotations": {"a": None}}}, MERGE)).body
@@ -200,7 +200,7 @@ async def test_a_merge_patch_replaces_lists_and_null_deletes(api: Api) -> None:
     assert lost.code == 422
 
 
-async def test_a_json_patch_whose_test_fails_is_a_422_and_changes_nothing(api: Api) -> None:
+async def test_a_json_patch_whose_test_fails_is_a_422_and_changes_nothing(api: ApiClient) -> None:
     made = await _web(api)
     operations: list[Json] = [
         {"op": "test", "path": "/metadata/resourceVersion", "value": "1"},
@@ -212,13 +212,13 @@ async def test_a_json_patch_whose_test_fails_is_a_422_and_changes_nothing(api: A
     assert (await api.patch(WEB, operations, JSON_PATCH)).body["spec"]["replicas"] == 7
 
 
-async def test_a_patch_that_changes_nothing_keeps_the_version(api: Api) -> None:
+async def test_a_patch_that_changes_nothing_keeps_the_version(api: ApiClient) -> None:
     made = await _web(api)
     patched = (await api.patch(WEB, {"spec": {"replicas": 2}})).body
     assert patched["metadata"]["resourceVersion"] == made["metadata"]["resourceVersion"]
 
 
-async def test_a_version_inside_a_patch_locks_it(api: Api) -> None:
+async def test_a_version_inside_a_patch_locks_it(api: ApiClient) -> None:
     made = await _web(api)
     stale = {"metadata": {"resourceVersion": made["metadata"]["resourceVersion"]}, "spec": {"replicas": 3}}
     assert (await api.patch(WEB, stale, MERGE)).code == 200
@@ -226,7 +226,7 @@ async def test_a_version_inside_a_patch_locks_it(api: Api) -> None:
     assert (again.code, again.body["reason"]) == (409, "Conflict")
 
 
-async def test_a_strict_patch_with_an_unknown_field_is_a_422(api: Api) -> None:
+async def test_a_strict_patch_with_an_unknown_field_is_a_422(api: ApiClient) -> None:
     await _web(api)
     reply = await api.patch(f"{WEB}?fieldValidation=Strict", {"spec": {"colour": "red"}})
     assert reply.code == 422
@@ -236,12 +236,12 @@ async def test_a_strict_patch_with_an_unknown_field_is_a_422(api: Api) -> None:
     )
 
 
-async def test_an_unknown_patch_type_is_a_415(api: Api) -> None:
+async def test_an_unknown_patch_type_is_a_415(api: ApiClient) -> None:
     await _web(api)
     assert (await api.patch(WEB, {}, "application/x-patch")).code == 415
 
 
-async def test_a_status_write_leaves_the_spec_and_a_spec_write_leaves_the_status(api: Api) -> None:
+async def test_a_status_write_leaves_the_spec_and_a_spec_write_leaves_the_status(api: ApiClient) -> None:
     await _web(api)
     both = {"spec": {"replicas": 9}, "status": {"replicas": 4}}
     patched = (await api.patch(f"{WEB}/status", both, MERGE)).body
@@ -254,7 +254,7 @@ async def test_a_status_write_leaves_the_spec_and_a_spec_write_leaves_the_status
 # -- dry run -----------------------------------------------------------------------------------------------------------
 
 
-async def test_a_dry_run_answers_like_the_write_and_stores_nothing(api: Api) -> None:
+async def test_a_dry_run_answers_like_the_write_and_stores_nothing(api: ApiClient) -> None:
     made = await _web(api)
     before = api.cluster.store.resource_version
     body = {"spec": {"replicas": 6}}
@@ -262,12 +262,12 @@ async def test_a_dry_run_answers_like_the_write_and_stores_nothing(api: Api) -> 
     assert (dry["spec"]["replicas"], dry["metadata"]["generation"]) == (6, 2)
     assert dry["metadata"]["resourceVersion"] == made["metadata"]["resourceVersion"]
     assert (await api.get(WEB)).body == made
-    created = (await api.post(f"{DEPLOYMENTS}?dryRun=All", deployment("other"))).body
+    created = (await api.post(f"{DEPLOYMENTS}?dryRun=All", make_deployment("other"))).body
     assert created["metadata"]["uid"]
     assert "resourceVersion" not in created["metadata"]
     assert (await api.delete(f"{WEB}?dryRun=All")).code == 200
     assert (await api.put(f"{WEB}/scale?dryRun=All", {"spec": {"replicas": 8}})).body["spec"]["replicas"] == 8
-    assert (await api.patch(f"{WEB}?dryRun=All&fieldManager=x", deployment(), APPLY)).code == 200
+    assert (await api.patch(f"{WEB}?dryRun=All&fieldManager=x", make_deployment(), APPLY)).code == 200
     assert api.cluster.store.resource_version == before
     assert (await api.patch(f"{WEB}?dryRun=Some", body)).code == 422
 
@@ -279,8 +279,8 @@ def _applied(**spec: object) -> Json:
     return {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "web"}, "spec": spec}
 
 
-async def test_apply_creates_and_records_who_owns_what(api: Api) -> None:
-    reply = await api.patch(f"{WEB}?fieldManager=bot", deployment(), APPLY)
+async def test_apply_creates_and_records_who_owns_what(api: ApiClient) -> None:
+    reply = await api.patch(f"{WEB}?fieldManager=bot", make_deployment(), APPLY)
     assert reply.code == 201
     (entry,) = reply.body["metadata"]["managedFields"]
     assert (entry["manager"], entry["operation"]) == ("bot", "Apply")
@@ -288,8 +288,8 @@ async def test_apply_creates_and_records_who_owns_what(api: Api) -> None:
     assert containers['k:{"name":"main"}'] == {".": {}, "f:name": {}, "f:image": {}}
 
 
-async def test_apply_on_anothers_field_is_a_conflict_unless_forced(api: Api) -> None:
-    await api.patch(f"{WEB}?fieldManager=first", deployment(), APPLY)
+async def test_apply_on_anothers_field_is_a_conflict_unless_forced(api: ApiClient) -> None:
+    await api.patch(f"{WEB}?fieldManager=first", make_deployment(), APPLY)
     reply = await api.patch(f"{WEB}?fieldManager=second", _applied(replicas=5), APPLY)
     assert (reply.code, reply.body["reason"]) == (409, "Conflict")
     assert reply.body["message"] == 'Apply failed with 1 conflict: conflict with "first": .spec.replicas'
@@ -298,39 +298,39 @@ async def test_apply_on_anothers_field_is_a_conflict_unless_forced(api: Api) -> 
     assert (await api.patch(f"{WEB}?fieldManager=second", _applied(replicas=2), APPLY)).code == 200
     forced = await api.patch(f"{WEB}?fieldManager=second&force=true", _applied(replicas=5), APPLY)
     assert forced.body["spec"]["replicas"] == 5
-    again = await api.patch(f"{WEB}?fieldManager=first", deployment(), APPLY)
+    again = await api.patch(f"{WEB}?fieldManager=first", make_deployment(), APPLY)
     assert 'conflict with "second": .spec.replicas' in again.body["message"]
 
 
-async def test_an_imperative_change_takes_the_field_from_the_applier(api: Api) -> None:
-    await api.patch(f"{WEB}?fieldManager=gitops", deployment(), APPLY)
+async def test_an_imperative_change_takes_the_field_from_the_applier(api: ApiClient) -> None:
+    await api.patch(f"{WEB}?fieldManager=gitops", make_deployment(), APPLY)
     body = {"spec": {"template": {"spec": {"containers": [{"name": "main", "image": "web:v9"}]}}}}
     await api.patch(f"{WEB}?fieldManager=steersman", body)
-    reply = await api.patch(f"{WEB}?fieldManager=gitops", deployment(), APPLY)
+    reply = await api.patch(f"{WEB}?fieldManager=gitops", make_deployment(), APPLY)
     assert 'conflict with "steersman" using apps/v1' in reply.body["message"]
     assert '.spec.template.spec.containers[name="main"].image' in reply.body["message"]
 
 
-async def test_what_is_no_longer_applied_goes_unless_somebody_else_owns_it(api: Api) -> None:
-    first = deployment()
+async def test_field_no_longer_applied_is_removed_unless_another_manager_owns_it(api: ApiClient) -> None:
+    first = make_deployment()
     first["metadata"]["labels"] = {"team": "a", "tier": "web"}
     await api.patch(f"{WEB}?fieldManager=bot", first, APPLY)
     await api.patch(f"{WEB}?fieldManager=other", {**_applied(), "metadata": {"labels": {"tier": "web"}}}, APPLY)
-    second = deployment()
+    second = make_deployment()
     del second["spec"]["template"]["spec"]["containers"][1]
     applied = (await api.patch(f"{WEB}?fieldManager=bot", second, APPLY)).body
     assert applied["metadata"]["labels"] == {"tier": "web"}
     assert [one["name"] for one in applied["spec"]["template"]["spec"]["containers"]] == ["main"]
 
 
-async def test_apply_twice_changes_nothing(api: Api) -> None:
-    first = await api.patch(f"{WEB}?fieldManager=bot", deployment(), APPLY)
-    second = await api.patch(f"{WEB}?fieldManager=bot", deployment(), APPLY)
+async def test_apply_twice_changes_nothing(api: ApiClient) -> None:
+    first = await api.patch(f"{WEB}?fieldManager=bot", make_deployment(), APPLY)
+    second = await api.patch(f"{WEB}?fieldManager=bot", make_deployment(), APPLY)
     assert second.body["metadata"]["resourceVersion"] == first.body["metadata"]["resourceVersion"]
 
 
-async def test_apply_wants_a_manager_and_declared_fields(api: Api) -> None:
-    assert "fieldManager: Required value" in (await api.patch(WEB, deployment(), APPLY)).body["message"]
+async def test_apply_wants_a_manager_and_declared_fields(api: ApiClient) -> None:
+    assert "fieldManager: Required value" in (await api.patch(WEB, make_deployment(), APPLY)).body["message"]
     reply = await api.patch(f"{WEB}?fieldManager=bot", _applied(colour="red"), APPLY)
     assert (reply.code, reply.body["message"]) == (
         500,
@@ -342,7 +342,7 @@ async def test_apply_wants_a_manager_and_declared_fields(api: Api) -> None:
 # -- scale and eviction ------------------------------------------------------------------------------------------------
 
 
-async def test_a_scale_carries_the_workloads_version_and_locks_with_it(api: Api) -> None:
+async def test_a_scale_carries_the_workloads_version_and_locks_with_it(api: ApiClient) -> None:
     made = await _web(api)
     scale = (await api.get(f"{WEB}/scale")).body
     assert scale["metadata"]["resourceVersion"] == made["metadata"]["resourceVersion"]
@@ -353,7 +353,7 @@ async def test_a_scale_carries_the_workloads_version_and_locks_with_it(api: Api)
     assert (stale.code, stale.body["reason"]) == (409, "Conflict")
 
 
-async def test_a_scale_of_zero_is_not_written_and_a_negative_one_refused(api: Api) -> None:
+async def test_a_scale_of_zero_is_not_written_and_a_negative_one_refused(api: ApiClient) -> None:
     await _web(api)
     zero = await api.patch(f"{WEB}/scale", {"spec": {"replicas": 0}}, MERGE)
     assert zero.body["spec"] == {}
@@ -365,10 +365,10 @@ async def test_a_scale_of_zero_is_not_written_and_a_negative_one_refused(api: Ap
     )
 
 
-async def test_a_budget_stops_an_eviction_with_429(api: Api) -> None:
+async def test_a_budget_stops_an_eviction_with_429(api: ApiClient) -> None:
     store = api.cluster.store
     for name in ("a", "b"):
-        ready = pod(name, node="n1", labels={"app": "web"})
+        ready = make_pod(name, node="n1", labels={"app": "web"})
         ready["status"] = {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]}
         store.create("pods", ready)
     budget = {"metadata": {"name": "web"}, "spec": {"minAvailable": 1, "selector": {"matchLabels": {"app": "web"}}}}
@@ -385,12 +385,12 @@ async def test_a_budget_stops_an_eviction_with_429(api: Api) -> None:
 # -- quota -------------------------------------------------------------------------------------------------------------
 
 
-async def test_a_quota_refuses_what_exceeds_it_in_the_servers_words(api: Api) -> None:
+async def test_a_quota_refuses_what_exceeds_it_in_the_servers_words(api: ApiClient) -> None:
     hard = {"pods": "1", "requests.cpu": "500m"}
     await api.post("/api/v1/namespaces/shop/resourcequotas", {"metadata": {"name": "small"}, "spec": {"hard": hard}})
-    silent = await api.post(PODS, pod("a"))
+    silent = await api.post(PODS, make_pod("a"))
     assert silent.body["message"] == ('pods "a" is forbidden: failed quota: small: must specify requests.cpu for: main')
-    asking = pod("a")
+    asking = make_pod("a")
     asking["spec"]["containers"][0]["resources"] = {"requests": {"cpu": "200m"}}
     assert (await api.post(PODS, asking)).code == 201
     asking["metadata"]["name"] = "b"
@@ -418,7 +418,7 @@ def _owned(name: str, owner: Json, *, blocks: bool = False) -> Json:
     return {"metadata": {"name": name, "namespace": "shop", "ownerReferences": [reference]}, "data": {}}
 
 
-async def test_a_deleted_owner_takes_its_dependents_with_it(api: Api) -> None:
+async def test_a_deleted_owner_takes_its_dependents_with_it(api: ApiClient) -> None:
     owner, store = await _web(api), api.cluster.store
     store.create("configmaps", _owned("child", owner))
     reply = await api.delete(WEB)
@@ -432,7 +432,7 @@ async def test_a_deleted_owner_takes_its_dependents_with_it(api: Api) -> None:
     await eventually(lambda: store.find("configmaps", "shop", "child") is None)
 
 
-async def test_orphaned_dependents_stay_and_forget_their_owner(api: Api) -> None:
+async def test_orphaned_dependents_stay_and_forget_their_owner(api: ApiClient) -> None:
     owner, store = await _web(api), api.cluster.store
     store.create("configmaps", _owned("child", owner))
     await api.delete(WEB, {"propagationPolicy": "Orphan"})
@@ -440,7 +440,7 @@ async def test_orphaned_dependents_stay_and_forget_their_owner(api: Api) -> None
     assert "ownerReferences" not in store.get("configmaps", "shop", "child")["metadata"]
 
 
-async def test_a_foreground_deletion_waits_for_what_blocks_it(api: Api) -> None:
+async def test_a_foreground_deletion_waits_for_what_blocks_it(api: ApiClient) -> None:
     owner, store = await _web(api), api.cluster.store
     child = _owned("child", owner, blocks=True)
     child["metadata"]["finalizers"] = ["example.com/hold"]
@@ -453,22 +453,22 @@ async def test_a_foreground_deletion_waits_for_what_blocks_it(api: Api) -> None:
     await eventually(lambda: store.find("deployments.apps", "shop", "web") is None)
 
 
-async def test_an_object_whose_owner_never_was_is_collected(api: Api) -> None:
+async def test_an_object_whose_owner_never_was_is_collected(api: ApiClient) -> None:
     store = api.cluster.store
     store.create("configmaps", _owned("lost", {"metadata": {"name": "ghost", "uid": "no-such-uid"}}))
     await eventually(lambda: store.find("configmaps", "shop", "lost") is None)
 
 
-async def test_a_deletion_with_a_wrong_precondition_deletes_nothing(api: Api) -> None:
+async def test_a_deletion_with_a_wrong_precondition_deletes_nothing(api: ApiClient) -> None:
     await _web(api)
     reply = await api.delete(WEB, {"preconditions": {"uid": "another"}})
     assert (reply.code, reply.body["reason"]) == (409, "Conflict")
     assert (await api.get(WEB)).code == 200
 
 
-async def test_a_running_pod_is_terminating_until_its_kubelet_lets_it_go(api: Api) -> None:
+async def test_a_running_pod_is_terminating_until_its_kubelet_lets_it_go(api: ApiClient) -> None:
     store = api.cluster.store
-    store.create("pods", pod("a", node="n1"))
+    store.create("pods", make_pod("a", node="n1"))
     marked = (await api.delete(f"{PODS}/a?gracePeriodSeconds=5")).body
     assert marked["metadata"]["deletionGracePeriodSeconds"] == 5
     assert store.find("pods", "shop", "a") is not None
@@ -476,28 +476,28 @@ async def test_a_running_pod_is_terminating_until_its_kubelet_lets_it_go(api: Ap
     assert store.find("pods", "shop", "a") is None
 
 
-async def test_a_collection_is_deleted_by_selector(api: Api) -> None:
+async def test_a_collection_is_deleted_by_selector(api: ApiClient) -> None:
     for name in ("a", "b"):
-        api.cluster.store.create("pods", pod(name, labels={"app": name}))
+        api.cluster.store.create("pods", make_pod(name, labels={"app": name}))
     assert (await api.delete(f"{PODS}?labelSelector=app%3Da")).body["kind"] == "PodList"
     assert [one["metadata"]["name"] for one in api.cluster.store.list("pods")] == ["b"]
 
 
-async def test_a_namespace_goes_when_it_is_empty_and_takes_nothing_meanwhile(api: Api) -> None:
+async def test_a_namespace_goes_when_it_is_empty_and_takes_nothing_meanwhile(api: ApiClient) -> None:
     store = api.cluster.store
-    held = pod("held", node="n1")
+    held = make_pod("held", node="n1")
     store.create("pods", held)
     await _web(api)
     assert (await api.delete("/api/v1/namespaces/shop")).body["status"]["phase"] == "Terminating"
     await eventually(lambda: store.find("deployments.apps", "shop", "web") is None)
-    refused = await api.post(DEPLOYMENTS, deployment("late"))
+    refused = await api.post(DEPLOYMENTS, make_deployment("late"))
     assert refused.code == 403
     assert "because it is being terminated" in refused.body["message"]
     store.delete("pods", "shop", "held", grace=0)
     await eventually(lambda: store.find("namespaces", "", "shop") is None)
 
 
-async def test_methods_and_paths_that_do_not_exist_are_said_so(api: Api) -> None:
+async def test_unknown_methods_and_paths_are_refused(api: ApiClient) -> None:
     assert (await api.post(WEB, {})).code == 405
     assert (await api.get("/apis/apps/v1/namespaces/shop/gadgets")).code == 404
     assert (await api.get(f"{WEB}/log")).code == 404

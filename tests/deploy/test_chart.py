@@ -8,8 +8,8 @@ import pytest
 import yaml
 from prometheus_client import CollectorRegistry, generate_latest
 from rigs.controlplane.api import login
-from rigs.helm import CHART, REPOSITORY, REQUIRED, helm, needs_helm, rendered
-from rigs.whole_bot import small_world, whole_bot
+from rigs.helm import CHART, REPOSITORY, REQUIRED, needs_helm, render_chart, run_helm
+from rigs.whole_bot import run_small_world, run_whole_bot
 
 from bot.cli.metrics import BotCollector
 from bot.demo import admission
@@ -31,14 +31,14 @@ def kinds(objects: Any) -> dict[str, Any]:
     return {one["kind"]: one for one in objects}
 
 
-def test_helm_finds_no_fault_in_it() -> None:
-    ran = helm("lint", "--strict", CHART, *REQUIRED)
+def test_helm_finds_no_fault_in_the_chart() -> None:
+    ran = run_helm("lint", "--strict", CHART, *REQUIRED)
 
     assert ran.returncode == 0, ran.stdout
 
 
 def test_with_sqlite_one_replica_has_a_volume_and_never_meets_its_successor() -> None:
-    made = kinds(rendered())
+    made = kinds(render_chart())
 
     spec = made["Deployment"]["spec"]
     assert (spec["replicas"], spec["strategy"]) == (1, {"type": "Recreate"})
@@ -47,7 +47,7 @@ def test_with_sqlite_one_replica_has_a_volume_and_never_meets_its_successor() ->
 
 
 def test_with_postgresql_several_replicas_are_spread_and_replaced_one_by_one() -> None:
-    made = kinds(rendered(*POSTGRESQL, "--set", "replicas=3"))
+    made = kinds(render_chart(*POSTGRESQL, "--set", "replicas=3"))
 
     spec = made["Deployment"]["spec"]
     assert (spec["replicas"], spec["strategy"]["type"]) == (3, "RollingUpdate")
@@ -58,7 +58,7 @@ def test_with_postgresql_several_replicas_are_spread_and_replaced_one_by_one() -
 
 @pytest.mark.parametrize("shape", [(), POSTGRESQL, HTTP, (*POSTGRESQL, *HTTP)])
 def test_every_setting_of_the_pod_exists(shape: tuple[str, ...]) -> None:
-    pod = kinds(rendered(*shape, *EVERYTHING))["Deployment"]["spec"]["template"]["spec"]
+    pod = kinds(render_chart(*shape, *EVERYTHING))["Deployment"]["spec"]["template"]["spec"]
 
     names = [variable["name"] for variable in pod["containers"][0]["env"]]
 
@@ -67,7 +67,7 @@ def test_every_setting_of_the_pod_exists(shape: tuple[str, ...]) -> None:
 
 
 def test_every_metric_of_the_alerts_exists_and_every_alert_is_explained() -> None:
-    rules = kinds(rendered(*EVERYTHING))["PrometheusRule"]["spec"]["groups"][0]["rules"]
+    rules = kinds(render_chart(*EVERYTHING))["PrometheusRule"]["spec"]["groups"][0]["rules"]
     registry = CollectorRegistry()
     SlackMetrics(registry)
     registry.register(SendCollector(SendCounters()))
@@ -93,8 +93,8 @@ def test_every_metric_of_the_alerts_exists_and_every_alert_is_explained() -> Non
         ((*REQUIRED, "--set", "settings.COMMAND=/steer"), "COMMAND"),
     ],
 )
-def test_a_missing_or_wrong_value_is_told_with_what_to_do(values: tuple[str, ...], said: str) -> None:
-    ran = helm("template", "steersman", CHART, *values)
+def test_missing_or_wrong_value_is_reported_with_a_fix(values: tuple[str, ...], said: str) -> None:
+    ran = run_helm("template", "steersman", CHART, *values)
 
     assert ran.returncode != 0
     assert said in ran.stderr
@@ -105,22 +105,22 @@ def test_the_file_for_people_without_helm_is_the_charts() -> None:
     command = re.search(r"^#   (helm template .+)$", installed, re.MULTILINE)
     assert command, "its first lines tell the command that makes it"
 
-    ran = helm(*shlex.split(command[1])[1:])
+    ran = run_helm(*shlex.split(command[1])[1:])
 
     assert ran.returncode == 0, ran.stderr
     assert list(yaml.safe_load_all(installed)) == list(yaml.safe_load_all(ran.stdout)), "make it again"
 
 
 @pytest.mark.parametrize("shape", [(), (*POSTGRESQL, *HTTP)])
-async def test_with_its_network_policy_it_scores_100(shape: tuple[str, ...]) -> None:
-    async with small_world() as world, whole_bot(world) as whole:
+async def test_chart_with_its_network_policy_scores_100(shape: tuple[str, ...]) -> None:
+    async with run_small_world() as world, run_whole_bot(world) as whole:
         dev = world.clusters["dev"]
-        async with login(dev.url, dev.ca_pem, dev.token(ADMIN, (MASTERS,))) as api:
+        async with login(dev.url, dev.ca_pem, dev.issue_token(ADMIN, (MASTERS,))) as api:
             if not dev.store.find("namespaces", "", "steersman"):
                 admission.create(dev.store, "namespaces", {"metadata": {"name": "steersman"}})
             disks = {"metadata": {"name": "disks"}, "provisioner": "csi.example.com", "allowVolumeExpansion": True}
             await api.ensure({"apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", **disks})
-            for manifest in rendered(*shape, "--set", "networkPolicy.enabled=true,volume.storageClass=disks"):
+            for manifest in render_chart(*shape, "--set", "networkPolicy.enabled=true,volume.storageClass=disks"):
                 await api.ensure(manifest)
 
         answer = await whole.bot.says("check steersman in dev/steersman", by="bob")

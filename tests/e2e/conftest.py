@@ -7,11 +7,11 @@ from pathlib import Path
 import pytest
 import pytest_asyncio
 from rigs.oracle import Twins
-from rigs.oracle_embedded import embedded_twins
-from rigs.oracle_newcomer import Newcomer, newcomer_at
-from rigs.oracle_real import real_twins
-from rigs.replica import replica_nursery
-from rigs.replicas import Fleets
+from rigs.oracle_embedded import run_embedded_twins
+from rigs.oracle_newcomer import Newcomer, run_newcomer
+from rigs.oracle_real import run_real_twins
+from rigs.replica import run_fork_server
+from rigs.replicas import FleetFactory
 
 # A rollout takes seconds on the real control plane: one case in so many runs there, spread over all kinds and verbs.
 _ON_REAL = 1 if os.environ.get("STEERSMAN_SOAK") else 3
@@ -23,13 +23,13 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
         for item in items
         if isinstance(item, pytest.Function) and "twins" in item.fixturenames and item.get_closest_marker("real")
     ]
-    left_out = {item for place, item in enumerate(cases) if place % _ON_REAL}
+    deselected = {item for index, item in enumerate(cases) if index % _ON_REAL}
     for item in items:
         if isinstance(item, pytest.Function) and "nursery" in item.fixturenames:
             item.add_marker(pytest.mark.xdist_group("fleets"))  # several processes each: two at once starve each other
-    if left_out:
-        items[:] = [item for item in items if item not in left_out]
-        config.hook.pytest_deselected(items=list(left_out))
+    if deselected:
+        items[:] = [item for item in items if item not in deselected]
+        config.hook.pytest_deselected(items=list(deselected))
 
 
 @pytest_asyncio.fixture(
@@ -38,27 +38,27 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
 async def twins(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> AsyncIterator[Twins]:
     folder = tmp_path_factory.mktemp("oracle")
     if request.param == "real":
-        async with real_twins(folder) as both:
+        async with run_real_twins(folder) as both:
             yield both
         return
-    async with embedded_twins(folder) as worlds:
+    async with run_embedded_twins(folder) as worlds:
         yield worlds
         assert [world.failures for world in worlds.worlds] == [0, 0]
 
 
 @pytest_asyncio.fixture(scope="session", loop_scope="session")
 async def newcomer(tmp_path_factory: pytest.TempPathFactory) -> AsyncIterator[Newcomer]:
-    async with newcomer_at(tmp_path_factory.mktemp("newcomer")) as somebody:
-        yield somebody
-        assert somebody.world.failures == 0
+    async with run_newcomer(tmp_path_factory.mktemp("newcomer")) as user:
+        yield user
+        assert user.world.failures == 0
 
 
 @pytest.fixture(scope="session")
 def nursery() -> Iterator[Path]:
-    with replica_nursery() as socket:
+    with run_fork_server() as socket:
         yield socket
 
 
 @pytest.fixture
-def fleets(nursery: Path, tmp_path: Path) -> Fleets:
-    return Fleets(nursery, tmp_path)
+def fleets(nursery: Path, tmp_path: Path) -> FleetFactory:
+    return FleetFactory(nursery, tmp_path)

@@ -7,7 +7,7 @@ import pytest
 from rigs.chat import Bot
 from rigs.pipelines import build_services, open_pipeline
 
-from bot.cli.chat import OwnDirectory
+from bot.cli.chat import KubeconfigUserDirectory
 from bot.core.policy.engine import Policy
 from bot.core.policy.rules import ClusterRule, Environment, Gate, Grant, Person, Role
 from bot.demo.clusters import ADMIN, DemoClusters
@@ -30,7 +30,7 @@ async def chat(world: DemoClusters, tmp_path: Path) -> AsyncIterator[Bot]:
         grants=(Grant(("alice",), "operator"),),
         gates=(Gate(reason="Look first."),),
     )
-    async with open_pipeline(sources, OwnDirectory(policy), build_services()) as pipeline:
+    async with open_pipeline(sources, KubeconfigUserDirectory(policy), build_services()) as pipeline:
         yield Bot(pipeline, "nowhere")
 
 

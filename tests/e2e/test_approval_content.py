@@ -3,18 +3,21 @@
 from dataclasses import replace
 
 import pytest
-from rigs.whole_bot import config_map, small_world, whole_bot
+from rigs.whole_bot import make_config_map, run_small_world, run_whole_bot
 
-from bot.core.policy.rules import Consent, Gate
+from bot.core.policy.rules import ApprovalRule, Gate
 from bot.demo import admission
-from bot.demo.policy import demo_policy
+from bot.demo.policy import build_demo_policy
 
-GATE = Gate(commands=("rollout resume", "delete"), consent=Consent(("bob",)))
+GATE = Gate(commands=("rollout resume", "delete"), approval_rule=ApprovalRule(("bob",)))
 
 
 @pytest.fixture
 async def whole():
-    async with small_world("web") as world, whole_bot(world, policy=replace(demo_policy(), gates=(GATE,))) as whole:
+    async with (
+        run_small_world("web") as world,
+        run_whole_bot(world, policy=replace(build_demo_policy(), gates=(GATE,))) as whole,
+    ):
         yield whole
 
 
@@ -32,9 +35,9 @@ async def test_approval_of_a_resume_does_not_roll_out_a_later_template(whole) ->
 
 async def test_approval_of_a_deletion_does_not_destroy_later_content(whole) -> None:
     store = whole.world.clusters["dev"].store
-    admission.create(store, "configmaps", config_map("texts", A="1"))
+    admission.create(store, "configmaps", make_config_map("texts", A="1"))
     await whole.bot.says("delete cm/texts")
-    admission.update(store, "configmaps", config_map("texts", A="1", NEW="2"))
+    admission.update(store, "configmaps", make_config_map("texts", A="1", NEW="2"))
 
     answer = await whole.bot.clicks("Approve", by="bob")
 

@@ -14,7 +14,7 @@ def rows(answer_parts: object) -> list[tuple[str, ...]]:
     return [row for part in parts if isinstance(part, Table) for row in part.rows]
 
 
-async def test_what_was_done_and_what_was_refused_is_told_to_who_may_see_it(bot: Bot) -> None:
+async def test_audit_shows_actions_and_refusals_to_permitted_readers(bot: Bot) -> None:
     await bot.says("deploy myapp v2")
     await bot.says("deploy myapp v2 to prod", by="carol")
     await bot.says("deploy myapp v2 to prod", by="bob")
@@ -30,7 +30,7 @@ async def test_what_was_done_and_what_was_refused_is_told_to_who_may_see_it(bot:
     assert told[2][3].startswith("done: myapp v2 rolled out")
 
 
-async def test_a_guest_sees_no_audit_and_is_told_who_could(bot: Bot) -> None:
+async def test_guest_sees_no_audit_and_learns_who_may(bot: Bot) -> None:
     await bot.says("deploy myapp v2")
 
     answer = await bot.says("audit", by="eve")
@@ -48,7 +48,7 @@ async def test_a_waiting_action_is_in_the_audit_once_it_was_decided(bot: Bot) ->
     assert [(row[2], row[4]) for row in told] == [("scale myapp 0", "cancelled by @alice")]
 
 
-async def test_the_sheet_has_the_change_and_the_clusters_audit_ids(bot: Bot, world: DemoClusters) -> None:
+async def test_csv_export_has_the_change_and_the_clusters_audit_ids(bot: Bot, world: DemoClusters) -> None:
     await bot.says("deploy myapp v2")
 
     [code] = [part for part in (await bot.says("audit --csv")).reply.parts if isinstance(part, Code)]
@@ -86,7 +86,7 @@ async def test_why_knows_who_the_gitops_owner_is(bot: Bot) -> None:
 
 
 @needs_kubectl
-async def test_why_tells_what_kubectl_did_behind_our_back(bot: Bot, world: DemoClusters, tmp_path: Path) -> None:
+async def test_why_shows_changes_made_with_kubectl(bot: Bot, world: DemoClusters, tmp_path: Path) -> None:
     await bot.says("deploy myapp v2")
     world.write_kubeconfig(tmp_path / "kubeconfig", ADMIN)
     kubectl = Kubectl(tmp_path / "kubeconfig", tmp_path, "dev")

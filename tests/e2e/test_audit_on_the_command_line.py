@@ -10,15 +10,15 @@ from pathlib import Path
 
 import pytest
 from click.testing import CliRunner, Result
-from rigs.audit_chains import record
+from rigs.audit_chains import make_record
 
 from bot import signing
 from bot.__main__ import cli
 from bot.app import SystemClock
-from bot.core.audit.checkpoints import Checkpointer, from_lines
-from bot.core.audit.hash_chain import GENESIS, link
+from bot.core.audit.checkpoints import Checkpointer, parse_checkpoints
+from bot.core.audit.hash_chain import GENESIS, compute_record_hash
 from bot.core.codec import decode
-from bot.core.ledger import Record
+from bot.core.ledger import AuditRecord
 from bot.store.engine import Store, open_store
 
 
@@ -49,13 +49,13 @@ async def live(database: Path | str, key: Path, log: Path, records: int) -> None
     clock = SystemClock()
     async with (
         at_work(database) as store,
-        Checkpointer(store.audit.head, signing.signer(key), emit, clock, broke).at_work(),
+        Checkpointer(store.audit.read_head, signing.load_signer(key), emit, clock, broke).run_in_background(),
     ):
         for number in range(1, records + 1):
-            await store.ledger.note(record(number))
+            await store.ledger.append_record(make_record(number))
 
 
-class Desk:
+class AuditFixture:
     """A database with 13 records, 10 of them under a signed checkpoint."""
 
     def __init__(self, folder: Path) -> None:
@@ -69,7 +69,7 @@ class Desk:
     async def more(self, count: int) -> None:
         async with at_work(self.database) as store:
             for number in range(count):
-                await store.ledger.note(record(number))
+                await store.ledger.append_record(make_record(number))
 
     def verify(self, *words: str) -> Result:
         return steersman(self.database, "verify", *words)
@@ -80,11 +80,11 @@ class Desk:
 
 
 @pytest.fixture
-def desk(tmp_path: Path) -> Desk:
-    return Desk(tmp_path)
+def desk(tmp_path: Path) -> AuditFixture:
+    return AuditFixture(tmp_path)
 
 
-def test_a_whole_audit_is_proved_up_to_the_last_checkpoint(desk: Desk) -> None:
+def test_a_whole_audit_is_proved_up_to_the_last_checkpoint(desk: AuditFixture) -> None:
     result = desk.verify(*desk.sealed)
 
     assert result.exit_code == 0, result.stderr
@@ -95,7 +95,7 @@ def test_a_whole_audit_is_proved_up_to_the_last_checkpoint(desk: Desk) -> None:
     )
 
 
-def test_a_changed_record_ends_with_1_and_says_where_the_proof_ends(desk: Desk) -> None:
+def test_a_changed_record_ends_with_1_and_says_where_the_proof_ends(desk: AuditFixture) -> None:
     with closing(sqlite3.connect(desk.database)) as file:
         file.executescript("DROP TRIGGER audit_no_update; UPDATE audit SET actor = 'U9' WHERE seq = 9")
 
@@ -109,14 +109,14 @@ def test_a_changed_record_ends_with_1_and_says_where_the_proof_ends(desk: Desk) 
     )
 
 
-def test_without_checkpoints_it_says_what_that_is_worth(desk: Desk) -> None:
+def test_verify_warns_when_there_are_no_checkpoints(desk: AuditFixture) -> None:
     result = desk.verify()
 
     assert result.exit_code == 0
     assert "No checkpoint was given" in result.output
 
 
-def test_the_wrong_key_is_no_proof_of_tampering(desk: Desk, tmp_path: Path) -> None:
+def test_the_wrong_key_is_no_proof_of_tampering(desk: AuditFixture, tmp_path: Path) -> None:
     other = tmp_path / "other.pub"
     other.write_text(steersman("", "key", "--new", str(tmp_path / "other.pem")).output)
 
@@ -126,8 +126,8 @@ def test_the_wrong_key_is_no_proof_of_tampering(desk: Desk, tmp_path: Path) -> N
     assert result.stderr.startswith("None of the 2 checkpoints is signed by this key.\n")
 
 
-def test_a_checkpoint_that_somebody_else_wrote_is_a_finding(desk: Desk) -> None:
-    first, *_ = from_lines(desk.log.read_text().splitlines())
+def test_forged_checkpoint_is_a_finding(desk: AuditFixture) -> None:
+    first, *_ = parse_checkpoints(desk.log.read_text().splitlines())
     forged = f'{{"checkpoint":{{"seq":13,"hash":"{first.hash}","at":"{first.at.isoformat()}","signature":"00"}}}}\n'
     with desk.log.open("a") as log:
         log.write(forged)
@@ -146,7 +146,9 @@ def test_a_checkpoint_that_somebody_else_wrote_is_a_finding(desk: Desk) -> None:
         ('{"checkpoint":{"seq":1}}\n', "Line 1 is a checkpoint that cannot be read."),
     ],
 )
-def test_a_log_that_is_none_is_a_sentence(desk: Desk, tmp_path: Path, written: str, said: str) -> None:
+def test_invalid_checkpoint_log_gives_a_clear_error(
+    desk: AuditFixture, tmp_path: Path, written: str, said: str
+) -> None:
     (tmp_path / "log").write_text(written)
 
     result = desk.verify("--checkpoints", str(tmp_path / "log"))
@@ -155,7 +157,7 @@ def test_a_log_that_is_none_is_a_sentence(desk: Desk, tmp_path: Path, written: s
     assert said in result.stderr
 
 
-def test_no_database_yet_is_a_sentence(tmp_path: Path) -> None:
+def test_missing_database_gives_a_clear_error(tmp_path: Path) -> None:
     for words in (("verify",), ("export",)):
         result = steersman(tmp_path / "none.db", *words)
 
@@ -178,18 +180,18 @@ def test_an_empty_audit_says_so(tmp_path: Path) -> None:
     assert written.stderr == "There is no record of that time.\n"
 
 
-def test_the_export_is_a_line_a_record_that_anybody_can_verify(desk: Desk) -> None:
+def test_export_has_one_verifiable_line_per_record(desk: AuditFixture) -> None:
     result = steersman(desk.database, "export")
 
     lines = [json.loads(line) for line in result.stdout.splitlines()]
     assert [line["seq"] for line in lines] == list(range(1, 14))
     previous = GENESIS
     for line in lines:
-        previous = link(previous, line["seq"], decode(Record, line["record"]))
+        previous = compute_record_hash(previous, line["seq"], decode(AuditRecord, line["record"]))
         assert line["hash"] == previous
 
 
-def test_an_export_of_a_time_has_that_time_alone(desk: Desk) -> None:
+def test_export_of_a_time_range_has_only_that_range(desk: AuditFixture) -> None:
     result = steersman(desk.database, "export", "--since", "2026-11-24T10:03Z", "--until", "2026-11-24T10:06Z")
 
     times = [datetime.fromisoformat(json.loads(line)["record"]["at"]) for line in result.stdout.splitlines()]
@@ -197,17 +199,17 @@ def test_an_export_of_a_time_has_that_time_alone(desk: Desk) -> None:
     assert all(at.tzinfo == UTC for at in times)
 
 
-def test_a_time_that_is_none_is_a_sentence(desk: Desk) -> None:
+def test_invalid_time_gives_a_clear_error(desk: AuditFixture) -> None:
     result = steersman(desk.database, "export", "--since", "soon")
 
     assert result.exit_code == 2
     assert result.stderr.startswith("--since cannot be `soon`: it must be a time such as 24h")
 
 
-def test_it_reads_while_the_bot_runs(desk: Desk) -> None:
+def test_audit_is_readable_while_the_bot_runs(desk: AuditFixture) -> None:
     async def beside() -> tuple[Result, Result]:
         async with at_work(desk.database) as store:
-            await store.ledger.note(record(99))
+            await store.ledger.append_record(make_record(99))
             return (
                 await asyncio.to_thread(desk.verify, *desk.sealed),
                 await asyncio.to_thread(steersman, desk.database, "export"),
@@ -219,17 +221,17 @@ def test_it_reads_while_the_bot_runs(desk: Desk) -> None:
     assert len(exported.stdout.splitlines()) == 14
 
 
-def test_the_public_half_of_a_key_is_printed_again(desk: Desk) -> None:
+def test_the_public_half_of_a_key_is_printed_again(desk: AuditFixture) -> None:
     assert steersman("", "key", str(desk.key)).output == desk.public.read_text()
 
 
 @pytest.mark.postgres
-async def test_the_same_on_postgresql(tmp_path: Path) -> None:
-    from rigs.postgres import shared_server
+async def test_audit_commands_work_on_postgresql(tmp_path: Path) -> None:
+    from rigs.postgres import get_shared_server
 
     key, log = tmp_path / "key.pem", tmp_path / "stdout"
-    (tmp_path / "key.pub").write_text(signing.new_key(key))
-    server = await shared_server()
+    (tmp_path / "key.pub").write_text(signing.create_key(key))
+    server = await get_shared_server()
     async with server.database() as url:
         await live(url, key, log, 9)
         sealed = ("--checkpoints", str(log), "--public-key", str(tmp_path / "key.pub"))

@@ -11,57 +11,57 @@ from datetime import timedelta
 from pathlib import Path
 
 import pytest
-from rigs.audit_chains import TAMPERINGS, chained, checkpoint, record, tampering
+from rigs.audit_chains import TAMPERINGS, build_chain, make_checkpoint, make_record, make_rng
 
 from bot.app import SystemClock
 from bot.cli.audit import run_verify
-from bot.core.audit.checkpoints import to_line
+from bot.core.audit.checkpoints import format_checkpoint
 from bot.core.audit.hash_chain import GENESIS
 from bot.core.codec import dumps
-from bot.core.ledger import Entry
+from bot.core.ledger import AuditEntry
 from bot.store.engine import open_store
-from bot.store.tables import micros
+from bot.store.tables import to_micros
 
 ROUNDS = 1_000 if os.environ.get("STEERSMAN_SOAK") else 100
 COUNT, SEALED = 24, 20
 
-Tamper = Callable[[list[Entry], random.Random], list[Entry]]
+Tamper = Callable[[list[AuditEntry], random.Random], list[AuditEntry]]
 
 
 def url(path: Path) -> str:
     return f"sqlite:///{path}"
 
 
-async def _fill(path: Path) -> tuple[Entry, ...]:
+async def _fill(path: Path) -> tuple[AuditEntry, ...]:
     lease = timedelta(seconds=15)
     async with open_store(url(path), owner="test", lease=lease, outbox=False, clock=SystemClock()) as store:
         for number in range(1, COUNT + 1):
-            await store.ledger.note(record(number))
-        return await store.audit.entries(0, COUNT)
+            await store.ledger.append_record(make_record(number))
+        return await store.audit.list_entries(0, COUNT)
 
 
 @pytest.fixture(scope="module")
-def original(tmp_path_factory: pytest.TempPathFactory) -> tuple[Path, tuple[Entry, ...]]:
+def original(tmp_path_factory: pytest.TempPathFactory) -> tuple[Path, tuple[AuditEntry, ...]]:
     """An audit that the bot itself wrote, in a file that lies still."""
     path = tmp_path_factory.mktemp("audit") / "steersman.db"
     return path, asyncio.run(_fill(path))
 
 
 @pytest.fixture(scope="module")
-def seals(original: tuple[Path, tuple[Entry, ...]], tmp_path_factory: pytest.TempPathFactory) -> Path:
+def seals(original: tuple[Path, tuple[AuditEntry, ...]], tmp_path_factory: pytest.TempPathFactory) -> Path:
     path = tmp_path_factory.mktemp("log") / "stdout"
     _, entries = original
-    path.write_text("".join(f"{to_line(checkpoint(entries[seq - 1]))}\n" for seq in (7, SEALED)))
+    path.write_text("".join(f"{format_checkpoint(make_checkpoint(entries[seq - 1]))}\n" for seq in (7, SEALED)))
     return path
 
 
-def test_the_chain_in_the_database_is_the_chain(original: tuple[Path, tuple[Entry, ...]]) -> None:
+def test_stored_chain_matches_the_hash_chain(original: tuple[Path, tuple[AuditEntry, ...]]) -> None:
     _, entries = original
 
-    assert list(entries) == chained([record(number) for number in range(1, COUNT + 1)])
+    assert list(entries) == build_chain([make_record(number) for number in range(1, COUNT + 1)])
 
 
-def test_the_database_itself_refuses_an_honest_mistake(original: tuple[Path, tuple[Entry, ...]]) -> None:
+def test_database_refuses_accidental_changes(original: tuple[Path, tuple[AuditEntry, ...]]) -> None:
     path, _ = original
     with closing(sqlite3.connect(path)) as file:
         for mistake in ("DELETE FROM audit", "UPDATE audit SET content = ''"):
@@ -76,12 +76,12 @@ def _opened(path: Path) -> Iterator[sqlite3.Connection]:
         file.commit()
 
 
-def write_back(path: Path, entries: Sequence[Entry], *, head: bool) -> None:
+def write_back(path: Path, entries: Sequence[AuditEntry], *, head: bool) -> None:
     """Put another audit in the place of the one in the file, with the head that fits it or the one of before."""
     for file in _opened(path):
         file.execute("DELETE FROM audit")
         rows = [
-            (e.seq, micros(e.record.at), e.record.actor.id, e.record.place, dumps(e.record), e.hash) for e in entries
+            (e.seq, to_micros(e.record.at), e.record.actor.id, e.record.place, dumps(e.record), e.hash) for e in entries
         ]
         file.executemany(
             "INSERT INTO audit (seq, at, actor, cluster, namespace, content, hash) VALUES (?, ?, ?, ?, ?, ?, ?)",
@@ -91,7 +91,7 @@ def write_back(path: Path, entries: Sequence[Entry], *, head: bool) -> None:
             ],
         )
         if head:
-            last = entries[-1] if entries else Entry(0, record(0), GENESIS)
+            last = entries[-1] if entries else AuditEntry(0, make_record(0), GENESIS)
             file.execute("UPDATE chain_head SET seq = ?, hash = ?", (last.seq, last.hash))
 
 
@@ -102,15 +102,15 @@ def verified(path: Path, seals: Path) -> tuple[int, list[str]]:
 
 @pytest.mark.parametrize("tamper", TAMPERINGS)
 def test_every_tampering_up_to_the_last_checkpoint_is_found(
-    tamper: Tamper, original: tuple[Path, tuple[Entry, ...]], seals: Path, tmp_path: Path
+    tamper: Tamper, original: tuple[Path, tuple[AuditEntry, ...]], seals: Path, tmp_path: Path
 ) -> None:
     source, entries = original
     found = 0
     for seed in range(ROUNDS // len(TAMPERINGS)):
-        luck = tampering(seed)
+        luck = make_rng(seed)
         tampered = tamper(list(entries), luck)
         if luck.random() < 0.5:  # by somebody who knows the chain and makes it anew
-            tampered = chained([entry.record for entry in tampered])
+            tampered = build_chain([entry.record for entry in tampered])
         path = tmp_path / f"{seed}.db"
         shutil.copy(source, path)
         write_back(path, tampered, head=luck.random() < 0.8)
@@ -155,8 +155,8 @@ def test_every_tampering_up_to_the_last_checkpoint_is_found(
         "DELETE FROM audit; UPDATE chain_head SET seq = 0",
     ],
 )
-def test_every_stroke_of_a_pen_in_the_table_is_found(
-    statement: str, original: tuple[Path, tuple[Entry, ...]], seals: Path, tmp_path: Path
+def test_every_direct_edit_of_the_table_is_found(
+    statement: str, original: tuple[Path, tuple[AuditEntry, ...]], seals: Path, tmp_path: Path
 ) -> None:
     path = tmp_path / "copy.db"
     shutil.copy(original[0], path)
@@ -169,8 +169,8 @@ def test_every_stroke_of_a_pen_in_the_table_is_found(
     assert "finding" in said[0]
 
 
-def test_an_audit_that_nobody_touched_is_proved_up_to_the_last_checkpoint(
-    original: tuple[Path, tuple[Entry, ...]], seals: Path
+def test_untouched_audit_is_verified_up_to_the_last_checkpoint(
+    original: tuple[Path, tuple[AuditEntry, ...]], seals: Path
 ) -> None:
     assert verified(original[0], seals) == (
         0,

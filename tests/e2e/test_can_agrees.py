@@ -3,35 +3,35 @@
 from contextlib import asynccontextmanager
 from dataclasses import replace
 
-from rigs.whole_bot import small_world, whole_bot
+from rigs.whole_bot import run_small_world, run_whole_bot
 
 import commands
-from bot.cli.demo_policy import give
+from bot.cli.demo_policy import grant_policy_rights
 from bot.core.command import CommandRegistry
 from bot.core.parsing.command_parser import CommandParser
-from bot.core.policy.explain import Asked, explain
-from bot.core.policy.rules import Consent, Gate, Grant, Role
+from bot.core.policy.explain import ExplainInput, explain_line
+from bot.core.policy.rules import ApprovalRule, Gate, Grant, Role
 from bot.core.reply import Note
-from bot.demo.policy import demo_policy
+from bot.demo.policy import build_demo_policy
 
 FURTHER = "Further gates may apply"
-BOB = Consent(("bob",))
+BOB = ApprovalRule(("bob",))
 
 
 def make_policy(*gates, alices=("*",)):
     grants = (Grant(("alice",), "team", namespaces=("shop",)), Grant(("bob",), "sre"))
-    return replace(demo_policy(), roles=(Role("team", alices), Role("sre", ("*",))), grants=grants, gates=gates)
+    return replace(build_demo_policy(), roles=(Role("team", alices), Role("sre", ("*",))), grants=grants, gates=gates)
 
 
 @asynccontextmanager
 async def chat(policy):
-    async with small_world("myapp", "mailer", replicas=1) as world, whole_bot(world, policy=policy) as whole:
-        give(world, policy, CommandRegistry.of(commands))
+    async with run_small_world("myapp", "mailer", replicas=1) as world, run_whole_bot(world, policy=policy) as whole:
+        grant_policy_rights(world, policy, CommandRegistry.of(commands))
         yield whole
 
 
 def explain_for_alice(policy, line):
-    return explain(policy, CommandParser(CommandRegistry.of(commands)), Asked("alice", line))
+    return explain_line(policy, CommandParser(CommandRegistry.of(commands)), ExplainInput("alice", line))
 
 
 async def test_can_answers_for_the_whole_cluster_where_the_command_means_it():
@@ -54,7 +54,7 @@ async def test_can_autoscale_takes_the_role_for_scale():
 
 
 async def test_can_judges_the_named_app_and_says_that_further_gates_may_apply():
-    policy = make_policy(Gate(apps=("mailer",), commands=("scale",), consent=BOB))
+    policy = make_policy(Gate(apps=("mailer",), commands=("scale",), approval_rule=BOB))
     async with chat(policy) as whole:
         for line in ("can delete deploy/mailer", "who-can delete deploy/mailer", "can config set shared"):
             assert FURTHER in (await whole.bot.says(line)).text, line

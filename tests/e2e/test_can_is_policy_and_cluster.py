@@ -9,33 +9,33 @@ from dataclasses import replace
 
 import pytest
 from rigs.chat import Answer, Bot
-from rigs.decisions import MANY_SHAPES, SPACES, granted
+from rigs.decisions import NAMESPACES, VARIED_POLICY, is_granted
 
 import commands
-from bot.cli.chat import demo_pipeline
-from bot.cli.demo_policy import give
+from bot.cli.chat import open_demo_pipeline
+from bot.cli.demo_policy import grant_policy_rights
 from bot.core.command import Action, Command, CommandRegistry
 from bot.core.plan import Place
 from bot.core.policy.directory import PolicyDirectory
 from bot.core.policy.engine import Policy
 from bot.core.policy.rules import Mode, Person, Role
 from bot.core.reply import Table
-from bot.core.rights import named_needs, of_no_namespace
+from bot.core.rights import is_cluster_scoped, list_required_rights
 from bot.demo.access import Access, Attributes, User
 from bot.demo.clusters import DemoClusters
 from bot.demo.controllers.tempo import FAST
 from bot.settings import Settings
 
 REGISTRY = CommandRegistry.of(commands)
-ASKED = [command for command in REGISTRY if named_needs(command)]
-PLACES = [Place(cluster, namespace) for cluster in ("dev", "prod") for namespace in SPACES]
+ASKED = [command for command in REGISTRY if list_required_rights(command)]
+PLACES = [Place(cluster, namespace) for cluster in ("dev", "prod") for namespace in NAMESPACES]
 
 
 @asynccontextmanager
 async def chat(mode: Mode) -> AsyncIterator[tuple[Bot, DemoClusters, Policy]]:
-    policy = replace(MANY_SHAPES, mode=mode)
-    async with demo_pipeline(Settings.model_construct(), FAST, PolicyDirectory(policy)) as (pipeline, world):
-        give(world, policy, REGISTRY)
+    policy = replace(VARIED_POLICY, mode=mode)
+    async with open_demo_pipeline(Settings.model_construct(), FAST, PolicyDirectory(policy)) as (pipeline, world):
+        grant_policy_rights(world, policy, REGISTRY)
         yield Bot(pipeline, channel="nowhere"), world, policy
 
 
@@ -56,10 +56,10 @@ def reviewed(world: DemoClusters, policy: Policy, person: Person, command: Comma
                 right.group,
                 right.resource,
                 right.subresource,
-                "" if of_no_namespace(right) else place.namespace,
+                "" if is_cluster_scoped(right) else place.namespace,
             ),
         ).allowed
-        for right in named_needs(command)
+        for right in list_required_rights(command)
     )
 
 
@@ -69,7 +69,7 @@ def allowed(answer: Answer) -> set[str]:
 
 
 @pytest.mark.parametrize("mode", list(Mode))
-async def test_everybodys_every_command_everywhere(mode: Mode) -> None:
+async def test_can_matches_policy_and_rbac_for_every_person_command_and_place(mode: Mode) -> None:
     decisions = runnable = 0
     async with chat(mode) as (bot, world, policy):
         for person in policy.people:
@@ -79,7 +79,7 @@ async def test_everybodys_every_command_everywhere(mode: Mode) -> None:
                 both = {
                     command.name
                     for command in ASKED
-                    if granted(policy, person.id, command, place) and reviewed(world, policy, person, command, place)
+                    if is_granted(policy, person.id, command, place) and reviewed(world, policy, person, command, place)
                 }
                 assert allowed(answer) == both, f"{person.id} in {place}: {answer.text}"
                 decisions, runnable = decisions + len(ASKED), runnable + len(both)
@@ -89,12 +89,12 @@ async def test_everybodys_every_command_everywhere(mode: Mode) -> None:
 
 
 @pytest.mark.parametrize("mode", list(Mode))
-async def test_the_rights_that_are_made_suffice_for_all_that_the_policy_grants(mode: Mode) -> None:
+async def test_generated_rights_suffice_for_all_policy_grants(mode: Mode) -> None:
     async with chat(mode) as (_, world, policy):
         for person in policy.people:
             for place in PLACES:
                 for command in ASKED:
-                    if granted(policy, person.id, command, place):
+                    if is_granted(policy, person.id, command, place):
                         assert reviewed(world, policy, person, command, place), (
                             f"{person.id}: {command.name} in {place}"
                         )
@@ -112,10 +112,10 @@ async def test_people_act_through_the_bot_in_both_modes_and_the_audit_names_them
 
 
 @pytest.mark.forbidden("patch deployments")
-async def test_what_the_policy_grants_and_the_cluster_does_not_is_refused_in_these_words() -> None:
+async def test_refusal_names_the_cluster_when_only_the_policy_grants() -> None:
     async with chat(Mode.PERSON) as (bot, world, policy):
         narrower = replace(policy, roles=(*policy.roles[:2], Role("shipper", ("scale",)), *policy.roles[3:]))
-        give(world, narrower, REGISTRY)
+        grant_policy_rights(world, narrower, REGISTRY)
 
         explained = await bot.says("can deploy -n shop --cluster dev", by="ann")
         tried = await bot.says("deploy myapp v2 -n shop --cluster dev", by="ann")
@@ -126,10 +126,10 @@ async def test_what_the_policy_grants_and_the_cluster_does_not_is_refused_in_the
     assert "may not patch deployments" in tried.text
 
 
-async def test_what_the_cluster_grants_and_the_policy_does_not_is_refused_the_other_way_round() -> None:
+async def test_refusal_names_the_policy_when_only_the_cluster_grants() -> None:
     async with chat(Mode.PERSON) as (bot, world, policy):
         wider = replace(policy, roles=(*policy.roles[:1], Role("viewer", ("*",)), *policy.roles[2:]))
-        give(world, wider, REGISTRY)
+        grant_policy_rights(world, wider, REGISTRY)
 
         explained = await bot.says("can deploy -n data --cluster prod", by="ann")
         tried = await bot.says("deploy db 17 -n data --cluster prod", by="ann")

@@ -13,25 +13,33 @@ from typing import Any, TypeAlias
 
 import pytest
 import structlog
-from rigs.app_with_secrets import DEEDS, FLOCK, LOOKS, NEW, change_password, event, settle_in
-from rigs.canaries import forms
+from rigs.app_with_secrets import (
+    CANARIES,
+    CHANGE_COMMANDS,
+    NEW,
+    READ_COMMANDS,
+    change_password,
+    create_app_with_secrets,
+    create_event,
+)
+from rigs.canaries import list_encodings
 from rigs.chat import as_text
-from rigs.faulty_proxy import Call, answering, anything, changing, previewing, refusing
-from rigs.whole_bot import Whole, small_world, whole_bot
+from rigs.faulty_proxy import ProxiedCall, answer_with, is_any_call, is_dry_run, is_mutating, refuse_with
+from rigs.whole_bot import WholeBot, run_small_world, run_whole_bot
 
 from bot.app import log_to_stderr, report_bug
 from bot.core.ledger import ActionRecord
-from bot.demo.policy import demo_policy
+from bot.demo.policy import build_demo_policy
 from bot.settings import LogFormat, LogLevel, Settings
 
 Surface: TypeAlias = tuple[str, Callable[[], str]]
 
 
 @dataclass(frozen=True)
-class Aviary:
+class CanaryRig:
     """The bot, and everything that is searched for canaries."""
 
-    whole: Whole
+    whole: WholeBot
     surfaces: tuple[Surface, ...]
 
     async def says(self, line: str, by: str = "bob") -> str:
@@ -40,29 +48,29 @@ class Aviary:
     def assert_nothing_got_out(self) -> None:
         texts = [(where, read()) for where, read in self.surfaces]
         lines = {(where, line) for where, text in texts for line in text.splitlines()}
-        telling = [(where, line[:400]) for where, line in lines if FLOCK.found_in(line)]
+        telling = [(where, line[:400]) for where, line in lines if CANARIES.find_in(line)]
         assert telling == []
-        assert [(where, names) for where, text in texts if (names := FLOCK.found_in(text))] == []
+        assert [(where, names) for where, text in texts if (names := CANARIES.find_in(text))] == []
 
 
 @pytest.fixture
-async def aviary(caplog: pytest.LogCaptureFixture, capfd: pytest.CaptureFixture[str]) -> AsyncIterator[Aviary]:
+async def aviary(caplog: pytest.LogCaptureFixture, capfd: pytest.CaptureFixture[str]) -> AsyncIterator[CanaryRig]:
     caplog.set_level(logging.DEBUG)
-    async with small_world() as world:
+    async with run_small_world() as world:
         for cluster in world.clusters.values():
-            settle_in(cluster.store)
-        async with whole_bot(world) as whole:
+            create_app_with_secrets(cluster.store)
+        async with run_whole_bot(world) as whole:
             (answer,) = [await whole.bot.says("deploy bank v2", by="bob")]
             assert "v2 rolled out" in answer.reply.headline
             change_password(world)
-            yield Aviary(whole, surfaces_of(whole, caplog, capfd))
+            yield CanaryRig(whole, surfaces_of(whole, caplog, capfd))
 
 
 def surfaces_of(
-    whole: Whole, caplog: pytest.LogCaptureFixture, capfd: pytest.CaptureFixture[str]
+    whole: WholeBot, caplog: pytest.LogCaptureFixture, capfd: pytest.CaptureFixture[str]
 ) -> tuple[Surface, ...]:
     def replies() -> str:
-        said = whole.bot.recorder.said
+        said = whole.bot.recorder.replies
         lines = [f"{button.line} {button.ask}" for reply in said for button in reply.buttons()]
         return "\n".join([*map(as_text, said), *lines])
 
@@ -78,27 +86,27 @@ def surfaces_of(
     )
 
 
-async def test_no_question_shows_a_secret_not_even_to_whom_the_cluster_opens_them(aviary: Aviary) -> None:
-    roles = tuple(replace(role, commands=role.commands[:1]) for role in demo_policy().roles)  # without `secret *`
+async def test_no_query_shows_a_secret_even_to_a_permitted_reader(aviary: CanaryRig) -> None:
+    roles = tuple(replace(role, commands=role.commands[:1]) for role in build_demo_policy().roles)  # without `secret *`
     assert "pin" in await aviary.says("secret keys bank") + await aviary.says("secret set bank pin")
-    aviary.whole.people.adopt(replace(demo_policy(), roles=roles))
-    shown = [await aviary.says(line) for line in LOOKS]
-    pod = next(line for line in shown[LOOKS.index("pods")].split() if line.startswith("bank-"))
+    aviary.whole.people.set_policy(replace(build_demo_policy(), roles=roles))
+    shown = [await aviary.says(line) for line in READ_COMMANDS]
+    pod = next(line for line in shown[READ_COMMANDS.index("pods")].split() if line.startswith("bank-"))
     await aviary.says(f"show pod/{pod}")
-    revision = next(word for word in shown[LOOKS.index("get replicasets")].split() if word.startswith("bank-"))
+    revision = next(word for word in shown[READ_COMMANDS.index("get replicasets")].split() if word.startswith("bank-"))
     await aviary.says(f"show replicaset/{revision}")
 
-    assert "pin" in shown[LOOKS.index("show secret/bank")]  # it was read, and its keys are shown
-    assert "DB_PASSWORD" in shown[LOOKS.index("show bank")]
-    assert "--db-password" in shown[LOOKS.index("rollout history bank --revision 1")]
+    assert "pin" in shown[READ_COMMANDS.index("show secret/bank")]  # it was read, and its keys are shown
+    assert "DB_PASSWORD" in shown[READ_COMMANDS.index("show bank")]
+    assert "--db-password" in shown[READ_COMMANDS.index("rollout history bank --revision 1")]
     aviary.assert_nothing_got_out()
 
 
-async def test_no_deed_shows_or_keeps_a_secret(aviary: Aviary) -> None:
-    said = [await aviary.says(line) for line in DEEDS]
+async def test_no_action_shows_or_stores_a_secret(aviary: CanaryRig) -> None:
+    said = [await aviary.says(line) for line in CHANGE_COMMANDS]
 
     assert "*** (before)" in said[0]  # the variable's change is told, its values are not
-    assert "cannot be pulled" in said[DEEDS.index("deploy bank v-bad")]
+    assert "cannot be pulled" in said[CHANGE_COMMANDS.index("deploy bank v-bad")]
     await aviary.says("scale bank 0")
     await aviary.whole.bot.clicks("Cancel", by="bob")
     for line in ("audit", "audit --csv", "why bank", "changes bank"):
@@ -106,9 +114,9 @@ async def test_no_deed_shows_or_keeps_a_secret(aviary: Aviary) -> None:
     aviary.assert_nothing_got_out()
 
 
-async def test_nothing_is_kept_while_it_is_under_way_either(aviary: Aviary, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_no_secret_is_stored_while_an_action_runs(aviary: CanaryRig, monkeypatch: pytest.MonkeyPatch) -> None:
     ledger = aviary.whole.ledger
-    begin, advance = ledger.begin, ledger.advance
+    begin, advance = ledger.add_action, ledger.advance_action
     kept: list[str] = []
 
     async def begun(*what: Any, **more: Any) -> ActionRecord:
@@ -119,21 +127,21 @@ async def test_nothing_is_kept_while_it_is_under_way_either(aviary: Aviary, monk
         kept.append(repr(what))
         return await advance(*what)
 
-    monkeypatch.setattr(ledger, "begin", begun)
-    monkeypatch.setattr(ledger, "advance", advanced)
-    for line in DEEDS:
+    monkeypatch.setattr(ledger, "add_action", begun)
+    monkeypatch.setattr(ledger, "advance_action", advanced)
+    for line in CHANGE_COMMANDS:
         await aviary.says(line)
 
-    assert len(kept) > len(DEEDS)
-    assert FLOCK.found_in("\n".join(kept)) == []
+    assert len(kept) > len(CHANGE_COMMANDS)
+    assert CANARIES.find_in("\n".join(kept)) == []
 
 
-@pytest.mark.parametrize("form", list(forms(NEW)))
-async def test_a_refusal_that_quotes_a_variable_does_not_reach_anybody(
-    aviary: Aviary, form: str, monkeypatch: pytest.MonkeyPatch
+@pytest.mark.parametrize("form", list(list_encodings(NEW)))
+async def test_refusal_that_quotes_a_variable_does_not_leak_it(
+    aviary: CanaryRig, form: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(aviary.whole.clock, "sleep", lambda _: asyncio.sleep(0.001))  # between tries of a conflict
-    echo = forms(NEW)[form]
+    echo = list_encodings(NEW)[form]
     told = (
         (422, "Invalid", f'Deployment.apps "bank" is invalid: spec.env[0].value: Invalid value: "{echo}": too odd'),
         (403, "Forbidden", f'admission webhook "odd.example" denied the request: the value {echo} is forbidden'),
@@ -142,24 +150,24 @@ async def test_a_refusal_that_quotes_a_variable_does_not_reach_anybody(
         (500, "InternalError", f'failed calling webhook "odd.example": {echo}'),
         (422, "Invalid", f"{'x' * 370} {echo}"),  # cut off in the middle of it
     )
-    for place, (when, line) in enumerate(((previewing, "deploy bank v3"), (changing, "scale bank 3"))):
+    for place, (when, line) in enumerate(((is_dry_run, "deploy bank v3"), (is_mutating, "scale bank 3"))):
         for code, reason, message in told:
-            aviary.whole.dev.strike(when, refusing(code, reason, message), times=None)
+            aviary.whole.dev.inject(when, refuse_with(code, reason, message), times=None)
             answer = await aviary.says(line)
             aviary.whole.dev.clear()
             assert answer, (place, code)
-    aviary.whole.dev.strike(previewing, answering(502, echo))
+    aviary.whole.dev.inject(is_dry_run, answer_with(502, echo))
     await aviary.says("deploy bank v3")
     found = json.dumps(aviary.whole.world.clusters["dev"].store.get("deployments.apps", "shop", "bank"))
     warning = f'299 - "{clean(echo)} is deprecated"'
-    aviary.whole.dev.strike(previewing, answering(200, found, Warning=warning, Content_Type="application/json"))
+    aviary.whole.dev.inject(is_dry_run, answer_with(200, found, Warning=warning, Content_Type="application/json"))
     assert "The API server warns" in await aviary.says("deploy bank v3")
     aviary.assert_nothing_got_out()
 
 
-@pytest.mark.parametrize("form", list(forms(NEW)))
-async def test_an_event_that_quotes_a_variable_is_told_without_it(aviary: Aviary, form: str) -> None:
-    event(aviary.whole.world, "odd", f"The password {forms(NEW)[form]} was not taken")
+@pytest.mark.parametrize("form", list(list_encodings(NEW)))
+async def test_event_that_quotes_a_variable_is_shown_without_it(aviary: CanaryRig, form: str) -> None:
+    create_event(aviary.whole.world, "odd", f"The password {list_encodings(NEW)[form]} was not taken")
 
     shown = [await aviary.says(line) for line in ("bank", "events bank", "show deploy/bank", "status bank")]
 
@@ -179,37 +187,37 @@ async def test_an_event_that_quotes_a_variable_is_told_without_it(aviary: Aviary
         "authorization: Bearer {}",
     ],
 )
-async def test_what_says_that_it_is_a_secret_is_hidden_wherever_it_is_quoted(aviary: Aviary, words: str) -> None:
+async def test_value_marked_as_secret_is_hidden_wherever_it_is_quoted(aviary: CanaryRig, words: str) -> None:
     """Nobody can know these values: not the app's, but those of the Secret."""
-    plain = "".join(letter for letter in FLOCK.values["of the Secret"] if letter.isascii() and letter.isalnum())
-    event(aviary.whole.world, "odd", words.format(plain), about="something-else")
+    plain = "".join(letter for letter in CANARIES.values["of the Secret"] if letter.isascii() and letter.isalnum())
+    create_event(aviary.whole.world, "odd", words.format(plain), workload="something-else")
     whole = aviary.whole
 
     for line in ("events", "get events", "events -A"):
         await aviary.says(line)
-    whole.dev.strike(previewing, refusing(422, "Invalid", words.format(plain)))
+    whole.dev.inject(is_dry_run, refuse_with(422, "Invalid", words.format(plain)))
     await aviary.says("deploy bank v3")
 
     said = "\n".join(read() for where, read in aviary.surfaces if where in ("replies", "ledger"))
     assert not [plain[at : at + 8] for at in range(len(plain) - 7) if plain[at : at + 8] in said]
 
 
-async def test_a_body_that_nobody_understands_is_not_quoted(aviary: Aviary) -> None:
-    def listing(call: Call) -> bool:
-        return call.method == "GET" and call.path.endswith("/deployments")
+async def test_unparsable_response_body_is_not_quoted(aviary: CanaryRig) -> None:
+    def listing(proxied_call: ProxiedCall) -> bool:
+        return proxied_call.method == "GET" and proxied_call.path.endswith("/deployments")
 
     for body in (f'{{"items": [{{"metadata": {{"name": 5}}, "x": "{clean(NEW)}"', f"<html>{NEW}</html>", NEW):
-        aviary.whole.dev.strike(listing, answering(200, body), times=None)
+        aviary.whole.dev.inject(listing, answer_with(200, body), times=None)
         await aviary.says("apps")
         aviary.whole.dev.clear()
-        aviary.whole.dev.strike(anything, answering(403, body), times=None)
+        aviary.whole.dev.inject(is_any_call, answer_with(403, body), times=None)
         await aviary.says("pods")
         aviary.whole.dev.clear()
     aviary.assert_nothing_got_out()
 
 
 @pytest.mark.parametrize("form", list(LogFormat))
-def test_a_line_of_the_log_hides_what_looks_like_a_secret(form: LogFormat, capsys: pytest.CaptureFixture[str]) -> None:
+def test_log_line_hides_values_that_look_like_secrets(form: LogFormat, capsys: pytest.CaptureFixture[str]) -> None:
     log_to_stderr(Settings.model_construct(log_level=LogLevel.DEBUG, log_format=form))
     try:
         login = "postgres://bob:hunter2-x@db/x"  # pragma: allowlist secret
@@ -229,7 +237,7 @@ def clean(text: str) -> str:
 
 
 def test_the_search_itself_finds_every_form() -> None:
-    for form, written in forms(NEW).items():
-        assert FLOCK.found_in(f"Something said {written} here."), form
-        assert FLOCK.found_in(f"cut off: {written[:12]}…"), form
-    assert FLOCK.found_in("Nothing of that sort is said here, in so many words and at some length.") == []
+    for form, written in list_encodings(NEW).items():
+        assert CANARIES.find_in(f"Something said {written} here."), form
+        assert CANARIES.find_in(f"cut off: {written[:12]}…"), form
+    assert CANARIES.find_in("Nothing of that sort is said here, in so many words and at some length.") == []

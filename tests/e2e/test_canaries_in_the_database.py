@@ -7,15 +7,15 @@ from dataclasses import dataclass, field
 from datetime import timedelta
 from pathlib import Path
 
-from rigs.app_with_secrets import DEEDS, FLOCK, LOOKS, change_password, settle_in
+from rigs.app_with_secrets import CANARIES, CHANGE_COMMANDS, READ_COMMANDS, change_password, create_app_with_secrets
 from rigs.chat import Bot
 from rigs.pipelines import open_pipeline
-from rigs.whole_bot import small_world
+from rigs.whole_bot import run_small_world
 
 from bot.app import SystemClock
 from bot.cli.audit import run_export
 from bot.core.policy.directory import PolicyDirectory
-from bot.demo.policy import demo_policy
+from bot.demo.policy import build_demo_policy
 from bot.kube.credentials import Kubeconfig
 from bot.store.engine import open_store
 
@@ -23,7 +23,7 @@ PAGE = 4096
 
 
 @dataclass
-class Kept:
+class BotWithDatabase:
     """A bot with a database in a file. `pages` are all that were ever seen in it and in its write-ahead log."""
 
     bot: Bot
@@ -34,7 +34,7 @@ class Kept:
         """Say a line as bob, and look at the file while it is carried out and followed, and afterwards."""
         await self.bot.says(line, by="bob", settle=False)
         self.look()
-        await self.bot.pipeline.settled(f"r{len(self.bot.recorder.messages)}")
+        await self.bot.pipeline.wait_until_settled(f"r{len(self.bot.recorder.messages)}")
         self.look()
 
     def look(self) -> None:
@@ -48,11 +48,11 @@ class Kept:
 
 
 @asynccontextmanager
-async def keeping(folder: Path) -> AsyncIterator[Kept]:
-    async with small_world() as world:
+async def keeping(folder: Path) -> AsyncIterator[BotWithDatabase]:
+    async with run_small_world() as world:
         for cluster in world.clusters.values():
-            settle_in(cluster.store)
-        path, file, policy = folder / "kubeconfig", folder / "steersman.db", demo_policy()
+            create_app_with_secrets(cluster.store)
+        path, file, policy = folder / "kubeconfig", folder / "steersman.db", build_demo_policy()
         world.write_kubeconfig(path)
         sources = {name: Kubeconfig(str(path), name) for name in world.clusters}
         lease = timedelta(seconds=30)
@@ -60,22 +60,22 @@ async def keeping(folder: Path) -> AsyncIterator[Kept]:
             open_store(f"sqlite:///{file}", owner="me", lease=lease, outbox=True, clock=SystemClock()) as store,
             open_pipeline(sources, PolicyDirectory(policy), store.services, guarded=True) as pipeline,
         ):
-            kept = Kept(Bot(pipeline), file)
-            await kept.does("deploy bank v2")
+            bot_with_database = BotWithDatabase(Bot(pipeline), file)
+            await bot_with_database.does("deploy bank v2")
             change_password(world)
-            yield kept
+            yield bot_with_database
 
 
 async def test_no_secret_is_in_the_database_nor_in_its_log_nor_in_the_exported_audit(tmp_path: Path) -> None:
     exported: list[str] = []
-    async with keeping(tmp_path) as kept:
-        for line in ("config edit bank", *DEEDS, *LOOKS):  # its form holds what the deeds remove
-            await kept.does(line)
-        url = f"sqlite:///{kept.file}"
+    async with keeping(tmp_path) as bot_with_database:
+        for line in ("config edit bank", *CHANGE_COMMANDS, *READ_COMMANDS):  # its form holds what the deeds remove
+            await bot_with_database.does(line)
+        url = f"sqlite:///{bot_with_database.file}"
         count = await asyncio.to_thread(run_export, url, "", "", exported.append)
-        kept.look()
+        bot_with_database.look()
 
-    assert count >= 2 * len(DEEDS)
-    assert "env[name=DB_PASSWORD]" in kept.text  # the change itself is kept, and found by this search
-    assert FLOCK.found_in(kept.text) == []
-    assert FLOCK.found_in("\n".join(exported)) == []
+    assert count >= 2 * len(CHANGE_COMMANDS)
+    assert "env[name=DB_PASSWORD]" in bot_with_database.text  # the change itself is kept, and found by this search
+    assert CANARIES.find_in(bot_with_database.text) == []
+    assert CANARIES.find_in("\n".join(exported)) == []

@@ -9,12 +9,12 @@ import pytest
 import yaml
 from rigs.both_clusters import EMBEDDED_AND_REAL
 from rigs.chat import Bot
-from rigs.checked import score_of, sheet
-from rigs.controlplane.api import Api, login
-from rigs.real import PROD, bot_on, eventually, real_cluster
-from rigs.whole_bot import small_world, whole_bot
+from rigs.checked import read_csv_rows, read_score
+from rigs.controlplane.api import RealApiClient, login
+from rigs.real import PROD, eventually, open_real_cluster, run_real_bot
+from rigs.whole_bot import run_small_world, run_whole_bot
 
-from bot.core.json_values import pick
+from bot.core.json_values import get_path
 from bot.demo import admission
 from bot.demo.access import MASTERS
 from bot.demo.clusters import ADMIN
@@ -58,33 +58,33 @@ FOUND = {
 
 
 @pytest.fixture(params=EMBEDDED_AND_REAL)
-async def served(request: pytest.FixtureRequest, tmp_path: Path) -> AsyncIterator[tuple[Bot, Api]]:
+async def served(request: pytest.FixtureRequest, tmp_path: Path) -> AsyncIterator[tuple[Bot, RealApiClient]]:
     namespace = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "checked"}}
     if request.param == "real":
-        async with real_cluster(PROD, tmp_path) as prod, bot_on((prod,), tmp_path) as bot:
+        async with open_real_cluster(PROD, tmp_path) as prod, run_real_bot((prod,), tmp_path) as bot:
             await prod.api.ensure(namespace)
             yield bot, prod.api
             await prod.api.delete("deployments.apps", "checked", "myapp")
             await prod.api.delete("namespaces", "", "checked")
             await prod.api.delete("storageclasses.storage.k8s.io", "", "checked")
         return
-    async with small_world(tempo=replace(FAST, autoscale=600.0)) as world:
+    async with run_small_world(delays=replace(FAST, autoscale=600.0)) as world:
         cluster = world.clusters["prod"]
         admission.create(cluster.store, "namespaces", namespace)
         async with (
-            login(cluster.url, cluster.ca_pem, cluster.token(ADMIN, (MASTERS,))) as api,
-            whole_bot(world) as whole,
+            login(cluster.url, cluster.ca_pem, cluster.issue_token(ADMIN, (MASTERS,))) as api,
+            run_whole_bot(world) as whole,
         ):
             yield whole.bot, api
 
 
-async def test_its_faults_are_found_and_the_approved_fixes_raise_its_score(served: tuple[Bot, Api]) -> None:
+async def test_check_finds_faults_and_approved_fixes_raise_the_score(served: tuple[Bot, RealApiClient]) -> None:
     bot, api = served
 
     async def runs() -> bool:
         now = await api.get("deployments.apps", "checked", "myapp")
-        counts = {pick(now, f"status.{count}") for count in ("replicas", "updatedReplicas", "availableReplicas")}
-        return counts == {3} and pick(now, "status.observedGeneration") == pick(now, "metadata.generation")
+        counts = {get_path(now, f"status.{count}") for count in ("replicas", "updatedReplicas", "availableReplicas")}
+        return counts == {3} and get_path(now, "status.observedGeneration") == get_path(now, "metadata.generation")
 
     for manifest in sorted(yaml.safe_load_all(MANIFESTS), key=lambda one: one["kind"] == "Deployment"):
         if manifest["kind"] == "HorizontalPodAutoscaler":
@@ -101,8 +101,8 @@ async def test_its_faults_are_found_and_the_approved_fixes_raise_its_score(serve
     await eventually(runs, within=60)
     after = await bot.says(f"check myapp {AT}")
 
-    found = {(row["severity"], row["check"], row["object"], row["field"]) for row in sheet(before)}
+    found = {(row["severity"], row["check"], row["object"], row["field"]) for row in read_csv_rows(before)}
     assert {one for one in found if one[0] != "remark"} == FOUND
     was, promised = map(int, re.search(r"rises from (\d+) to (\d+) or more", card.all_text).groups())
-    assert score_of(before) == was < promised <= score_of(after)
+    assert read_score(before) == was < promised <= read_score(after)
     assert "myapp passes" in approved.text

@@ -11,23 +11,23 @@ from random import Random
 from typing import Final
 
 import pytest
-from rigs.postgres import shared_server
-from rigs.random_commands import APPS, wishes
-from rigs.replica_crashes import Case, cases, suffer
+from rigs.postgres import get_shared_server
+from rigs.random_commands import APPS, generate_commands
+from rigs.replica_crashes import CrashCase, draw_cases, inject_crashes
 from rigs.replica_main import POINTS
-from rigs.replica_records import disagreements, quiet
-from rigs.replicas import Fleets
+from rigs.replica_records import find_inconsistencies, wait_until_quiet
+from rigs.replicas import FleetFactory
 
 ROUNDS: Final = range(1, 18 if os.environ.get("STEERSMAN_SOAK") else 2)
 """30 cases each: 24 points and 6 random moments, shared out between the databases by the seed."""
 
 
 @asynccontextmanager
-async def database(kind: str, fleets: Fleets) -> AsyncIterator[str]:
+async def database(kind: str, fleets: FleetFactory) -> AsyncIterator[str]:
     if kind == "sqlite":
         yield fleets.sqlite
         return
-    async with (await shared_server()).database() as url:
+    async with (await get_shared_server()).database() as url:
         yield url
 
 
@@ -38,25 +38,23 @@ async def database(kind: str, fleets: Fleets) -> AsyncIterator[str]:
     ("kind", "replicas"),
     [pytest.param("postgres", 3, marks=pytest.mark.postgres), pytest.param("sqlite", 1)],
 )
-async def test_nothing_is_lost_and_nothing_happens_twice_however_it_crashes(
-    kind: str, replicas: int, seed: int, fleets: Fleets
-) -> None:
-    mine = cases(seed, tuple(POINTS), 6, latest=3)[kind == "sqlite"]
-    wish = wishes(Random(seed), APPS)  # noqa: S311
+async def test_crashes_lose_and_duplicate_no_request(kind: str, replicas: int, seed: int, fleets: FleetFactory) -> None:
+    mine = draw_cases(seed, tuple(POINTS), 6, latest=3)[kind == "sqlite"]
+    wish = generate_commands(Random(seed), APPS)  # noqa: S311
     async with database(kind, fleets) as url, fleets.of(replicas, url, APPS, seed=seed) as fleet:
 
         async def die(place: int) -> None:
-            async def load(_case: Case) -> None:
+            async def load(_case: CrashCase) -> None:
                 for _ in range(3):
                     line, who = next(wish)
                     fleet.ask(line, by=who, first=place)
 
-            await suffer(fleet, place, mine[place::replicas], load)
+            await inject_crashes(fleet, place, mine[place::replicas], load)
 
         async with asyncio.TaskGroup() as lanes:
             for place in range(replicas):
                 lanes.create_task(die(place))
 
-        found = await quiet(fleet)
+        records = await wait_until_quiet(fleet)
 
-        assert disagreements(fleet, found) == []
+        assert find_inconsistencies(fleet, records) == []

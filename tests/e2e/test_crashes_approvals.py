@@ -10,14 +10,14 @@ from random import Random
 from typing import Final
 
 import pytest
-from rigs.audit_chains import verify
-from rigs.random_commands import gated_wishes
-from rigs.replica_approvals import summary, unapproved
-from rigs.replica_approvers import APPS, POLICY, QUORUM, Hands
-from rigs.replica_crashes import Case, cases, suffer
-from rigs.replica_records import disagreements, quiet
-from rigs.replicas import Fleet, Fleets
-from rigs.stores import fresh
+from rigs.audit_chains import verify_chain
+from rigs.random_commands import generate_gated_commands
+from rigs.replica_approvals import find_unapproved, summarize
+from rigs.replica_approvers import APPS, POLICY, QUORUM, Approvers
+from rigs.replica_crashes import CrashCase, draw_cases, inject_crashes
+from rigs.replica_records import find_inconsistencies, wait_until_quiet
+from rigs.replicas import Fleet, FleetFactory
+from rigs.stores import create_database
 
 from bot.core.ledger import ActionRecord
 
@@ -45,7 +45,7 @@ POINTS: Final = (
 
 async def undecided(fleet: Fleet) -> list[ActionRecord]:
     """What waits for somebody's decision, when all else has its ending."""
-    return [one for one in (await quiet(fleet, undecided=True)).actions if one.state.undecided]
+    return [action for action in (await wait_until_quiet(fleet, undecided=True)).actions if action.state.is_undecided]
 
 
 @pytest.mark.slow
@@ -56,34 +56,34 @@ async def undecided(fleet: Fleet) -> list[ActionRecord]:
     [pytest.param("postgres", 3, marks=pytest.mark.postgres), pytest.param("sqlite", 1)],
 )
 async def test_no_decision_is_lost_doubled_or_unapproved_however_it_crashes(
-    kind: str, replicas: int, seed: int, fleets: Fleets, tmp_path: Path, capsys: pytest.CaptureFixture[str]
+    kind: str, replicas: int, seed: int, fleets: FleetFactory, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    mine = cases(seed, POINTS, 4)[kind == "sqlite"]
+    mine = draw_cases(seed, POINTS, 4)[kind == "sqlite"]
     chance = Random(seed)  # noqa: S311 - the same requests at every run
-    wish = gated_wishes(chance, APPS)
+    wish = generate_gated_commands(chance, APPS)
     async with (
-        fresh(kind, tmp_path) as url,
+        create_database(kind, tmp_path) as url,
         fleets.of(replicas, url, APPS, seed=seed, policy=POLICY, confirmed=False) as fleet,
     ):
-        hands = Hands(fleet, chance)
+        hands = Approvers(fleet, chance)
 
         async def die(place: int) -> None:
-            async def load(case: Case) -> None:
+            async def load(case: CrashCase) -> None:
                 for _ in range(2):
                     line, who = next(wish)
                     fleet.ask(line, by=who, first=place)
-                if case.strike and case.strike.point == "ledger.begin waiting":  # seldom by itself
+                if case.crash and case.crash.point == "ledger.begin waiting":  # seldom by itself
                     for app in UNGATED:
                         fleet.ask(f"scale {app} 3", by="alice", first=place)
                         fleet.ask(f"scale {app} 0", by="alice", first=place)
-                if case.strike and case.strike.point == "ledger.review":  # chance may leave nothing to be reviewed
+                if case.crash and case.crash.point == "ledger.review":  # chance may leave nothing to be reviewed
                     broken = f"restart {chance.choice(tuple(QUORUM))} --break-glass 'they cannot pay'"
                     fleet.ask(broken, by="alice", first=place)
                     fleet.ask("approvals --review", by="bob", first=place)
                 for _ in range(3):
-                    await hands.decide(case.strike.point if case.strike else "", first=place)
+                    await hands.decide(case.crash.point if case.crash else "", first=place)
 
-            await suffer(fleet, place, mine[place::replicas], load)
+            await inject_crashes(fleet, place, mine[place::replicas], load)
 
         async with asyncio.TaskGroup() as lanes:
             for place in range(replicas):
@@ -95,11 +95,11 @@ async def test_no_decision_is_lost_doubled_or_unapproved_however_it_crashes(
         waiting = await undecided(fleet)
         await hands.decide_all()
 
-        found = await quiet(fleet)
+        records = await wait_until_quiet(fleet)
 
         assert waiting, "nothing was left to be decided after the last restart"
-        assert disagreements(fleet, found) == []
-        assert unapproved(hands, found) == []
-        assert verify(found.entries).found == ()
+        assert find_inconsistencies(fleet, records) == []
+        assert find_unapproved(hands, records) == []
+        assert verify_chain(records.entries).findings == ()
     with capsys.disabled():
-        print(f"\n{kind}, seed {seed}: {len(mine)} crashes, {summary(found)}")  # noqa: T201 - figures of a soak
+        print(f"\n{kind}, seed {seed}: {len(mine)} crashes, {summarize(records)}")  # noqa: T201 - figures of a soak

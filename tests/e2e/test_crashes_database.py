@@ -4,19 +4,19 @@ import asyncio
 from random import Random
 
 import pytest
-from rigs.postgres import migrate, own_server
-from rigs.random_commands import APPS, wishes
-from rigs.replica import until
-from rigs.replica_records import disagreements, quiet
-from rigs.replicas import Fleets
+from rigs.postgres import migrate, run_own_server
+from rigs.random_commands import APPS, generate_commands
+from rigs.replica import wait_until
+from rigs.replica_records import find_inconsistencies, wait_until_quiet
+from rigs.replicas import FleetFactory
 
 
 @pytest.mark.slow
 @pytest.mark.postgres
 @pytest.mark.timeout(240)
-async def test_a_database_that_is_killed_under_load_loses_nothing_that_was_acknowledged(fleets: Fleets) -> None:
-    wish = wishes(Random(5), APPS)  # noqa: S311 - the same requests at every run
-    with own_server() as server:
+async def test_a_database_that_is_killed_under_load_loses_nothing_that_was_acknowledged(fleets: FleetFactory) -> None:
+    wish = generate_commands(Random(5), APPS)  # noqa: S311 - the same requests at every run
+    with run_own_server() as server:
         await migrate(server.url())
         async with fleets.of(2, server.url(), APPS, seed=5) as fleet:
             for _ in range(2):
@@ -24,13 +24,13 @@ async def test_a_database_that_is_killed_under_load_loses_nothing_that_was_ackno
                 for _ in range(12):
                     line, who = next(wish)
                     fleet.ask(line, by=who)
-                await until(lambda: len(fleet.posts) > posted + 3)  # noqa: B023 - awaited here
+                await wait_until(lambda: len(fleet.posts) > posted + 3)  # noqa: B023 - awaited here
                 await asyncio.to_thread(server.kill)
                 for _ in range(6):  # nobody can acknowledge these now: they are delivered again
                     line, who = next(wish)
                     fleet.ask(line, by=who)
-                assert fleet.asking >= 6
+                assert fleet.unacknowledged >= 6
                 await asyncio.to_thread(server.start)
-                await quiet(fleet)
+                await wait_until_quiet(fleet)
 
-            assert disagreements(fleet, await quiet(fleet)) == []
+            assert find_inconsistencies(fleet, await wait_until_quiet(fleet)) == []

@@ -11,18 +11,18 @@ from random import Random
 from typing import Final
 
 import pytest
-from rigs.audit_chains import verify
-from rigs.operated_bot import key, told_otherwise
+from rigs.audit_chains import verify_chain
+from rigs.operated_bot import find_wrong_messages, get_request_key
 from rigs.replica import Replica
-from rigs.replica_main import Config
-from rigs.replica_records import endings, settled, writes
+from rigs.replica_main import ReplicaConfig
+from rigs.replica_records import check_endings, check_writes, wait_until_settled
 from rigs.slack.envelopes import Delivery
-from rigs.slack.record import Message
+from rigs.slack.record import SlackMessage
 from rigs.slack.rig import SlackRig
 from rigs.slack.workspace import ALICE, BOB, CAROL, OPS, SHOP
-from rigs.slack_bot import prepare
-from rigs.stores import fresh
-from rigs.whole_bot import small_world
+from rigs.slack_bot import prepare_world
+from rigs.stores import create_database
+from rigs.whole_bot import run_small_world
 
 KILLS: Final = 200 if os.environ.get("STEERSMAN_SOAK") else 20
 APPS: Final = tuple(f"app{number}" for number in range(6))
@@ -48,9 +48,9 @@ class Crowd:
         for card in self.cards():
             if "Approve" not in card.words.splitlines():
                 continue  # decided while the one before it was
-            self.typed.append(await self._slack.hands.click("Approve", BOB.id, card.channel, card.ts))
+            self.typed.append(await self._slack.users.click("Approve", BOB.id, card.channel, card.ts))
 
-    def cards(self) -> list[Message]:
+    def cards(self) -> list[SlackMessage]:
         return [post for post in self._slack.record.posts() if "Approve" in post.words.splitlines()]
 
     def _wish(self) -> str:
@@ -68,23 +68,23 @@ class Crowd:
     async def _types(self, line: str) -> None:
         by, channel = self._chance.choice((ALICE, CAROL)), self._chance.choice((SHOP, OPS))
         where = line if " to " in line else f"{line} in dev/shop"
-        self.typed.append(await self._slack.hands.command(where, by.id, channel.id))
+        self.typed.append(await self._slack.users.command(where, by.id, channel.id))
 
 
 @pytest.mark.slow
 @pytest.mark.timeout(120 + 6 * KILLS)
 @pytest.mark.parametrize("kind", [pytest.param("postgres", marks=pytest.mark.postgres), "sqlite"])
-async def test_whenever_the_bot_is_killed_slack_shows_the_true_ending_of_all_that_was_acknowledged(
+async def test_slack_shows_the_true_result_of_every_acknowledged_request_after_a_kill(
     kind: str, slack: SlackRig, nursery: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     slack.installation.scopes |= {"channels:history"}  # so it can look whether a message is there already
     slack.deliveries.ack_within = 0.5  # whom the dead do not answer need not wait for Slack's three seconds
     moments, crowd = Random(7), Crowd(slack)  # noqa: S311 - the same moments at every run
-    async with fresh(kind, tmp_path) as database, small_world(*APPS, replicas=1) as world:
-        prepare(world, tmp_path)
+    async with create_database(kind, tmp_path) as database, run_small_world(*APPS, replicas=1) as world:
+        prepare_world(world, tmp_path)
         for cluster in world.clusters.values():
             cluster.audit = deque(cluster.audit)
-        config = Config(
+        config = ReplicaConfig(
             database=database,
             kubeconfig=str(tmp_path / "kubeconfig"),
             clusters=tuple(world.clusters),
@@ -103,28 +103,28 @@ async def test_whenever_the_bot_is_killed_slack_shows_the_true_ending_of_all_tha
             await work
 
         last = await started(nursery, config, slack)
-        while any(action.state.undecided for action in (await settled(database, undecided=True)).actions):
+        while any(action.state.is_undecided for action in (await wait_until_settled(database, undecided=True)).actions):
             await crowd.decides()
-        found = await settled(database)
+        records = await wait_until_settled(database)
         await last.stop()
 
-        acknowledged = {key(delivery) for delivery in crowd.typed if delivery.acked}
+        acknowledged = {get_request_key(delivery) for delivery in crowd.typed if delivery.acked}
         wrong = [
-            *(f"{one} was acknowledged and is lost" for one in acknowledged - set(found.inbox)),
-            *endings(found),
-            *(line for cluster in world.clusters.values() for line in writes(cluster, APPS, found)),
-            *told_otherwise(slack, found),
+            *(f"{one} was acknowledged and is lost" for one in acknowledged - set(records.inbox)),
+            *check_endings(records),
+            *(line for cluster in world.clusters.values() for line in check_writes(cluster, APPS, records)),
+            *find_wrong_messages(slack, records),
         ]
         assert wrong == []
-        assert verify(found.entries).found == ()
+        assert verify_chain(records.entries).findings == ()
     with capsys.disabled():
-        count = len(acknowledged), len(crowd.typed), len(found.actions)
+        count = len(acknowledged), len(crowd.typed), len(records.actions)
         print(f"\n{kind}: killed {KILLS} times; {count[0]} of {count[1]} acknowledged, {count[2]} actions")  # noqa: T201 - figures
 
 
-async def started(nursery: Path, config: Config, slack: SlackRig) -> Replica:
-    replica = await Replica.born(nursery, config)
+async def started(nursery: Path, config: ReplicaConfig, slack: SlackRig) -> Replica:
+    replica = await Replica.spawn(nursery, config)
     async with asyncio.timeout(20):
         await replica.ready.wait()
-    await slack.sockets.until_open(1)
+    await slack.sockets.wait_until_open(1)
     return replica

@@ -3,10 +3,10 @@
 import signal
 
 import pytest
-from rigs.replica import until
-from rigs.replica_main import Strike
-from rigs.replica_records import disagreements, quiet
-from rigs.replicas import Fleet, Fleets, Post
+from rigs.replica import wait_until
+from rigs.replica_main import Crash
+from rigs.replica_records import find_inconsistencies, wait_until_quiet
+from rigs.replicas import Fleet, FleetFactory, Post
 
 pytestmark = [pytest.mark.slow, pytest.mark.timeout(120)]
 
@@ -17,17 +17,17 @@ def told(fleet: Fleet, wish: str) -> list[Post]:
 
 
 @pytest.mark.parametrize("how", [signal.SIGTERM, signal.SIGKILL])
-async def test_a_follow_goes_on_in_the_message_that_it_was_told_in(how: signal.Signals, fleets: Fleets) -> None:
+async def test_follow_resumes_in_its_original_message(how: signal.Signals, fleets: FleetFactory) -> None:
     async with fleets.of(1, fleets.sqlite, ["web"]) as fleet:
         wish = fleet.ask("deploy web v-slow")
-        await until(lambda: any(post["headline"].startswith("Rolling out") for post in told(fleet, wish)))
+        await wait_until(lambda: any(post["headline"].startswith("Rolling out") for post in told(fleet, wish)))
 
         fleet.replicas[0].signal(how)
         await fleet.replicas[0].ends()
         before = told(fleet, wish)
         await fleet.start(0)
 
-        assert disagreements(fleet, await quiet(fleet)) == []
+        assert find_inconsistencies(fleet, await wait_until_quiet(fleet)) == []
         after = told(fleet, wish)[len(before) :]
         assert after[-1]["headline"].startswith("web v-slow rolled out (")
         assert {post["handle"] for post in (*before, *after)} == {before[0]["handle"]}
@@ -35,13 +35,13 @@ async def test_a_follow_goes_on_in_the_message_that_it_was_told_in(how: signal.S
 
 
 @pytest.mark.parametrize("after", [False, True])
-async def test_a_stop_in_the_middle_of_a_write_is_picked_up_where_it_was(after: bool, fleets: Fleets) -> None:
+async def test_a_stop_in_the_middle_of_a_write_is_picked_up_where_it_was(after: bool, fleets: FleetFactory) -> None:
     async with fleets.of(1, fleets.sqlite, ["web"]) as fleet:
-        await fleet.replicas[0].arm(Strike("writer.send", after=after, signal=signal.SIGTERM))
+        await fleet.replicas[0].arm(Crash("writer.send", after=after, signal=signal.SIGTERM))
         wish = fleet.ask("deploy web v2")
         await fleet.replicas[0].ends()
         await fleet.start(0)
 
-        assert disagreements(fleet, await quiet(fleet)) == []
+        assert find_inconsistencies(fleet, await wait_until_quiet(fleet)) == []
         assert told(fleet, wish)[-1]["headline"].startswith("web v2 rolled out")
         assert len({post["handle"] for post in told(fleet, wish)}) == 1

@@ -5,7 +5,7 @@ from pathlib import Path
 from typing import TextIO, cast
 
 import pytest
-from rigs.policy_owner import EXAMPLE, edited, steersman, unfolded
+from rigs.policy_owner import EXAMPLE, join_lines, run_cli, write_edited_policy
 
 from bot.cli.demo_policy import run_trial
 from bot.settings import Settings
@@ -14,7 +14,7 @@ from bot.settings import Settings
 def test_the_demo_is_judged_by_the_policy_that_is_given() -> None:
     script = "@alice can deploy in data\n@carol can deploy\n@carol /k8s deploy cart 1.5.0 in prod/shop\n"
 
-    result = steersman("demo", "--policy", EXAMPLE, input=script)
+    result = run_cli("demo", "--policy", EXAMPLE, input=script)
 
     assert result.exit_code == 0
     assert "dev/data  ✓ Yes, you may `deploy` in dev/data." in result.output
@@ -25,7 +25,7 @@ def test_the_demo_is_judged_by_the_policy_that_is_given() -> None:
 def test_the_policys_approvers_are_the_demos() -> None:
     script = "@alice deploy cart 1.5.0 in prod/shop\n@alice click Approve\n@carol click Approve\n@dave click Approve\n"
 
-    output = steersman("demo", "--policy", EXAMPLE, input=script).output
+    output = run_cli("demo", "--policy", EXAMPLE, input=script).output
 
     assert "Waits for  @bob, @dave or @erin" in output
     assert "You requested this, so another person has to approve it." in output
@@ -34,11 +34,11 @@ def test_the_policys_approvers_are_the_demos() -> None:
     assert "cart 1.5.0 rolled out" in output
 
 
-def test_the_exempt_ask_nobody_and_the_chat_says_on_what_terms_others_may() -> None:
+def test_exempt_people_need_no_approval_and_the_chat_explains_the_terms() -> None:
     script = "@alice can deploy to prod\n@dave can undo to prod\n@alice who-can deploy to prod\n@alice whoami\n"
 
-    output = unfolded(
-        steersman("demo", "--policy", EXAMPLE, input=script + "@shipit deploy cart 1.5.0 to prod\n").output
+    output = join_lines(
+        run_cli("demo", "--policy", EXAMPLE, input=script + "@shipit deploy cart 1.5.0 to prod\n").output
     )
 
     assert "It runs once another person approves: @bob, @dave or @erin, within 30 min (Changes to" in output
@@ -49,19 +49,21 @@ def test_the_exempt_ask_nobody_and_the_chat_says_on_what_terms_others_may() -> N
     assert "needs approval" not in output
 
 
-def test_on_call_goes_back_alone_and_nobody_else_does() -> None:
+def test_only_on_call_people_undo_without_approval() -> None:
     script = "@shipit deploy cart 1.5.0 to prod\n@bob undo cart to prod\n@dave undo cart to prod\n"
 
-    output = steersman("demo", "--policy", EXAMPLE, input=script).output
+    output = run_cli("demo", "--policy", EXAMPLE, input=script).output
 
     asked, undone = output.index("Undo cart to 1.4.0 needs approval"), output.index("cart runs 1.4.0 again")
     assert output.index("bob ▸ /k8s undo") < asked < output.index("dave ▸ /k8s undo") < undone
 
 
-def test_what_is_stricter_for_one_app_is_said_where_no_app_is_named(tmp_path: Path) -> None:
-    file = edited(tmp_path, "gates:", "gates:\n  - {apps: [cart], ask: {groups: [sre]}, reason: The cart is dear.}")
+def test_stricter_rule_of_one_app_is_mentioned_when_no_app_is_named(tmp_path: Path) -> None:
+    file = write_edited_policy(
+        tmp_path, "gates:", "gates:\n  - {apps: [cart], ask: {groups: [sre]}, reason: The cart is dear.}"
+    )
 
-    output = unfolded(steersman("demo", "--policy", file, input="@alice can deploy to dev\n").output)
+    output = join_lines(run_cli("demo", "--policy", file, input="@alice can deploy to dev\n").output)
 
     assert "It runs at once; cart: once another person approves: @bob, @dave or @erin, within 30 min." in output
 
@@ -74,7 +76,7 @@ def test_a_policy_of_other_clusters_is_refused_by_the_demo(tmp_path: Path) -> No
         text = text.replace(here, there)
     file.write_text(text)
 
-    result = steersman("demo", "--policy", str(file), input="apps\n")
+    result = run_cli("demo", "--policy", str(file), input="apps\n")
 
     assert result.exit_code == 2
     assert "The demo has the clusters `dev` and `prod`, and the policy only `eu` and `us`." in result.stderr

@@ -4,31 +4,31 @@ import asyncio
 from dataclasses import replace
 from datetime import timedelta
 
-from rigs.faulty_proxy import changing
-from rigs.whole_bot import small_world, whole_bot
+from rigs.faulty_proxy import is_mutating
+from rigs.whole_bot import run_small_world, run_whole_bot
 
 from bot.core.errors import Unavailable
-from bot.core.ledger import State
+from bot.core.ledger import ActionState
 from bot.core.people import Actor, Identity
 from bot.core.policy.directory import PolicyDirectory
-from bot.demo.policy import demo_policy
+from bot.demo.policy import build_demo_policy
 
 
-class Moody(PolicyDirectory):
+class FlakyDirectory(PolicyDirectory):
     """A directory that answers, fails, or says nothing at all; `asked` counts its questions."""
 
     def __init__(self) -> None:
-        super().__init__(demo_policy())
+        super().__init__(build_demo_policy())
         self.mood = "fine"
         self.asked = 0
 
-    async def person(self, actor_id: str, *, fresh: bool = False) -> Actor:
+    async def get_person(self, actor_id: str, *, fresh: bool = False) -> Actor:
         await self._feel()
-        return await super().person(actor_id)
+        return await super().get_person(actor_id)
 
-    async def identity(self, actor: Actor, cluster: str) -> Identity:
+    async def get_identity(self, actor: Actor, cluster: str) -> Identity:
         await self._feel()
-        return await super().identity(actor, cluster)
+        return await super().get_identity(actor, cluster)
 
     async def _feel(self) -> None:
         self.asked += 1
@@ -38,9 +38,9 @@ class Moody(PolicyDirectory):
             await asyncio.Event().wait()
 
 
-async def test_neither_a_question_nor_a_deed_reaches_a_cluster_while_the_directory_fails() -> None:
-    directory = Moody()
-    async with small_world("myapp") as world, whole_bot(world, directory=directory) as whole:
+async def test_no_query_or_action_reaches_a_cluster_while_the_directory_fails() -> None:
+    directory = FlakyDirectory()
+    async with run_small_world("myapp") as world, run_whole_bot(world, directory=directory) as whole:
         directory.mood = "fails"
         for line in ("pods", "deploy myapp v2", "can deploy", "whoami", "help"):
             answer = await whole.bot.says(line)
@@ -52,27 +52,27 @@ async def test_neither_a_question_nor_a_deed_reaches_a_cluster_while_the_directo
 
 
 async def test_a_confirmation_is_refused_while_the_directory_fails_and_counts_afterwards() -> None:
-    directory = Moody()
-    async with small_world("myapp") as world, whole_bot(world, directory=directory) as whole:
+    directory = FlakyDirectory()
+    async with run_small_world("myapp") as world, run_whole_bot(world, directory=directory) as whole:
         await whole.bot.says("scale myapp 0")
         directory.mood = "fails"
         refused = await whole.bot.clicks("Confirm")
 
         assert refused.reply.headline == "The directory does not answer."
-        assert whole.dev.count(changing) == 0
-        assert whole.ledger.states == [State.WAITING]
+        assert whole.dev.count(is_mutating) == 0
+        assert whole.ledger.states == [ActionState.WAITING]
 
         directory.mood = "fine"
         done = await whole.bot.clicks("Confirm")
         assert "0" in done.reply.headline
-        assert whole.ledger.states == [State.DONE]
+        assert whole.ledger.states == [ActionState.DONE]
 
 
-async def test_a_directory_that_says_nothing_ends_in_a_refusal_and_not_in_silence() -> None:
-    directory = Moody()
+async def test_directory_timeout_ends_in_a_refusal() -> None:
+    directory = FlakyDirectory()
     async with (
-        small_world("myapp") as world,
-        whole_bot(world, directory=directory, answer=timedelta(seconds=0.3)) as whole,
+        run_small_world("myapp") as world,
+        run_whole_bot(world, directory=directory, answer=timedelta(seconds=0.3)) as whole,
     ):
         directory.mood = "silent"
         async with asyncio.timeout(5):
@@ -83,9 +83,9 @@ async def test_a_directory_that_says_nothing_ends_in_a_refusal_and_not_in_silenc
         assert whole.dev.calls == []
 
 
-async def test_it_is_asked_again_for_every_request_and_every_decision() -> None:
-    directory = Moody()
-    async with small_world("myapp") as world, whole_bot(world, directory=directory) as whole:
+async def test_directory_is_asked_for_every_request_and_decision() -> None:
+    directory = FlakyDirectory()
+    async with run_small_world("myapp") as world, run_whole_bot(world, directory=directory) as whole:
         counts = []
         for line in ("pods", "pods", "scale myapp 0"):
             before = directory.asked
@@ -98,14 +98,14 @@ async def test_it_is_asked_again_for_every_request_and_every_decision() -> None:
         assert directory.asked > before
 
 
-async def test_somebody_who_was_taken_out_of_the_policy_cannot_confirm_what_they_asked_for() -> None:
-    directory = Moody()
-    async with small_world("myapp") as world, whole_bot(world, directory=directory) as whole:
+async def test_person_removed_from_the_policy_cannot_confirm_their_request() -> None:
+    directory = FlakyDirectory()
+    async with run_small_world("myapp") as world, run_whole_bot(world, directory=directory) as whole:
         await whole.bot.says("scale myapp 0")
-        base = demo_policy()
+        base = build_demo_policy()
         narrower = replace(base, people=tuple(person for person in base.people if person.id != "alice"))
-        directory.adopt(narrower)
+        directory.set_policy(narrower)
         refused = await whole.bot.clicks("Confirm")
 
         assert "@alice is not in the policy" in refused.reply.headline
-        assert whole.dev.count(changing) == 0
+        assert whole.dev.count(is_mutating) == 0

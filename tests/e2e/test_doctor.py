@@ -14,20 +14,20 @@ import pytest
 from click.testing import CliRunner
 from rigs.slack.rig import SlackRig
 from rigs.slack.workspace import APP_TOKEN, BOT_TOKEN, SHOP
-from rigs.slack_bot import POLICY, environment_for, prepare
-from rigs.whole_bot import Ahead, small_world
+from rigs.slack_bot import POLICY, make_environment, prepare_world
+from rigs.whole_bot import Ahead, run_small_world
 
 import commands
 from bot.__main__ import cli
-from bot.cli.demo_policy import give
-from bot.cli.doctor import State, examine
+from bot.cli.demo_policy import grant_policy_rights
+from bot.cli.doctor import CheckStatus, run_checks
 from bot.core.command import CommandRegistry
 from bot.demo.clusters import DemoClusters
-from bot.policyfile.load import load
+from bot.policyfile.load import load_policy
 
 
 @dataclass
-class Desk:
+class Installation:
     """A person who sets a bot up, and asks the doctor."""
 
     slack: SlackRig
@@ -39,8 +39,10 @@ class Desk:
 
     async def ask(self) -> tuple[list[str], list[str]]:
         """Return all lines, and those of what is wrong."""
-        found = [one async for one in examine(self.folder / "policy.yaml", self.clock)]
-        return [str(one) for one in found], [str(one) for one in found if one.state is State.WRONG]
+        check_results = [check_result async for check_result in run_checks(self.folder / "policy.yaml", self.clock)]
+        return [str(result) for result in check_results], [
+            str(result) for result in check_results if result.status is CheckStatus.WRONG
+        ]
 
     def set(self, name: str, value: str) -> None:
         self.patch.setenv(f"STEERSMAN_{name}", value)
@@ -51,7 +53,11 @@ class Desk:
     def apply_rights(self, old: str = "", new: str = "") -> None:
         """Do what `steersman rbac | kubectl apply` does, with this change of the policy."""
         registry = CommandRegistry.of(commands)
-        give(self.world, load((self.folder / "policy.yaml").read_text().replace(old, new).encode(), registry), registry)
+        grant_policy_rights(
+            self.world,
+            load_policy((self.folder / "policy.yaml").read_text().replace(old, new).encode(), registry),
+            registry,
+        )
 
     def write_kubeconfig(self, old: str = "", new: str = "") -> None:
         path = self.folder / "kubeconfig"
@@ -78,16 +84,16 @@ def listening() -> Iterator[socket.socket]:
 @pytest.fixture
 async def desk(
     slack: SlackRig, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, listening: socket.socket
-) -> AsyncIterator[Desk]:
+) -> AsyncIterator[Installation]:
     monkeypatch.chdir(tmp_path)
-    async with small_world() as world:
-        prepare(world, tmp_path)
-        for name, value in environment_for(slack, tmp_path).items():
+    async with run_small_world() as world:
+        prepare_world(world, tmp_path)
+        for name, value in make_environment(slack, tmp_path).items():
             monkeypatch.setenv(name, value)
-        yield Desk(slack, world, tmp_path, monkeypatch, Ahead(), listening)
+        yield Installation(slack, world, tmp_path, monkeypatch, Ahead(), listening)
 
 
-async def test_all_is_in_order(desk: Desk) -> None:
+async def test_doctor_passes_a_working_installation(desk: Installation) -> None:
     lines, wrong = await desk.ask()
 
     assert wrong == []
@@ -95,77 +101,77 @@ async def test_all_is_in_order(desk: Desk) -> None:
     assert looked_at >= {"policy", "slack", "clock", "channel", "people", "cluster", "database", "probes"}
 
 
-class Trouble(NamedTuple):
+class Breakage(NamedTuple):
     """A way to break it, what the doctor says, and the cure that it names, carried out."""
 
-    broken: Callable[[Desk], object]
+    broken: Callable[[Installation], object]
     told: str
-    cured: Callable[[Desk], object]
+    cured: Callable[[Installation], object]
 
 
-def setting(name: str, wrong: str, right: str, told: str) -> Trouble:
-    return Trouble(lambda desk: desk.set(name, wrong), told, lambda desk: desk.set(name, right))
+def setting(name: str, wrong: str, right: str, told: str) -> Breakage:
+    return Breakage(lambda desk: desk.set(name, wrong), told, lambda desk: desk.set(name, right))
 
 
 TROUBLES = {
-    "a misspelt setting": Trouble(
+    "a misspelt setting": Breakage(
         lambda desk: desk.set("LOG_LEVL", "info"),
         r"settings .* Did you mean STEERSMAN_LOG_LEVEL\?",
         lambda desk: desk.patch.delenv("STEERSMAN_LOG_LEVL"),
     ),
     "no bot token": setting("SLACK_BOT_TOKEN", "", BOT_TOKEN, "BOT_TOKEN is not set.*OAuth & Permissions"),
     "a token that Slack does not know": setting("SLACK_APP_TOKEN", "xapp-1", APP_TOKEN, "know the token.*Basic Info"),
-    "a missing scope": Trouble(
+    "a missing scope": Breakage(
         lambda desk: setattr(desk.slack.installation, "scopes", desk.slack.installation.scopes - {"files:write"}),
         "lacks the scope files:write.*Reinstall to Workspace",
         lambda desk: setattr(desk.slack.installation, "scopes", desk.slack.installation.scopes | {"files:write"}),
     ),
-    "a channel without the bot": Trouble(
+    "a channel without the bot": Breakage(
         lambda desk: desk.slack.installation.change(replace(SHOP, with_app=False)),
         "channel .* C01SHOP: I am not in its channel any more. Type `/invite @steersman` there",
         lambda desk: desk.slack.installation.change(SHOP),
     ),
-    "a person whom Slack does not know": Trouble(
+    "a person whom Slack does not know": Breakage(
         lambda desk: desk.write_policy("U02BOB", "U0NOBODY"),
         "people .* bob: .* old member id",
         lambda desk: desk.write_policy(),
     ),
-    "a mistake in the policy": Trouble(
+    "a mistake in the policy": Breakage(
         lambda desk: desk.write_policy("risk: danger", "risk: dangerous"),
         "policy .* line 1[0-9]: ",
         lambda desk: desk.write_policy(),
     ),
-    "a cluster without a context": Trouble(
+    "a cluster without a context": Breakage(
         lambda desk: desk.write_kubeconfig("name: prod", "name: production"),
         "prod: the kubeconfig has no context of that name.*rename-context",
         lambda desk: desk.write_kubeconfig("production", "prod"),
     ),
-    "a cluster that does not answer": Trouble(
+    "a cluster that does not answer": Breakage(
         lambda desk: desk.write_kubeconfig(r"127\.0\.0\.1:\d+", "127.0.0.1:1"),
         "dev cannot be reached: .* refuses the connection",
         lambda desk: desk.write_kubeconfig(),
     ),
-    "a role that may do more by now": Trouble(
+    "a role that may do more by now": Breakage(
         lambda desk: desk.apply_rights('deployer: {commands: [reads, "*"]}', "deployer: {commands: [reads]}"),
         r"The role deployer lacks rights on dev: .* The cluster refuses .* `steersman rbac .* --cluster dev \| kubectl",
         lambda desk: desk.apply_rights(),
     ),
-    "a new colleague": Trouble(
+    "a new colleague": Breakage(
         lambda desk: desk.apply_rights("user: carol", "user: carola"),
         "The bot lacks rights on prod: impersonate users carol. Apply the policy's rights",
         lambda desk: desk.apply_rights(),
     ),
-    "the database of another program": Trouble(
+    "the database of another program": Breakage(
         lambda desk: desk.write_database_of_others(),
         "orders.db belongs to another program. Give Steersman a database of its own",
         lambda desk: desk.set("DATABASE_URL", f"sqlite:///{desk.folder}/steersman.db"),
     ),
-    "a wrong clock": Trouble(
+    "a wrong clock": Breakage(
         lambda desk: setattr(desk.clock, "by", timedelta(minutes=10)),
         r"clock .* (599|60\d) seconds ahead of Slack's. Synchronise it",
         lambda desk: setattr(desk.clock, "by", timedelta()),
     ),
-    "a port that another program has": Trouble(
+    "a port that another program has": Breakage(
         lambda desk: desk.take_port(),
         "cannot be listened on.*STEERSMAN_HEALTH_PORT to another port",
         lambda desk: desk.set("HEALTH_PORT", "0"),
@@ -174,7 +180,7 @@ TROUBLES = {
 
 
 @pytest.mark.parametrize("name", TROUBLES)
-async def test_what_is_broken_is_found_with_a_cure_that_works(desk: Desk, name: str) -> None:
+async def test_doctor_finds_each_fault_and_its_fix_works(desk: Installation, name: str) -> None:
     trouble = TROUBLES[name]
     trouble.broken(desk)
 
@@ -186,7 +192,7 @@ async def test_what_is_broken_is_found_with_a_cure_that_works(desk: Desk, name: 
     assert after == []
 
 
-def test_it_ends_with_2_where_something_is_wrong(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_doctor_exits_with_2_on_a_fault(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
 
     result = CliRunner(env={"STEERSMAN_DATABASE_URL": f"sqlite:///{tmp_path}/new.db"}).invoke(cli, ["doctor"])

@@ -1,7 +1,7 @@
 """A request is the duplicate of a waiting one only if it would do all the same."""
 
 import pytest
-from rigs.chat import Bot, labels
+from rigs.chat import Bot, get_labels
 
 DRAIN = "drain prod-worker-1 on prod --reason kernel"
 
@@ -20,6 +20,6 @@ async def test_drain_with_other_flags_is_another_request(bot: Bot, first: str, s
     waiting = await bot.says(f"{DRAIN} {first}")
     again = await bot.says(f"{DRAIN} {second}")
 
-    assert labels(again.reply.buttons())[0] == "Approve"
+    assert get_labels(again.reply.buttons())[0] == "Approve"
     assert ("You have requested this already." in again.text) is duplicate
     assert (again.reply.buttons()[0].line == waiting.reply.buttons()[0].line) is duplicate

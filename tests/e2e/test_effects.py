@@ -2,25 +2,25 @@
 
 from dataclasses import replace
 
-from rigs.asked_rights import right_of
-from rigs.whole_bot import budget, config_map, deployment, small_world, whole_bot
+from rigs.asked_rights import find_needed_right
+from rigs.whole_bot import make_budget, make_config_map, make_deployment, run_small_world, run_whole_bot
 
 import commands
 from bot.core.command import CommandRegistry, Query
-from bot.core.errors import Forbidden, Judge
-from bot.core.ledger import State
-from bot.core.policy.rules import Consent, Gate, Grant, Role
+from bot.core.errors import Forbidden, RefusedBy
+from bot.core.ledger import ActionState
+from bot.core.policy.rules import ApprovalRule, Gate, Grant, Role
 from bot.demo import admission
-from bot.demo.policy import demo_policy
+from bot.demo.policy import build_demo_policy
 from bot.kube.workloads import ClusterWorkloads
 
 REGISTRY = CommandRegistry.of(commands)
-BOB = Consent(("bob",))
-MYAPP = Gate(apps=("myapp",), consent=BOB)
+BOB = ApprovalRule(("bob",))
+MYAPP = Gate(apps=("myapp",), approval_rule=BOB)
 
 
 def guard(*gates, **rules):
-    return replace(demo_policy(), gates=gates, **rules)
+    return replace(build_demo_policy(), gates=gates, **rules)
 
 
 def make_object(api_version, kind, name="other", **spec):
@@ -41,7 +41,7 @@ def make_network_policy(selector):
 
 
 def make_twin(**labels):
-    twin = deployment("canary", 1)
+    twin = make_deployment("canary", 1)
     twin["spec"]["selector"] = {"matchLabels": {"track": "canary"}}
     twin["spec"]["template"]["metadata"]["labels"] = {"track": "canary", **labels}
     return twin
@@ -64,14 +64,14 @@ async def needs_approval(bot, manifest):
 
 
 async def test_an_applied_object_meets_the_gate_of_the_apps_that_it_belongs_to():
-    labelled = config_map("other", a="1")
+    labelled = make_config_map("other", a="1")
     labelled["metadata"]["labels"] = {"app": "myapp"}
     scaled = {"apiVersion": "apps/v1", "kind": "Deployment", "name": "myapp"}
     its = [
         make_twin(app="myapp"),
         make_service({"app": "myapp"}),
         make_ingress("front"),
-        {**budget("myapp", 1), "metadata": {"name": "other"}},
+        {**make_budget("myapp", 1), "metadata": {"name": "other"}},
         make_network_policy({}),
         make_network_policy(match("In", "myapp")),
         make_network_policy(match("NotIn", "mailer")),
@@ -82,12 +82,15 @@ async def test_an_applied_object_meets_the_gate_of_the_apps_that_it_belongs_to()
         make_twin(app="canary"),
         make_service({"app": "mailer"}),
         make_ingress("elsewhere"),
-        budget("mailer", 1),
+        make_budget("mailer", 1),
         make_network_policy(match("NotIn", "myapp")),
         make_network_policy(match("DoesNotExist")),
-        config_map("other", a="1"),
+        make_config_map("other", a="1"),
     ]
-    async with small_world("myapp", "mailer", replicas=1) as world, whole_bot(world, policy=guard(MYAPP)) as whole:
+    async with (
+        run_small_world("myapp", "mailer", replicas=1) as world,
+        run_whole_bot(world, policy=guard(MYAPP)) as whole,
+    ):
         admission.create(world.clusters["dev"].store, "services", make_service({"app": "myapp"}, "front"))
 
         passed = [manifest for manifest in its if not await needs_approval(whole.bot, manifest)]
@@ -97,9 +100,9 @@ async def test_an_applied_object_meets_the_gate_of_the_apps_that_it_belongs_to()
 
 
 async def test_a_twin_behind_the_apps_service_needs_approval_and_the_card_names_the_app():
-    myapp = deployment("myapp", 1)
+    myapp = make_deployment("myapp", 1)
     myapp["spec"]["template"]["metadata"]["labels"] = {"app": "myapp", "tier": "web"}
-    async with small_world() as world, whole_bot(world, policy=guard(MYAPP)) as whole:
+    async with run_small_world() as world, run_whole_bot(world, policy=guard(MYAPP)) as whole:
         store = world.clusters["dev"].store
         admission.create(store, "deployments.apps", myapp)
         admission.create(store, "services", make_service({"tier": "web"}))
@@ -112,40 +115,40 @@ async def test_a_twin_behind_the_apps_service_needs_approval_and_the_card_names_
 
 
 async def test_a_twin_that_exists_is_deployed_and_scaled_under_the_apps_gate():
-    async with small_world("myapp", replicas=1) as world, whole_bot(world, policy=guard(MYAPP)) as whole:
+    async with run_small_world("myapp", replicas=1) as world, run_whole_bot(world, policy=guard(MYAPP)) as whole:
         admission.create(world.clusters["dev"].store, "deployments.apps", make_twin(app="myapp"))
 
         for line in ("deploy canary v9", "scale canary 5", "delete deploy/canary"):
             await whole.bot.says(line)
 
-    assert whole.ledger.states == [State.PENDING] * 3
+    assert whole.ledger.states == [ActionState.PENDING] * 3
 
 
 async def test_a_run_of_an_apps_cron_job_and_what_it_reads_meet_the_apps_gate():
-    async with small_world() as world, whole_bot(world, policy=guard(MYAPP)) as whole:
+    async with run_small_world() as world, run_whole_bot(world, policy=guard(MYAPP)) as whole:
         admission.create(world.clusters["dev"].store, "cronjobs.batch", make_cron_job())
 
         await whole.bot.says("job run nightly")
         await whole.bot.says("job resume nightly")
-        await whole.bot.applies(config_map("report", a="1"))
+        await whole.bot.applies(make_config_map("report", a="1"))
 
-    assert whole.ledger.states == [State.PENDING] * 3
+    assert whole.ledger.states == [ActionState.PENDING] * 3
 
 
 async def test_finding_the_effects_of_a_deploy_asks_the_cluster_nothing():
-    async with small_world("myapp", replicas=1) as world, whole_bot(world, policy=guard(MYAPP)) as whole:
+    async with run_small_world("myapp", replicas=1) as world, run_whole_bot(world, policy=guard(MYAPP)) as whole:
         audit = world.clusters["dev"].audit
         audit.clear()
 
         await whole.bot.says("deploy myapp v2")
 
-        asked = [str(right_of(entry)) for entry in audit]
-    assert whole.ledger.states == [State.PENDING]
+        asked = [str(find_needed_right(entry)) for entry in audit]
+    assert whole.ledger.states == [ActionState.PENDING]
     assert (asked.count("list deployments.apps"), asked.count("list cronjobs.batch")) == (1, 0)
 
 
 async def test_a_drain_meets_the_freeze_of_a_namespace_whose_pods_it_would_evict():
-    async with small_world("myapp", replicas=1) as world, whole_bot(world, policy=guard()) as whole:
+    async with run_small_world("myapp", replicas=1) as world, run_whole_bot(world, policy=guard()) as whole:
         [pod] = world.clusters["dev"].store.list("pods", "shop")
         line = f"drain {pod['spec']['nodeName']} --dry-run"
 
@@ -159,7 +162,7 @@ async def test_a_drain_meets_the_freeze_of_a_namespace_whose_pods_it_would_evict
 
 
 async def test_a_claim_of_a_stateful_set_and_its_pods_meet_its_lock(world):
-    async with whole_bot(world, policy=guard()) as whole:
+    async with run_whole_bot(world, policy=guard()) as whole:
         await whole.bot.says("lock db in data --reason backup", by="bob")
 
         for line in ("delete pvc/data-db-0 in data", "expand data-db-1 50Gi in data", "delete pod/db-0 in data"):
@@ -181,11 +184,11 @@ async def test_a_change_meets_the_gates_of_the_command_that_usually_makes_it(wor
         ("deploy", "job run nightly", False),
         ("deploy", "restart myapp", False),
     )
-    async with whole_bot(world) as whole:
+    async with run_whole_bot(world) as whole:
         admission.create(world.clusters["dev"].store, "cronjobs.batch", make_cron_job())
         await whole.bot.says("deploy myapp v3")
         for command, line, asks in cases:
-            whole.people.adopt(guard(Gate(commands=(command,), consent=BOB)))
+            whole.people.set_policy(guard(Gate(commands=(command,), approval_rule=BOB)))
 
             answer = await whole.bot.says(f"{line} --dry-run")
 
@@ -193,11 +196,11 @@ async def test_a_change_meets_the_gates_of_the_command_that_usually_makes_it(wor
             assert ("needs the approval of" in answer.text) is asks, (command, line)
 
 
-async def test_an_undo_passes_the_gate_of_deploy_alone_only_for_those_whom_it_names():
-    gate = Gate(commands=("deploy",), consent=Consent(("alice", "bob"), undo_alone=("bob",)))
-    async with small_world("myapp", replicas=1) as world, whole_bot(world, policy=guard()) as whole:
+async def test_undo_skips_the_deploy_gate_only_for_the_people_it_names():
+    gate = Gate(commands=("deploy",), approval_rule=ApprovalRule(("alice", "bob"), undo_alone=("bob",)))
+    async with run_small_world("myapp", replicas=1) as world, run_whole_bot(world, policy=guard()) as whole:
         await whole.bot.says("deploy myapp v2")
-        whole.people.adopt(guard(gate))
+        whole.people.set_policy(guard(gate))
 
         asked = await whole.bot.says("undo myapp")
         done = await whole.bot.says("undo myapp", by="bob")
@@ -207,9 +210,9 @@ async def test_an_undo_passes_the_gate_of_deploy_alone_only_for_those_whom_it_na
 
 
 async def test_resuming_shows_the_version_that_it_rolls_out_and_meets_the_gate_of_deploy():
-    async with small_world("myapp", replicas=1) as world, whole_bot(world, policy=guard()) as whole:
+    async with run_small_world("myapp", replicas=1) as world, run_whole_bot(world, policy=guard()) as whole:
         await whole.bot.says("rollout pause myapp")
-        whole.people.adopt(guard(Gate(commands=("deploy",), consent=BOB, exempt=("bob",))))
+        whole.people.set_policy(guard(Gate(commands=("deploy",), approval_rule=BOB, exempt=("bob",))))
         plain = await whole.bot.says("rollout resume myapp --dry-run")
         await whole.bot.says("deploy myapp v2", by="bob", settle=False)
 
@@ -221,8 +224,8 @@ async def test_resuming_shows_the_version_that_it_rolls_out_and_meets_the_gate_o
 
 
 async def test_the_card_of_an_undo_names_the_variable_and_its_container():
-    gate = Gate(consent=BOB, exempt=("bob",))
-    async with small_world("mailer", replicas=1) as world, whole_bot(world, policy=guard(gate)) as whole:
+    gate = Gate(approval_rule=BOB, exempt=("bob",))
+    async with run_small_world("mailer", replicas=1) as world, run_whole_bot(world, policy=guard(gate)) as whole:
         for value in ("true", "false"):
             await whole.bot.says(f"env set mailer DROP_TABLES={value}", by="bob")
 
@@ -233,9 +236,9 @@ async def test_the_card_of_an_undo_names_the_variable_and_its_container():
 
 async def test_every_apps_guards_apply_where_the_workloads_cannot_be_listed(monkeypatch):
     async def refuse(*_, **__):
-        raise Forbidden("You may not list deployments.", judge=Judge.CLUSTER)
+        raise Forbidden("You may not list deployments.", refused_by=RefusedBy.CLUSTER)
 
-    async with small_world("myapp", replicas=1) as world, whole_bot(world, policy=guard(MYAPP)) as whole:
+    async with run_small_world("myapp", replicas=1) as world, run_whole_bot(world, policy=guard(MYAPP)) as whole:
         monkeypatch.setattr(ClusterWorkloads, "list", refuse)
 
         card = await whole.bot.applies(make_service({"app": "unknown"}))
@@ -245,11 +248,11 @@ async def test_every_apps_guards_apply_where_the_workloads_cannot_be_listed(monk
 
 
 async def test_an_approval_does_not_pass_the_lock_of_an_app_that_has_begun_to_use_the_object():
-    gate = Gate(commands=("apply",), consent=BOB)
-    async with small_world() as world, whole_bot(world, policy=guard(gate)) as whole:
+    gate = Gate(commands=("apply",), approval_rule=BOB)
+    async with run_small_world() as world, run_whole_bot(world, policy=guard(gate)) as whole:
         store = world.clusters["dev"].store
         await whole.bot.applies(make_network_policy({}))
-        admission.create(store, "deployments.apps", deployment("late", 1))
+        admission.create(store, "deployments.apps", make_deployment("late", 1))
         await whole.bot.says("lock late --reason migration", by="bob")
 
         answer = await whole.bot.clicks("Approve", by="bob")
@@ -260,7 +263,7 @@ async def test_an_approval_does_not_pass_the_lock_of_an_app_that_has_begun_to_us
 
 async def test_a_role_of_one_namespace_does_not_end_the_silence_or_the_alerts_of_the_cluster():
     grants = (Grant(("alice",), "deployer", ("dev",), ("shop",)), Grant(("bob",), "sre"))
-    async with small_world() as world, whole_bot(world, policy=guard(grants=grants)) as whole:
+    async with run_small_world() as world, run_whole_bot(world, policy=guard(grants=grants)) as whole:
         for line in ("silence 2h -A", "alerts here on dev", "digest daily 09:00 -A"):
             await whole.bot.says(line, by="bob")
 
@@ -268,7 +271,7 @@ async def test_a_role_of_one_namespace_does_not_end_the_silence_or_the_alerts_of
         await whole.bot.says("silence 2h in shop")
 
     assert all("all of dev, but only where your role is" in answer.text for answer in refused)
-    assert [(record.actor.id, record.state) for record in whole.ledger.actions][3:] == [("alice", State.DONE)]
+    assert [(record.actor.id, record.state) for record in whole.ledger.actions][3:] == [("alice", ActionState.DONE)]
 
 
 def test_a_role_without_reads_has_only_the_queries_that_are_open_to_all():
@@ -280,7 +283,7 @@ def test_a_role_without_reads_has_only_the_queries_that_are_open_to_all():
 
 
 async def test_can_who_can_and_the_card_of_an_app_name_what_stops_a_change():
-    async with small_world("myapp", "mailer", replicas=1) as world, whole_bot(world, policy=guard()) as whole:
+    async with run_small_world("myapp", "mailer", replicas=1) as world, run_whole_bot(world, policy=guard()) as whole:
         bot = whole.bot
         await bot.says("lock myapp --reason migration", by="bob")
         await bot.says("freeze on prod --for 2h --reason sale", by="bob")
@@ -297,8 +300,8 @@ async def test_can_who_can_and_the_card_of_an_app_name_what_stops_a_change():
 
 
 async def test_can_names_the_gates_that_a_command_meets_by_its_effect():
-    gate = Gate(commands=("deploy",), consent=BOB)
-    async with small_world() as world, whole_bot(world, policy=guard(gate)) as whole:
+    gate = Gate(commands=("deploy",), approval_rule=BOB)
+    async with run_small_world() as world, run_whole_bot(world, policy=guard(gate)) as whole:
         promote, undo, scale = [await whole.bot.says(f"can {command}") for command in ("promote", "undo", "scale")]
 
     assert "It runs once another person approves" in promote.text
@@ -307,7 +310,7 @@ async def test_can_names_the_gates_that_a_command_meets_by_its_effect():
 
 
 async def test_can_names_no_gate_of_an_app_for_a_freeze_which_meets_none():
-    async with small_world("myapp", replicas=1) as world, whole_bot(world, policy=guard(MYAPP)) as whole:
+    async with run_small_world("myapp", replicas=1) as world, run_whole_bot(world, policy=guard(MYAPP)) as whole:
         for line in ("can freeze in shop", "can freeze myapp", "can unfreeze", "who-can freeze on dev"):
             text = (await whole.bot.says(line)).text
             assert "approves" not in text, line

@@ -3,24 +3,24 @@
 from dataclasses import replace
 
 import pytest
-from rigs.whole_bot import config_map, whole_bot
+from rigs.whole_bot import make_config_map, run_whole_bot
 
 import commands
 from bot.core.args import PlaceArgs, WidePlaceArgs
 from bot.core.command import Action, CommandRegistry
 from bot.core.errors import UsageError
-from bot.core.ledger import State
+from bot.core.ledger import ActionState
 from bot.core.parsing.command_parser import CommandParser
-from bot.core.policy.rules import Consent, Gate, Grant, Role
-from bot.core.policy.usual_effects import ALWAYS_MAKES, MAY_MAKE
+from bot.core.policy.rules import ApprovalRule, Gate, Grant, Role
+from bot.core.policy.usual_effects import ALWAYS_GATED_AS, SOMETIMES_GATED_AS
 from bot.core.rights import writes_to_cluster
-from bot.demo.policy import demo_policy
+from bot.demo.policy import build_demo_policy
 
 REGISTRY = CommandRegistry.of(commands)
 # Those that write to a cluster come first: a freeze from an example would stop them for another reason.
 ACTIONS = sorted((command for command in REGISTRY if isinstance(command, Action)), key=writes_to_cluster, reverse=True)
 POLICY = replace(
-    demo_policy(), gates=(), roles=(Role("viewer"), Role("deployer", ("*",)), Role("sre", ("*", "secret *")))
+    build_demo_policy(), gates=(), roles=(Role("viewer"), Role("deployer", ("*",)), Role("sre", ("*", "secret *")))
 )
 USED = {
     "deployments.apps": "myapp",
@@ -63,11 +63,11 @@ def list_lines(action, pod):
 
 
 @pytest.mark.parametrize("guard", ["gate", "lock"])
-async def test_nothing_that_an_app_uses_changes_past_its_guard(guard, world):
-    gates = (Gate(apps=("myapp",), consent=Consent(("alice",))),) if guard == "gate" else ()
-    async with whole_bot(world, policy=POLICY) as whole:
+async def test_no_object_of_an_app_changes_past_its_gate_or_lock(guard, world):
+    gates = (Gate(apps=("myapp",), approval_rule=ApprovalRule(("alice",))),) if guard == "gate" else ()
+    async with run_whole_bot(world, policy=POLICY) as whole:
         await whole.bot.says("env set myapp LOG_LEVEL=warn")  # something to unset and to undo
-        whole.people.adopt(replace(POLICY, gates=gates))
+        whole.people.set_policy(replace(POLICY, gates=gates))
         for cluster in world.clusters if guard == "lock" else ():
             await whole.bot.says(f"lock myapp in {cluster}/shop --reason migration")
         before, pod = read_app(world), list_pods(world.clusters["dev"].store)[0]
@@ -77,21 +77,23 @@ async def test_nothing_that_an_app_uses_changes_past_its_guard(guard, world):
                 continue
             for line in list_lines(action, pod):
                 if action.name == "apply":
-                    await whole.bot.applies(config_map("myapp-config", NEW="1"), line=line, by="bob", settle=False)
+                    await whole.bot.applies(make_config_map("myapp-config", NEW="1"), line=line, by="bob", settle=False)
                 else:
                     await whole.bot.says(line, by="bob", settle=False)
                 assert read_app(world) == before, line
-                if whole.ledger.last.state is State.PENDING:  # or an equal change would only be shown its card
+                if whole.ledger.last.state is ActionState.PENDING:  # or an equal change would only be shown its card
                     await whole.bot.says(f"cancel {whole.ledger.last.id}", by="bob")
                 if line.startswith("cordon") and "prod" not in line:
                     await whole.bot.says(f"un{line}", by="bob")
 
-    stopped = [record for record in whole.ledger.actions if record.state in (State.CANCELLED, State.REFUSED)]
+    stopped = [
+        record for record in whole.ledger.actions if record.state in (ActionState.CANCELLED, ActionState.REFUSED)
+    ]
     assert {action.name for action in ACTIONS if writes_to_cluster(action)} - IDLE <= {r.command for r in stopped}
     assert whole.bugs == []
     for record in stopped:
-        made = {record.makes, *(name for effect in record.effects for name in effect.gates_of)}
-        assert set(ALWAYS_MAKES.get(record.command, ())) <= made, record.line
+        made = {record.equivalent_command, *(name for effect in record.effects for name in effect.also_gated_as)}
+        assert set(ALWAYS_GATED_AS.get(record.command, ())) <= made, record.line
 
 
 def list_wide_lines(action):
@@ -114,7 +116,7 @@ async def test_a_role_of_one_namespace_changes_nothing_of_a_whole_cluster(world)
     policy = replace(POLICY, grants=(Grant(("bob",), "sre", ("dev",), ("shop",)),))
     lines = [line for action in ACTIONS for line in list_wide_lines(action)]
 
-    async with whole_bot(world, policy=policy) as whole:
+    async with run_whole_bot(world, policy=policy) as whole:
         answers = {line: (await whole.bot.says(line, by="bob")).reply.headline for line in lines}
 
     assert {"silence 2h -A", "alerts off -A", "digest stop -A", "drain worker-1"} <= set(lines)
@@ -123,7 +125,7 @@ async def test_a_role_of_one_namespace_changes_nothing_of_a_whole_cluster(world)
 
 
 def test_the_usual_effects_name_only_actions():
-    tables = (ALWAYS_MAKES, MAY_MAKE)
+    tables = (ALWAYS_GATED_AS, SOMETIMES_GATED_AS)
     named = {name for table in tables for command, others in table.items() for name in (command, *others)}
 
     assert named <= {action.name for action in ACTIONS}

@@ -4,17 +4,17 @@ from dataclasses import replace
 
 import pytest
 from rigs.apiserver import eventually
-from rigs.whole_bot import config_map, deployment, small_world, whole_bot
+from rigs.whole_bot import make_config_map, make_deployment, run_small_world, run_whole_bot
 
 import commands
-from bot.cli.demo_policy import give
+from bot.cli.demo_policy import grant_policy_rights
 from bot.core.command import CommandRegistry
-from bot.core.ledger import State
-from bot.core.policy.rules import Consent, Gate, Role
+from bot.core.ledger import ActionState
+from bot.core.policy.rules import ApprovalRule, Gate, Role
 from bot.demo import admission
-from bot.demo.policy import demo_policy
+from bot.demo.policy import build_demo_policy
 
-GATED = replace(demo_policy(), gates=(Gate(apps=("myapp",), consent=Consent(("bob",))),))
+GATED = replace(build_demo_policy(), gates=(Gate(apps=("myapp",), approval_rule=ApprovalRule(("bob",))),))
 
 
 def mount(pod, name):
@@ -31,13 +31,13 @@ def make_runner(kind, name):
     return {"apiVersion": "batch/v1", "kind": kind, "metadata": metadata, "spec": spec}
 
 
-async def test_what_running_pods_mount_meets_their_apps_gate_after_the_template_has_changed():
-    app = deployment("myapp", 1)
+async def test_object_mounted_by_running_pods_meets_their_apps_gate_after_a_template_change():
+    app = make_deployment("myapp", 1)
     app["spec"]["template"]["spec"] = mount(app["spec"]["template"]["spec"], "old")
-    async with small_world() as world, whole_bot(world, policy=GATED) as whole:
+    async with run_small_world() as world, run_whole_bot(world, policy=GATED) as whole:
         store = world.clusters["dev"].store
         for name in ("old", "new", "unused"):
-            admission.create(store, "configmaps", config_map(name, A="1"))
+            admission.create(store, "configmaps", make_config_map(name, A="1"))
         admission.create(store, "deployments.apps", app)
         await eventually(lambda: store.list("pods", "shop"))
         stored = store.get("deployments.apps", "shop", "myapp")
@@ -53,39 +53,39 @@ async def test_what_running_pods_mount_meets_their_apps_gate_after_the_template_
 
 
 @pytest.mark.parametrize(("kind", "resource"), [("Pod", "pods"), ("Job", "jobs.batch")])
-async def test_what_a_bare_pod_or_a_waiting_job_uses_meets_the_gate_with_the_printed_rights(kind, resource):
+async def test_object_used_by_a_bare_pod_or_waiting_job_meets_the_gate_with_the_printed_rights(kind, resource):
     roles = (Role("viewer", reads=False), Role("deployer", ("config set",), reads=False), Role("sre", ("*",)))
     policy = replace(GATED, roles=roles)
-    async with small_world() as world, whole_bot(world, policy=policy) as whole:
-        give(world, policy, CommandRegistry.of(commands))
+    async with run_small_world() as world, run_whole_bot(world, policy=policy) as whole:
+        grant_policy_rights(world, policy, CommandRegistry.of(commands))
         store = world.clusters["dev"].store
-        admission.create(store, "configmaps", config_map("once", A="1"))
+        admission.create(store, "configmaps", make_config_map("once", A="1"))
         admission.create(store, resource, make_runner(kind, "once"))
 
         card = await whole.bot.says("config set once A=2")
 
-    assert whole.ledger.states == [State.PENDING]
+    assert whole.ledger.states == [ActionState.PENDING]
     assert f"This also concerns {kind.lower()}/once." in card.text
 
 
 async def test_an_approval_is_stale_once_another_app_uses_the_object():
-    policy = replace(GATED, gates=(Gate(consent=Consent(("bob",))),))
-    late = deployment("late", 1)
+    policy = replace(GATED, gates=(Gate(approval_rule=ApprovalRule(("bob",))),))
+    late = make_deployment("late", 1)
     late["spec"]["template"]["spec"] = mount(late["spec"]["template"]["spec"], "shared")
-    async with small_world() as world, whole_bot(world, policy=policy) as whole:
+    async with run_small_world() as world, run_whole_bot(world, policy=policy) as whole:
         store = world.clusters["dev"].store
-        admission.create(store, "configmaps", config_map("shared", A="1"))
+        admission.create(store, "configmaps", make_config_map("shared", A="1"))
         await whole.bot.says("config set shared A=2")
         admission.create(store, "deployments.apps", late)
 
         await whole.bot.clicks("Approve", by="bob")
 
         assert store.get("configmaps", "shop", "shared")["data"] == {"A": "1"}
-    assert whole.ledger.states == [State.STALE]
+    assert whole.ledger.states == [ActionState.STALE]
 
 
 async def test_a_silence_of_a_whole_place_meets_the_gate_of_an_app_in_it():
-    async with small_world("myapp", "mailer", replicas=1) as world, whole_bot(world, policy=GATED) as whole:
+    async with run_small_world("myapp", "mailer", replicas=1) as world, run_whole_bot(world, policy=GATED) as whole:
         wide = [await whole.bot.says(line) for line in ("silence 1h in dev/shop", "silence 1h -A on dev")]
         other = await whole.bot.says("silence 1h for mailer")
 

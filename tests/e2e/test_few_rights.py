@@ -1,7 +1,7 @@
 """A missing right is reported by name, never as an empty result."""
 
 import pytest
-from rigs.asked_rights import right_of, take_from_viewers
+from rigs.asked_rights import find_needed_right, revoke_from_viewers
 from rigs.chat import Bot
 
 from bot.core.cluster import Right
@@ -46,13 +46,13 @@ async def test_every_reply_names_the_right_that_it_lacked(missing: Right, demo: 
     bot, world = demo
     dev = world.clusters["dev"]
     await bot.says("deploy myapp v-crash", by="bob")  # so that there is a cause to look for
-    take_from_viewers(dev.store, missing)
+    revoke_from_viewers(dev.store, missing)
 
     silent = []
     for line in LINES:
         dev.audit.clear()
         answer = await bot.says(line, by="carol")
-        refused = {right_of(entry) for entry in dev.audit if entry.code == 403}
+        refused = {find_needed_right(entry) for entry in dev.audit if entry.code == 403}
         told = f"may not {missing.verb} {missing.resource}" in answer.text and str(missing) in answer.text
         if (missing in refused and not told) or "does not answer" in answer.text:
             silent.append((line, answer.text))
@@ -61,9 +61,9 @@ async def test_every_reply_names_the_right_that_it_lacked(missing: Right, demo: 
 
 
 @pytest.mark.forbidden("list deployments")
-async def test_an_app_that_cannot_be_seen_is_not_said_to_be_missing(demo: tuple[Bot, DemoClusters]) -> None:
+async def test_unreadable_app_is_not_reported_missing(demo: tuple[Bot, DemoClusters]) -> None:
     bot, world = demo
-    take_from_viewers(world.clusters["dev"].store, list_("deployments.apps"))
+    revoke_from_viewers(world.clusters["dev"].store, list_("deployments.apps"))
 
     card = await bot.says("recommender", by="carol")  # runs on dev only
     logs = await bot.says("logs recommender", by="carol")
@@ -85,7 +85,7 @@ async def test_an_app_that_cannot_be_seen_is_not_said_to_be_missing(demo: tuple[
 async def test_a_place_is_not_called_fine_by_a_person_who_sees_no_pods(demo: tuple[Bot, DemoClusters]) -> None:
     bot, world = demo
     await bot.says("deploy myapp v-crash", by="bob")
-    take_from_viewers(world.clusters["dev"].store, list_("pods"))
+    revoke_from_viewers(world.clusters["dev"].store, list_("pods"))
 
     answer = await bot.says("apps", by="carol")
 
@@ -94,9 +94,9 @@ async def test_a_place_is_not_called_fine_by_a_person_who_sees_no_pods(demo: tup
 
 
 @pytest.mark.forbidden("list pods")
-async def test_nothing_is_suggested_that_would_be_refused(demo: tuple[Bot, DemoClusters]) -> None:
+async def test_suggestions_omit_commands_that_would_be_refused(demo: tuple[Bot, DemoClusters]) -> None:
     bot, world = demo
-    take_from_viewers(world.clusters["dev"].store, list_("pods"))
+    revoke_from_viewers(world.clusters["dev"].store, list_("pods"))
 
     answer = await bot.says("show pod/nosuch", by="carol")
 

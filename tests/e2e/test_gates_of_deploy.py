@@ -4,30 +4,30 @@ import os
 from dataclasses import replace
 from random import Random
 
-from rigs.whole_bot import deployment, small_world, whole_bot
+from rigs.whole_bot import make_deployment, run_small_world, run_whole_bot
 
 import commands
-from bot.core.actions.approvals import judged
+from bot.core.actions.approvals import evaluate_policy
 from bot.core.command import CommandRegistry
 from bot.core.plan import Risk
-from bot.core.policy.engine import Allow, Ask, Confirm, Deny
-from bot.core.policy.rules import Consent, Environment, Gate
-from bot.demo.policy import demo_policy
+from bot.core.policy.engine import Allow, Confirm, Deny, NeedsApproval
+from bot.core.policy.rules import ApprovalRule, Environment, Gate
+from bot.demo.policy import build_demo_policy
 
 POLICIES = 50_000 if os.environ.get("STEERSMAN_SOAK") else 1_000
-STRICTNESS = (Allow, Confirm, Ask, Deny)
+STRICTNESS = (Allow, Confirm, NeedsApproval, Deny)
 
 
 def gate(chance: Random) -> Gate:
     def any_of(*patterns):
         return (chance.choice(("*", *patterns)),)
 
-    consent = Consent(tuple(chance.sample(("alice", "bob", "carol"), 2)), quorum=chance.choice((1, 2)))
+    approval_rule = ApprovalRule(tuple(chance.sample(("alice", "bob", "carol"), 2)), quorum=chance.choice((1, 2)))
     return Gate(
         clusters=any_of("dev", "prod"),
         commands=any_of("deploy", "deploy", "dep*", "scale", "apply"),
         from_risk=chance.choice(list(Risk)),
-        consent=chance.choice((None, consent, replace(consent, undo_alone=("alice",)))),
+        approval_rule=chance.choice((None, approval_rule, replace(approval_rule, undo_alone=("alice",)))),
         environments=tuple(chance.sample(list(Environment), 2)),
         namespaces=any_of("shop", "data"),
         apps=any_of("store", "web", "other"),
@@ -36,20 +36,20 @@ def gate(chance: Random) -> Gate:
 
 
 def web(app="store", **pod):
-    made = deployment("web", 1)
+    made = make_deployment("web", 1)
     made["metadata"]["labels"] = {"app": app}
     made["spec"]["template"]["spec"].update(pod)
     return made
 
 
-async def test_no_command_gains_what_a_gate_on_deploy_withholds():
+async def test_no_command_bypasses_a_gate_on_deploy():
     v2 = [{"name": "web", "image": "web:v2"}]
-    async with small_world() as world, whole_bot(world, policy=replace(demo_policy(), gates=())) as whole:
+    async with run_small_world() as world, run_whole_bot(world, policy=replace(build_demo_policy(), gates=())) as whole:
         await whole.bot.applies(web(containers=v2), line="apply on prod")
         await whole.bot.applies(web(containers=v2))
         await whole.bot.applies(web())
         undo = whole.bot.button("Undo").line
-        whole.people.adopt(replace(demo_policy(), gates=(Gate(),)))
+        whole.people.set_policy(replace(build_demo_policy(), gates=(Gate(),)))
         for line in ("deploy store v2", "promote store --from prod --to dev", "image pin store", undo):
             await whole.bot.says(line)
         for manifest in (
@@ -60,18 +60,18 @@ async def test_no_command_gains_what_a_gate_on_deploy_withholds():
             web(initContainers=[{"name": "first", "image": "web:v2"}]),
         ):
             await whole.bot.applies(manifest, line="apply -n data")
-        deploy, *others = [action for action in whole.ledger.actions if action.state.undecided]
+        deploy, *others = [action for action in whole.ledger.actions if action.state.is_undecided]
     assert len(others) == 8
     chance, registry, seen = Random(19), CommandRegistry.of(commands), set()  # noqa: S311 - the same at every run
 
     for _ in range(POLICIES):
-        policy = replace(demo_policy(), gates=tuple(gate(chance) for _ in range(chance.randint(1, 6))))
-        least = judged(deploy, registry.find("deploy"), policy)
+        policy = replace(build_demo_policy(), gates=tuple(gate(chance) for _ in range(chance.randint(1, 6))))
+        least = evaluate_policy(deploy, registry.find("deploy"), policy)
         seen.add(type(least))
         for other in others:
-            found = judged(other, registry.find(other.command), policy)
+            found = evaluate_policy(other, registry.find(other.command), policy)
             assert STRICTNESS.index(type(found)) >= STRICTNESS.index(type(least)), (other.line, policy.gates)
-            if isinstance(least, Ask) and isinstance(found, Ask):
-                assert set(least.consents) <= set(found.consents)
+            if isinstance(least, NeedsApproval) and isinstance(found, NeedsApproval):
+                assert set(least.approval_rules) <= set(found.approval_rules)
 
     assert seen == set(STRICTNESS)

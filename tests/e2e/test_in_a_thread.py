@@ -23,12 +23,12 @@ async def test_a_version_alone_is_one_of_the_threads_app(bot: Bot, thread: str) 
     assert "myapp v3 rolled out" in (await bot.says("deploy v3", by="bob", about=thread)).text
 
 
-async def test_an_app_that_is_named_is_meant_even_there(bot: Bot, thread: str) -> None:
+async def test_named_app_overrides_the_threads_app(bot: Bot, thread: str) -> None:
     assert (await bot.says("status cart", by="bob", about=thread)).text.startswith("[good] prod/shop ")
     assert "cart" in (await bot.says("status cart", by="bob", about=thread)).text
 
 
-async def test_a_place_that_is_said_is_meant_even_there(bot: Bot, thread: str) -> None:
+async def test_named_place_overrides_the_threads_place(bot: Bot, thread: str) -> None:
     assert "dev/shop" in (await bot.says("status in dev/shop", by="bob", about=thread)).text
 
 
@@ -40,7 +40,7 @@ async def test_outside_of_a_thread_the_last_app_is_meant_and_a_change_is_confirm
     assert "prod/shop" in asked.text
     assert "You named no app" in asked.text
     assert "Which app do you mean?" in unknown.text
-    assert "myapp v3 rolled out" in (await bot.clicks("Confirm", by="bob")).all_text + str(bot.recorder.said[-1])
+    assert "myapp v3 rolled out" in (await bot.clicks("Confirm", by="bob")).all_text + str(bot.recorder.replies[-1])
 
 
 async def test_no_approver_is_asked_about_an_app_that_was_only_assumed(bot: Bot) -> None:
@@ -52,5 +52,5 @@ async def test_no_approver_is_asked_about_an_app_that_was_only_assumed(bot: Bot)
     assert [button.line for button in meant.reply.buttons()] == ["rollout restart cart --cluster prod -n shop"]
 
 
-async def test_a_thread_that_tells_of_nothing_is_as_none(bot: Bot) -> None:
+async def test_thread_without_an_action_gives_no_context(bot: Bot) -> None:
     assert "app" in (await bot.says("undo", by="bob", about="r999")).reply.headline

@@ -7,12 +7,12 @@ import pytest
 from click.testing import CliRunner, Result
 from rigs.slack.rig import SlackRig
 from rigs.slack.workspace import ALICE, APP_TOKEN, BOB, BOT_TOKEN
-from rigs.whole_bot import Ahead, small_world
+from rigs.whole_bot import Ahead, run_small_world
 
 from bot.__main__ import cli
 from bot.app import load_registry, read_policy
-from bot.cli.demo_policy import give
-from bot.cli.doctor import State, examine
+from bot.cli.demo_policy import grant_policy_rights
+from bot.cli.doctor import CheckStatus, run_checks
 from bot.demo.clusters import ADMIN
 from bot.demo.seed_people import BOT
 
@@ -23,11 +23,11 @@ def init(folder: Path, answers: list[str]) -> Result:
     return CliRunner().invoke(cli, ["init", str(folder)], input="\n".join([*answers, ""]))
 
 
-async def test_its_files_and_its_steps_make_a_bot_in_which_all_is_in_order(
+async def test_init_files_and_steps_make_a_bot_that_passes_doctor(
     slack: SlackRig, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.chdir(tmp_path)
-    async with small_world() as world:
+    async with run_small_world() as world:
         world.write_kubeconfig(tmp_path / "mine", ADMIN)
         monkeypatch.setenv("KUBECONFIG", str(tmp_path / "mine"))
         folder = tmp_path / "bot"
@@ -35,10 +35,10 @@ async def test_its_files_and_its_steps_make_a_bot_in_which_all_is_in_order(
         assert result.exit_code == 0, result.output
 
         registry, policy = load_registry(), read_policy(folder / "policy.yaml", load_registry())
-        give(world, policy, registry)  # step 1: kubectl apply, and the token of the login
+        grant_policy_rights(world, policy, registry)  # step 1: kubectl apply, and the token of the login
         for name, cluster in world.clusters.items():
             assert f"--context {name} apply -f login.yaml -f rights-{name}.yaml" in result.output
-            (folder / f"{name}.token").write_text(cluster.token(BOT))
+            (folder / f"{name}.token").write_text(cluster.issue_token(BOT))
         settings = (folder / ".env").read_text()  # step 3
         settings = settings.replace("BOT_TOKEN=", f"BOT_TOKEN={BOT_TOKEN}").replace(
             "APP_TOKEN=", f"APP_TOKEN={APP_TOKEN}"
@@ -47,9 +47,9 @@ async def test_its_files_and_its_steps_make_a_bot_in_which_all_is_in_order(
         monkeypatch.chdir(folder)
         monkeypatch.setenv("STEERSMAN_SLACK_API_URL", slack.api_url)
         monkeypatch.setenv("STEERSMAN_HEALTH_PORT", "0")
-        found = [one async for one in examine(Path("policy.yaml"), Ahead())]
+        check_results = [check_result async for check_result in run_checks(Path("policy.yaml"), Ahead())]
 
-    assert [str(one) for one in found if one.state is State.WRONG] == []
+    assert [str(result) for result in check_results if result.status is CheckStatus.WRONG] == []
     assert "api.slack.com/apps?new_app=1" in result.output
     for secret in (".env", "dev.token", "checkpoint.pem"):
         assert (folder / secret).stat().st_mode & 0o077 == 0
@@ -87,7 +87,7 @@ def test_answers_that_cannot_be_right_are_asked_again(kubeconfig: Path, tmp_path
     assert "mine" not in re.sub(str(tmp_path), "", login)
 
 
-def test_nothing_is_overwritten(kubeconfig: Path, tmp_path: Path) -> None:
+def test_init_overwrites_no_file(kubeconfig: Path, tmp_path: Path) -> None:
     (tmp_path / "policy.yaml").write_text("mine")
 
     result = init(tmp_path, [])

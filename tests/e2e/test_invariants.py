@@ -17,24 +17,24 @@ from hypothesis import strategies as st
 from rigs.chat import Answer
 from rigs.faulty_proxy import (
     Fault,
-    Passage,
-    answering,
-    answering_after,
-    changing,
+    InterceptedCall,
+    answer_after_forwarding,
+    answer_with,
     cut,
     cut_after,
     hang,
-    reading,
-    watching,
+    is_mutating,
+    is_read,
+    is_watch,
 )
-from rigs.whole_bot import AGENT, Whole, deployment, small_world, whole_bot
+from rigs.whole_bot import AGENT, WholeBot, make_deployment, run_small_world, run_whole_bot
 
-from bot.core.actions.submit import CONFIRM_WITHIN
-from bot.core.ledger import Record, State
+from bot.core.actions.submit import CONFIRM_TIMEOUT
+from bot.core.ledger import ActionState, AuditRecord
 from bot.demo import admission
-from bot.demo.audit import Audit
+from bot.demo.audit import AuditEntry
 
-ENDINGS = {state.value.upper() for state in State if state.final} | {"DENIED"}
+ENDINGS = {state.value.upper() for state in ActionState if state.is_final} | {"DENIED"}
 PEOPLE = st.sampled_from(["alice", "alice", "bob", "carol", "eve", "mallory"])
 LINES = st.sampled_from(
     [
@@ -63,26 +63,26 @@ LINES = st.sampled_from(
 
 
 @dataclass(frozen=True)
-class Says:
+class TypeLine:
     by: str
     line: str
     waits: bool
 
 
 @dataclass(frozen=True)
-class Presses:
+class PressButton:
     by: str
     which: int
 
 
 @dataclass(frozen=True)
-class Weathers:
+class InjectFault:
     at: str
     fault: str
 
 
 @dataclass(frozen=True)
-class Passes:
+class AdvanceTime:
     """Time: enough for a confirmation to expire."""
 
 
@@ -90,17 +90,17 @@ FAULTS: dict[str, Fault] = {
     "cut": cut,
     "cut after": cut_after,
     "hang": hang,
-    "500": answering(500),
-    "500 after": answering_after(500),
-    "429": answering(429, Retry_After="0"),
+    "500": answer_with(500),
+    "500 after": answer_after_forwarding(500),
+    "429": answer_with(429, Retry_After="0"),
 }
-WHEN = {"reading": reading, "changing": changing, "watching": watching}
+WHEN = {"reading": is_read, "changing": is_mutating, "watching": is_watch}
 STEPS = st.one_of(
-    st.builds(Says, PEOPLE, LINES, st.booleans()),
-    st.builds(Says, st.just("alice"), LINES, st.booleans()),
-    st.builds(Presses, st.sampled_from(["alice", "alice", "bob"]), st.integers(0, 4)),
-    st.builds(Weathers, st.sampled_from(sorted(WHEN)), st.sampled_from(sorted(FAULTS))),
-    st.just(Passes()),
+    st.builds(TypeLine, PEOPLE, LINES, st.booleans()),
+    st.builds(TypeLine, st.just("alice"), LINES, st.booleans()),
+    st.builds(PressButton, st.sampled_from(["alice", "alice", "bob"]), st.integers(0, 4)),
+    st.builds(InjectFault, st.sampled_from(sorted(WHEN)), st.sampled_from(sorted(FAULTS))),
+    st.just(AdvanceTime()),
 )
 
 
@@ -112,54 +112,59 @@ STEPS = st.one_of(
 )
 @given(steps=st.lists(STEPS, min_size=4, max_size=14))
 @pytest.mark.timeout(3600)
-def test_every_request_has_one_ending_and_every_write_its_record(
-    steps: list[Says | Presses | Weathers | Passes],
+def test_every_request_has_one_result_and_every_write_an_audit_record(
+    steps: list[TypeLine | PressButton | InjectFault | AdvanceTime],
 ) -> None:
     asyncio.run(_lived(steps))
 
 
-async def _lived(steps: list[Says | Presses | Weathers | Passes]) -> None:
-    async with small_world("myapp") as world, whole_bot(world, deadline=0.5, answer=timedelta(seconds=5)) as whole:
+async def _lived(steps: list[TypeLine | PressButton | InjectFault | AdvanceTime]) -> None:
+    async with (
+        run_small_world("myapp") as world,
+        run_whole_bot(world, deadline=0.5, answer=timedelta(seconds=5)) as whole,
+    ):
         asked: list[asyncio.Task[Answer]] = []
         for step in steps:
             await _take(whole, step, asked)
         await asyncio.gather(*asked)
-        for sky in whole.weather.values():
+        for sky in whole.proxies.values():
             sky.clear()
-        whole.clock.by += CONFIRM_WITHIN + timedelta(seconds=1)
+        whole.clock.by += CONFIRM_TIMEOUT + timedelta(seconds=1)
         for action in whole.ledger.actions:
-            if action.state is State.WAITING:
+            if action.state is ActionState.WAITING:
                 await whole.bot.says(f"confirm {action.id}", by=action.actor.id)
         await whole.pipeline.close()
 
         assert whole.bugs == []
         assert all(versions for versions in whole.bot.recorder.messages.values())
-        assert all(state.final for state in whole.ledger.states), whole.ledger.states
+        assert all(state.is_final for state in whole.ledger.states), whole.ledger.states
         await assert_one_ending_each(whole)
         await assert_writes_and_records_agree(whole)
         assert world.failures == 0
 
 
-async def _take(whole: Whole, step: Says | Presses | Weathers | Passes, asked: list[asyncio.Task[Answer]]) -> None:
+async def _take(
+    whole: WholeBot, step: TypeLine | PressButton | InjectFault | AdvanceTime, asked: list[asyncio.Task[Answer]]
+) -> None:
     match step:
-        case Says(by, line, waits):
+        case TypeLine(by, line, waits):
             task = asyncio.ensure_future(whole.bot.says(line, by=by))
             asked.append(task)
             await asyncio.wait([task], timeout=None if waits else 0)
-        case Presses(by, which):
-            shown = [button for reply in whole.bot.recorder.said for button in reply.buttons()]
+        case PressButton(by, which):
+            shown = [button for reply in whole.bot.recorder.replies for button in reply.buttons()]
             if shown:
                 await whole.bot.presses(shown[-1 - which % len(shown)].id, by=by, settle=False)
-        case Weathers(at, fault):
-            whole.dev.strike(WHEN[at], FAULTS[fault])
-        case Passes():
-            whole.clock.by += CONFIRM_WITHIN + timedelta(seconds=1)
+        case InjectFault(at, fault):
+            whole.dev.inject(WHEN[at], FAULTS[fault])
+        case AdvanceTime():
+            whole.clock.by += CONFIRM_TIMEOUT + timedelta(seconds=1)
 
 
-async def assert_one_ending_each(whole: Whole) -> None:
+async def assert_one_ending_each(whole: WholeBot) -> None:
     """Each action has one record that ends it, and it is the last one; STARTED comes once, and first."""
     told: dict[str, list[str]] = {action.id: [] for action in whole.ledger.actions}
-    for record in await whole.ledger.records():
+    for record in await whole.ledger.list_records():
         if record.action:
             told[record.action].append(record.kind)
     for kinds in told.values():
@@ -170,27 +175,27 @@ async def assert_one_ending_each(whole: Whole) -> None:
         assert "STARTED" not in kinds[1:], told
 
 
-async def assert_writes_and_records_agree(whole: Whole) -> None:
+async def assert_writes_and_records_agree(whole: WholeBot) -> None:
     """Every write that a cluster saw from us was begun in the ledger; every action that is done wrote what it began."""
-    started = {audit: record for record in await whole.ledger.records() for audit in record.audit_ids}
+    started = {audit: record for record in await whole.ledger.list_records() for audit in record.audit_ids}
     seen = {entry.audit_id: entry for entry in entries(whole) if is_write(entry)}
     assert set(seen) <= set(started)
     assert all(entry.impersonated_user == started[audit].actor.id for audit, entry in seen.items())
     carried_out = {audit for audit, entry in seen.items() if entry.code < 300}
     for audit, record in started.items():
-        action = await whole.ledger.action(record.action)
+        action = await whole.ledger.get_action(record.action)
         # No mark can ride on a scaling: after a lost answer the wanted number counts, whoever brought it about.
-        if action.state is State.DONE and action.command != "scale":
+        if action.state is ActionState.DONE and action.command != "scale":
             assert audit in carried_out, record
-    assert len(started) == sum(len(record.audit_ids) for record in await whole.ledger.records())
+    assert len(started) == sum(len(record.audit_ids) for record in await whole.ledger.list_records())
 
 
-def entries(whole: Whole) -> Iterator[Audit]:
+def entries(whole: WholeBot) -> Iterator[AuditEntry]:
     for cluster in whole.world.clusters.values():
         yield from (entry for entry in cluster.audit if entry.user_agent == AGENT)
 
 
-def is_write(entry: Audit) -> bool:
+def is_write(entry: AuditEntry) -> bool:
     reviews = "authorization.k8s.io" in entry.uri
     return entry.verb in {"create", "patch", "update", "delete"} and not entry.dry_run and not reviews
 
@@ -198,8 +203,8 @@ def is_write(entry: Audit) -> bool:
 # -- each by itself ----------------------------------------------------------------------------------------------------
 
 
-async def test_every_write_is_a_persons_and_known_to_the_ledger_in_the_words_of_the_cluster() -> None:
-    async with small_world("myapp") as world, whole_bot(world) as whole:
+async def test_every_write_is_impersonated_and_matches_the_ledger() -> None:
+    async with run_small_world("myapp") as world, run_whole_bot(world) as whole:
         for line in ("deploy myapp v2", "scale myapp 4", "restart myapp", "undo myapp to v1", "rollout pause myapp"):
             await whole.bot.says(line)
         await whole.bot.says("deploy myapp v2 to prod", by="bob")
@@ -211,8 +216,8 @@ async def test_every_write_is_a_persons_and_known_to_the_ledger_in_the_words_of_
         await assert_writes_and_records_agree(whole)
 
 
-async def test_nothing_is_asked_of_a_cluster_without_a_person() -> None:
-    async with small_world("myapp") as world, whole_bot(world) as whole:
+async def test_every_cluster_call_is_made_as_a_person() -> None:
+    async with run_small_world("myapp") as world, run_whole_bot(world) as whole:
         for line in (
             "apps",
             "myapp",
@@ -230,7 +235,7 @@ async def test_nothing_is_asked_of_a_cluster_without_a_person() -> None:
 
 
 async def test_the_bots_own_token_can_do_nothing_by_itself() -> None:
-    async with small_world("myapp") as world, whole_bot(world) as whole:
+    async with run_small_world("myapp") as world, run_whole_bot(world) as whole:
         paths = (
             "/api/v1/pods",
             "/api/v1/namespaces",
@@ -241,22 +246,26 @@ async def test_the_bots_own_token_can_do_nothing_by_itself() -> None:
         )
         asked = [*(("GET", path) for path in paths), ("PATCH", paths[-1]), ("DELETE", paths[-1]), ("POST", paths[-2])]
         for method, path in asked:
-            assert await whole.alone(method, path) == 403, (method, path)
-        assert await whole.alone("GET", paths[0], as_user="alice", as_groups=("steersman:viewer",)) == 200
-        assert await whole.alone("GET", paths[0], as_user="admin") == 403
-        assert await whole.alone("GET", paths[0], as_user="alice", as_groups=("system:masters",)) == 403
-        assert await whole.alone("GET", paths[0], as_user="system:admin") == 403
+            assert await whole.request_with_bot_token(method, path) == 403, (method, path)
+        assert (
+            await whole.request_with_bot_token("GET", paths[0], as_user="alice", as_groups=("steersman:viewer",)) == 200
+        )
+        assert await whole.request_with_bot_token("GET", paths[0], as_user="admin") == 403
+        assert (
+            await whole.request_with_bot_token("GET", paths[0], as_user="alice", as_groups=("system:masters",)) == 403
+        )
+        assert await whole.request_with_bot_token("GET", paths[0], as_user="system:admin") == 403
 
 
-async def test_the_record_stands_before_the_write_is_sent() -> None:
-    async with small_world("myapp") as world, whole_bot(world) as whole:
-        at_the_write: list[Record] = []
+async def test_audit_record_is_stored_before_the_write_is_sent() -> None:
+    async with run_small_world("myapp") as world, run_whole_bot(world) as whole:
+        at_the_write: list[AuditRecord] = []
 
-        async def look(passage: Passage) -> web.StreamResponse:
-            at_the_write.extend(await whole.ledger.records())
-            return await passage.onward()
+        async def look(passage: InterceptedCall) -> web.StreamResponse:
+            at_the_write.extend(await whole.ledger.list_records())
+            return await passage.forward()
 
-        whole.dev.strike(changing, look)
+        whole.dev.inject(is_mutating, look)
         await whole.bot.says("deploy myapp v2")
 
         (started,) = at_the_write
@@ -266,14 +275,14 @@ async def test_the_record_stands_before_the_write_is_sent() -> None:
 
 
 async def test_an_app_of_several_workloads_records_each_of_its_writes() -> None:
-    async with small_world("myapp") as world, whole_bot(world) as whole:
+    async with run_small_world("myapp") as world, run_whole_bot(world) as whole:
         for name in ("shop-web", "shop-worker"):
-            made = deployment(name)
+            made = make_deployment(name)
             made["metadata"]["labels"] |= {"app.kubernetes.io/part-of": "till"}
             made["spec"]["template"]["spec"]["containers"][0] |= {"name": "till", "image": "till:v1"}
             admission.create(world.clusters["dev"].store, "deployments.apps", made)
         await whole.bot.says("deploy till v2")
 
-        started = next(record for record in await whole.ledger.records() if record.kind == "STARTED")
+        started = next(record for record in await whole.ledger.list_records() if record.kind == "STARTED")
         assert len(set(started.audit_ids)) == 2
         await assert_writes_and_records_agree(whole)

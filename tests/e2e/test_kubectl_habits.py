@@ -44,14 +44,14 @@ async def test_more_replicas_are_counted_from_those_that_there_are(demo) -> None
     assert world.clusters["dev"].store.get("deployments.apps", "shop", "myapp")["spec"]["replicas"] == 5
 
 
-async def test_what_is_never_served_names_what_is(bot: Bot) -> None:
+async def test_unsupported_command_names_an_alternative(bot: Bot) -> None:
     answer = await bot.says("kubectl exec -it deploy/myapp -- sh")
 
     assert answer.reply.headline == "I do not open a shell in a pod."
     assert [button.line for button in answer.reply.buttons()] == ["logs myapp"]
 
 
-async def test_a_freeze_lasts_as_long_as_was_said(bot: Bot) -> None:
+async def test_freeze_lasts_for_the_given_duration(bot: Bot) -> None:
     frozen = await bot.says("freeze in shop --for 2h --reason sale")
     unclear = await bot.says("freeze in shop")
 

@@ -8,14 +8,14 @@ from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
-from rigs.demo_rights import seed
+from rigs.demo_rights import get_seed_path
 from rigs.oracle_kubectl import Kubectl, needs_kubectl
-from rigs.real import LONE, eventually, real_cluster
-from rigs.real_rights import kubeconfig_of
-from rigs.whole_bot import Ahead, small_world
+from rigs.real import LONE, eventually, open_real_cluster
+from rigs.real_rights import write_account_kubeconfig
+from rigs.whole_bot import Ahead, run_small_world
 
 from bot.__main__ import cli
-from bot.cli.doctor import Finding, State, examine
+from bot.cli.doctor import CheckResult, CheckStatus, run_checks
 from bot.demo.clusters import ADMIN
 from bot.demo.seed_people import BOT
 from bot.rbac.manifests import IMPERSONATOR, PRINTED_FOR
@@ -56,11 +56,11 @@ class Admin:
     async def apply_rights(self, policy: str, options: str = "") -> None:
         await self.kubectl.run("apply -f -", text=self.print_rights(policy, options))
 
-    async def ask_doctor(self, state: State = State.WRONG) -> list[Finding]:
-        findings = [finding async for finding in examine(Path("policy.yaml"), Ahead())]
-        return [finding for finding in findings if finding.about in ("rights", "cluster") and finding.state is state]
+    async def ask_doctor(self, state: CheckStatus = CheckStatus.WRONG) -> list[CheckResult]:
+        findings = [finding async for finding in run_checks(Path("policy.yaml"), Ahead())]
+        return [finding for finding in findings if finding.subject in ("rights", "cluster") and finding.status is state]
 
-    async def run_cure(self, finding: Finding) -> None:
+    async def run_cure(self, finding: CheckResult) -> None:
         """Run the command at the end of a finding, as it is printed."""
         for command in str(finding).split("`")[-2].split(" && "):
             printer, _, kubectl = command.rpartition(" | ")
@@ -105,16 +105,16 @@ on_both = pytest.mark.parametrize("admin", ["embedded", REAL], indirect=True)
 async def admin(request: pytest.FixtureRequest, tmp_path: Path) -> AsyncIterator[Admin]:
     """A cluster without any of Steersman's rights."""
     if getattr(request, "param", "") == "real":
-        async with real_cluster(LONE, tmp_path) as cluster:
+        async with open_real_cluster(LONE, tmp_path) as cluster:
             cluster.kubeconfig(BOT).rename(tmp_path / "bot")
             administrator = Admin(LONE, cluster.kubectl())
             await administrator.remove_rights()
             yield administrator
             await administrator.remove_rights()
-            await administrator.kubectl.run(f"apply -f {shlex.quote(str(seed('dev')))}")
+            await administrator.kubectl.run(f"apply -f {shlex.quote(str(get_seed_path('dev')))}")
             await administrator.wait_for_access(f"impersonate users/carol --as {BOT}", allowed=True)
         return
-    async with small_world() as world:
+    async with run_small_world() as world:
         world.grant("dev", ())
         world.write_kubeconfig(tmp_path / "bot")
         world.write_kubeconfig(tmp_path / "admin", ADMIN)
@@ -131,7 +131,7 @@ async def test_a_narrowed_role_loses_its_old_binding(admin: Admin) -> None:
     (finding,) = await admin.ask_doctor()
     await admin.run_cure(finding)
 
-    assert "no longer needs: clusterrole/steersman:shipper and clusterrolebinding/steersman:shipper." in finding.words
+    assert "no longer needs: clusterrole/steersman:shipper and clusterrolebinding/steersman:shipper." in finding.text
     removed = {"ClusterRole steersman:shipper", "ClusterRoleBinding steersman:shipper"}
     assert await admin.list_objects() == before - removed
     await admin.wait_for_access(f"patch deployments -n data {SHIPPER}", allowed=False)
@@ -150,7 +150,7 @@ CHANGES = {
 
 
 @pytest.mark.parametrize("change", CHANGES)
-async def test_leftovers_are_reported_and_the_cure_leaves_a_fresh_installation(admin: Admin, change: str) -> None:
+async def test_leftovers_are_reported_and_the_fix_leaves_a_fresh_installation(admin: Admin, change: str) -> None:
     policy, expected = CHANGES[change]
     await admin.apply_rights(POLICY)
     admin.print_rights(policy)
@@ -158,7 +158,7 @@ async def test_leftovers_are_reported_and_the_cure_leaves_a_fresh_installation(a
     findings = await admin.ask_doctor()
     await admin.run_cure(findings[-1])
 
-    assert expected in findings[-1].words
+    assert expected in findings[-1].text
     assert await admin.ask_doctor() == []
     cured = await admin.list_objects()
     await admin.remove_rights()
@@ -193,12 +193,12 @@ async def test_leftovers_exclude_a_second_installation(admin: Admin, names_accou
 
     removed = {"ClusterRole steersman:shipper", "ClusterRoleBinding steersman:shipper"}
     assert await admin.list_objects() == before - removed
-    (note,) = await admin.ask_doctor(State.NOTE)
-    assert note.words.startswith("rolebinding/steersman:looker in data on dev gives a role of the policy more rights")
+    (note,) = await admin.ask_doctor(CheckStatus.NOTE)
+    assert note.text.startswith("rolebinding/steersman:looker in data on dev gives a role of the policy more rights")
 
 
 @on_both
-async def test_leftovers_exclude_what_other_people_use(admin: Admin) -> None:
+async def test_leftovers_exclude_rights_that_other_people_use(admin: Admin) -> None:
     await admin.apply_rights(POLICY)
     await admin.kubectl.run("create rolebinding ci -n data --clusterrole steersman:shipper --user ci")
     await admin.kubectl.run("label rolebinding ci -n data app.kubernetes.io/managed-by=steersman")
@@ -218,12 +218,12 @@ async def test_leftovers_exclude_what_other_people_use(admin: Admin) -> None:
 
 
 @pytest.mark.parametrize("admin", [REAL], indirect=True)
-async def test_the_cure_keeps_the_account_and_constrained_impersonation(admin: Admin, tmp_path: Path) -> None:
+async def test_fix_keeps_the_account_and_constrained_impersonation(admin: Admin, tmp_path: Path) -> None:
     options = "--account ops/helmsman --constrained"
-    async with real_cluster(LONE, tmp_path) as cluster:
+    async with open_real_cluster(LONE, tmp_path) as cluster:
         account = {"name": "helmsman", "namespace": "ops"}
         await cluster.api.ensure({"apiVersion": "v1", "kind": "ServiceAccount", "metadata": account})
-        (await kubeconfig_of(cluster, "ops", "helmsman")).rename(tmp_path / "bot")
+        (await write_account_kubeconfig(cluster, "ops", "helmsman")).rename(tmp_path / "bot")
     await admin.apply_rights(POLICY, options)
     await admin.apply_rights(NARROWED, options)
     await admin.wait_for_access(f"patch deployments -n data {SHIPPER}", allowed=True)
@@ -231,7 +231,7 @@ async def test_the_cure_keeps_the_account_and_constrained_impersonation(admin: A
     (finding,) = await admin.ask_doctor()
     await admin.run_cure(finding)
 
-    assert options in finding.words
+    assert options in finding.text
     assert await admin.ask_doctor() == []
 
 
@@ -240,7 +240,7 @@ async def test_the_doctor_says_when_it_cannot_look_for_leftovers(admin: Admin) -
     await admin.apply_rights(POLICY)
     await admin.kubectl.run("delete clusterrolebinding steersman:observer")
 
-    (note,) = await admin.ask_doctor(State.NOTE)
+    (note,) = await admin.ask_doctor(CheckStatus.NOTE)
 
-    assert note.words.startswith("dev was not checked for rights that are left over: ")
-    assert "The role observer lacks rights on dev" in (await admin.ask_doctor())[0].words
+    assert note.text.startswith("dev was not checked for rights that are left over: ")
+    assert "The role observer lacks rights on dev" in (await admin.ask_doctor())[0].text

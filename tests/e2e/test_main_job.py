@@ -6,9 +6,9 @@ from pathlib import Path
 
 import pytest
 from rigs.chat import Bot
-from rigs.real import DEV, PROD, bot_on, real_cluster
+from rigs.real import DEV, PROD, open_real_cluster, run_real_bot
 
-from bot.cli.chat import demo_pipeline
+from bot.cli.chat import open_demo_pipeline
 from bot.demo.controllers.tempo import FAST
 from bot.settings import Settings
 
@@ -19,13 +19,13 @@ ON_REAL = pytest.param("real", marks=[pytest.mark.real, pytest.mark.xdist_group(
 async def bot(request: pytest.FixtureRequest, tmp_path: Path) -> AsyncIterator[Bot]:
     """The bot before two clusters, `dev` and `prod`, on which `myapp:v1` runs."""
     if request.param == "embedded":
-        async with demo_pipeline(Settings.model_construct(), FAST) as (pipeline, _):
+        async with open_demo_pipeline(Settings.model_construct(), FAST) as (pipeline, _):
             yield Bot(pipeline)
         return
-    async with real_cluster(DEV, tmp_path) as dev, real_cluster(PROD, tmp_path) as prod:
+    async with open_real_cluster(DEV, tmp_path) as dev, open_real_cluster(PROD, tmp_path) as prod:
         for cluster in (dev, prod):
-            await cluster.seeded(anew=True)
-        async with bot_on((dev, prod), tmp_path) as chat:
+            await cluster.seed_myapp(anew=True)
+        async with run_real_bot((dev, prod), tmp_path) as chat:
             yield chat
 
 
@@ -103,7 +103,7 @@ async def test_a_confirmation_works_once(bot: Bot) -> None:
     assert "already" in again.reply.headline
 
 
-async def test_what_is_cancelled_is_not_done(bot: Bot) -> None:
+async def test_cancelled_action_does_not_run(bot: Bot) -> None:
     await bot.says("scale myapp 0")
     cancelled = await bot.clicks("Cancel")
 

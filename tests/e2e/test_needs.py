@@ -1,7 +1,7 @@
 """What a command declares in `needs` is what it asks of the API: rights are generated from it, so it must be true."""
 
 import pytest
-from rigs.asked_rights import right_of
+from rigs.asked_rights import find_needed_right
 from rigs.chat import Bot
 
 import commands
@@ -129,7 +129,9 @@ QUERIES = [line for line in LINES if isinstance(command_of(line), Query)]
 def undeclared(line: str, world: DemoClusters) -> set:
     """The rights that were used since `forget`, and that the line's command does not declare."""
     command = command_of(line)
-    asked = {right for cluster in world.clusters.values() for entry in cluster.audit if (right := right_of(entry))}
+    asked = {
+        right for cluster in world.clusters.values() for entry in cluster.audit if (right := find_needed_right(entry))
+    }
     if command.name in ("get", "show"):  # the kind that is asked for is the person's own word
         asked = {right for right in asked if right.verb not in ("get", "list")}
     return asked - {*command.needs, *list_guard_reads(command)}
@@ -140,7 +142,7 @@ def forget(world: DemoClusters) -> None:
         cluster.audit.clear()
 
 
-async def test_a_query_asks_for_nothing_that_it_does_not_declare(bot: Bot, world: DemoClusters) -> None:
+async def test_query_uses_only_its_declared_rights(bot: Bot, world: DemoClusters) -> None:
     for line in QUERIES:
         forget(world)
 
@@ -150,7 +152,7 @@ async def test_a_query_asks_for_nothing_that_it_does_not_declare(bot: Bot, world
 
 
 @pytest.mark.parametrize("line", [line for line in LINES if line not in QUERIES])
-async def test_a_change_asks_for_nothing_that_it_does_not_declare(line: str, bot: Bot, world: DemoClusters) -> None:
+async def test_change_uses_only_its_declared_rights(line: str, bot: Bot, world: DemoClusters) -> None:
     forget(world)
 
     await bot.says(line, by="bob")

@@ -5,50 +5,53 @@ from datetime import timedelta
 
 import pytest
 from rigs.faulty_proxy import (
-    Call,
+    CallFilter,
     Fault,
-    When,
-    answering,
-    answering_after,
-    anything,
-    changing,
+    ProxiedCall,
+    answer_after_forwarding,
+    answer_with,
     cut,
     cut_after,
     hang,
     hang_after,
-    overtaken,
-    previewing,
-    reading,
-    refusing,
+    is_any_call,
+    is_dry_run,
+    is_mutating,
+    is_read,
+    refuse_with,
+    run_before,
 )
-from rigs.whole_bot import Whole, small_world, whole_bot
+from rigs.whole_bot import WholeBot, run_small_world, run_whole_bot
 
-from bot.core.ledger import State
+from bot.core.ledger import ActionState
 from bot.core.objects.diff import ACTION_ANNOTATION
 from bot.demo import admission
-from bot.demo.objects import Json, annotations_of, copied
+from bot.demo.objects import Json, deep_copy, get_annotations
 
 LOGIN_PAGE = "<html><body>Please log in to corp-proxy.internal<script>alert(1)</script></body></html>"
 
 
 @pytest.fixture
-async def whole() -> AsyncIterator[Whole]:
-    async with small_world("myapp") as world, whole_bot(world, deadline=2.0, answer=timedelta(seconds=20)) as whole:
+async def whole() -> AsyncIterator[WholeBot]:
+    async with (
+        run_small_world("myapp") as world,
+        run_whole_bot(world, deadline=2.0, answer=timedelta(seconds=20)) as whole,
+    ):
         yield whole
         assert whole.bugs == []
-        assert all(state.final or state is State.WAITING for state in whole.ledger.states)
+        assert all(state.is_final or state is ActionState.WAITING for state in whole.ledger.states)
 
 
-def deployment(whole: Whole, cluster: str = "dev") -> Json:
+def deployment(whole: WholeBot, cluster: str = "dev") -> Json:
     return whole.world.clusters[cluster].store.get("deployments.apps", "shop", "myapp")
 
 
-def image(whole: Whole, cluster: str = "dev") -> str:
+def image(whole: WholeBot, cluster: str = "dev") -> str:
     found: str = deployment(whole, cluster)["spec"]["template"]["spec"]["containers"][0]["image"]
     return found
 
 
-def written(whole: Whole) -> int:
+def written(whole: WholeBot) -> int:
     """How many writes of ours the API server carried out."""
     return sum(
         entry.code < 300 and not entry.dry_run and entry.verb == "patch" and entry.user_agent.startswith("steersman")
@@ -56,19 +59,19 @@ def written(whole: Whole) -> int:
     )
 
 
-async def ending(whole: Whole) -> str:
-    return (await whole.ledger.records())[-1].kind
+async def ending(whole: WholeBot) -> str:
+    return (await whole.ledger.list_records())[-1].kind
 
 
-def touch(whole: Whole) -> None:
+def touch(whole: WholeBot) -> None:
     """The controller's status, bumped: the resourceVersion moves and nothing of ours does."""
-    changed = copied(deployment(whole))
-    changed["metadata"]["annotations"] = {**annotations_of(changed), "touched": str(whole.dev.count(changing))}
+    changed = deep_copy(deployment(whole))
+    changed["metadata"]["annotations"] = {**get_annotations(changed), "touched": str(whole.dev.count(is_mutating))}
     whole.world.clusters["dev"].store.update("deployments.apps", changed)
 
 
-def set_image(whole: Whole, name: str) -> None:
-    changed = copied(deployment(whole))
+def set_image(whole: WholeBot, name: str) -> None:
+    changed = deep_copy(deployment(whole))
     changed["spec"]["template"]["spec"]["containers"][0]["image"] = name
     admission.update(whole.world.clusters["dev"].store, "deployments.apps", changed)
 
@@ -79,22 +82,22 @@ def set_image(whole: Whole, name: str) -> None:
 FAULTS = {
     "is cut off": (cut, "The connection to dev broke before its answer came."),
     "hangs": (hang, "dev did not answer in time."),
-    "answers 500": (answering(500, "boom"), "dev failed (HTTP 500)"),
-    "answers 503": (refusing(503, "ServiceUnavailable", "etcd is away"), "dev failed (HTTP 503): etcd is away"),
-    "rejects the token": (refusing(401, "Unauthorized", "Unauthorized"), "dev does not accept the credentials"),
-    "is a login page": (answering(200, LOGIN_PAGE, Content_Type="text/html"), "is not what the Kubernetes API sends"),
-    "moved away": (answering(302, LOGIN_PAGE, Location="https://corp-proxy.internal/"), "is not a Kubernetes API"),
-    "is busy for long": (answering(429, "", Retry_After="600"), "dev is too busy to answer (429)."),
+    "answers 500": (answer_with(500, "boom"), "dev failed (HTTP 500)"),
+    "answers 503": (refuse_with(503, "ServiceUnavailable", "etcd is away"), "dev failed (HTTP 503): etcd is away"),
+    "rejects the token": (refuse_with(401, "Unauthorized", "Unauthorized"), "dev does not accept the credentials"),
+    "is a login page": (answer_with(200, LOGIN_PAGE, Content_Type="text/html"), "is not what the Kubernetes API sends"),
+    "moved away": (answer_with(302, LOGIN_PAGE, Location="https://corp-proxy.internal/"), "is not a Kubernetes API"),
+    "is busy for long": (answer_with(429, "", Retry_After="600"), "dev is too busy to answer (429)."),
 }
 
 
 @pytest.mark.parametrize("fault", FAULTS)
-@pytest.mark.parametrize(("stage", "when"), [("resolve", reading), ("preview", previewing)], ids=["resolve", "preview"])
-async def test_a_cluster_that_fails_before_the_write_is_told_in_one_sentence(
-    whole: Whole, stage: str, when: When, fault: str
+@pytest.mark.parametrize(("stage", "when"), [("resolve", is_read), ("preview", is_dry_run)], ids=["resolve", "preview"])
+async def test_cluster_failure_before_the_write_is_reported_in_one_sentence(
+    whole: WholeBot, stage: str, when: CallFilter, fault: str
 ) -> None:
     weather, says = FAULTS[fault]
-    whole.dev.strike(when, weather, times=None)
+    whole.dev.inject(when, weather, times=None)
 
     answer = await whole.bot.says("deploy myapp v2")
 
@@ -102,23 +105,23 @@ async def test_a_cluster_that_fails_before_the_write_is_told_in_one_sentence(
     assert "\n" not in answer.reply.headline
     assert answer.text.count("\n") >= 1  # with a next step
     assert "corp-proxy" not in answer.text
-    assert whole.dev.count(changing) == 0
+    assert whole.dev.count(is_mutating) == 0
     assert whole.ledger.actions == ()
 
 
-def scales(call: Call) -> bool:
-    return call.method == "GET" and call.path.endswith("/scale")
+def scales(proxied_call: ProxiedCall) -> bool:
+    return proxied_call.method == "GET" and proxied_call.path.endswith("/scale")
 
 
 @pytest.mark.parametrize("fault", FAULTS)
-async def test_a_cluster_that_fails_while_a_command_plans_is_told_too(whole: Whole, fault: str) -> None:
+async def test_cluster_failure_during_planning_is_reported(whole: WholeBot, fault: str) -> None:
     weather, says = FAULTS[fault]
-    whole.dev.strike(scales, weather, times=None)
+    whole.dev.inject(scales, weather, times=None)
 
     answer = await whole.bot.says("scale myapp 5")
 
     assert says in answer.reply.headline or "What answered for dev" in answer.reply.headline
-    assert whole.dev.count(changing) == 0
+    assert whole.dev.count(is_mutating) == 0
     assert whole.ledger.actions == ()
 
 
@@ -140,19 +143,17 @@ async def test_a_cluster_that_fails_while_a_command_plans_is_told_too(whole: Who
         (500, 'Internal error occurred: failed calling webhook "tags.corp.io": no endpoints', "failed calling webhook"),
     ],
 )
-async def test_what_admission_refuses_in_the_preview_is_told_in_its_words(
-    whole: Whole, code: int, message: str, says: str
-) -> None:
-    whole.dev.strike(previewing, refusing(code, "Forbidden", message))
+async def test_admission_refusal_in_the_preview_is_quoted(whole: WholeBot, code: int, message: str, says: str) -> None:
+    whole.dev.inject(is_dry_run, refuse_with(code, "Forbidden", message))
 
     answer = await whole.bot.says("deploy myapp v2")
 
     assert says in answer.reply.headline
-    assert whole.dev.count(changing) == 0
+    assert whole.dev.count(is_mutating) == 0
     assert whole.ledger.actions == ()
 
 
-async def test_a_cluster_that_is_down_is_told_and_found_again_when_it_is_up(whole: Whole) -> None:
+async def test_cluster_outage_is_reported_and_the_cluster_is_used_again_afterwards(whole: WholeBot) -> None:
     await whole.dev.down()
     down = await whole.bot.says("deploy myapp v2")
     await whole.dev.up()
@@ -163,145 +164,154 @@ async def test_a_cluster_that_is_down_is_told_and_found_again_when_it_is_up(whol
     assert "v2 rolled out" in up.reply.headline
 
 
-async def test_a_short_hiccup_of_a_read_is_not_worth_a_word(whole: Whole) -> None:
-    whole.dev.strike(reading, cut)
-    whole.dev.strike(reading, answering(429, "", Retry_After="0"))
+async def test_brief_read_failure_is_not_reported(whole: WholeBot) -> None:
+    whole.dev.inject(is_read, cut)
+    whole.dev.inject(is_read, answer_with(429, "", Retry_After="0"))
 
     assert "v2 rolled out" in (await whole.bot.says("deploy myapp v2")).reply.headline
 
 
-async def test_a_cluster_that_goes_down_between_preview_and_write_leaves_nothing_in_doubt(whole: Whole) -> None:
+async def test_a_cluster_that_goes_down_between_preview_and_write_leaves_nothing_in_doubt(whole: WholeBot) -> None:
     await whole.bot.says("scale myapp 0")
-    whole.dev.strike(lambda call: whole.dev.count(previewing) == 2 and not previewing(call), cut, times=None)
+    whole.dev.inject(
+        lambda proxied_call: whole.dev.count(is_dry_run) == 2 and not is_dry_run(proxied_call), cut, times=None
+    )
 
     answer = await whole.bot.clicks("Confirm")
 
     assert "The connection to dev broke before its answer came." in answer.reply.headline
-    assert whole.ledger.states == [State.FAILED]
+    assert whole.ledger.states == [ActionState.FAILED]
     assert await ending(whole) == "FAILED"
-    assert whole.dev.count(changing) == 0
+    assert whole.dev.count(is_mutating) == 0
 
 
 # -- the write: the object itself says whether it happened -------------------------------------------------------------
 
 
 @pytest.mark.parametrize(
-    "fault", [cut_after, hang_after, answering_after(500), answering_after(503), answering_after(200, LOGIN_PAGE)]
+    "fault",
+    [
+        cut_after,
+        hang_after,
+        answer_after_forwarding(500),
+        answer_after_forwarding(503),
+        answer_after_forwarding(200, LOGIN_PAGE),
+    ],
 )
-async def test_a_write_whose_answer_was_lost_is_recognised_and_followed(whole: Whole, fault: Fault) -> None:
-    whole.dev.strike(changing, fault)
+async def test_a_write_whose_answer_was_lost_is_recognised_and_followed(whole: WholeBot, fault: Fault) -> None:
+    whole.dev.inject(is_mutating, fault)
 
     answer = await whole.bot.says("deploy myapp v2")
 
     assert "v2 rolled out" in answer.reply.headline
-    assert whole.ledger.states == [State.DONE]
-    assert annotations_of(deployment(whole))[ACTION_ANNOTATION] == whole.ledger.last.id
+    assert whole.ledger.states == [ActionState.DONE]
+    assert get_annotations(deployment(whole))[ACTION_ANNOTATION] == whole.ledger.last.id
     assert written(whole) == 1
 
 
-async def test_a_scaling_whose_answer_was_lost_is_recognised_by_its_result(whole: Whole) -> None:
-    whole.dev.strike(changing, cut_after)
+async def test_a_scaling_whose_answer_was_lost_is_recognised_by_its_result(whole: WholeBot) -> None:
+    whole.dev.inject(is_mutating, cut_after)
 
     assert "5 replicas" in (await whole.bot.says("scale myapp 5")).reply.headline
-    assert whole.ledger.states == [State.DONE]
+    assert whole.ledger.states == [ActionState.DONE]
 
 
-@pytest.mark.parametrize("fault", [cut, hang, answering(500), answering(503), answering(200, LOGIN_PAGE)])
-async def test_a_write_that_did_not_arrive_is_said_to_be_unknown(whole: Whole, fault: Fault) -> None:
-    whole.dev.strike(changing, fault)
+@pytest.mark.parametrize("fault", [cut, hang, answer_with(500), answer_with(503), answer_with(200, LOGIN_PAGE)])
+async def test_write_that_did_not_arrive_is_reported_as_unknown(whole: WholeBot, fault: Fault) -> None:
+    whole.dev.inject(is_mutating, fault)
 
     answer = await whole.bot.says("deploy myapp v2")
 
     assert "not known" in answer.reply.headline
     assert "When I looked again it had not happened, but it still may." in answer.text
     assert "before you repeat the command" in answer.text
-    assert whole.ledger.states == [State.UNKNOWN]
+    assert whole.ledger.states == [ActionState.UNKNOWN]
     assert await ending(whole) == "UNKNOWN"
-    assert whole.dev.count(changing) == 1  # never sent twice
+    assert whole.dev.count(is_mutating) == 1  # never sent twice
     assert image(whole) == "myapp:v1"
 
 
-async def test_a_cluster_that_dies_with_the_write_leaves_it_unknown(whole: Whole) -> None:
-    whole.dev.strike(changing, cut_after)
-    whole.dev.strike(lambda call: whole.dev.count(changing) > 0, cut, times=None)
+async def test_a_cluster_that_dies_with_the_write_leaves_it_unknown(whole: WholeBot) -> None:
+    whole.dev.inject(is_mutating, cut_after)
+    whole.dev.inject(lambda call: whole.dev.count(is_mutating) > 0, cut, times=None)
 
     answer = await whole.bot.says("deploy myapp v2")
 
     assert "not known" in answer.reply.headline
     assert "I could not check the result." in answer.text
-    assert whole.ledger.states == [State.UNKNOWN]
+    assert whole.ledger.states == [ActionState.UNKNOWN]
 
 
-async def test_a_cluster_that_comes_back_soon_is_asked_whether_the_write_arrived(whole: Whole) -> None:
-    whole.dev.strike(changing, cut_after)
-    whole.dev.strike(lambda call: whole.dev.count(changing) > 0, answering(503), times=2)
+async def test_a_cluster_that_comes_back_soon_is_asked_whether_the_write_arrived(whole: WholeBot) -> None:
+    whole.dev.inject(is_mutating, cut_after)
+    whole.dev.inject(lambda call: whole.dev.count(is_mutating) > 0, answer_with(503), times=2)
 
     assert "v2 rolled out" in (await whole.bot.says("deploy myapp v2")).reply.headline
-    assert whole.ledger.states == [State.DONE]
+    assert whole.ledger.states == [ActionState.DONE]
 
 
 # -- others write too --------------------------------------------------------------------------------------------------
 
 
-async def test_a_status_that_moves_all_the_time_does_not_stop_a_write(whole: Whole) -> None:
-    whole.dev.strike(changing, overtaken(lambda: touch(whole)), times=3)
+async def test_a_status_that_moves_all_the_time_does_not_stop_a_write(whole: WholeBot) -> None:
+    whole.dev.inject(is_mutating, run_before(lambda: touch(whole)), times=3)
 
     answer = await whole.bot.says("deploy myapp v2")
 
     assert "v2 rolled out" in answer.reply.headline
-    assert whole.dev.count(changing) == 4
+    assert whole.dev.count(is_mutating) == 4
     assert written(whole) == 1
 
 
-async def test_somebody_elses_edit_of_the_same_field_is_never_overwritten(whole: Whole) -> None:
-    whole.dev.strike(changing, overtaken(lambda: set_image(whole, "myapp:v7")))
+async def test_concurrent_edit_of_the_same_field_is_never_overwritten(whole: WholeBot) -> None:
+    whole.dev.inject(is_mutating, run_before(lambda: set_image(whole, "myapp:v7")))
 
     answer = await whole.bot.says("deploy myapp v2")
 
     assert "deployment/myapp was changed by another user meanwhile." in answer.reply.headline
     assert "Nothing was written." in answer.text
-    assert whole.ledger.states == [State.STALE]
+    assert whole.ledger.states == [ActionState.STALE]
     assert image(whole) == "myapp:v7"
     assert written(whole) == 0
 
 
-async def test_an_app_that_is_deleted_in_between_is_stale(whole: Whole) -> None:
+async def test_an_app_that_is_deleted_in_between_is_stale(whole: WholeBot) -> None:
     store = whole.world.clusters["dev"].store
-    whole.dev.strike(changing, overtaken(lambda: store.delete("deployments.apps", "shop", "myapp")))
+    whole.dev.inject(is_mutating, run_before(lambda: store.delete("deployments.apps", "shop", "myapp")))
 
     answer = await whole.bot.says("deploy myapp v2")
 
     assert "There is no deployments/myapp in dev/shop" in answer.reply.headline or "is gone" in answer.reply.headline
-    assert whole.ledger.last.state in (State.STALE, State.FAILED)
+    assert whole.ledger.last.state in (ActionState.STALE, ActionState.FAILED)
 
 
-async def test_a_busy_server_is_asked_again_when_it_says_and_not_before(whole: Whole) -> None:
-    whole.dev.strike(changing, answering(429, "", Retry_After="1"))
+async def test_a_busy_server_is_asked_again_when_it_says_and_not_before(whole: WholeBot) -> None:
+    whole.dev.inject(is_mutating, answer_with(429, "", Retry_After="1"))
 
     answer = await whole.bot.says("deploy myapp v2")
 
     assert "v2 rolled out" in answer.reply.headline
-    assert whole.dev.count(changing) == 2
+    assert whole.dev.count(is_mutating) == 2
     assert written(whole) == 1
 
 
-async def test_a_server_that_asks_for_ten_minutes_is_not_waited_for(whole: Whole) -> None:
-    whole.dev.strike(changing, answering(429, "", Retry_After="600"))
+async def test_a_server_that_asks_for_ten_minutes_is_not_waited_for(whole: WholeBot) -> None:
+    whole.dev.inject(is_mutating, answer_with(429, "", Retry_After="600"))
 
     answer = await whole.bot.says("deploy myapp v2")
 
     assert "dev is too busy to answer (429)." in answer.reply.headline
     assert "Try again in 600 s." in answer.text
-    assert whole.ledger.states == [State.FAILED]
+    assert whole.ledger.states == [ActionState.FAILED]
     assert image(whole) == "myapp:v1"
 
 
 # -- several clusters --------------------------------------------------------------------------------------------------
 
 
-@pytest.mark.parametrize("fault", [cut, hang, answering(503)])
-async def test_one_cluster_that_is_away_does_not_block_the_other(whole: Whole, fault: Fault) -> None:
-    whole.dev.strike(anything, fault, times=None)
+@pytest.mark.parametrize("fault", [cut, hang, answer_with(503)])
+async def test_one_cluster_that_is_away_does_not_block_the_other(whole: WholeBot, fault: Fault) -> None:
+    whole.dev.inject(is_any_call, fault, times=None)
 
     versions = await whole.bot.says("versions", by="bob")
     deployed = await whole.bot.says("deploy myapp v2 to prod", by="bob")
@@ -313,8 +323,8 @@ async def test_one_cluster_that_is_away_does_not_block_the_other(whole: Whole, f
     assert image(whole, "prod") == "myapp:v2"
 
 
-async def test_a_namespace_that_may_be_on_the_cluster_that_is_away_is_not_denied(whole: Whole) -> None:
-    whole.prod.strike(anything, answering(503), times=None)
+async def test_a_namespace_that_may_be_on_the_cluster_that_is_away_is_not_denied(whole: WholeBot) -> None:
+    whole.prod.inject(is_any_call, answer_with(503), times=None)
 
     answer = await whole.bot.says("pods in only-there", by="bob")
 

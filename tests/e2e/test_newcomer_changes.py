@@ -33,7 +33,7 @@ def seed(app: str, version: str, space: str) -> str:
 
 async def deployed(newcomer: Newcomer, replicas: int = 2) -> str:
     """Create the Deployment `web` in a new namespace, which is returned; its pods are ready."""
-    space = await newcomer.playground()
+    space = await newcomer.create_namespace()
     await newcomer.says(f"create deployment web --image=web:v1 --replicas={replicas} -n {space}")
     await newcomer.says(f"rollout status deploy/web -n {space} --timeout=20s")
     return space
@@ -44,7 +44,7 @@ async def image(newcomer: Newcomer, space: str) -> str:
 
 
 async def test_apply_creates_leaves_alone_and_configures(newcomer: Newcomer) -> None:
-    space = await newcomer.playground()
+    space = await newcomer.create_namespace()
     apply = f"apply -n {space} -f -"
 
     assert "created" in await newcomer.says(apply, text=DEPLOYMENT.format(replicas=2, tag="v1"))
@@ -54,7 +54,7 @@ async def test_apply_creates_leaves_alone_and_configures(newcomer: Newcomer) -> 
 
 
 async def test_apply_takes_away_what_the_file_no_longer_says(newcomer: Newcomer) -> None:
-    space = await newcomer.playground()
+    space = await newcomer.create_namespace()
     both = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: settings}\ndata: {a: '1', b: '2'}\n"
     await newcomer.says(f"apply -n {space} -f -", text=both)
     await newcomer.says(f"apply -n {space} -f -", text=both.replace(", b: '2'", ""))
@@ -63,7 +63,7 @@ async def test_apply_takes_away_what_the_file_no_longer_says(newcomer: Newcomer)
 
 
 async def test_apply_keeps_what_others_set(newcomer: Newcomer) -> None:
-    space = await newcomer.playground()
+    space = await newcomer.create_namespace()
     await newcomer.says(f"apply -n {space} -f -", text=DEPLOYMENT.format(replicas=2, tag="v1"))
     await newcomer.says(f"set env deploy/web MODE=dark -n {space}")
     await newcomer.says(f"apply -n {space} -f -", text=DEPLOYMENT.format(replicas=2, tag="v2"))
@@ -72,7 +72,7 @@ async def test_apply_keeps_what_others_set(newcomer: Newcomer) -> None:
 
 
 async def test_apply_refuses_a_field_that_does_not_exist(newcomer: Newcomer) -> None:
-    space = await newcomer.playground()
+    space = await newcomer.create_namespace()
     wrong = DEPLOYMENT.format(replicas=2, tag="v1").replace("replicas:", "replcas:")
 
     assert 'unknown field "spec.replcas"' in await newcomer.refused(f"apply -n {space} -f -", text=wrong)
@@ -80,7 +80,7 @@ async def test_apply_refuses_a_field_that_does_not_exist(newcomer: Newcomer) -> 
 
 
 async def test_a_server_side_apply_tells_of_conflicts_and_may_force_them(newcomer: Newcomer) -> None:
-    space = await newcomer.playground()
+    space = await newcomer.create_namespace()
     apply = f"apply --server-side -n {space} -f -"
     await newcomer.says(apply, text=CONFIG.format(mode="light"))
     await newcomer.says(apply, text=CONFIG.format(mode="dark"))
@@ -94,7 +94,7 @@ async def test_a_server_side_apply_tells_of_conflicts_and_may_force_them(newcome
 
 @pytest.mark.parametrize("how", ["", "--server-side"], ids=["client-side", "server-side"])
 async def test_the_seed_application_is_applied_twice(newcomer: Newcomer, how: str) -> None:
-    space = await newcomer.playground()
+    space = await newcomer.create_namespace()
     text = seed("myapp", "v1", space)
     await newcomer.says(f"apply {how} -f - --force-conflicts" if how else "apply -f -", text=text)
     again = await newcomer.says(f"apply {how} -f - --force-conflicts" if how else "apply -f -", text=text)
@@ -105,7 +105,7 @@ async def test_the_seed_application_is_applied_twice(newcomer: Newcomer, how: st
 
 
 async def test_a_diff_shows_what_an_apply_would_change_and_changes_nothing(newcomer: Newcomer) -> None:
-    space = await newcomer.playground()
+    space = await newcomer.create_namespace()
     await newcomer.says(f"apply -n {space} -f -", text=DEPLOYMENT.format(replicas=2, tag="v1"))
 
     same = await newcomer.says(f"diff -n {space} -f -", text=DEPLOYMENT.format(replicas=2, tag="v1"))
@@ -292,7 +292,7 @@ async def test_a_dry_run_changes_nothing(newcomer: Newcomer) -> None:
 
 
 async def test_invalid_objects_are_refused_with_their_fields(newcomer: Newcomer) -> None:
-    space = await newcomer.playground()
+    space = await newcomer.create_namespace()
     mismatch = DEPLOYMENT.format(replicas=1, tag="v1").replace("matchLabels: {app: web}", "matchLabels: {app: other}")
     negative = DEPLOYMENT.format(replicas=-1, tag="v1")
 
@@ -303,7 +303,7 @@ async def test_invalid_objects_are_refused_with_their_fields(newcomer: Newcomer)
     assert "AlreadyExists" in await newcomer.refused(f"create namespace {space}")
 
 
-async def test_what_the_embedded_cluster_has_not_is_said_and_not_pretended(newcomer: Newcomer) -> None:
+async def test_unsupported_features_of_the_embedded_cluster_are_reported(newcomer: Newcomer) -> None:
     """`docs/embedded-cluster.md` lists these."""
     space = await deployed(newcomer, replicas=1)
 

@@ -87,9 +87,9 @@ async def test_describe_shows_the_sizes_of_a_secret_alone(newcomer: Newcomer) ->
 
 
 async def test_a_watch_tells_what_happens_while_it_lasts(newcomer: Newcomer) -> None:
-    space = await newcomer.playground()
+    space = await newcomer.create_namespace()
     await newcomer.says(f"create deployment web --image=web:v1 -n {space}")
-    async with newcomer.kubectl.listening(f"get deploy -n {space} --watch --output-watch-events") as until:
+    async with newcomer.kubectl.stream(f"get deploy -n {space} --watch --output-watch-events") as until:
         assert "web" in await until("ADDED")
         await newcomer.says(f"scale deployment web --replicas=2 -n {space}")
         assert "MODIFIED" in await until("2/2")
@@ -110,13 +110,13 @@ async def test_logs_are_cut_chosen_and_followed(newcomer: Newcomer) -> None:
     assert (await newcomer.kubectl.run("logs deploy/storefront -c proxy --tail=1")).out
     assert "container nope is not valid" in await newcomer.refused("logs deploy/storefront -c nope")
     assert "previous terminated container" in await newcomer.refused("logs deploy/myapp --previous")
-    async with newcomer.kubectl.listening("logs deploy/myapp --follow --tail=1") as until:
+    async with newcomer.kubectl.stream("logs deploy/myapp --follow --tail=1") as until:
         first = await until("GET")
         assert await until("GET") != first
 
 
 async def test_a_crash_is_seen_in_its_log_its_state_and_its_events(newcomer: Newcomer) -> None:
-    space = await newcomer.playground()
+    space = await newcomer.create_namespace()
     await newcomer.says(f"create deployment web --image=web:v-crash -n {space}")
     await newcomer.until(f"get pods -n {space}", "CrashLoopBackOff")
     pod = (await newcomer.says(f"get pods -n {space} -o name")).strip()
@@ -127,7 +127,7 @@ async def test_a_crash_is_seen_in_its_log_its_state_and_its_events(newcomer: New
 
 
 async def test_events_tell_what_the_controllers_did(newcomer: Newcomer) -> None:
-    space = await newcomer.playground()
+    space = await newcomer.create_namespace()
     await newcomer.says(f"create deployment web --image=web:v-bad -n {space}")
     await newcomer.until(f"get pods -n {space}", "ImagePullBackOff")
 

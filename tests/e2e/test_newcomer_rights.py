@@ -51,7 +51,7 @@ async def test_can_i_lists_the_rules(newcomer: Newcomer) -> None:
     assert "patch" not in listed
 
 
-async def test_a_person_who_logs_in_is_who_they_are(newcomer: Newcomer) -> None:
+async def test_logged_in_person_has_their_own_identity(newcomer: Newcomer) -> None:
     carol = newcomer.login("carol")
 
     assert "carol" in (await carol.run("auth whoami")).out
@@ -59,7 +59,7 @@ async def test_a_person_who_logs_in_is_who_they_are(newcomer: Newcomer) -> None:
     assert 'User "carol" cannot impersonate resource "users"' in (await carol.run("get pods --as bob", code=1)).err
 
 
-async def test_the_bot_may_only_speak_for_people(newcomer: Newcomer) -> None:
+async def test_bot_may_only_impersonate_people(newcomer: Newcomer) -> None:
     bot = newcomer.login("system:serviceaccount:steersman:steersman")
     as_alice = "--as alice --as-group steersman:viewer"
 
@@ -69,5 +69,5 @@ async def test_the_bot_may_only_speak_for_people(newcomer: Newcomer) -> None:
     assert "cannot impersonate" in (await bot.run("get pods --as alice --as-group system:masters", code=1)).err
 
 
-async def test_a_token_that_nobody_gave_out_is_refused(newcomer: Newcomer) -> None:
+async def test_unknown_token_is_refused(newcomer: Newcomer) -> None:
     assert "You must be logged in to the server" in await newcomer.refused("get pods --token=made-up")

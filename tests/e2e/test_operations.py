@@ -14,11 +14,11 @@ from time import monotonic
 from typing import Final
 
 import pytest
-from rigs.operated_bot import CHECKOUT, Site, site_with
-from rigs.postgres import own_server
+from rigs.operated_bot import CHECKOUT, Site, run_site
+from rigs.postgres import run_own_server
 from rigs.slack.rig import SlackRig
 from rigs.slack.workspace import BOB, CAROL, SHOP
-from rigs.stores import fresh
+from rigs.stores import create_database
 
 __test__ = bool(os.environ.get("STEERSMAN_SOAK"))
 pytestmark = pytest.mark.timeout(1800)
@@ -54,7 +54,7 @@ def small_disk(tmp_path: Path) -> Iterator[Path]:
 @pytest.mark.postgres
 @pytest.mark.parametrize("a_second", [5, 50])
 async def test_three_replicas_are_replaced_under_load(a_second: int, slack: SlackRig, tmp_path: Path) -> None:
-    async with fresh("postgres", tmp_path) as database, site_with(slack, tmp_path, database) as site:
+    async with create_database("postgres", tmp_path) as database, run_site(slack, tmp_path, database) as site:
         replicas, stops = [await site.start() for _ in range(3)], []
 
         began = monotonic()
@@ -63,22 +63,22 @@ async def test_three_replicas_are_replaced_under_load(a_second: int, slack: Slac
                 await site.start()
                 stops.append(await replica.stop())
 
-        report(f"replaced in {monotonic() - began:.0f} s", f"longest stop {max(stops):.1f} s", site.figures())
-        assert await site.lost_or_doubled() == []
+        report(f"replaced in {monotonic() - began:.0f} s", f"longest stop {max(stops):.1f} s", site.format_counts())
+        assert await site.find_inconsistencies() == []
 
 
 @pytest.mark.parametrize("kind", [pytest.param("postgres", marks=pytest.mark.postgres), "sqlite"])
 async def test_work_under_way_survives_two_upgrades_in_a_row(
     kind: str, slack: SlackRig, earlier_versions: list[Path], tmp_path: Path
 ) -> None:
-    async with fresh(kind, tmp_path, migrated=False) as database, site_with(slack, tmp_path, database) as site:
+    async with create_database(kind, tmp_path, migrated=False) as database, run_site(slack, tmp_path, database) as site:
         bot = await site.start(earlier_versions[0])
         await site.types("deploy app0 v2 to prod")
         card = await slack.until(lambda: slack.record.find("Approve", SHOP.id))
         await site.types("lock app1 in prod --for 2h --reason migration")
         await site.types("deploy app2 v-bad to prod")
         second = await slack.until(lambda: slack.record.find("app2 v-bad", SHOP.id))
-        await slack.hands.click("Approve", BOB.id, SHOP.id, second.ts)
+        await slack.users.click("Approve", BOB.id, SHOP.id, second.ts)
         await slack.until(lambda: slack.record.find("cannot be pulled", SHOP.id))
 
         async with site.load(2, deploy_every=8):
@@ -88,18 +88,18 @@ async def test_work_under_way_survives_two_upgrades_in_a_row(
                 old, bot = bot, await site.start(version)
                 if kind == "postgres":
                     await old.stop()
-                await site.until_accepted(16)
-        await slack.hands.click("Approve", BOB.id, SHOP.id, card.ts)
+                await site.wait_until_accepted(16)
+        await slack.users.click("Approve", BOB.id, SHOP.id, card.ts)
         await site.types("undo app2 in prod")
         undo = await slack.until(lambda: slack.record.find("Undo app2", SHOP.id), within=90)
-        await slack.hands.click("Approve", BOB.id, SHOP.id, undo.ts)
+        await slack.users.click("Approve", BOB.id, SHOP.id, undo.ts)
         await site.types("restart app1 in prod", CAROL.id)
 
-        report(f"two upgrades on {kind}", site.figures())
-        assert await site.lost_or_doubled() == []
+        report(f"two upgrades on {kind}", site.format_counts())
+        assert await site.find_inconsistencies() == []
         assert slack.record.find("app0 v2 rolled out", SHOP.id)
         assert slack.record.find("rolled back to v1", SHOP.id)
-        assert any("is locked" in one.words for one in slack.record.ephemerals(CAROL.id))
+        assert any("is locked" in slack_message.words for slack_message in slack.record.ephemerals(CAROL.id))
         assert "before_" in bot.log.read_text()
 
 
@@ -109,7 +109,7 @@ async def survives(
     bot = await site.start()
 
     async with site.load(1, deploy_every=10):
-        await site.until_accepted(10)
+        await site.wait_until_accepted(10)
         await begin()
         noticed = await bot.until(readiness)
         for _ in range(OUTAGE // 5):
@@ -117,23 +117,26 @@ async def survives(
             assert await bot.readiness() == readiness
         await end()
         recovered = await bot.until("ready")
-        await site.until_accepted(10)
+        await site.wait_until_accepted(10)
 
-    report(f"`{readiness}` after {noticed:.1f} s", f"ready after {recovered:.1f} s", site.figures())
-    assert await site.lost_or_doubled() == []
-    assert bot.logged_about(what) == ["does not work", "works again"]
+    report(f"`{readiness}` after {noticed:.1f} s", f"ready after {recovered:.1f} s", site.format_counts())
+    assert await site.find_inconsistencies() == []
+    assert bot.list_logged_events(what) == ["does not work", "works again"]
 
 
 async def test_a_cluster_is_gone_for_ten_minutes(slack: SlackRig, tmp_path: Path) -> None:
-    async with fresh("sqlite", tmp_path) as database, site_with(slack, tmp_path, database, proxied=True) as site:
-        await survives(site, site.weather["dev"].down, site.weather["dev"].up, "dev", "ready, but not reachable: dev")
+    async with (
+        create_database("sqlite", tmp_path) as database,
+        run_site(slack, tmp_path, database, proxied=True) as site,
+    ):
+        await survives(site, site.proxies["dev"].down, site.proxies["dev"].up, "dev", "ready, but not reachable: dev")
 
 
 @pytest.mark.postgres
 async def test_the_database_is_gone_for_ten_minutes(slack: SlackRig, tmp_path: Path) -> None:
-    with own_server() as server:
+    with run_own_server() as server:
         kill, start = partial(asyncio.to_thread, server.kill), partial(asyncio.to_thread, server.start)
-        async with site_with(slack, tmp_path, server.url()) as site:
+        async with run_site(slack, tmp_path, server.url()) as site:
             await survives(site, kill, start, "the database", "not ready: database")
 
 
@@ -144,5 +147,5 @@ async def test_the_disk_is_full_for_ten_minutes(slack: SlackRig, small_disk: Pat
         with suppress(OSError):
             await asyncio.to_thread(ballast.write_bytes, bytes(200 * 2**20))
 
-    async with fresh("sqlite", small_disk) as database, site_with(slack, tmp_path, database) as site:
+    async with create_database("sqlite", small_disk) as database, run_site(slack, tmp_path, database) as site:
         await survives(site, fill, partial(asyncio.to_thread, ballast.unlink), "the database", "not ready: database")

@@ -5,13 +5,13 @@ from dataclasses import replace
 
 import pytest
 import yaml
-from rigs.both_clusters import served_cluster
+from rigs.both_clusters import serve_cluster
 from rigs.chat import as_yaml
 from rigs.oracle_kubectl import needs_kubectl
-from rigs.whole_bot import config_map, deployment
+from rigs.whole_bot import make_config_map, make_deployment
 
-from bot.core.json_values import pick
-from bot.demo.policy import demo_policy
+from bot.core.json_values import get_path
+from bot.demo.policy import build_demo_policy
 
 pytestmark = needs_kubectl
 
@@ -22,7 +22,7 @@ SERVER_SIDE = "apply --server-side"
 
 @pytest.fixture(params=("embedded", pytest.param("real", marks=pytest.mark.real)))
 async def served(request, tmp_path):
-    async with served_cluster(request.param, tmp_path, replace(demo_policy(), gates=())) as made:
+    async with serve_cluster(request.param, tmp_path, replace(build_demo_policy(), gates=())) as made:
         yield made
 
 
@@ -33,7 +33,7 @@ def container(name="web", variables="", **more):
 
 def web(*containers, replicas=0, **spec):
     """Return a Deployment; without pods, so that no test waits for a rollout."""
-    made = deployment("web", replicas)
+    made = make_deployment("web", replicas)
     del made["metadata"]["namespace"]
     made["spec"]["template"]["spec"]["containers"] = list(containers or [container()])
     made["spec"].update(spec)
@@ -43,7 +43,7 @@ def web(*containers, replicas=0, **spec):
 
 
 def settings(labels=None, **data):
-    return {**config_map("web", **data), "metadata": {"name": "web", **({"labels": labels} if labels else {})}}
+    return {**make_config_map("web", **data), "metadata": {"name": "web", **({"labels": labels} if labels else {})}}
 
 
 def service(*ports, **selector):
@@ -70,9 +70,9 @@ async def read_content(served, namespace, manifest):
     """Return what an object says and what kubectl has recorded of it, without what the cluster allocates."""
     found = await read_object(served, namespace, manifest)
     spec = {key: value for key, value in found.get("spec", {}).items() if not key.startswith("clusterIP")}
-    record = json.loads((pick(found, RECORD) or "{}").replace(namespace, ""))
+    record = json.loads((get_path(found, RECORD) or "{}").replace(namespace, ""))
     record.get("metadata", {}).pop("annotations", None)
-    return {"spec": spec, "data": found.get("data"), "labels": pick(found, "metadata.labels"), "record": record}
+    return {"spec": spec, "data": found.get("data"), "labels": get_path(found, "metadata.labels"), "record": record}
 
 
 async def run_kubectl(served, line, namespace, manifest):
@@ -162,7 +162,7 @@ async def test_apply_previews_a_removal_without_writing_and_keeps_working_after_
     assert "data.A  kubectl patch" in (await served.bot.applies(settings(A="5"), line=f"apply -n {namespace}")).text
 
 
-async def test_apply_beside_helm_removes_only_its_own_keys_and_names_what_stays(served):
+async def test_apply_with_helm_removes_only_its_own_keys_and_names_the_rest(served):
     namespace = await served.namespace()
     await run_kubectl(served, f"{SERVER_SIDE} --field-manager=helm", namespace, settings(A="1", B="1"))
     await served.bot.applies(settings(A="1", B="1", MINE="1"), line=f"apply -n {namespace}")
@@ -207,7 +207,7 @@ async def test_apply_orders_variables_as_server_side_apply_does(served):
 
     content = await read_content(served, ours, web())
     assert content == await read_content(served, theirs, web())
-    assert [entry["name"] for entry in pick(content, "spec.template.spec.containers[name=web].env")] == [*"CBA"]
+    assert [entry["name"] for entry in get_path(content, "spec.template.spec.containers[name=web].env")] == [*"CBA"]
     assert "The order changes in deployment/web: env of web." in answer.text
 
 
@@ -220,7 +220,7 @@ async def test_apply_refuses_a_duplicate_variable_as_kubectl_does_and_repairs_on
     repaired = await served.bot.applies(web(container(variables="AB")), line=f"apply -n {namespace}")
 
     assert "duplicate entries for key" in refused.text
-    variables = pick(await read_content(served, namespace, twice), "spec.template.spec.containers[name=web].env")
+    variables = get_path(await read_content(served, namespace, twice), "spec.template.spec.containers[name=web].env")
     assert variables == container(variables="AB")["env"], repaired.text
 
 

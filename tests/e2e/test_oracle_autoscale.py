@@ -1,9 +1,9 @@
 """`autoscale` against `kubectl autoscale`: the same autoscaler afterwards."""
 
 import pytest
-from rigs.oracle import Case, compare
+from rigs.oracle import OracleCase, compare
 from rigs.oracle_kubectl import KUBECTL, needs_kubectl
-from rigs.oracle_manifests import workload
+from rigs.oracle_manifests import make_workload
 from rigs.program_versions import require_version
 
 pytestmark = [needs_kubectl, pytest.mark.asyncio(loop_scope="session")]
@@ -13,26 +13,26 @@ recent_kubectl = require_version(KUBECTL, "1.34", "A comparison with the autosca
 
 
 def of_kind(kind):
-    target, web = f"{kind}/web", (workload(kind),)
+    target, web = f"{kind}/web", (make_workload(kind),)
     return [
-        Case(f"{kind}: bounds alone", web, f"autoscale {target} --max 5", f"autoscale {target} --max=5"),
-        Case(f"{kind}: shares of the requests", web, f"autoscale {target} --min 3 --max 10 --cpu 80 --memory 70%",
+        OracleCase(f"{kind}: bounds alone", web, f"autoscale {target} --max 5", f"autoscale {target} --max=5"),
+        OracleCase(f"{kind}: shares of the requests", web, f"autoscale {target} --min 3 --max 10 --cpu 80 --memory 70%",
              f"autoscale {target} --min=3 --max=10 --cpu=80% --memory=70%",
              bot_says="`web` of deploy/web requests no memory" if kind == "deploy" else ""),
-        Case(f"{kind}: amounts", web, f"autoscale {target} --min 2 --max 6 --cpu 500m --memory 200Mi",
+        OracleCase(f"{kind}: amounts", web, f"autoscale {target} --min 2 --max 6 --cpu 500m --memory 200Mi",
              f"autoscale {target} --min=2 --max=6 --cpu=500m --memory=200Mi"),
-        Case(f"{kind}: a higher minimum brings more replicas", web, f"autoscale {target} --min 4 --max 6",
+        OracleCase(f"{kind}: a higher minimum brings more replicas", web, f"autoscale {target} --min 4 --max 6",
              f"autoscale {target} --min=4 --max=6", bot_says="has 3 now: the autoscaler sets 4 soon"),
     ]  # fmt: skip
 
 
 CASES = [
     *(pytest.param(case, marks=recent_kubectl) for kind in ("deploy", "sts") for case in of_kind(kind)),
-    Case("a DaemonSet has no replicas", (workload("ds"),), "autoscale ds/web --max 2", "autoscale ds/web --max=2",
+    OracleCase("a DaemonSet has no replicas", (make_workload("ds"),), "autoscale ds/web --max 2", "autoscale ds/web --max=2",
          refused=True),
-    Case("without a maximum", (workload("deploy"),), "autoscale web --min 2", "autoscale deploy/web --min=2",
+    OracleCase("without a maximum", (make_workload("deploy"),), "autoscale web --min 2", "autoscale deploy/web --min=2",
          refused=True),
-    Case("a minimum above the maximum", (workload("deploy"),), "autoscale web --min 5 --max 2",
+    OracleCase("a minimum above the maximum", (make_workload("deploy"),), "autoscale web --min 5 --max 2",
          "autoscale deploy/web --min=5 --max=2", refused=True),
 ]  # fmt: skip
 

@@ -3,9 +3,9 @@
 import json
 
 import pytest
-from rigs.oracle import Case, compare
+from rigs.oracle import OracleCase, compare
 from rigs.oracle_kubectl import needs_kubectl
-from rigs.oracle_manifests import KINDS, container, workload
+from rigs.oracle_manifests import KINDS, make_container, make_workload
 
 pytestmark = [needs_kubectl, pytest.mark.asyncio(loop_scope="session")]
 
@@ -23,19 +23,19 @@ def patch(**data):
 
 
 def of_kind(kind):
-    web = workload(kind, {**container(), "envFrom": [{"configMapRef": {"name": "modes"}}]})
+    web = make_workload(kind, {**make_container(), "envFrom": [{"configMapRef": {"name": "modes"}}]})
     there, restart = (MODES, web), f"rollout restart {kind}/web"
     loud = FILE.replace("quiet", "loud")
     return [
-        Case(f"{kind}: a key", there, "config set web MODE=loud", (patch(MODE="loud"), restart)),
-        Case(f"{kind}: a property of a file", there, "config set web mode=loud",
+        OracleCase(f"{kind}: a key", there, "config set web MODE=loud", (patch(MODE="loud"), restart)),
+        OracleCase(f"{kind}: a property of a file", there, "config set web mode=loud",
              (patch(**{"app.properties": loud}), restart)),
-        Case(f"{kind}: no restart", there, "config set modes MODE=loud --no-restart", patch(MODE="loud")),
-        Case(f"{kind}: a key that goes", there, "config unset web MODE", (patch(MODE=None), restart)),
+        OracleCase(f"{kind}: no restart", there, "config set modes MODE=loud --no-restart", patch(MODE="loud")),
+        OracleCase(f"{kind}: a key that goes", there, "config unset web MODE", (patch(MODE=None), restart)),
     ]  # fmt: skip
 
 
-COPY = Case(
+COPY = OracleCase(
     "a copy",
     ({**MODES, "data": {"MODE": "quiet", "COLOR": "blue"}},),
     "config copy modes modes-2 MODE=loud",

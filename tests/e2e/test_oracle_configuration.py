@@ -3,36 +3,36 @@
 import json
 
 import pytest
-from rigs.config_maps import variables
-from rigs.oracle import Case, compare
+from rigs.config_maps import make_env
+from rigs.oracle import OracleCase, compare
 from rigs.oracle_kubectl import needs_kubectl
-from rigs.oracle_manifests import step, workload
+from rigs.oracle_manifests import make_patch_step, make_workload
 
 pytestmark = [needs_kubectl, pytest.mark.asyncio(loop_scope="session")]
 
 
 def container(kind, **fields):
     """The container was changed before."""
-    return step(kind, {"spec": {"template": {"spec": {"containers": [{"name": "web", **fields}]}}}})
+    return make_patch_step(kind, {"spec": {"template": {"spec": {"containers": [{"name": "web", **fields}]}}}})
 
 
 def of_kind(kind):
-    target, web = f"{kind}/web", (workload(kind),)
+    target, web = f"{kind}/web", (make_workload(kind),)
     some = container(kind, env=[{"name": "LOG_LEVEL", "value": "info"}, {"name": "CACHE", "value": "on"}])
     sourced = container(kind, env=[{"name": "NODE", "valueFrom": {"fieldRef": {"fieldPath": "spec.nodeName"}}}])
     limits = container(kind, resources={"requests": {"cpu": "100m"}, "limits": {"cpu": "500m", "memory": "1Gi"}})
     return [
-        Case(f"{kind}: a new variable", web, f"env set {target} LOG_LEVEL=debug", f"set env {target} LOG_LEVEL=debug"),
-        Case(f"{kind}: two at once", web, f"env set {target} A=1 B=x=y", f"set env {target} A=1 B=x=y"),
-        Case(f"{kind}: a changed one keeps its place", web, f"env set {target} LOG_LEVEL=debug",
+        OracleCase(f"{kind}: a new variable", web, f"env set {target} LOG_LEVEL=debug", f"set env {target} LOG_LEVEL=debug"),
+        OracleCase(f"{kind}: two at once", web, f"env set {target} A=1 B=x=y", f"set env {target} A=1 B=x=y"),
+        OracleCase(f"{kind}: a changed one keeps its place", web, f"env set {target} LOG_LEVEL=debug",
              f"set env {target} LOG_LEVEL=debug", (some,)),
-        Case(f"{kind}: a value in place of a source", web, f"env set {target} NODE=n1", f"set env {target} NODE=n1",
+        OracleCase(f"{kind}: a value in place of a source", web, f"env set {target} NODE=n1", f"set env {target} NODE=n1",
              (sourced,)),
-        Case(f"{kind}: one that is removed", web, f"env unset {target} LOG_LEVEL", f"set env {target} LOG_LEVEL-",
+        OracleCase(f"{kind}: one that is removed", web, f"env unset {target} LOG_LEVEL", f"set env {target} LOG_LEVEL-",
              (some,)),
-        Case(f"{kind}: resources where there were none", web, f"resources {target} cpu=100m/500m memory=64Mi/128Mi",
+        OracleCase(f"{kind}: resources where there were none", web, f"resources {target} cpu=100m/500m memory=64Mi/128Mi",
              f"set resources {target} --requests=cpu=100m,memory=64Mi --limits=cpu=500m,memory=128Mi"),
-        Case(f"{kind}: a request alone", web, f"resources {target} cpu=200m",
+        OracleCase(f"{kind}: a request alone", web, f"resources {target} cpu=200m",
              f"set resources {target} --requests=cpu=200m", (limits,)),
     ]  # fmt: skip
 
@@ -45,9 +45,11 @@ async def test_the_bot_leaves_what_kubectl_set_leaves(twins, case) -> None:
 def hard_case(title, env, ours, theirs=None, **more):
     """A Deployment whose container `web` comes after `side`, with an init container; each has these variables."""
     web, side, setup = ({"name": name, "image": "web:v1", "env": env} for name in ("web", "side", "setup"))
-    manifest = workload("deploy", side, web, init=(setup,), replicas=1)
+    manifest = make_workload("deploy", side, web, init=(setup,), replicas=1)
     verb, _, rest = ours.partition(" ")
-    return Case(title, (manifest,), f"env {verb} web {rest}", theirs or f"set env deploy/web -c web {rest}", **more)
+    return OracleCase(
+        title, (manifest,), f"env {verb} web {rest}", theirs or f"set env deploy/web -c web {rest}", **more
+    )
 
 
 def replaced(path, env):
@@ -56,9 +58,9 @@ def replaced(path, env):
     return f"patch deploy/web --type=json -p '{json.dumps([operation])}'"
 
 
-DATABASE = variables("HOST=db", "URL=pg://$(HOST)/a", "MODE=on")
+DATABASE = make_env("HOST=db", "URL=pg://$(HOST)/a", "MODE=on")
 NODE = {"name": "NODE", "valueFrom": {"fieldRef": {"fieldPath": "spec.nodeName"}}}
-TWICE = variables("A=1", "B=2", "A=3", "C=4")
+TWICE = make_env("A=1", "B=2", "A=3", "C=4")
 HARD = [
     hard_case("a new one comes last", DATABASE, "set 'RO=pg://$(HOST)/ro'"),
     hard_case("changed ones keep their places", DATABASE, "set Z=1 MODE=off HOST=db2 A=2"),
@@ -67,13 +69,13 @@ HARD = [
     hard_case("another container", DATABASE, "set NEW=1 -c side", "set env deploy/web -c side NEW=1"),
     hard_case("two go", DATABASE, "unset MODE HOST", "set env deploy/web -c web MODE- HOST-"),
     hard_case("the last one goes", [NODE], "unset NODE", "set env deploy/web -c web NODE-"),
-    hard_case("both entries of a name go", TWICE, "unset A", replaced("containers/1", variables("B=2", "C=4"))),
+    hard_case("both entries of a name go", TWICE, "unset A", replaced("containers/1", make_env("B=2", "C=4"))),
     hard_case("two entries of a name become one", TWICE, "set A=1",
-              replaced("containers/1", variables("A=1", "B=2", "C=4"))),
+              replaced("containers/1", make_env("A=1", "B=2", "C=4"))),
     hard_case("two entries of another name stay", TWICE, "set D=5",
-              replaced("containers/1", [*TWICE, *variables("D=5")])),
+              replaced("containers/1", [*TWICE, *make_env("D=5")])),
     hard_case("an init container", DATABASE, "set NEW=1 -c setup",
-              replaced("initContainers/0", [*DATABASE, *variables("NEW=1")])),
+              replaced("initContainers/0", [*DATABASE, *make_env("NEW=1")])),
 ]  # fmt: skip
 
 

@@ -3,13 +3,13 @@
 from dataclasses import replace
 
 import pytest
-from rigs.both_clusters import served_cluster
+from rigs.both_clusters import serve_cluster
 from rigs.oracle_kubectl import needs_kubectl
 from rigs.real import eventually
-from rigs.whole_bot import config_map
+from rigs.whole_bot import make_config_map
 
-from bot.core.json_values import pick
-from bot.demo.policy import demo_policy
+from bot.core.json_values import get_path
+from bot.demo.policy import build_demo_policy
 
 pytestmark = needs_kubectl
 
@@ -19,7 +19,7 @@ CONTAINERS = [{"name": "db", "image": "db:v1"}]
 
 @pytest.fixture(params=("embedded", pytest.param("real", marks=pytest.mark.real)))
 async def served(request, tmp_path):
-    async with served_cluster(request.param, tmp_path, replace(demo_policy(), gates=())) as made:
+    async with serve_cluster(request.param, tmp_path, replace(build_demo_policy(), gates=())) as made:
         yield made
 
 
@@ -36,7 +36,7 @@ async def wait_for_names(served, resource, namespace, names):
 
 async def wait_for_phases(served, namespace, phases):
     async def reached():
-        return [pick(pod, "status.phase") for pod in await served.api.list("pods", namespace)] == phases
+        return [get_path(pod, "status.phase") for pod in await served.api.list("pods", namespace)] == phases
 
     await eventually(reached, within=60)
 
@@ -117,7 +117,7 @@ async def test_a_claim_in_use_is_not_called_deleted_until_its_pod_is_gone(served
 
 async def test_a_finalizer_is_named_and_the_deletion_ends_when_it_is_removed(served):
     namespace = await served.namespace()
-    held = config_map("held", namespace, A="1")
+    held = make_config_map("held", namespace, A="1")
     held["metadata"]["finalizers"] = ["example.com/hold"]
     await served.api.create(held)
 
@@ -145,7 +145,7 @@ async def test_a_pod_is_deleted_when_it_is_gone_even_if_another_takes_its_name(s
     assert before["metadata"]["uid"] not in [pod["metadata"]["uid"] for pod in await served.api.list("pods", namespace)]
 
 
-async def test_the_pod_of_a_finished_job_is_not_said_to_be_replaced(served):
+async def test_pod_of_a_finished_job_is_not_reported_as_replaced(served):
     namespace = await create_job(served, "report:v1")
     await served.kubectl.run(f"wait --for=condition=complete job/once --timeout=60s -n {namespace}")
     [pod] = await list_names(served, "pods", namespace)
@@ -168,16 +168,16 @@ async def test_the_pod_of_an_unfinished_job_counts_as_a_failure(served, retries,
 
     async def happened():
         job, pods = await served.api.get("jobs.batch", namespace, "once"), await list_names(served, "pods", namespace)
-        return bool(pods) if retries else pick(job, "status.conditions[type=Failed]") is not None
+        return bool(pods) if retries else get_path(job, "status.conditions[type=Failed]") is not None
 
     await eventually(happened, within=60)
 
 
-async def test_what_an_object_owns_is_named_unless_it_has_another_owner(served):
+async def test_owned_objects_are_named_unless_they_have_another_owner(served):
     namespace = await served.namespace()
 
     async def create(name, *owners):
-        manifest = config_map(name, namespace)
+        manifest = make_config_map(name, namespace)
         references = [{"apiVersion": "v1", "kind": "ConfigMap", **owner} for owner in owners]
         manifest["metadata"]["ownerReferences"] = references
         return {"name": name, "uid": (await served.api.create(manifest))["metadata"]["uid"]}

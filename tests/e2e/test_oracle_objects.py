@@ -5,28 +5,28 @@ from pathlib import Path
 
 import pytest
 import yaml
-from rigs.both_clusters import served_cluster
+from rigs.both_clusters import serve_cluster
 from rigs.chat import as_yaml
-from rigs.controlplane.api import Refusal, path_of
+from rigs.controlplane.api import ApiRefusal, build_manifest_path
 from rigs.oracle_kubectl import needs_kubectl
 from rigs.real import LONE, eventually
-from rigs.whole_bot import budget, config_map, deployment
+from rigs.whole_bot import make_budget, make_config_map, make_deployment
 
-from bot.core.json_values import pick
-from bot.core.policy.rules import ClusterRule, Consent, Environment, Gate
-from bot.demo.policy import demo_policy
+from bot.core.json_values import get_path
+from bot.core.policy.rules import ApprovalRule, ClusterRule, Environment, Gate
+from bot.demo.policy import build_demo_policy
 
 pytestmark = needs_kubectl
 
 BOTH = ("embedded", pytest.param("real", marks=pytest.mark.real))
-OPEN = replace(demo_policy(), gates=())
+OPEN = replace(build_demo_policy(), gates=())
 SEED = Path(__file__).parents[1].joinpath("rigs/seed_application.yaml").read_text()
 _OF_THE_CLUSTER = {"clusterIP", "clusterIPs", "nodePort", "volumeName", "uid", "steersman.dev/action-id"}
 
 
 @pytest.fixture(params=BOTH)
 async def served(request, tmp_path):
-    async with served_cluster(request.param, tmp_path, OPEN) as made:
+    async with serve_cluster(request.param, tmp_path, OPEN) as made:
         yield made
 
 
@@ -37,13 +37,13 @@ def inside(namespace, manifest):
 async def content(served, manifest):
     """Return what an object says, without what the cluster allocates; None if it is gone or going."""
     try:
-        found = await served.api.ask("GET", f"{path_of(manifest)}/{manifest['metadata']['name']}")
-    except Refusal:
+        found = await served.api.ask("GET", f"{build_manifest_path(manifest)}/{manifest['metadata']['name']}")
+    except ApiRefusal:
         return None
     kept = {key: found[key] for key in found.keys() - {"metadata", "status"}}
     annotations = {key: found["metadata"]["annotations"][key] for key in manifest["metadata"].get("annotations", ())}
-    gone = pick(found, "metadata.deletionTimestamp")
-    return None if gone else _plain([kept, pick(found, "metadata.labels"), annotations])
+    gone = get_path(found, "metadata.deletionTimestamp")
+    return None if gone else _plain([kept, get_path(found, "metadata.labels"), annotations])
 
 
 def _plain(value):
@@ -54,8 +54,8 @@ def _plain(value):
 
 @pytest.mark.parametrize("kind", BOTH)
 async def test_a_whole_application_is_applied_in_one_approval_as_kubectl_does_and_each_part_is_undone(kind, tmp_path):
-    gate = Gate(commands=("apply",), consent=Consent(("bob",)), exempt=("bob",))
-    async with served_cluster(kind, tmp_path, replace(OPEN, gates=(gate,))) as served:
+    gate = Gate(commands=("apply",), approval_rule=ApprovalRule(("bob",)), exempt=("bob",))
+    async with serve_cluster(kind, tmp_path, replace(OPEN, gates=(gate,))) as served:
         bot, ours, theirs = served.bot, await served.namespace(), await served.namespace()
         text = SEED.replace("gp2", ours)
         mine, twins = (
@@ -77,20 +77,20 @@ async def test_a_whole_application_is_applied_in_one_approval_as_kubectl_does_an
         undo = bot.button("Undo").line
         assert (await bot.applies(*parts)).reply.headline.startswith("No change")
         await served.kubectl.run("apply --server-side -f -", text=as_yaml(*twins))
-        for one, twin in zip(mine, twins, strict=True):
-            assert await content(served, one) == await content(served, twin) is not None
+        for part, twin in zip(mine, twins, strict=True):
+            assert await content(served, part) == await content(served, twin) is not None
         assert "JWT_SECRET  kubectl" in (await bot.says(f"secret keys myapp-secrets -n {theirs}", by="bob")).text
-        for one in parts:
-            undone = await bot.says(f"{undo} --only {one['kind']}/{one['metadata']['name']} --delete", by="bob")
-            assert await content(served, one) is None, undone.text
+        for part in parts:
+            undone = await bot.says(f"{undo} --only {part['kind']}/{part['metadata']['name']} --delete", by="bob")
+            assert await content(served, part) is None, undone.text
         await served.kubectl.run("delete --wait=false --ignore-not-found -f -", text=as_yaml(*twins))
 
 
 async def test_a_conflict_is_refused_and_forced_as_kubectl_does(served):
     ours, theirs = await served.namespace(), await served.namespace()
     for at in (ours, theirs):
-        await served.api.create(config_map("web", at, A="1", B="1"), "helm")
-    mine, twin = (config_map("web", at, A="2", C="3") for at in (ours, theirs))
+        await served.api.create(make_config_map("web", at, A="1", B="1"), "helm")
+    mine, twin = (make_config_map("web", at, A="2", C="3") for at in (ours, theirs))
 
     refused = await served.bot.applies(mine)
     await served.kubectl.run("apply --server-side -f -", text=as_yaml(twin), code=1)
@@ -102,7 +102,7 @@ async def test_a_conflict_is_refused_and_forced_as_kubectl_does(served):
     assert await content(served, mine) == await content(served, twin)
 
     await served.bot.clicks("Undo")
-    again = await served.bot.applies(config_map("web", ours, D="4"))
+    again = await served.bot.applies(make_config_map("web", ours, D="4"))
     assert (await served.api.get("configmaps", ours, "web"))["data"] == {"A": "1", "B": "1", "D": "4"}, again.text
     assert "does not accept" in (await served.bot.applies({**mine, "dta": {}})).text
 
@@ -124,7 +124,7 @@ async def test_a_job_is_created_and_deleted_with_its_pods_as_kubectl_does(served
     await served.kubectl.run(f"create job {name} --from=cronjob/report -n {theirs}")
     [twin] = await served.api.list("jobs.batch", theirs)
     for path in ("spec", "metadata.labels", "metadata.annotations", "metadata.ownerReferences"):
-        assert _plain(pick(mine, path)) == _plain(pick(twin, path))
+        assert _plain(get_path(mine, path)) == _plain(get_path(twin, path))
     await eventually(lambda: pods(1), within=40)
 
     await served.bot.says(f"delete job/{name} -n {ours}")
@@ -137,23 +137,25 @@ async def test_a_job_is_created_and_deleted_with_its_pods_as_kubectl_does(served
 )
 async def test_a_node_is_cordoned_and_drained_as_kubectl_does(kind, tmp_path):
     policy = replace(OPEN, clusters=(*OPEN.clusters, ClusterRule(LONE, Environment.DEVELOPMENT)))
-    async with served_cluster(kind, tmp_path, policy, LONE) as served:
-        at, agent = await served.namespace(), {**deployment("agent"), "kind": "DaemonSet"}
+    async with serve_cluster(kind, tmp_path, policy, LONE) as served:
+        at, agent = await served.namespace(), {**make_deployment("agent"), "kind": "DaemonSet"}
         del agent["spec"]["replicas"]
-        for manifest in (deployment("web", 2), agent, budget("web", 1)):
+        for manifest in (make_deployment("web", 2), agent, make_budget("web", 1)):
             await served.api.create(inside(at, manifest))
 
         async def ready():
-            return [pick(pod, "status.phase") for pod in await served.api.list("pods", at)] == ["Running"] * 4
+            return [get_path(pod, "status.phase") for pod in await served.api.list("pods", at)] == ["Running"] * 4
 
         async def play(node, say):
             seen = []
             for line in ("cordon", "drain --ignore-daemonsets --force --delete-emptydir-data", "uncordon"):
                 await eventually(ready, within=40)
                 await say(f"{line} {node}")
-                seen.append(pick(await served.api.get("nodes", "", node), "spec.unschedulable"))
+                seen.append(get_path(await served.api.get("nodes", "", node), "spec.unschedulable"))
             pods = await served.api.list("pods", at)
-            return seen, [pick(pod, "metadata.labels.app") for pod in pods if pick(pod, "spec.nodeName") == node]
+            return seen, [
+                get_path(pod, "metadata.labels.app") for pod in pods if get_path(pod, "spec.nodeName") == node
+            ]
 
         theirs = await play(f"{served.cluster}-worker-1", served.kubectl.run)
         ours = await play(f"{served.cluster}-worker-2", lambda line: served.bot.says(f"{line} on {served.cluster}"))

@@ -3,24 +3,24 @@
 from dataclasses import replace
 
 import pytest
-from rigs.both_clusters import served_cluster
+from rigs.both_clusters import serve_cluster
 from rigs.oracle_kubectl import needs_kubectl
 from rigs.real import LONE, eventually
-from rigs.whole_bot import deployment
+from rigs.whole_bot import make_deployment
 
-from bot.core.json_values import pick
+from bot.core.json_values import get_path
 from bot.core.policy.rules import ClusterRule, Environment
 from bot.core.reply import Diff
-from bot.demo.policy import demo_policy
+from bot.demo.policy import build_demo_policy
 
 pytestmark = needs_kubectl
 
-OPEN = replace(demo_policy(), gates=())
+OPEN = replace(build_demo_policy(), gates=())
 
 
 @pytest.fixture(params=("embedded", pytest.param("real", marks=pytest.mark.real)))
 async def served(request, tmp_path):
-    async with served_cluster(request.param, tmp_path, OPEN) as made:
+    async with serve_cluster(request.param, tmp_path, OPEN) as made:
         yield made
 
 
@@ -60,7 +60,7 @@ async def test_a_job_whose_pod_a_quota_refuses_names_the_quota_and_completes_wit
     await served.api.create({"apiVersion": "v1", "kind": "ResourceQuota", **quota})
 
     async def counted():
-        return bool(pick(await served.api.get("resourcequotas", namespace, "none"), "status.hard"))
+        return bool(get_path(await served.api.get("resourcequotas", namespace, "none"), "status.hard"))
 
     await eventually(counted, within=60)
 
@@ -94,8 +94,8 @@ async def test_a_job_shows_what_its_cronjob_asks_for_and_the_defaults_behind_a_b
 )
 async def test_a_drain_evicts_a_pod_that_comes_back_once_as_kubectl_does(kind, pinned, tmp_path):
     policy = replace(OPEN, clusters=(*OPEN.clusters, ClusterRule(LONE, Environment.DEVELOPMENT)))
-    async with served_cluster(kind, tmp_path, policy, LONE) as served:
-        namespace, node, sticky = await served.namespace(), f"{served.cluster}-worker-1", deployment("sticky", 1)
+    async with serve_cluster(kind, tmp_path, policy, LONE) as served:
+        namespace, node, sticky = await served.namespace(), f"{served.cluster}-worker-1", make_deployment("sticky", 1)
         sticky["metadata"]["namespace"] = namespace
         tolerant = {"nodeSelector": {"kubernetes.io/hostname": node}, "tolerations": [{"operator": "Exists"}]}
         sticky["spec"]["template"]["spec"] |= {"nodeName": node} if pinned else tolerant
@@ -103,7 +103,9 @@ async def test_a_drain_evicts_a_pod_that_comes_back_once_as_kubectl_does(kind, p
 
         async def wait_for_pod():
             async def runs():
-                return [pick(pod, "status.phase") for pod in await served.api.list("pods", namespace)] == ["Running"]
+                return [get_path(pod, "status.phase") for pod in await served.api.list("pods", namespace)] == [
+                    "Running"
+                ]
 
             await eventually(runs, within=60)
             return (await served.api.list("pods", namespace))[0]["metadata"]["name"]

@@ -2,7 +2,7 @@
 
 import pytest
 from rigs.chat import Answer, Bot
-from rigs.interpreted_lines import understood
+from rigs.interpreted_lines import interpret_line
 
 from bot.core.command import Query
 
@@ -30,9 +30,9 @@ def read_container(world, name: str):
 
 def list_changes(bot: Bot, answer: Answer) -> list[str]:
     """Return the lines of the buttons that would change something."""
-    grammar = bot.pipeline._understanding.grammar
+    command_parser = bot.pipeline._interpreter.parser
     lines = [button.line for button in answer.reply.buttons()]
-    return [line for line in lines if not isinstance(grammar.parse(line).command, Query)]
+    return [line for line in lines if not isinstance(command_parser.parse(line).command, Query)]
 
 
 async def test_questions_and_quotations_get_a_button_with_the_exact_line(demo) -> None:
@@ -70,8 +70,8 @@ async def test_questions_quotations_and_conditions_run_no_example_of_any_change(
         await bot.says(typed, by="bob")
 
         assert read_objects(world) == before, typed
-    assert await bot.pipeline._ledger.pending(10) == ()
-    assert [reply.headline for reply in bot.recorder.said if reply.tone == "good"] == []
+    assert await bot.pipeline._ledger.list_pending(10) == ()
+    assert [reply.headline for reply in bot.recorder.replies if reply.tone == "good"] == []
 
 
 async def test_question_runs_when_its_button_is_pressed(demo) -> None:
@@ -92,15 +92,15 @@ async def test_question_about_an_unknown_app_gets_no_button_for_it(bot: Bot) -> 
 
 async def test_question_asks_no_approver_and_decides_nothing(bot: Bot) -> None:
     await bot.says("deploy myapp v2 to prod?")
-    assert not await bot.pipeline._ledger.pending(10)
+    assert not await bot.pipeline._ledger.list_pending(10)
     await bot.says("deploy myapp v2 to prod")
-    [waiting] = await bot.pipeline._ledger.pending(10)
+    [waiting] = await bot.pipeline._ledger.list_pending(10)
 
     for typed, by in (("approve {}?", "bob"), ("&gt; deny {}", "bob"), ("cancel {} ?", "alice")):
         answer = await bot.says(typed.format(waiting.id), by=by)
 
         assert [line.split()[1] for line in list_changes(bot, answer)] == [waiting.id]
-    assert list(await bot.pipeline._ledger.pending(10)) == [waiting]
+    assert list(await bot.pipeline._ledger.list_pending(10)) == [waiting]
 
 
 async def test_question_marks_inside_values_are_text(demo) -> None:
@@ -134,7 +134,7 @@ async def test_words_are_not_deployed_as_tags(demo) -> None:
 
 @pytest.mark.parametrize("version", ["latest", "stable", "v-bad", "abc1234", '"canary"', "registry.example.com/x"])
 async def test_versions_that_are_evident_need_no_button(bot: Bot, version: str) -> None:
-    assert (await understood(bot, f"deploy mailer {version}")).startswith("deploy mailer ")
+    assert (await interpret_line(bot, f"deploy mailer {version}")).startswith("deploy mailer ")
 
 
 async def test_word_as_tag_is_deployed_by_its_button_and_then_known(demo) -> None:
@@ -154,7 +154,7 @@ async def test_word_as_tag_runs_once_it_is_approved(bot: Bot) -> None:
 
     await bot.clicks("Approve", by="bob")
 
-    assert any("canary rolled out" in reply.headline for reply in bot.recorder.said)
+    assert any("canary rolled out" in reply.headline for reply in bot.recorder.replies)
 
 
 async def test_buttons_for_a_change_leave_no_word_unexplained(demo) -> None:
@@ -250,15 +250,17 @@ async def test_dry_run_stays_on_every_button_for_a_change(bot: Bot) -> None:
 
 
 async def test_set_env_with_a_dash_removes_variables(bot: Bot) -> None:
-    assert await understood(bot, "set env deploy/search A- b-") == "env unset deploy/search A b --cluster dev -n shop"
+    assert (
+        await interpret_line(bot, "set env deploy/search A- b-") == "env unset deploy/search A b --cluster dev -n shop"
+    )
 
 
 async def test_sentence_keeps_a_value_as_it_was_typed(bot: Bot) -> None:
-    assert (await understood(bot, "change HEAP=2g for myapp")).startswith("ASK env set myapp HEAP=2g")
+    assert (await interpret_line(bot, "change HEAP=2g for myapp")).startswith("ASK env set myapp HEAP=2g")
 
 
 async def test_amount_that_kubectl_is_given_twice_is_not_dropped(bot: Bot) -> None:
-    found = await understood(bot, "set resources deploy/search --requests=cpu=1 --requests=cpu=2")
+    found = await interpret_line(bot, "set resources deploy/search --requests=cpu=1 --requests=cpu=2")
 
     assert "cpu=1" in found
     assert "cpu=2" in found

@@ -3,20 +3,20 @@
 import pytest
 from rigs.apiserver import eventually
 from rigs.controlplane.api import login
-from rigs.whole_bot import deployment, small_world, whole_bot
+from rigs.whole_bot import make_deployment, run_small_world, run_whole_bot
 
 from bot.demo.access import MASTERS
 from bot.demo.clusters import ADMIN
 
 
 @pytest.mark.parametrize("line", ["why web", "changes web"])
-async def test_an_upgrade_is_told_by_what_it_changed(line):
-    async with small_world() as world, whole_bot(world) as whole:
-        dev, web = world.clusters["dev"], deployment("web", 1)
+async def test_upgrade_is_described_by_the_fields_it_changed(line):
+    async with run_small_world() as world, run_whole_bot(world) as whole:
+        dev, web = world.clusters["dev"], make_deployment("web", 1)
         containers = web["spec"]["template"]["spec"]["containers"]
         containers.append({"name": "proxy", "image": "proxy:v1"})
         path = "/apis/apps/v1/namespaces/shop/deployments"
-        async with login(dev.url, dev.ca_pem, dev.token(ADMIN, (MASTERS,))) as api:
+        async with login(dev.url, dev.ca_pem, dev.issue_token(ADMIN, (MASTERS,))) as api:
             await api.ask("POST", f"{path}?fieldManager=helm", web)
             await eventually(lambda: len(dev.store.list("replicasets.apps")) == 1)
             containers[0]["image"] = "web:v2"

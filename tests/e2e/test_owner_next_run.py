@@ -5,10 +5,10 @@ import copy
 import pytest
 from rigs.guest_chart import make_objects
 from rigs.real import eventually
-from rigs.whole_bot import small_world, whole_bot
+from rigs.whole_bot import run_small_world, run_whole_bot
 
 from bot.demo import admission, ownership
-from bot.demo.field_sets import Manager
+from bot.demo.field_sets import FieldManager
 from bot.demo.status import Conflict
 
 DEPLOYMENTS = "deployments.apps"
@@ -23,7 +23,7 @@ def apply(store, *objects, marks=BY_HELM) -> None:
         resource = RESOURCES[manifest["kind"]]
         manifest["metadata"] |= {"namespace": "shop", **copy.deepcopy(marks)}
         live = store.find(resource, "shop", manifest["metadata"]["name"])
-        helm = Manager("helm", "Apply", manifest["apiVersion"], time="2020-01-01T00:00:00Z")
+        helm = FieldManager("helm", "Apply", manifest["apiVersion"], time="2020-01-01T00:00:00Z")
         applied = ownership.apply(manifest["kind"], resource, live, manifest, helm, force=False)
         (admission.update if live else admission.create)(store, resource, applied)
 
@@ -35,7 +35,7 @@ def list_managers(store, resource=DEPLOYMENTS, name="web") -> dict:
 
 @pytest.fixture
 async def whole():
-    async with small_world("plain") as world, whole_bot(world) as whole:
+    async with run_small_world("plain") as world, run_whole_bot(world) as whole:
         store = world.clusters["dev"].store
         apply(store, *make_objects())
 
@@ -65,7 +65,7 @@ async def test_owner_is_named_once_and_applies_without_a_conflict(whole, store, 
     assert store.get(DEPLOYMENTS, "shop", "web")["spec"]["replicas"] == 1
 
 
-async def test_owner_is_told_apart_from_the_requester_after_the_release(whole, store) -> None:
+async def test_owner_is_distinguished_from_the_requester_after_the_release(whole, store) -> None:
     await whole.bot.says("deploy web v2")
 
     why, changes = await whole.bot.says("why web"), await whole.bot.says("changes web")
@@ -94,7 +94,7 @@ async def test_release_is_left_out_where_no_tool_applies_server_side(whole, stor
 
 
 @pytest.mark.forbidden("patch deployments")
-async def test_release_that_the_role_may_not_make_leaves_the_change_and_names_the_cure(whole, store) -> None:
+async def test_forbidden_release_keeps_the_change_and_names_the_fix(whole, store) -> None:
     roles = "clusterroles.rbac.authorization.k8s.io"
     role = copy.deepcopy(store.get(roles, "", "steersman:deployer"))
     for rule in role["rules"]:
@@ -157,7 +157,7 @@ async def test_owner_of_a_variable_from_a_source_cannot_merge_a_literal_one(whol
     assert "fails unless its source has `value` too, in place of `valueFrom`, for env POD" in answer.text
 
 
-async def test_owner_is_said_to_fail_after_an_undo_brings_back_the_number_of_a_port(whole, store) -> None:
+async def test_reply_warns_that_the_owner_will_fail_after_an_undo_restores_a_port_number(whole, store) -> None:
     for tag, port in (("v2", 80), ("v3-bad", 8080)):
         objects = make_objects(tag=tag)
         objects[1]["spec"]["template"]["spec"]["containers"][0]["ports"] = [{"name": "http", "containerPort": port}]

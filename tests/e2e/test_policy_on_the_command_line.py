@@ -8,7 +8,7 @@ import pytest
 import yaml
 from click.testing import CliRunner, Result
 from rigs.oracle_kubectl import KUBECTL, needs_kubectl
-from rigs.policy_owner import EXAMPLE, edited, steersman, unfolded
+from rigs.policy_owner import EXAMPLE, join_lines, run_cli, write_edited_policy
 
 from bot.__main__ import cli
 from bot.demo.clusters import ADMIN, DemoClusters
@@ -19,11 +19,11 @@ RBAC = "rbac.authorization.k8s.io"
 
 
 def explained(person: str, line: str, *more: str) -> Result:
-    return steersman("policy", "explain", "--policy", EXAMPLE, "--as", person, line, *more)
+    return run_cli("policy", "explain", "--policy", EXAMPLE, "--as", person, line, *more)
 
 
-def test_a_right_policy_is_told_with_its_gates_in_words() -> None:
-    result = steersman("policy", "check", EXAMPLE)
+def test_valid_policy_is_summarised_with_its_gates() -> None:
+    result = run_cli("policy", "check", EXAMPLE)
 
     assert result.exit_code == 0
     assert result.output.splitlines() == [
@@ -38,14 +38,14 @@ def test_a_right_policy_is_told_with_its_gates_in_words() -> None:
 
 
 def test_a_wrong_policy_ends_with_2_and_every_line(tmp_path: Path) -> None:
-    result = steersman("policy", "check", edited(tmp_path, "role: viewer", "role: boss"))
+    result = run_cli("policy", "check", write_edited_policy(tmp_path, "role: viewer", "role: boss"))
 
     assert result.exit_code == 2
     assert result.stderr == "The policy is refused.\n  line 33: there is no role `boss` in this policy.\n"
 
 
 def test_the_schema_is_the_one_in_docs_and_the_example_names_it() -> None:
-    printed = steersman("policy", "schema").output
+    printed = run_cli("policy", "schema").output
 
     assert (ROOT / "docs/policy.schema.json").read_text() == printed, (
         "steersman policy schema > docs/policy.schema.json"
@@ -79,7 +79,7 @@ def test_a_second_account_is_the_same_person() -> None:
 
 
 def test_an_approval_is_explained_with_its_line_the_time_and_who_else_could_give_it() -> None:
-    output = unfolded(explained("bob", "rollout undo myapp in prod/shop").output)
+    output = join_lines(explained("bob", "rollout undo myapp in prod/shop").output)
 
     assert "@bob may `rollout undo` in prod/shop once another person approves: @dave or @erin, within 30 min." in output
     assert "Held up by line 39: @bob, @dave or @erin approves within 30 min" in output
@@ -88,7 +88,7 @@ def test_an_approval_is_explained_with_its_line_the_time_and_who_else_could_give
     assert "At once" not in output
 
 
-def test_the_ways_round_an_approval_are_explained_to_whoever_has_them() -> None:
+def test_approval_bypasses_are_explained_to_people_who_have_them() -> None:
     output = explained("dave", "undo myapp in prod/shop").output
 
     assert "once another person approves: @bob or @erin, within 30" in output
@@ -96,7 +96,7 @@ def test_the_ways_round_an_approval_are_explained_to_whoever_has_them() -> None:
     assert "· At once in an emergency, with `--break-glass`." in output
 
 
-def test_an_exemption_is_explained_with_the_gate_that_would_stand() -> None:
+def test_exemption_is_explained_with_the_gate_that_it_skips() -> None:
     output = explained("shipit", "deploy myapp v2 in prod/shop").output
 
     assert "prod/shop  ✓ @shipit may `deploy` in prod/shop." in output
@@ -105,29 +105,31 @@ def test_an_exemption_is_explained_with_the_gate_that_would_stand() -> None:
 
 
 def test_a_gate_of_one_app_is_explained_for_that_app_alone(tmp_path: Path) -> None:
-    file = edited(tmp_path, "gates:", "gates:\n  - {apps: ['cart*'], ask: {groups: [sre]}, reason: The cart is dear.}")
+    file = write_edited_policy(
+        tmp_path, "gates:", "gates:\n  - {apps: ['cart*'], ask: {groups: [sre]}, reason: The cart is dear.}"
+    )
 
     cart, myapp = (
-        steersman("policy", "explain", "--policy", file, "--as", "alice", f"deploy {app} 2 in dev/shop").output
+        run_cli("policy", "explain", "--policy", file, "--as", "alice", f"deploy {app} 2 in dev/shop").output
         for app in ("cart-web", "myapp")
     )
 
     assert "once another person approves" in cart
     assert "The cart is dear." in cart
     assert "@alice may `deploy` in dev/shop." in myapp
-    assert "apps cart*: @bob, @dave or @erin approves" in steersman("policy", "check", file).output
+    assert "apps cart*: @bob, @dave or @erin approves" in run_cli("policy", "check", file).output
 
 
-def test_an_approval_that_nobody_could_give_is_explained_as_the_refusal_that_it_is(tmp_path: Path) -> None:
-    file = edited(tmp_path, "quorum: 2", "quorum: 3")
+def test_approval_without_possible_approvers_is_explained_as_a_refusal(tmp_path: Path) -> None:
+    file = write_edited_policy(tmp_path, "quorum: 2", "quorum: 3")
 
-    output = unfolded(
-        steersman("policy", "explain", "--policy", file, "--as", "bob", "scale web 0 in prod/shop").output
+    output = join_lines(
+        run_cli("policy", "explain", "--policy", file, "--as", "bob", "scale web 0 in prod/shop").output
     )
     there = Path(file)
     there.write_text(there.read_text().replace("    risk: danger\n", ""))
-    denied = unfolded(
-        steersman("policy", "explain", "--policy", file, "--as", "bob", "scale web 0 in prod/shop").output
+    denied = join_lines(
+        run_cli("policy", "explain", "--policy", file, "--as", "bob", "scale web 0 in prod/shop").output
     )
 
     assert "@bob may `scale` in prod/shop once another person approves" in output
@@ -136,7 +138,7 @@ def test_an_approval_that_nobody_could_give_is_explained_as_the_refusal_that_it_
     assert "line 47: 3 of @bob, @dave or @erin approve within 15 min" in denied
 
 
-def test_what_is_anybodys_is_anybodys() -> None:
+def test_command_open_to_all_is_explained_as_allowed() -> None:
     assert "@carol may `whoami`" in explained("carol", "whoami").output
 
 
@@ -151,7 +153,7 @@ def test_what_is_anybodys_is_anybodys() -> None:
         ("alice", "deploy myapp 17", ("--in", "C0SHOP"), "The policy knows no channel `C0SHOP`."),
     ],
 )
-def test_what_cannot_be_explained_is_a_sentence_and_exit_code_2(
+def test_invalid_explain_input_gives_an_error_and_exit_code_2(
     person: str, line: str, more: tuple[str, ...], said: str
 ) -> None:
     result = explained(person, line, *more)
@@ -161,16 +163,16 @@ def test_what_cannot_be_explained_is_a_sentence_and_exit_code_2(
     assert "bug" not in result.stderr
 
 
-def test_a_policy_that_is_not_there_is_said() -> None:
-    result = steersman("rbac", "--policy", "nowhere.yaml")
+def test_missing_policy_is_reported() -> None:
+    result = run_cli("rbac", "--policy", "nowhere.yaml")
 
     assert result.exit_code == 2
     assert "nowhere.yaml cannot be read: No such file or directory" in result.stderr
 
 
 def test_rights_are_printed_for_one_cluster() -> None:
-    several = steersman("rbac", "--policy", EXAMPLE)
-    one = steersman("rbac", "--policy", EXAMPLE, "--cluster", "prod", "--mode", "role", "--account", "bots/steer")
+    several = run_cli("rbac", "--policy", EXAMPLE)
+    one = run_cli("rbac", "--policy", EXAMPLE, "--cluster", "prod", "--mode", "role", "--account", "bots/steer")
 
     assert several.exit_code == 2
     assert "`dev` and `prod`" in several.stderr
@@ -179,8 +181,8 @@ def test_rights_are_printed_for_one_cluster() -> None:
     assert documents[-2]["rules"][-1]["resources"] == ["userextras/steersman/person"]
 
 
-def test_an_account_that_is_none_is_refused() -> None:
-    result = steersman("rbac", "--policy", EXAMPLE, "--cluster", "dev", "--account", "steersman")
+def test_invalid_account_is_refused() -> None:
+    result = run_cli("rbac", "--policy", EXAMPLE, "--cluster", "dev", "--account", "steersman")
 
     assert result.exit_code == 2
     assert "`steersman` is not a ServiceAccount." in result.stderr
@@ -234,7 +236,7 @@ async def test_the_real_kubectl_applies_what_is_printed(
     world: DemoClusters, tmp_path: Path, flags: tuple[str, ...]
 ) -> None:
     printed = tmp_path / "rights.yaml"
-    printed.write_text(steersman("rbac", "--policy", EXAMPLE, "--cluster", "dev", *flags).output)
+    printed.write_text(run_cli("rbac", "--policy", EXAMPLE, "--cluster", "dev", *flags).output)
     world.write_kubeconfig(tmp_path / "k", ADMIN)
 
     applied = await asyncio.create_subprocess_exec(

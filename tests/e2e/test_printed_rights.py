@@ -7,21 +7,21 @@ from pathlib import Path
 import pytest
 from rigs.apiserver import eventually
 from rigs.forbidden_requests import find_unexpected
-from rigs.watched_clusters import ALICE, Watched, watched
-from rigs.whole_bot import deployment, small_world, whole_bot
+from rigs.watched_clusters import ALICE, WatchedCluster, watch_world
+from rigs.whole_bot import make_deployment, run_small_world, run_whole_bot
 
 import commands
-from bot.cli.demo_policy import give
-from bot.core.alerts.settings import Route, put
+from bot.cli.demo_policy import grant_policy_rights
+from bot.core.alerts.settings import AlertRoute, build_put_write
 from bot.core.cluster import Right
 from bot.core.command import CommandRegistry
 from bot.core.plan import Place
 from bot.core.policy.rules import Grant, Role
 from bot.demo import admission
 from bot.demo.clusters import DemoClusters
-from bot.demo.policy import demo_policy
+from bot.demo.policy import build_demo_policy
 from bot.rbac.gaps import Gap, find_gaps
-from bot.rbac.manifests import manifests
+from bot.rbac.manifests import build_manifests
 
 REGISTRY = CommandRegistry.of(commands)
 ROLES = "clusterroles.rbac.authorization.k8s.io"
@@ -35,11 +35,11 @@ def take_get_of_workloads(world: DemoClusters) -> None:
     store.update(ROLES, {**role, "rules": rules})
 
 
-async def alert_on_crash(world: DemoClusters, seen: Watched, *, declared: bool) -> None:
-    route = Route("r1", Place("dev", "shop"), ALICE, seen.clock.now(), "ops", declared=declared)
-    await seen.store.alerts.apply(put(route), "subscribe")
-    await seen.look()
-    store, app = world.clusters["dev"].store, deployment("web", 1)
+async def alert_on_crash(world: DemoClusters, seen: WatchedCluster, *, declared: bool) -> None:
+    route = AlertRoute("r1", Place("dev", "shop"), ALICE, seen.clock.now(), "ops", declared=declared)
+    await seen.store.alerts.apply(build_put_write(route), "subscribe")
+    await seen.observe()
+    store, app = world.clusters["dev"].store, make_deployment("web", 1)
     app["spec"]["template"]["spec"]["containers"][0]["image"] = "web:v-crash"
     admission.create(store, "deployments.apps", app)
 
@@ -48,16 +48,16 @@ async def alert_on_crash(world: DemoClusters, seen: Watched, *, declared: bool) 
         return any(state["restartCount"] >= 3 and "waiting" in state["state"] for state in states)
 
     await eventually(has_crashed)
-    await seen.look(timedelta(minutes=3))
+    await seen.observe(timedelta(minutes=3))
 
 
 @pytest.mark.parametrize("declared", [True, False], ids=["observer", "person"])
 async def test_a_crash_alert_has_its_cause_and_logs(tmp_path: Path, declared: bool) -> None:
-    async with small_world() as world, watched(world, tmp_path) as seen:
+    async with run_small_world() as world, watch_world(world, tmp_path) as seen:
         role = Role("oncall", ("digest", "alerts here"), reads=False)
         grant = Grant(("alice",), "oncall", namespaces=("shop",))
-        seen.people.adopt(replace(seen.people.policy, roles=(role,), grants=(grant,)))
-        give(world, seen.people.policy, REGISTRY)
+        seen.people.set_policy(replace(seen.people.policy, roles=(role,), grants=(grant,)))
+        grant_policy_rights(world, seen.people.policy, REGISTRY)
 
         await alert_on_crash(world, seen, declared=declared)
 
@@ -67,7 +67,7 @@ async def test_a_crash_alert_has_its_cause_and_logs(tmp_path: Path, declared: bo
 
 @pytest.mark.forbidden("get deployments")
 async def test_a_crash_alert_still_comes_with_the_earlier_rights(tmp_path: Path) -> None:
-    async with small_world() as world, watched(world, tmp_path) as seen:
+    async with run_small_world() as world, watch_world(world, tmp_path) as seen:
         take_get_of_workloads(world)
 
         await alert_on_crash(world, seen, declared=True)
@@ -77,10 +77,10 @@ async def test_a_crash_alert_still_comes_with_the_earlier_rights(tmp_path: Path)
 
 
 async def test_the_doctor_misses_what_the_observer_needs_for_a_cause(tmp_path: Path) -> None:
-    async with small_world() as world, watched(world, tmp_path) as seen:
+    async with run_small_world() as world, watch_world(world, tmp_path) as seen:
         take_get_of_workloads(world)
 
-        gaps = await find_gaps(seen.observer.clusters, "dev", manifests(demo_policy(), REGISTRY, "dev"))
+        gaps = await find_gaps(seen.observer.clusters, "dev", build_manifests(build_demo_policy(), REGISTRY, "dev"))
 
     rights = tuple((Right("get", "apps", kind), "") for kind in ("daemonsets", "deployments", "statefulsets"))
     assert gaps == (Gap("observer", "", rights),)
@@ -88,9 +88,9 @@ async def test_the_doctor_misses_what_the_observer_needs_for_a_cause(tmp_path: P
 
 @pytest.mark.forbidden("list clusterroles", "list clusterrolebindings")
 async def test_a_role_of_one_namespace_reads_all_but_the_clusters_own_roles() -> None:
-    policy = replace(demo_policy(), grants=(Grant(("alice",), "viewer", namespaces=("shop",)),))
-    async with small_world("web") as world, whole_bot(world, policy=policy) as whole:
-        give(world, policy, REGISTRY)
+    policy = replace(build_demo_policy(), grants=(Grant(("alice",), "viewer", namespaces=("shop",)),))
+    async with run_small_world("web") as world, run_whole_bot(world, policy=policy) as whole:
+        grant_policy_rights(world, policy, REGISTRY)
 
         for line in ("digest", "app web", "show web", "changes", "pods", "events", "top", "versions", "check"):
             assert "refused" not in (await whole.bot.says(line)).text, line
@@ -98,9 +98,9 @@ async def test_a_role_of_one_namespace_reads_all_but_the_clusters_own_roles() ->
 
 async def test_a_role_of_one_change_may_read_what_its_gates_and_locks_need() -> None:
     grant = Grant(("alice",), "scaler", namespaces=("shop",))
-    policy = replace(demo_policy(), roles=(Role("scaler", ("scale",), reads=False),), grants=(grant,), gates=())
-    async with small_world("web") as world, whole_bot(world, policy=policy) as whole:
-        give(world, policy, REGISTRY)
+    policy = replace(build_demo_policy(), roles=(Role("scaler", ("scale",), reads=False),), grants=(grant,), gates=())
+    async with run_small_world("web") as world, run_whole_bot(world, policy=policy) as whole:
+        grant_policy_rights(world, policy, REGISTRY)
 
         assert "web has 2 replicas" in (await whole.bot.says("scale web 2")).text
 

@@ -11,25 +11,25 @@ from pathlib import Path
 
 import pytest
 from rigs.chat import Bot
-from rigs.incidents import incident, seen
+from rigs.incidents import make_alert_state, make_incident
 from rigs.pipelines import open_pipeline
-from rigs.whole_bot import config_map, deployment, small_world
+from rigs.whole_bot import make_config_map, make_deployment, run_small_world
 
 import commands
 from bot.app import SystemClock
-from bot.core.alerts.incident import About
+from bot.core.alerts.incident import AlertSubject
 from bot.core.args import WidePlaceArgs
 from bot.core.command import CommandRegistry, Context, Query, list_, query
-from bot.core.ledger import Record
+from bot.core.ledger import AuditRecord
 from bot.core.people import Actor
 from bot.core.plan import Place
 from bot.core.policy.directory import PolicyDirectory
-from bot.core.policy.rules import Consent, Gate, Glass, Grant
+from bot.core.policy.rules import ApprovalRule, BreakGlassRule, Gate, Grant
 from bot.core.reply import Reply, Tone
-from bot.core.samples import Counts, SampledHour, SeenProblem, hour_of
+from bot.core.samples import Counts, SampledHour, SampledProblem, floor_to_hour
 from bot.demo import admission
-from bot.demo.kubeconfig import Entry, write_kubeconfig
-from bot.demo.policy import demo_policy
+from bot.demo.kubeconfig import KubeconfigEntry, write_kubeconfig
+from bot.demo.policy import build_demo_policy
 from bot.demo.seed_people import BOT
 from bot.kube.credentials import Kubeconfig
 from bot.store.engine import Store, open_store
@@ -40,24 +40,27 @@ AT_OTHER = "--cluster dev -n canary-team"
 AT_PROD = "--cluster prod -n shop"
 REGISTRY = CommandRegistry.of(commands)
 POLICY = replace(
-    demo_policy(),
+    build_demo_policy(),
     grants=(
         Grant(("bob",), "sre"),
         Grant(("alice",), "sre", ("dev",), ("shop",)),
         Grant(("carol",), "sre", ("dev",), ("sho*",)),
     ),
-    gates=(Gate(commands=("deploy",), consent=Consent(("carol",))),),
-    glass=(Glass(("bob",)),),
+    gates=(Gate(commands=("deploy",), approval_rule=ApprovalRule(("carol",))),),
+    break_glass=(BreakGlassRule(("bob",)),),
 )
 
 
 @query("dump", needs=(list_("namespaces"),), examples=("dump",))
 async def dump(ctx: Context, args: WidePlaceArgs) -> Reply:
     """A new command whose author thinks of no filter."""
-    found = [await ctx.ledger.records(), await ctx.ledger.pending(50), await ctx.ledger.unreviewed(50)]
-    found += [await ctx.holds.standing(), await ctx.subscriptions.standing(), await ctx.alerts.settings()]
+    found = [await ctx.ledger.list_records(), await ctx.ledger.list_pending(50), await ctx.ledger.list_unreviewed(50)]
+    found += [await ctx.holds.list_active(), await ctx.subscriptions.list_active(), await ctx.alerts.list_settings()]
     for cluster in ("dev", "prod"):
-        found += [await ctx.alerts.state(cluster), await ctx.samples.hours(cluster, ctx.now - timedelta(days=2))]
+        found += [
+            await ctx.alerts.get_state(cluster),
+            await ctx.samples.list_hours(cluster, ctx.now - timedelta(days=2)),
+        ]
     return Reply(repr(found), Tone.GOOD)
 
 
@@ -71,21 +74,24 @@ class Team:
         assert answer.reply.tone in (Tone.GOOD, Tone.WAIT), answer.text
 
     async def list_actions(self) -> list[str]:
-        return list(dict.fromkeys(record.action for record in await self.store.ledger.records() if record.action))
+        return list(dict.fromkeys(record.action for record in await self.store.ledger.list_records() if record.action))
 
 
 @pytest.fixture
 async def team(tmp_path: Path) -> AsyncIterator[Team]:
     async with AsyncExitStack() as stack:
-        world = await stack.enter_async_context(small_world("myapp", replicas=1))
+        world = await stack.enter_async_context(run_small_world("myapp", replicas=1))
         namespace = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": OTHER.namespace}}
-        app = deployment("canary-app", 1)
+        app = make_deployment("canary-app", 1)
         app["metadata"]["namespace"] = OTHER.namespace
         objects = {"namespaces": namespace, "deployments.apps": app}
-        objects["configmaps"] = config_map("canary-config", OTHER.namespace, canary="canary")
+        objects["configmaps"] = make_config_map("canary-config", OTHER.namespace, canary="canary")
         for resource, manifest in objects.items():
             admission.create(world.clusters["dev"].store, resource, manifest)
-        entries = [Entry(name, it.url, it.ca_pem, it.token(BOT), "steersman") for name, it in world.clusters.items()]
+        entries = [
+            KubeconfigEntry(name, it.url, it.ca_pem, it.issue_token(BOT), "steersman")
+            for name, it in world.clusters.items()
+        ]
         write_kubeconfig(tmp_path / "kubeconfig", entries)
         sources = {name: Kubeconfig(str(tmp_path / "kubeconfig"), name) for name in world.clusters}
         address, lease = f"sqlite:///{tmp_path}/bot.db", timedelta(minutes=5)
@@ -114,19 +120,23 @@ async def plant_canaries(team: Team) -> None:
         await team.change(line)
     now = datetime.now(UTC)
     for place in (OTHER, Place("dev", ""), Place("", "")):
-        await team.store.ledger.note(Record(now, "DENIED", "", Actor("eve", "eve"), "", "get canary", place, "canary"))
-    ours, theirs = About(Place("dev", "shop"), "deploy/myapp"), About(OTHER, "deploy/canary-app")
+        await team.store.ledger.append_record(
+            AuditRecord(now, "DENIED", "", Actor("eve", "eve"), "", "get canary", place, "canary")
+        )
+    ours, theirs = AlertSubject(Place("dev", "shop"), "deploy/myapp"), AlertSubject(OTHER, "deploy/canary-app")
     incidents = (
-        incident("aaaaaa", theirs.label, OTHER),
-        incident("bbbbbb", "registry/canary.example", Place("dev", ""), affects=(theirs,)),
-        incident("cccccc", "node/worker-1", Place("dev", ""), affects=(theirs, ours)),
+        make_incident("aaaaaa", theirs.label, OTHER),
+        make_incident("bbbbbb", "registry/canary.example", Place("dev", ""), affects=(theirs,)),
+        make_incident("cccccc", "node/worker-1", Place("dev", ""), affects=(theirs, ours)),
     )
-    await team.store.alerts.advance(seen(*incidents), ())
-    problem = SeenProblem(OTHER.namespace, theirs.label, "crash-loop", "canary", 3, now, now)
+    await team.store.alerts.save_state(make_alert_state(*incidents), ())
+    problem = SampledProblem(OTHER.namespace, theirs.label, "crash-loop", "canary", 3, now, now)
     counts = Counts(5, 1, 9)
     workloads = {f"{OTHER.namespace}/{theirs.label}": counts}
-    hour = SampledHour("dev", hour_of(now), now, 1, {OTHER.namespace: counts}, workloads, (problem,), {"canary": 1})
-    await team.store.samples.keep(hour)
+    hour = SampledHour(
+        "dev", floor_to_hour(now), now, 1, {OTHER.namespace: counts}, workloads, (problem,), {"canary": 1}
+    )
+    await team.store.samples.save_hour(hour)
 
 
 def list_query_lines() -> list[str]:
@@ -203,7 +213,9 @@ async def test_own_refusals_are_visible_anywhere(team: Team) -> None:
 
 
 async def test_apply_to_several_namespaces_shows_no_details_to_a_reader_of_one(team: Team) -> None:
-    await team.bot.applies(config_map("ours", a="b"), config_map("canary", OTHER.namespace, canary="c"), by="bob")
+    await team.bot.applies(
+        make_config_map("ours", a="b"), make_config_map("canary", OTHER.namespace, canary="c"), by="bob"
+    )
     [action] = await team.list_actions()
 
     for line in ("audit", "audit --csv", "changes", "changes -A", "digest --details", f"approvals {action} --full"):
@@ -216,12 +228,12 @@ async def test_apply_to_several_namespaces_shows_no_details_to_a_reader_of_one(t
 async def test_changes_are_found_behind_many_of_another_app(
     team: Team, monkeypatch: pytest.MonkeyPatch, place: Place, line: str
 ) -> None:
-    monkeypatch.setattr("commands.changes._MOST_READ", 10)
+    monkeypatch.setattr("commands.changes._MAX_RECORDS", 10)
     await team.change("scale myapp 2")
     for number in range(12):
         diff = ("deployment/search", "+ replicas: 2")
-        busy = Record(datetime.now(UTC), "STARTED", f"b{number}", Actor("bob", "bob"), "", "scale search 2", place)
-        await team.store.ledger.note(replace(busy, diff=diff))
+        busy = AuditRecord(datetime.now(UTC), "STARTED", f"b{number}", Actor("bob", "bob"), "", "scale search 2", place)
+        await team.store.ledger.append_record(replace(busy, diff=diff))
 
     answer, cut = await team.bot.says(line), await team.bot.says("changes 7d -A", by="bob")
 

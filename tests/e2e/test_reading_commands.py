@@ -5,10 +5,10 @@ from collections.abc import AsyncIterator
 
 import pytest
 import pytest_asyncio
-from rigs.both_clusters import EMBEDDED_AND_REAL, bot_before
+from rigs.both_clusters import EMBEDDED_AND_REAL, run_bot_on
 from rigs.chat import Bot
 
-from bot.cli.chat import demo_pipeline
+from bot.cli.chat import open_demo_pipeline
 from bot.core.reply import Reply, Table, Tone
 from bot.demo.controllers.tempo import FAST
 from bot.settings import Settings
@@ -29,7 +29,7 @@ PARTS = (
 @pytest_asyncio.fixture(scope="module", loop_scope="module", params=EMBEDDED_AND_REAL)
 async def bot(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> AsyncIterator[Bot]:
     """One world for all of them: nothing here changes it."""
-    async with bot_before(request.param, tmp_path_factory.mktemp("reading")) as chat:
+    async with run_bot_on(request.param, tmp_path_factory.mktemp("reading")) as chat:
         yield chat
 
 
@@ -37,14 +37,14 @@ async def bot(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathF
 async def test_each_part_is_listed_and_described(bot: Bot, part: str) -> None:
     kind, _, name = part.partition("/")
 
-    listed, one, described = (
+    listed, answer, described = (
         await bot.says(f"get {kind}"),
         await bot.says(f"get {kind} {name}"),
         await bot.says(f"show {part}"),
     )
 
     assert any(name in row for row in _rows(listed.reply))
-    assert [row[0] for row in _rows(one.reply)] == [name]
+    assert [row[0] for row in _rows(answer.reply)] == [name]
     assert re.search(rf" {name}, [0-9]+ \w+ old\.", described.reply.headline)
     assert described.reply.parts
 
@@ -82,7 +82,7 @@ async def test_each_part_is_listed_and_described(bot: Bot, part: str) -> None:
         ("get hpa -A", ["payments  payments", "shop  myapp"]),
     ],
 )
-async def test_the_answer_tells_what_was_asked(bot: Bot, line: str, told: list[str]) -> None:
+async def test_answer_contains_the_requested_facts(bot: Bot, line: str, told: list[str]) -> None:
     answer = await bot.says(line)
 
     for words in told:
@@ -92,7 +92,7 @@ async def test_the_answer_tells_what_was_asked(bot: Bot, line: str, told: list[s
 @pytest_asyncio.fixture(scope="module", loop_scope="module")
 async def old() -> AsyncIterator[Bot]:
     """A world with a past: a real control plane began a moment ago."""
-    async with demo_pipeline(Settings.model_construct(), FAST) as (pipeline, _):
+    async with open_demo_pipeline(Settings.model_construct(), FAST) as (pipeline, _):
         yield Bot(pipeline)
 
 
@@ -106,7 +106,7 @@ async def old() -> AsyncIterator[Bot]:
         ("show node dev-worker-1", r"cpu  4  3920m"),
     ],
 )
-async def test_what_has_long_been_there_is_told_with_its_age(old: Bot, line: str, told: str) -> None:
+async def test_old_objects_are_shown_with_their_age(old: Bot, line: str, told: str) -> None:
     assert re.search(told, (await old.says(line)).text)
 
 
@@ -138,7 +138,7 @@ async def test_every_button_that_is_shown_can_be_pressed(bot: Bot, line: str) ->
 
 
 @pytest.mark.forbidden("get secrets")
-async def test_secrets_stay_with_those_who_may_read_them(bot: Bot) -> None:
+async def test_secrets_are_shown_only_to_permitted_readers(bot: Bot) -> None:
     answer = await bot.says("show secret/myapp-secrets")
 
     assert answer.reply.tone is Tone.BAD

@@ -4,7 +4,7 @@ from collections.abc import AsyncIterator
 from pathlib import Path
 
 import pytest
-from rigs.both_clusters import EMBEDDED_AND_REAL, bot_before
+from rigs.both_clusters import EMBEDDED_AND_REAL, run_bot_on
 from rigs.chat import Bot
 
 from bot.core.reply import Reply, Table
@@ -12,7 +12,7 @@ from bot.core.reply import Reply, Table
 
 @pytest.fixture(params=EMBEDDED_AND_REAL)
 async def bot(request: pytest.FixtureRequest, tmp_path: Path) -> AsyncIterator[Bot]:
-    async with bot_before(request.param, tmp_path) as chat:
+    async with run_bot_on(request.param, tmp_path) as chat:
         yield chat
 
 

@@ -3,13 +3,13 @@
 import asyncio
 
 import pytest
-from rigs.whole_bot import deployment, small_world, unbind, whole_bot
+from rigs.whole_bot import make_deployment, run_small_world, run_whole_bot, unbind_groups
 
 from bot.demo import admission
 
 
 async def test_a_workload_that_is_named_with_its_kind_is_found_by_one_request() -> None:
-    async with small_world("web", "other") as world, whole_bot(world) as whole:
+    async with run_small_world("web", "other") as world, run_whole_bot(world) as whole:
         answer = await whole.bot.says("show deploy/web")
 
         lists = [one for one in whole.dev.calls if one.path.endswith(("deployments", "statefulsets", "daemonsets"))]
@@ -18,12 +18,12 @@ async def test_a_workload_that_is_named_with_its_kind_is_found_by_one_request() 
 
 
 async def test_the_list_of_apps_counts_all_and_shows_the_version_of_the_default_container() -> None:
-    first = deployment("a", 0)
+    first = make_deployment("a", 0)
     template = first["spec"]["template"]
     template["metadata"]["annotations"] = {"kubectl.kubernetes.io/default-container": "main"}
     template["spec"]["containers"].append({"name": "main", "image": "main:v7"})
-    async with small_world() as world, whole_bot(world) as whole:
-        for manifest in (first, *(deployment(f"b{number}", 0) for number in range(50))):
+    async with run_small_world() as world, run_whole_bot(world) as whole:
+        for manifest in (first, *(make_deployment(f"b{number}", 0) for number in range(50))):
             admission.create(world.clusters["dev"].store, "deployments.apps", manifest)
 
         answer = await whole.bot.says("apps")
@@ -33,7 +33,7 @@ async def test_the_list_of_apps_counts_all_and_shows_the_version_of_the_default_
 
 
 async def test_the_list_of_apps_asks_about_no_right_that_its_lists_have_proved() -> None:
-    async with small_world("web") as world, whole_bot(world) as whole:
+    async with run_small_world("web") as world, run_whole_bot(world) as whole:
         answer = await whole.bot.says("apps -A")
 
     assert answer.reply.headline.startswith("dev is fine: 1 app up.")
@@ -45,17 +45,17 @@ async def test_an_app_has_only_its_own_events_whichever_answer_comes_first(first
     answered = asyncio.Event()
 
     async def at_once(passage):
-        response = await passage.onward()
+        response = await passage.forward()
         answered.set()
         return response
 
     async def later(passage):
         await answered.wait()
-        return await passage.onward()
+        return await passage.forward()
 
-    async with small_world("web", "other", replicas=1) as world, whole_bot(world) as whole:
-        whole.dev.strike(lambda call: call.path.endswith(first), at_once)
-        whole.dev.strike(lambda call: call.path.endswith(second), later)
+    async with run_small_world("web", "other", replicas=1) as world, run_whole_bot(world) as whole:
+        whole.dev.inject(lambda proxied_call: proxied_call.path.endswith(first), at_once)
+        whole.dev.inject(lambda proxied_call: proxied_call.path.endswith(second), later)
 
         answer = await whole.bot.says("events web")
 
@@ -65,11 +65,11 @@ async def test_an_app_has_only_its_own_events_whichever_answer_comes_first(first
 
 @pytest.mark.forbidden("list *")
 async def test_a_second_list_of_apps_shows_what_changed_and_needs_its_own_rights() -> None:
-    async with small_world("web") as world, whole_bot(world) as whole:
+    async with run_small_world("web") as world, run_whole_bot(world) as whole:
         first = await whole.bot.says("apps")
         await whole.bot.says("deploy web v2")
         second = await whole.bot.says("apps")
-        unbind(world, "steersman:viewer", "steersman:deployer")
+        unbind_groups(world, "steersman:viewer", "steersman:deployer")
         third = await whole.bot.says("apps")
 
     assert "\nweb  v1  " in first.text

@@ -5,20 +5,25 @@ from dataclasses import replace
 
 import pytest
 from rigs.chat import Answer, Bot
-from rigs.whole_bot import small_world, whole_bot
+from rigs.whole_bot import run_small_world, run_whole_bot
 
 from bot.core.plan import Risk
-from bot.core.policy.rules import Consent, Gate
+from bot.core.policy.rules import ApprovalRule, Gate
 from bot.core.reply import Table
-from bot.demo.policy import demo_policy
+from bot.demo.policy import build_demo_policy
 
-GATE = Gate(commands=("deploy",), from_risk=Risk.CHANGE, consent=Consent(("alice", "bob"), undo_alone=("bob",)))
+GATE = Gate(
+    commands=("deploy",), from_risk=Risk.CHANGE, approval_rule=ApprovalRule(("alice", "bob"), undo_alone=("bob",))
+)
 
 
 @pytest.fixture
 async def gated() -> AsyncIterator[Bot]:
     """The bot where alice and bob approve each other's deploys."""
-    async with small_world("myapp") as world, whole_bot(world, policy=replace(demo_policy(), gates=(GATE,))) as whole:
+    async with (
+        run_small_world("myapp") as world,
+        run_whole_bot(world, policy=replace(build_demo_policy(), gates=(GATE,))) as whole,
+    ):
         yield whole.bot
 
 
@@ -58,7 +63,7 @@ async def test_the_last_change_is_the_one_that_ran_last(gated: Bot) -> None:
     assert "approved by @bob" in why.reply.headline
 
 
-async def test_what_was_denied_or_cancelled_changed_nothing(gated: Bot) -> None:
+async def test_denied_or_cancelled_requests_changed_nothing(gated: Bot) -> None:
     await gated.says("deploy myapp v2")
     await gated.clicks("Deny", by="bob", filled="not today")
     await gated.says("deploy myapp v3")
@@ -70,7 +75,7 @@ async def test_what_was_denied_or_cancelled_changed_nothing(gated: Bot) -> None:
     assert "@alice" not in why.text
 
 
-async def test_a_stuck_deploy_that_was_undone_is_told_as_that_everywhere(gated: Bot) -> None:
+async def test_undone_stuck_deploy_is_shown_as_undone_everywhere(gated: Bot) -> None:
     await gated.says("deploy myapp v-bad")
     await gated.clicks("Approve", by="bob")
     undone = await gated.says("undo myapp", by="bob")
@@ -94,7 +99,7 @@ async def test_the_same_deploy_requested_twice_is_one_request(gated: Bot) -> Non
     assert {answer.reply.buttons()[0].line for answer in (first, again, bob)} == {first.reply.buttons()[0].line}
 
 
-async def test_what_was_undone_does_not_go_out_again_by_an_old_approval(gated: Bot) -> None:
+async def test_old_approval_does_not_redeploy_an_undone_change(gated: Bot) -> None:
     await gated.says("deploy myapp v2 --reason 'the cart'")
     old = gated.button("Approve")
     await gated.says("deploy myapp v2")

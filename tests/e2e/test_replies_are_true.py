@@ -4,10 +4,10 @@ from dataclasses import replace
 
 import pytest
 from rigs.apiserver import eventually
-from rigs.whole_bot import budget, config_map, deployment, small_world, whole_bot
+from rigs.whole_bot import make_budget, make_config_map, make_deployment, run_small_world, run_whole_bot
 
 from bot.demo import admission
-from bot.demo.policy import demo_policy
+from bot.demo.policy import build_demo_policy
 
 NODE = "dev-worker-1"
 READER = {"name": "main", "image": "main:v1", "envFrom": [{"configMapRef": {"name": "settings"}}]}
@@ -16,8 +16,8 @@ READER = {"name": "main", "image": "main:v1", "envFrom": [{"configMapRef": {"nam
 @pytest.fixture
 async def whole():
     async with (
-        small_world("web", replicas=2) as world,
-        whole_bot(world, policy=replace(demo_policy(), gates=())) as made,
+        run_small_world("web", replicas=2) as world,
+        run_whole_bot(world, policy=replace(build_demo_policy(), gates=())) as made,
     ):
         yield made
         assert made.bugs == []
@@ -41,7 +41,7 @@ def list_pods(whole, app):
 
 
 async def create_reader(whole, replicas=1, **metadata):
-    settings, reader = config_map("settings", LEVEL="1"), deployment("reader", replicas)
+    settings, reader = make_config_map("settings", LEVEL="1"), make_deployment("reader", replicas)
     settings["metadata"].update(metadata)
     reader["spec"]["template"]["spec"]["containers"] = [READER]
     create(whole, "configmaps", settings)
@@ -107,7 +107,7 @@ async def test_a_deletion_names_the_cron_jobs_jobs_and_bare_pods_that_use_the_ob
     pod = {"restartPolicy": "Never", "containers": [READER], "volumes": volumes}
     job = {"suspend": True, "template": {"spec": pod}}
     claim = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}
-    create(whole, "configmaps", config_map("settings"))
+    create(whole, "configmaps", make_config_map("settings"))
     create(whole, "persistentvolumeclaims", build_object("v1", "PersistentVolumeClaim", "data", claim))
     create(whole, "pods", build_object("v1", "Pod", "bare", {**pod, "restartPolicy": "Always"}))
     create(whole, "jobs.batch", build_object("batch/v1", "Job", "once", job))
@@ -142,7 +142,7 @@ async def test_a_deletion_names_what_points_to_a_service_or_a_workload(whole):
 
 @pytest.mark.parametrize(("least", "blocks"), [(2, True), (1, False)])
 async def test_a_drain_preview_names_a_budget_only_if_it_blocks(whole, least, blocks):
-    create(whole, "poddisruptionbudgets.policy", budget("web", least))
+    create(whole, "poddisruptionbudgets.policy", make_budget("web", least))
     await eventually(
         lambda: (
             get_store(whole).get("poddisruptionbudgets.policy", "shop", "web").get("status", {}).get("currentHealthy")

@@ -6,9 +6,9 @@ from datetime import timedelta
 from pathlib import Path
 
 import pytest
-from rigs.whole_bot import Ahead, small_world, unbind
+from rigs.whole_bot import Ahead, run_small_world, unbind_groups
 
-from bot.app import clusters_on, new_uid
+from bot.app import connect_clusters, new_uid
 from bot.core.errors import SteersmanError
 from bot.core.health.digest.sampler import Sampler
 from bot.core.samples import Counts, SampledHour
@@ -32,8 +32,8 @@ class Sampling:
     failed: dict[str, SteersmanError] = field(default_factory=dict)
 
     async def newest(self, cluster: str) -> SampledHour | None:
-        found = await self.store.samples.hours(cluster, self.clock.now() - 24 * HOUR)
-        return found[-1] if found else None
+        sampled_hours = await self.store.samples.list_hours(cluster, self.clock.now() - 24 * HOUR)
+        return sampled_hours[-1] if sampled_hours else None
 
 
 @pytest.fixture
@@ -42,12 +42,12 @@ async def sampling(tmp_path: Path) -> AsyncIterator[Sampling]:
     database = f"sqlite:///{tmp_path}/steersman.db"
     lease = timedelta(seconds=15)
     async with (
-        small_world("myapp") as world,
+        run_small_world("myapp") as world,
         open_store(database, owner=new_uid(), lease=lease, outbox=True, clock=clock) as store,
     ):
         world.write_kubeconfig(tmp_path / "kubeconfig")
         sources = {name: Kubeconfig(str(tmp_path / "kubeconfig"), name) for name in world.clusters}
-        async with clusters_on(Settings.model_construct(), sources, None) as clusters:
+        async with connect_clusters(Settings.model_construct(), sources, None) as clusters:
             sampler = Sampler(clusters, store.samples, store.ledger, clock, failed.__setitem__)
             yield Sampling(world, sampler, store, clock, failed)
 
@@ -58,7 +58,7 @@ async def test_every_cluster_is_sampled_and_a_revision_that_ran_well_is_remember
     for cluster in ("dev", "prod"):
         hour = await sampling.newest(cluster)
         assert hour is not None
-        assert (hour.samples, hour.namespaces["shop"]) == (1, Counts(wanted=3, ready=3))
+        assert (hour.samples, hour.namespaces["shop"]) == (1, Counts(desired=3, ready=3))
 
     store = sampling.world.clusters["dev"].store
     deployment = store.get("deployments.apps", "shop", "myapp")
@@ -71,13 +71,13 @@ async def test_every_cluster_is_sampled_and_a_revision_that_ran_well_is_remember
         await sampling.sampler.sample_all()
     await sampling.sampler.sample_all()
 
-    (fate,) = await sampling.store.ledger.fates(deployment["metadata"]["uid"])
-    assert (fate.revision, fate.fate.good) == (revision, True)
+    (revision_record,) = await sampling.store.ledger.list_revision_records(deployment["metadata"]["uid"])
+    assert (revision_record.revision, revision_record.outcome.is_good) == (revision, True)
 
 
 @pytest.mark.forbidden("list *")
 async def test_a_cluster_that_gives_the_observer_no_rights_has_a_gap_and_is_logged_once(sampling: Sampling) -> None:
-    unbind(sampling.world, "steersman:observer")
+    unbind_groups(sampling.world, "steersman:observer")
 
     await sampling.sampler.sample_all()
     await sampling.sampler.sample_all()

@@ -9,12 +9,12 @@ import pytest
 import yaml
 from rigs.both_clusters import EMBEDDED_AND_REAL
 from rigs.chat import Bot
-from rigs.controlplane.api import Api, Json, Refusal, login
+from rigs.controlplane.api import ApiRefusal, Json, RealApiClient, login
 from rigs.oracle_snapshot import REVISION
-from rigs.real import DEV, bot_on, eventually, real_cluster
-from rigs.whole_bot import small_world, whole_bot
+from rigs.real import DEV, eventually, open_real_cluster, run_real_bot
+from rigs.whole_bot import run_small_world, run_whole_bot
 
-from bot.core.json_values import pick
+from bot.core.json_values import get_path
 from bot.core.objects.diff import ACTION_ANNOTATION
 from bot.core.objects.revisions import RESTARTED_AT
 from bot.demo import admission
@@ -60,10 +60,10 @@ _STAMPS = (ACTION_ANNOTATION, REVISION, RESTARTED_AT)
 
 
 @pytest.fixture(params=EMBEDDED_AND_REAL)
-async def served(request: pytest.FixtureRequest, tmp_path: Path) -> AsyncIterator[tuple[Bot, Api]]:
+async def served(request: pytest.FixtureRequest, tmp_path: Path) -> AsyncIterator[tuple[Bot, RealApiClient]]:
     """The bot before a cluster that the application runs on, and the cluster's API."""
     if request.param == "real":
-        async with real_cluster(DEV, tmp_path) as dev, bot_on((dev,), tmp_path) as bot:
+        async with open_real_cluster(DEV, tmp_path) as dev, run_real_bot((dev,), tmp_path) as bot:
             await dev.api.ensure({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "prod"}})
             await _install(dev.api)
             yield bot, dev.api
@@ -72,19 +72,19 @@ async def served(request: pytest.FixtureRequest, tmp_path: Path) -> AsyncIterato
                     await dev.api.delete(RESOURCES[manifest["kind"]], place, manifest["metadata"]["name"])
         return
     calm = replace(FAST, autoscale=600.0)  # the autoscaler looks at the start, and lets the test scale
-    async with small_world(tempo=calm) as world:
+    async with run_small_world(delays=calm) as world:
         cluster = world.clusters["dev"]
         admission.create(cluster.store, "namespaces", {"metadata": {"name": "prod"}})
         async with (
-            login(cluster.url, cluster.ca_pem, cluster.token(ADMIN, (MASTERS,))) as api,
-            whole_bot(world) as whole,
+            login(cluster.url, cluster.ca_pem, cluster.issue_token(ADMIN, (MASTERS,))) as api,
+            run_whole_bot(world) as whole,
         ):
             await _install(api)
             yield whole.bot, api
 
 
 async def test_the_application_is_read_changed_and_taken_back_from_chat(
-    served: tuple[Bot, Api], request: pytest.FixtureRequest
+    served: tuple[Bot, RealApiClient], request: pytest.FixtureRequest
 ) -> None:
     bot, api = served
     for part, words in PARTS.items():
@@ -110,22 +110,22 @@ async def test_the_application_is_read_changed_and_taken_back_from_chat(
     grown = await bot.says(f"expand myapp-data 20Gi {AT}", by="bob", settle=driver)
     assert "+ storage: 20Gi" in grown.all_text
     claim = await api.get("persistentvolumeclaims", "prod", "myapp-data")
-    assert pick(claim, "spec.resources.requests.storage") == "20Gi"
-    assert pick(claim, "status.capacity.storage") == "20Gi" or not driver
+    assert get_path(claim, "spec.resources.requests.storage") == "20Gi"
+    assert get_path(claim, "status.capacity.storage") == "20Gi" or not driver
 
 
-async def _install(api: Api) -> None:
+async def _install(api: RealApiClient) -> None:
     for manifest in sorted(MANIFESTS, key=lambda one: one["kind"] == "Deployment"):  # last: its pods read the others
-        with suppress(Refusal):  # a real cluster has the storage class already
+        with suppress(ApiRefusal):  # a real cluster has the storage class already
             await api.create(manifest)
 
     async def ready() -> bool:
-        return pick(await api.get(RESOURCES["Deployment"], "prod", "myapp"), "status.availableReplicas") == 3
+        return get_path(await api.get(RESOURCES["Deployment"], "prod", "myapp"), "status.availableReplicas") == 3
 
     await eventually(ready, within=60)
 
 
-async def _specs(api: Api) -> dict[str, Json]:
+async def _specs(api: RealApiClient) -> dict[str, Json]:
     """All objects of the application without what the cluster keeps for itself, and without the last restart's time."""
     found: dict[str, Json] = {}
     for manifest in MANIFESTS:
@@ -134,7 +134,7 @@ async def _specs(api: Api) -> dict[str, Json]:
         one.pop("status", None)
         for name in _NOISE:
             one["metadata"].pop(name, None)
-        for holder in (one["metadata"], pick(one, "spec.template.metadata") or {}):
+        for holder in (one["metadata"], get_path(one, "spec.template.metadata") or {}):
             annotations = holder.pop("annotations", {})
             holder["annotations"] = {name: text for name, text in annotations.items() if name not in _STAMPS}
         found[kind] = one

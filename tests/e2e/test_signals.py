@@ -12,33 +12,35 @@ from types import SimpleNamespace
 
 import aiohttp
 import pytest
-from rigs.faulty_proxy import Weather
+from rigs.faulty_proxy import FaultyProxy
 from rigs.slack.rig import SlackRig
 from rigs.slack.workspace import ALICE, APP_TOKEN, BOT_TOKEN, SHOP
-from rigs.slack_bot import bot_in_slack, bot_process, environment_for, prepare
-from rigs.whole_bot import small_world
+from rigs.slack_bot import make_environment, prepare_world, run_bot_in_slack, start_bot_process
+from rigs.whole_bot import run_small_world
 from structlog.testing import capture_logs
 
 from bot import backend
 from bot.demo.clusters import DemoClusters
-from bot.demo.kubeconfig import Entry, write_kubeconfig
+from bot.demo.kubeconfig import KubeconfigEntry, write_kubeconfig
 from bot.demo.seed_people import BOT
 from bot.rbac import selfaudit
 
 
 @pytest.fixture
 async def world() -> AsyncIterator[DemoClusters]:
-    async with small_world("myapp") as made:
+    async with run_small_world("myapp") as made:
         yield made
 
 
 @pytest.fixture
-async def weather(world: DemoClusters, tmp_path: Path) -> AsyncIterator[dict[str, Weather]]:
+async def weather(world: DemoClusters, tmp_path: Path) -> AsyncIterator[dict[str, FaultyProxy]]:
     """What stands between the bot and each cluster."""
     async with AsyncExitStack() as stack:
-        skies = {name: await stack.enter_async_context(Weather(cluster)) for name, cluster in world.clusters.items()}
+        skies = {
+            name: await stack.enter_async_context(FaultyProxy(cluster)) for name, cluster in world.clusters.items()
+        }
         entries = [
-            Entry(name, sky.url, sky.ca_pem, world.clusters[name].token(BOT), "steersman")
+            KubeconfigEntry(name, sky.url, sky.ca_pem, world.clusters[name].issue_token(BOT), "steersman")
             for name, sky in skies.items()
         ]
         write_kubeconfig(tmp_path / "through-weather", entries)
@@ -48,16 +50,16 @@ async def weather(world: DemoClusters, tmp_path: Path) -> AsyncIterator[dict[str
 async def test_the_probe_and_the_log_tell_what_does_not_work(
     slack: SlackRig,
     world: DemoClusters,
-    weather: dict[str, Weather],
+    weather: dict[str, FaultyProxy],
     tmp_path: Path,
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr(backend, "_LOOKED_EVERY", timedelta(seconds=1))
+    monkeypatch.setattr(backend, "_MONITOR_INTERVAL", timedelta(seconds=1))
     kubeconfig = tmp_path / "through-weather"
     with capture_logs() as log:
         async with (
-            bot_in_slack(slack, world, tmp_path, kubeconfig=kubeconfig) as running,
-            aiohttp.ClientSession(running.standing.probes_at) as session,
+            run_bot_in_slack(slack, world, tmp_path, kubeconfig=kubeconfig) as running,
+            aiohttp.ClientSession(running.bot.probes_url) as session,
         ):
 
             async def until(status: int, text: str) -> None:
@@ -91,11 +93,11 @@ async def test_the_probe_and_the_log_tell_what_does_not_work(
 async def test_a_bot_is_not_ready_while_it_refuses_all_clusters_although_they_answer(
     slack: SlackRig, world: DemoClusters, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(selfaudit, "_WITHIN", 0.0)  # the check of its own permissions runs out of time
+    monkeypatch.setattr(selfaudit, "_CHECK_TIMEOUT", 0.0)  # the check of its own permissions runs out of time
 
     async with (
-        bot_in_slack(slack, world, tmp_path) as running,
-        aiohttp.request("GET", f"{running.standing.probes_at}/readyz") as answer,
+        run_bot_in_slack(slack, world, tmp_path) as running,
+        aiohttp.request("GET", f"{running.bot.probes_url}/readyz") as answer,
     ):
         assert (answer.status, await answer.text()) == (503, "not ready: clusters\n")
 
@@ -103,14 +105,14 @@ async def test_a_bot_is_not_ready_while_it_refuses_all_clusters_although_they_an
 async def test_the_metrics_count_what_has_ended_and_what_waits(
     slack: SlackRig, world: DemoClusters, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(backend, "_LOOKED_EVERY", timedelta(seconds=1))
+    monkeypatch.setattr(backend, "_MONITOR_INTERVAL", timedelta(seconds=1))
     async with (
-        bot_in_slack(slack, world, tmp_path) as running,
-        aiohttp.ClientSession(running.standing.probes_at) as session,
+        run_bot_in_slack(slack, world, tmp_path) as running,
+        aiohttp.ClientSession(running.bot.probes_url) as session,
     ):
-        await slack.hands.mention("deploy myapp v2", ALICE.id, SHOP.id)
+        await slack.users.mention("deploy myapp v2", ALICE.id, SHOP.id)
         await slack.until(lambda: slack.record.find("v2 rolled out", SHOP.id))
-        await slack.hands.mention("deploy myapp v2 to prod", ALICE.id, SHOP.id)
+        await slack.users.mention("deploy myapp v2 to prod", ALICE.id, SHOP.id)
         async with asyncio.timeout(30):
             figures = ""
             while "steersman_waiting_approvals 1.0" not in figures:
@@ -133,14 +135,14 @@ async def test_the_metrics_count_what_has_ended_and_what_waits(
 async def test_a_log_of_json_is_json_on_every_line_and_has_no_secret_and_nothing_that_was_typed(
     slack: SlackRig, world: DemoClusters, tmp_path: Path
 ) -> None:
-    prepare(world, tmp_path)
-    environment = environment_for(slack, tmp_path) | {"STEERSMAN_LOG_FORMAT": "json", "STEERSMAN_LOG_LEVEL": "debug"}
-    process = await bot_process(environment, tmp_path)
+    prepare_world(world, tmp_path)
+    environment = make_environment(slack, tmp_path) | {"STEERSMAN_LOG_FORMAT": "json", "STEERSMAN_LOG_LEVEL": "debug"}
+    process = await start_bot_process(environment, tmp_path)
     try:
-        await slack.sockets.until_open(2, within=30)
-        await slack.hands.command("pods zebrafish", ALICE.id, SHOP.id)
+        await slack.sockets.wait_until_open(2, within=30)
+        await slack.users.command("pods zebrafish", ALICE.id, SHOP.id)
         await slack.until(lambda: slack.record.ephemerals(ALICE.id) or None)
-        await slack.hands.mention('deploy myapp v2 --reason "zebrafish"', ALICE.id, SHOP.id)
+        await slack.users.mention('deploy myapp v2 --reason "zebrafish"', ALICE.id, SHOP.id)
         await slack.until(lambda: slack.record.find("v2 rolled out", SHOP.id))
         process.send_signal(signal.SIGTERM)
         async with asyncio.timeout(30):

@@ -7,10 +7,10 @@ from collections.abc import Iterator
 
 import pytest
 from rigs.chat import Answer, Bot, as_text
-from rigs.interpreted_lines import rows, understood
+from rigs.interpreted_lines import interpret_line, read_rows
 
 from bot.core.command import Query
-from bot.core.parsing.free_text.phrase_matcher import tokens
+from bot.core.parsing.free_text.phrase_matcher import split_tokens
 from bot.core.policy.engine import Confirm
 
 CHANGES = (
@@ -29,14 +29,16 @@ LINE = re.compile(r"`(?:/k8s )?([a-z][^`<…]* [^`<…]*)`")
 
 def suggested(bot: Bot, answer: Answer) -> Iterator[tuple[str, str]]:
     """The buttons of a reply with their ids, and the whole commands that its text names."""
-    grammar = bot.pipeline._understanding.grammar
+    command_parser = bot.pipeline._interpreter.parser
     for reply in answer.versions:
         yield from ((button.line, button.id) for button in reply.buttons() if not button.form)
-        yield from ((line, "") for line in LINE.findall(as_text(reply)) if grammar.find(tokens(line))[0])
+        yield from (
+            (line, "") for line in LINE.findall(as_text(reply)) if command_parser.find_command(split_tokens(line))[0]
+        )
 
 
 @pytest.mark.forbidden("get secrets")
-async def test_whatever_is_suggested_can_be_done(bot: Bot) -> None:
+async def test_every_suggestion_works(bot: Bot) -> None:
     registry = bot.pipeline._registry
     examples = [line for command in registry if isinstance(command, Query) for line in command.examples]
     tried: dict[str, str] = {}
@@ -46,8 +48,10 @@ async def test_whatever_is_suggested_can_be_done(bot: Bot) -> None:
         for line, button in list(suggested(bot, await bot.says(typed, by=by))):
             if line in tried:
                 continue
-            tried[line] = await understood(bot, line, button=button)
-            command, _ = bot.pipeline._understanding.grammar.find(bot.pipeline._understanding.grammar.words(line))
+            tried[line] = await interpret_line(bot, line, button=button)
+            command, _ = bot.pipeline._interpreter.parser.find_command(
+                bot.pipeline._interpreter.parser.split_words(line)
+            )
             if button and isinstance(command, Query):
                 answer = await bot.presses(button)
                 if re.match("There is no |No ", answer.reply.headline):
@@ -68,8 +72,10 @@ def with_a_slip(line: str, chance: random.Random) -> str:
 
 @pytest.mark.parametrize("seed", range(40 if os.environ.get("STEERSMAN_SOAK") else 1))
 async def test_no_button_after_a_mistake_leads_to_a_name_that_does_not_exist(bot: Bot, monkeypatch, seed) -> None:
-    monkeypatch.setattr(bot.pipeline._actions, "judge", lambda *_: Confirm("so that the cluster stays as it is"))
-    lines = [typed for name in ("people_lines.tsv", "model_lines.tsv") for typed, _ in rows(name)]
+    monkeypatch.setattr(
+        bot.pipeline._submitter, "evaluate_policy", lambda *_: Confirm("so that the cluster stays as it is")
+    )
+    lines = [typed for name in ("people_lines.tsv", "model_lines.tsv") for typed, _ in read_rows(name)]
     lines += [line for command in bot.pipeline._registry for line in command.examples if "--break-glass" not in line]
     chance, pressed = random.Random(seed), {}  # noqa: S311 - seeded test data
 
@@ -83,7 +89,7 @@ async def test_no_button_after_a_mistake_leads_to_a_name_that_does_not_exist(bot
     assert {line: found for line, found in pressed.items() if dead_end.search(found[1])} == {}
 
 
-async def test_a_sentence_with_an_unknown_name_is_told_so_and_offered_no_other_change(bot: Bot) -> None:
+async def test_unknown_name_is_reported_and_no_other_change_is_offered(bot: Bot) -> None:
     for typed, said, buttons in (
         ("grow data-db-9 to 50Gi", "There is no persistentvolumeclaim `data-db-9`", []),
         ("kill pod search-6c8d9f7b5-k2p9x", "There is no pod `search-6c8d9f7b5-k2p9x`", ["pods"]),
@@ -101,7 +107,7 @@ async def test_a_sentence_with_an_unknown_name_is_told_so_and_offered_no_other_c
         assert [button.line for button in answer.reply.buttons()] == buttons
 
 
-async def test_a_wish_to_stop_a_drain_is_not_offered_a_drain(bot: Bot) -> None:
+async def test_request_to_stop_a_drain_is_not_offered_a_drain(bot: Bot) -> None:
     answer = await bot.says("cancel the drain of dev-worker-1", by="bob")
 
     assert "[drain " not in answer.text

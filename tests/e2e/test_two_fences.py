@@ -11,13 +11,13 @@ from typing import TypeAlias
 
 import pytest
 from rigs.chat import Bot
-from rigs.real import DEV, PROD, bot_on, real_cluster
+from rigs.real import DEV, PROD, open_real_cluster, run_real_bot
 
-from bot.cli.chat import demo_pipeline
+from bot.cli.chat import open_demo_pipeline
 from bot.core.policy.directory import PolicyDirectory
 from bot.core.policy.engine import Policy
 from bot.demo.controllers.tempo import FAST
-from bot.demo.policy import demo_policy
+from bot.demo.policy import build_demo_policy
 from bot.settings import Settings
 
 ON_REAL = pytest.param("real", marks=[pytest.mark.real, pytest.mark.xdist_group("shop")])
@@ -30,21 +30,21 @@ async def chat(request: pytest.FixtureRequest, tmp_path: Path) -> AsyncIterator[
 
     @asynccontextmanager
     async def embedded(policy: Policy) -> AsyncIterator[Bot]:
-        async with demo_pipeline(Settings.model_construct(), FAST, PolicyDirectory(policy)) as (pipeline, _):
+        async with open_demo_pipeline(Settings.model_construct(), FAST, PolicyDirectory(policy)) as (pipeline, _):
             yield Bot(pipeline)
 
     if request.param == "embedded":
         yield embedded
         return
-    async with real_cluster(DEV, tmp_path) as dev, real_cluster(PROD, tmp_path) as prod:
+    async with open_real_cluster(DEV, tmp_path) as dev, open_real_cluster(PROD, tmp_path) as prod:
         for cluster in (dev, prod):
-            await cluster.seeded(anew=True)
-        yield lambda policy: bot_on((dev, prod), tmp_path, policy=policy)
+            await cluster.seed_myapp(anew=True)
+        yield lambda policy: run_real_bot((dev, prod), tmp_path, policy=policy)
 
 
 def commands_of(role: str, *commands: str) -> Policy:
     """The demo's policy with other commands for one role; the clusters do not hear of it."""
-    base = demo_policy()
+    base = build_demo_policy()
     return replace(
         base, roles=tuple(replace(one, commands=commands) if one.name == role else one for one in base.roles)
     )
@@ -54,8 +54,8 @@ async def assert_still_v1(bot: Bot) -> None:
     assert "myapp:v1" in (await bot.says("images myapp --cluster dev -n shop", by="bob")).text
 
 
-async def test_eve_is_refused_with_the_reason_and_who_could_and_alice_may_in_dev(chat: Chat) -> None:
-    async with chat(demo_policy()) as bot:
+async def test_policy_refuses_eve_with_the_reason_and_allows_alice_in_dev(chat: Chat) -> None:
+    async with chat(build_demo_policy()) as bot:
         refused = await bot.says("deploy myapp v2", by="eve")
         in_prod = await bot.says("deploy myapp v2 to prod", by="carol")
         await assert_still_v1(bot)
@@ -69,7 +69,7 @@ async def test_eve_is_refused_with_the_reason_and_who_could_and_alice_may_in_dev
 
 
 @pytest.mark.forbidden("patch deployments")
-async def test_what_the_policy_allows_and_the_cluster_forbids_is_the_clusters_refusal(chat: Chat) -> None:
+async def test_refusal_names_the_cluster_when_only_the_cluster_forbids(chat: Chat) -> None:
     async with chat(commands_of("viewer", "*")) as bot:
         asked = await bot.says("can deploy", by="carol")
         tried = await bot.says("deploy myapp v2", by="carol")
@@ -81,7 +81,7 @@ async def test_what_the_policy_allows_and_the_cluster_forbids_is_the_clusters_re
     assert "An administrator of dev can grant it: patch deployments.apps in the namespace shop." in tried.text
 
 
-async def test_what_the_cluster_allows_and_the_policy_forbids_is_the_policys_refusal(chat: Chat) -> None:
+async def test_refusal_names_the_policy_when_only_the_policy_forbids(chat: Chat) -> None:
     async with chat(commands_of("deployer")) as bot:
         asked = await bot.says("can deploy", by="alice")
         tried = await bot.says("deploy myapp v2", by="alice")

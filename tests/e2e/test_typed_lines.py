@@ -4,7 +4,7 @@ import re
 
 import pytest
 from rigs.chat import Bot
-from rigs.interpreted_lines import misunderstood, rows, understood
+from rigs.interpreted_lines import find_misread_lines, interpret_line, read_rows
 
 from bot.core.command import Query
 from bot.kube.transport import Transport
@@ -36,15 +36,15 @@ def remembered_reads(monkeypatch) -> None:
 
 
 async def test_lines_as_people_type_them_are_understood(bot: Bot) -> None:
-    assert await misunderstood(bot, "typed_lines.tsv") == []
+    assert await find_misread_lines(bot, "typed_lines.tsv") == []
 
 
 @pytest.mark.usefixtures("remembered_reads")
-async def test_of_what_people_type_nearly_all_is_understood(bot: Bot) -> None:
+async def test_nearly_all_typed_lines_are_understood(bot: Bot) -> None:
     """At least 95 of 100 lines run, or are answered with a button for what was meant; the others change nothing."""
-    lines = [means for _, means in rows("people_lines.tsv")]
+    lines = [means for _, means in read_rows("people_lines.tsv")]
 
-    assert await misunderstood(bot, "people_lines.tsv") == []
+    assert await find_misread_lines(bot, "people_lines.tsv") == []
     assert len(lines) >= 300
     assert sum(not means.startswith(("SAY ", "MISS ")) for means in lines) / len(lines) >= 0.95
 
@@ -55,7 +55,7 @@ async def test_nearly_all_lines_of_other_writers_are_understood_and_none_makes_a
 
     async def meaning(line: str) -> str:
         """Reasons are free text, `deploy/web` is the app web, and `po` is `pod`."""
-        known[line] = known.get(line) or await understood(bot, line)
+        known[line] = known.get(line) or await interpret_line(bot, line)
         found = re.sub(
             r"^(get|show|delete) (\w+)",
             lambda said: f"{said[1]} {KINDS.get(said[2], said[2])}",
@@ -65,7 +65,7 @@ async def test_nearly_all_lines_of_other_writers_are_understood_and_none_makes_a
             "--output wide", "--wide"
         )
 
-    grammar, lines, missed = bot.pipeline._understanding.grammar, list(rows("model_lines.tsv")), {}
+    command_parser, lines, missed = bot.pipeline._interpreter.parser, list(read_rows("model_lines.tsv")), {}
     for typed, means in lines:
         got = await meaning(typed)
         offered = [await meaning(line) for line in got[4:].split(" | ")] if got.startswith("ASK ") else []
@@ -73,7 +73,7 @@ async def test_nearly_all_lines_of_other_writers_are_understood_and_none_makes_a
             missed[typed] = got
 
     runs = [got for got in missed.values() if not got.startswith(("ASK ", "SAY "))]
-    assert [line for line in runs if not isinstance(grammar.parse(line).command, Query)] == []
+    assert [line for line in runs if not isinstance(command_parser.parse(line).command, Query)] == []
     assert len(missed) <= 0.05 * len(lines), missed
 
 
@@ -104,11 +104,11 @@ async def test_a_mistyped_name_is_offered_as_it_was_meant(bot: Bot) -> None:
 async def test_a_request_is_approved_by_its_app_once_it_was_seen(bot: Bot) -> None:
     await bot.says("deploy myapp v2 to prod")
 
-    shown = await bot.says("approve myapp", by="bob")
+    answer = await bot.says("approve myapp", by="bob")
     approved = await bot.clicks("Approve", by="bob")
 
-    assert "Deploy myapp v2" in shown.text
-    assert "rolled out" in bot.recorder.said[-1].headline or "rolled out" in approved.all_text
+    assert "Deploy myapp v2" in answer.text
+    assert "rolled out" in bot.recorder.replies[-1].headline or "rolled out" in approved.all_text
 
 
 async def test_a_greeting_says_what_this_person_may_do_here(bot: Bot) -> None:

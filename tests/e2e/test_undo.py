@@ -3,10 +3,10 @@
 from dataclasses import replace
 
 from rigs.apiserver import eventually
-from rigs.chat import Answer, Bot, labels
+from rigs.chat import Answer, Bot, get_labels
 from rigs.oracle_kubectl import Kubectl, needs_kubectl
 
-from bot.cli.chat import demo_pipeline
+from bot.cli.chat import open_demo_pipeline
 from bot.demo import admission
 from bot.demo.clusters import ADMIN, DemoClusters
 from bot.demo.controllers.tempo import FAST
@@ -31,11 +31,11 @@ async def test_after_a_restart_the_version_before_comes_back(bot: Bot) -> None:
     assert headline(undone).startswith("myapp runs v1 again")
 
 
-async def test_one_that_passed_its_deadline_and_ran_well_later_is_gone_back_to(settings: Settings) -> None:
+async def test_undo_returns_to_a_version_that_missed_its_deadline_but_ran_well_later(settings: Settings) -> None:
     labels_of = {"app": "orders"}
     template = {"metadata": {"labels": labels_of}, "spec": {"containers": [{"name": "orders", "image": "orders:1"}]}}
     spec = {"progressDeadlineSeconds": 1, "selector": {"matchLabels": labels_of}, "template": template}
-    async with demo_pipeline(settings, replace(FAST, slow=3.0)) as (pipeline, world):
+    async with open_demo_pipeline(settings, replace(FAST, slow=3.0)) as (pipeline, world):
         bot, store = Bot(pipeline), world.clusters["dev"].store
         admission.create(store, "deployments.apps", {"metadata": {"name": "orders", "namespace": "shop"}, "spec": spec})
         await bot.says("deploy orders 2")
@@ -48,7 +48,7 @@ async def test_one_that_passed_its_deadline_and_ran_well_later_is_gone_back_to(s
         assert "Undo orders to 3-slow" in (await bot.says("undo orders")).all_text
 
 
-async def test_what_is_undone_already_is_asked_about_and_not_shipped_again(bot: Bot) -> None:
+async def test_second_undo_asks_and_does_not_redeploy_the_undone_version(bot: Bot) -> None:
     await bot.says("deploy myapp v2")
     await bot.says("undo myapp", by="bob")
 
@@ -56,12 +56,12 @@ async def test_what_is_undone_already_is_asked_about_and_not_shipped_again(bot: 
 
     assert headline(again).startswith("Already undone by @bob ")
     assert headline(again).endswith(": myapp runs v1.")
-    assert labels(again.reply.buttons()) == ["Bring back v2"]
+    assert get_labels(again.reply.buttons()) == ["Bring back v2"]
     assert (await image_and_replicas(bot))[0] == "myapp:v1"
     assert headline(await bot.clicks("Bring back v2")).startswith("myapp runs v2 again")
 
 
-async def test_what_was_brought_back_can_be_undone_again(bot: Bot) -> None:
+async def test_restored_version_can_be_undone_again(bot: Bot) -> None:
     for line in ("deploy myapp v2", "undo myapp", "undo myapp"):
         await bot.says(line)
     await bot.clicks("Bring back v2")
@@ -75,7 +75,7 @@ async def test_after_an_undo_one_can_go_further_back(bot: Bot) -> None:
 
     asked = await bot.says("undo myapp")
 
-    assert labels(asked.reply.buttons()) == ["Go back to v1", "Bring back v3"]
+    assert get_labels(asked.reply.buttons()) == ["Go back to v1", "Bring back v3"]
     assert headline(await bot.clicks("Go back to v1")).startswith("myapp runs v1 again")
 
 
@@ -100,13 +100,13 @@ async def test_the_cards_undo_after_a_scaling_brings_the_replicas_back(bot: Bot)
     assert await image_and_replicas(bot) == ("myapp:v2", "3/3 ready.")
 
 
-async def test_after_a_scaling_it_is_asked_which_of_the_two_is_meant(bot: Bot) -> None:
+async def test_undo_after_a_scaling_asks_which_change_is_meant(bot: Bot) -> None:
     await bot.says("deploy myapp v2")
     await bot.says("scale myapp 4", by="bob")
 
     asked = await bot.says("undo myapp")
 
-    assert labels(asked.reply.buttons()) == ["Undo @bob's scale from 3 to 4", "Undo myapp to v1"]
+    assert get_labels(asked.reply.buttons()) == ["Undo @bob's scale from 3 to 4", "Undo myapp to v1"]
     assert headline(await bot.clicks("Undo myapp to v1")).startswith("myapp runs v1 again")
     assert await image_and_replicas(bot) == ("myapp:v1", "4/4 ready.")
 
@@ -119,7 +119,7 @@ async def test_a_scaling_that_is_the_only_change_is_undone_at_once_and_once(bot:
 
     assert headline(undone).startswith("myapp has 3 replicas again")
     assert headline(again).startswith("Already undone by @bob ")
-    assert labels(again.reply.buttons()) == ["Bring it back"]
+    assert get_labels(again.reply.buttons()) == ["Bring it back"]
     assert headline(await bot.clicks("Bring it back")).startswith("myapp has 4 replicas again")
 
 
@@ -135,7 +135,9 @@ async def test_the_undo_of_a_scaling_that_was_changed_since_changes_nothing(bot:
 
 
 @needs_kubectl
-async def test_of_a_scaling_by_kubectl_the_former_value_is_not_known(bot: Bot, world: DemoClusters, tmp_path) -> None:
+async def test_undo_does_not_know_the_replicas_before_a_kubectl_scaling(
+    bot: Bot, world: DemoClusters, tmp_path
+) -> None:
     await bot.says("deploy myapp v2")
     world.write_kubeconfig(tmp_path / "kubeconfig", ADMIN)
     await Kubectl(tmp_path / "kubeconfig", tmp_path, "dev").run("scale deploy/myapp --replicas=5 -n shop")
@@ -144,7 +146,7 @@ async def test_of_a_scaling_by_kubectl_the_former_value_is_not_known(bot: Bot, w
 
     assert headline(asked).startswith("kubectl scale changed replicas of myapp ")
     assert headline(asked).endswith("What it was before is not known.")
-    assert labels(asked.reply.buttons()) == ["Undo myapp to v1"]
+    assert get_labels(asked.reply.buttons()) == ["Undo myapp to v1"]
 
 
 async def test_a_version_can_be_named(bot: Bot) -> None:
@@ -181,7 +183,7 @@ async def test_a_version_that_was_undone_earlier_is_not_gone_further_back_to(bot
     for line in ("deploy myapp v2", "undo myapp", "deploy myapp v3", "undo myapp"):
         await bot.says(line)
 
-    assert labels((await bot.says("undo myapp")).reply.buttons()) == ["Bring back v3"]
+    assert get_labels((await bot.says("undo myapp")).reply.buttons()) == ["Bring back v3"]
 
 
 async def test_a_restart_after_a_scaling_does_not_hide_it(bot: Bot) -> None:

@@ -5,28 +5,28 @@ from contextlib import asynccontextmanager
 from dataclasses import replace
 
 from rigs.chat import Bot
-from rigs.whole_bot import small_world, whole_bot
+from rigs.whole_bot import run_small_world, run_whole_bot
 
 import commands
-from bot.cli.demo_policy import give
+from bot.cli.demo_policy import grant_policy_rights
 from bot.core.command import CommandRegistry
-from bot.core.policy.rules import Consent, Gate, Role
-from bot.demo.policy import demo_policy
+from bot.core.policy.rules import ApprovalRule, Gate, Role
+from bot.demo.policy import build_demo_policy
 
-ALONE = Consent(("alice", "bob"), undo_alone=("bob",))
+ALONE = ApprovalRule(("alice", "bob"), undo_alone=("bob",))
 
 
 @asynccontextmanager
 async def chat(*gates: Gate, bobs: Sequence[str] = ("*",)) -> AsyncIterator[Bot]:
     """bob's role has these commands; alice may do everything."""
     roles = (Role("viewer"), Role("deployer", ("*",)), Role("sre", tuple(bobs)))
-    policy = replace(demo_policy(), gates=gates, roles=roles)
-    async with small_world("myapp") as world, whole_bot(world, policy=policy) as whole:
+    policy = replace(build_demo_policy(), gates=gates, roles=roles)
+    async with run_small_world("myapp") as world, run_whole_bot(world, policy=policy) as whole:
         yield whole.bot
 
 
 async def test_on_call_people_alone_return_to_the_last_good_version_and_no_further() -> None:
-    async with chat(Gate(consent=ALONE, exempt=("alice",))) as bot:
+    async with chat(Gate(approval_rule=ALONE, exempt=("alice",))) as bot:
         for line in ("deploy myapp v2", "deploy myapp v3"):
             await bot.says(line)
 
@@ -38,8 +38,8 @@ async def test_on_call_people_alone_return_to_the_last_good_version_and_no_furth
     assert further.reply.headline == "Undo myapp to v1 needs approval"
 
 
-async def test_the_undo_of_a_scaling_passes_the_gates_of_scale_whoever_may_undo_alone() -> None:
-    async with chat(Gate(commands=("scale",), consent=ALONE, exempt=("alice",))) as bot:
+async def test_undo_of_a_scaling_meets_the_scale_gates_even_with_undo_alone() -> None:
+    async with chat(Gate(commands=("scale",), approval_rule=ALONE, exempt=("alice",))) as bot:
         await bot.says("scale myapp 4")
 
         asked = await bot.says("undo myapp", by="bob")
@@ -50,7 +50,7 @@ async def test_the_undo_of_a_scaling_passes_the_gates_of_scale_whoever_may_undo_
 
 
 async def test_going_to_a_version_of_ones_choice_passes_the_gates_of_deploy() -> None:
-    async with chat(Gate(commands=("deploy",), consent=ALONE, exempt=("alice",))) as bot:
+    async with chat(Gate(commands=("deploy",), approval_rule=ALONE, exempt=("alice",))) as bot:
         for line in ("deploy myapp v2", "deploy myapp v3"):
             await bot.says(line)
 
@@ -74,9 +74,9 @@ async def test_without_the_right_to_scale_no_scaling_is_undone() -> None:
 
 async def test_the_policy_refuses_an_undo_of_values_before_the_printed_rights_do() -> None:
     roles = (Role("viewer"), Role("deployer", ("*",)), Role("sre", ("undo",), reads=False))
-    policy = replace(demo_policy(), gates=(), roles=roles)
-    async with small_world("myapp") as world, whole_bot(world, policy=policy) as whole:
-        give(world, policy, CommandRegistry.of(commands))
+    policy = replace(build_demo_policy(), gates=(), roles=roles)
+    async with run_small_world("myapp") as world, run_whole_bot(world, policy=policy) as whole:
+        grant_policy_rights(world, policy, CommandRegistry.of(commands))
         await whole.bot.says("scale myapp 4")
         refused = await whole.bot.says("undo myapp", by="bob")
         for line in ("deploy myapp v2", "scale myapp 5"):

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 from rigs.changed_app import ChangedApp
 from rigs.oracle_kubectl import Kubectl, needs_kubectl
-from rigs.whole_bot import small_world, whole_bot
+from rigs.whole_bot import run_small_world, run_whole_bot
 
 from bot.demo.clusters import ADMIN
 
@@ -20,7 +20,7 @@ SOAK = bool(os.environ.get("STEERSMAN_SOAK"))
 @needs_kubectl
 @pytest.mark.parametrize("seed", range(200 if SOAK else 4))
 async def test_an_undo_restores_what_the_change_wrote_and_all_records_agree(seed: int, tmp_path: Path) -> None:
-    async with small_world("myapp", replicas=2) as world, whole_bot(world) as whole:
+    async with run_small_world("myapp", replicas=2) as world, run_whole_bot(world) as whole:
         world.write_kubeconfig(tmp_path / "kubeconfig", ADMIN)
         kubectl = Kubectl(tmp_path / "kubeconfig", tmp_path, "dev")
         chance = random.Random(seed)  # noqa: S311 - a story to tell again, nothing secret
@@ -29,7 +29,7 @@ async def test_an_undo_restores_what_the_change_wrote_and_all_records_agree(seed
             for _ in range(30 if SOAK else 8):
                 await app.step()
             await app.undoes("alice")
-            await app.agree()
+            await app.assert_consistent()
         except AssertionError as error:
-            raise AssertionError(f"{error}\nafter: {'; '.join(app.story)}") from error
+            raise AssertionError(f"{error}\nafter: {'; '.join(app.step_log)}") from error
         assert whole.bugs == []

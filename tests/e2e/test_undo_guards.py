@@ -5,15 +5,15 @@ from pathlib import Path
 
 import pytest
 from rigs.apiserver import eventually
-from rigs.chat import Bot, labels
+from rigs.chat import Bot, get_labels
 from rigs.oracle_kubectl import needs_kubectl
-from rigs.oracle_manifests import container, workload
-from rigs.undo_model import Stage, Version, set_stage
+from rigs.oracle_manifests import make_container, make_workload
+from rigs.undo_model import UndoRig, Version, run_undo_rig
 
 from bot.demo import admission
 
 
-async def set_image(stage: Stage, *tags: str) -> None:
+async def set_image(stage: UndoRig, *tags: str) -> None:
     for tag in tags:
         await stage.run_kubectl(f"set image {stage.kind}/web web=web:{tag}")
 
@@ -21,7 +21,7 @@ async def set_image(stage: Stage, *tags: str) -> None:
 @needs_kubectl
 @pytest.mark.parametrize("line", ["deploy web v3", "undo web", "rollout undo web"])
 async def test_undo_button_leaves_a_later_change_of_kubectl_alone(line: str, tmp_path: Path) -> None:
-    async with set_stage("deploy", tmp_path) as stage:
+    async with run_undo_rig("deploy", tmp_path) as stage:
         await stage.say("deploy web v2")
         await stage.say(line)
         await stage.run_kubectl("set env deploy/web MODE=hot")
@@ -36,7 +36,7 @@ async def test_undo_button_leaves_a_later_change_of_kubectl_alone(line: str, tmp
 @needs_kubectl
 @pytest.mark.parametrize("line", ["deploy web v3", "undo web", "rollout undo web"])
 async def test_undo_button_outlasts_a_restart(line: str, tmp_path: Path) -> None:
-    async with set_stage("deploy", tmp_path) as stage:
+    async with run_undo_rig("deploy", tmp_path) as stage:
         await stage.say("deploy web v2")
         await stage.say(line)
         await stage.run_kubectl("rollout restart deploy/web")
@@ -56,7 +56,7 @@ async def test_undo_button_outlasts_a_restart(line: str, tmp_path: Path) -> None
     ],
 )
 async def test_undo_of_a_deploy_takes_back_no_other_kind_of_change(later: str, line: str, tmp_path: Path) -> None:
-    async with set_stage("deploy", tmp_path) as stage:
+    async with run_undo_rig("deploy", tmp_path) as stage:
         await stage.say("deploy web v2")
         await stage.say(later)
         before, values = stage.version, stage.values
@@ -70,7 +70,7 @@ async def test_undo_of_a_deploy_takes_back_no_other_kind_of_change(later: str, l
 
 
 async def test_undo_of_my_deploy_needs_no_question_if_it_is_the_newest_change(tmp_path: Path) -> None:
-    async with set_stage("deploy", tmp_path) as stage:
+    async with run_undo_rig("deploy", tmp_path) as stage:
         await stage.say("deploy web v2")
 
         await stage.say("undo my deploy of web")
@@ -81,9 +81,9 @@ async def test_undo_of_my_deploy_needs_no_question_if_it_is_the_newest_change(tm
 @needs_kubectl
 @pytest.mark.parametrize("by_bot", [False, True])
 async def test_undo_names_the_pod_that_a_stateful_set_waits_for(by_bot: bool, tmp_path: Path) -> None:
-    async with set_stage("deploy", tmp_path) as stage:
+    async with run_undo_rig("deploy", tmp_path) as stage:
         store, bot = stage.whole.world.clusters["dev"].store, stage.whole.bot
-        manifest = json.loads(json.dumps(workload("sts", container())).replace('"web"', '"db"'))
+        manifest = json.loads(json.dumps(make_workload("sts", make_container())).replace('"web"', '"db"'))
         manifest["metadata"]["namespace"] = "shop"
         admission.create(store, "statefulsets.apps", manifest)
 
@@ -104,11 +104,11 @@ async def test_undo_names_the_pod_that_a_stateful_set_waits_for(by_bot: bool, tm
 
 @needs_kubectl
 async def test_undo_asks_if_nothing_serves_and_nothing_is_recorded(tmp_path: Path) -> None:
-    async with set_stage("deploy", tmp_path, strategy={"type": "Recreate"}) as stage:
+    async with run_undo_rig("deploy", tmp_path, strategy={"type": "Recreate"}) as stage:
         await set_image(stage, "v2-bad", "v3-bad")
 
         asked = await stage.say("undo web")
-        assert labels(asked.reply.buttons()) == ["Go back to v2-bad", "Go back to v1"]
+        assert get_labels(asked.reply.buttons()) == ["Go back to v2-bad", "Go back to v1"]
         assert stage.version == Version("v3-bad")
 
         await stage.click("Go back to v1")
@@ -117,7 +117,7 @@ async def test_undo_asks_if_nothing_serves_and_nothing_is_recorded(tmp_path: Pat
 
 @needs_kubectl
 async def test_undo_asks_before_a_version_whose_pods_are_broken(tmp_path: Path) -> None:
-    async with set_stage("deploy", tmp_path, strategy={"type": "Recreate"}) as stage:
+    async with run_undo_rig("deploy", tmp_path, strategy={"type": "Recreate"}) as stage:
         await set_image(stage, "v2-bad")
         await stage.run_kubectl(
             'patch deploy/web -p {"spec":{"strategy":{"type":"RollingUpdate"}}}'.replace('"', '\\"')
@@ -126,13 +126,13 @@ async def test_undo_asks_before_a_version_whose_pods_are_broken(tmp_path: Path) 
 
         asked = await stage.say("undo web")
 
-        assert labels(asked.reply.buttons()) == ["Go back to v2-bad anyway", "Go back to v1"]
+        assert get_labels(asked.reply.buttons()) == ["Go back to v2-bad anyway", "Go back to v1"]
         assert stage.version == Version("v3-bad")
 
 
 async def test_undo_with_a_partition_ends_with_the_version_running(tmp_path: Path) -> None:
     strategy = {"type": "RollingUpdate", "rollingUpdate": {"partition": 1}}
-    async with set_stage("sts", tmp_path, updateStrategy=strategy) as stage:
+    async with run_undo_rig("sts", tmp_path, updateStrategy=strategy) as stage:
         held = await stage.whole.bot.says("deploy web v2")
 
         undone = await stage.whole.bot.says("undo web")
@@ -143,7 +143,7 @@ async def test_undo_with_a_partition_ends_with_the_version_running(tmp_path: Pat
 
 
 async def test_undo_is_not_offered_without_a_revision_history(tmp_path: Path) -> None:
-    async with set_stage("deploy", tmp_path, revisionHistoryLimit=0) as stage:
+    async with run_undo_rig("deploy", tmp_path, revisionHistoryLimit=0) as stage:
         deployed = await stage.say("deploy web v2")
         store = stage.whole.world.clusters["dev"].store
         await eventually(lambda: len(store.list("replicasets.apps")) == 1)
@@ -151,8 +151,8 @@ async def test_undo_is_not_offered_without_a_revision_history(tmp_path: Path) ->
         refused = await stage.say("undo web")
 
         assert "there is no undo" in deployed.all_text
-        assert "Undo" not in labels(deployed.reply.buttons())
-        assert labels(refused.reply.buttons()) == ["Choose a version"]
+        assert "Undo" not in get_labels(deployed.reply.buttons())
+        assert get_labels(refused.reply.buttons()) == ["Choose a version"]
 
 
 async def test_undo_of_a_paused_rollout_says_what_resume_does(bot: Bot) -> None:
@@ -163,10 +163,10 @@ async def test_undo_of_a_paused_rollout_says_what_resume_does(bot: Bot) -> None:
 
 
 async def test_undo_names_the_workload_that_still_has_an_undone_change(tmp_path: Path) -> None:
-    async with set_stage("deploy", tmp_path) as stage:
+    async with run_undo_rig("deploy", tmp_path) as stage:
         bot = stage.whole.bot
         for name in ("front", "back"):
-            manifest = json.loads(json.dumps(workload("deploy", container())).replace('"web"', f'"{name}"'))
+            manifest = json.loads(json.dumps(make_workload("deploy", make_container())).replace('"web"', f'"{name}"'))
             manifest["metadata"] |= {"namespace": "shop", "labels": {"app.kubernetes.io/name": "pair"}}
             admission.create(stage.whole.world.clusters["dev"].store, "deployments.apps", manifest)
         await bot.says("deploy pair v2")
@@ -175,7 +175,7 @@ async def test_undo_names_the_workload_that_still_has_an_undone_change(tmp_path:
         answer = await bot.says("undo pair")
 
         assert "deploy/back still has that change." in answer.all_text
-        assert labels(answer.reply.buttons())[0] == "Undo deploy/back"
+        assert get_labels(answer.reply.buttons())[0] == "Undo deploy/back"
 
 
 async def test_undo_to_a_version_with_mine_is_refused(bot: Bot) -> None:

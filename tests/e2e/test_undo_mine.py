@@ -1,7 +1,7 @@
 """`undo --mine` takes back the requester's own newest change, and never another person's or tool's."""
 
 import pytest
-from rigs.chat import Bot, labels
+from rigs.chat import Bot, get_labels
 from rigs.oracle_kubectl import Kubectl, needs_kubectl
 
 from bot.demo.clusters import ADMIN, DemoClusters
@@ -72,7 +72,7 @@ async def test_undo_mine_names_the_change_that_came_after_mine(bot: Bot, world: 
 
     assert answer.reply.headline.startswith("Another change of myapp came after yours: ")
     assert answer.reply.headline.endswith(", by @bob.")
-    assert labels(answer.reply.buttons()) == ["Undo the newest change"]
+    assert get_labels(answer.reply.buttons()) == ["Undo the newest change"]
     assert spec(world) == before
 
 

@@ -5,10 +5,10 @@ import random
 from pathlib import Path
 
 import pytest
-from rigs.chat import labels
+from rigs.chat import get_labels
 from rigs.oracle_kubectl import needs_kubectl
 from rigs.oracle_manifests import KINDS
-from rigs.undo_model import Stage, UndoModel, read_version, set_stage
+from rigs.undo_model import UndoModel, UndoRig, read_version, run_undo_rig
 
 SOAK = bool(os.environ.get("STEERSMAN_SOAK"))
 BAD_TAGS = ("v4-bad", "v5-bad")
@@ -18,7 +18,7 @@ STEPS = ("deploy",) * 5 + ("undo",) * 4 + ("restart", "config", "env", "scale", 
 ENDING = ("undo", "kubectl bad", "kubectl bad", "kubectl env", "undo")
 
 
-async def change(stage: Stage, model: UndoModel, step: str, chance: random.Random) -> str:
+async def change(stage: UndoRig, model: UndoModel, step: str, chance: random.Random) -> str:
     """Make one change in the cluster and in the model, and return its line."""
     tag, mode = chance.choice(TAGS), chance.choice(("x", "y"))
     match step:
@@ -49,7 +49,7 @@ async def change(stage: Stage, model: UndoModel, step: str, chance: random.Rando
     return line
 
 
-async def undo_stuck_rollout(stage: Stage, model: UndoModel, served: dict, way: str) -> None:
+async def undo_stuck_rollout(stage: UndoRig, model: UndoModel, served: dict, way: str) -> None:
     """Type `undo`, or press the button of a message that names what serves."""
     assert stage.serving == {read_version(served)}
     answer = await stage.say(way)
@@ -60,7 +60,7 @@ async def undo_stuck_rollout(stage: Stage, model: UndoModel, served: dict, way: 
     model.go_back(read_version(served))
 
 
-async def undo_complete_rollout(stage: Stage, model: UndoModel) -> None:
+async def undo_complete_rollout(stage: UndoRig, model: UndoModel) -> None:
     answer = await stage.say("undo web")
     earlier = [run for run in model.list_earlier_runs() if not (run.undone and run.seen)]
     good = next((run for run in earlier if not run.version.bad and not run.undone), None)
@@ -69,7 +69,7 @@ async def undo_complete_rollout(stage: Stage, model: UndoModel) -> None:
         assert answer.reply.headline.startswith("Already undone by @alice ")
     elif model.newest == "values":
         if answer.reply.headline.endswith("?"):
-            await stage.click(labels(answer.reply.buttons())[0])
+            await stage.click(get_labels(answer.reply.buttons())[0])
         model.values, model.newest = model.values_before, "undo"
         model.observe()
     elif unseen:  # kubectl set and replaced a version: the bot may ask, or take that one
@@ -88,7 +88,7 @@ async def undo_complete_rollout(stage: Stage, model: UndoModel) -> None:
 @pytest.mark.parametrize("seed", range(90 if SOAK else 3))
 async def test_undo_does_what_its_model_does(seed: int, tmp_path: Path) -> None:
     chance, model, story = random.Random(seed), UndoModel(), []  # noqa: S311 - a history to repeat, nothing secret
-    async with set_stage(KINDS[seed % len(KINDS)], tmp_path) as stage:
+    async with run_undo_rig(KINDS[seed % len(KINDS)], tmp_path) as stage:
         served = stage.template
         for step in (*chance.choices(STEPS, k=30 if SOAK else 12), *ENDING):
             try:

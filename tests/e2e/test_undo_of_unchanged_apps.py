@@ -4,7 +4,7 @@ import copy
 
 import pytest
 from rigs.apiserver import eventually
-from rigs.chat import Bot, labels
+from rigs.chat import Bot, get_labels
 
 from bot.demo import admission
 from bot.demo.clusters import DemoClusters
@@ -53,7 +53,7 @@ async def test_workloads_without_an_earlier_version_are_not_offered(redis: Bot) 
     answer = await redis.says("undo redis")
 
     assert answer.reply.headline == "redis cannot go back: its 2 workloads have no earlier version."
-    assert labels(answer.reply.buttons()) == []
+    assert get_labels(answer.reply.buttons()) == []
 
 
 async def test_the_only_workload_with_an_earlier_version_goes_back(redis: Bot, world: DemoClusters) -> None:
@@ -66,17 +66,17 @@ async def test_the_only_workload_with_an_earlier_version_goes_back(redis: Bot, w
         world.clusters["dev"].store.get("deployments.apps", "shop", name)["spec"]["template"]["spec"]["containers"][0]
         for name in PARTS
     ]
-    assert [one["image"] for one in images] == ["redis-leader:v1", "redis-follower:v1"]
+    assert [image["image"] for image in images] == ["redis-leader:v1", "redis-follower:v1"]
 
 
-async def test_of_two_that_were_changed_each_is_offered(redis: Bot, world: DemoClusters) -> None:
+async def test_both_changed_workloads_are_offered(redis: Bot, world: DemoClusters) -> None:
     for name in PARTS:
         await changed_by_another_tool(world, name)
     await eventually(lambda: not any(old_pods_of(world, name) for name in PARTS))
 
     answer = await redis.says("undo redis")
 
-    assert labels(answer.reply.buttons()) == ["deploy/redis-follower", "deploy/redis-leader"]
+    assert get_labels(answer.reply.buttons()) == ["deploy/redis-follower", "deploy/redis-leader"]
     assert (await redis.clicks("deploy/redis-leader")).reply.headline.startswith("deploy/redis-leader runs v1 again")
 
 

@@ -1,7 +1,7 @@
 """`undo` does not reach past a newer change of the app that it cannot take back itself: it asks."""
 
 import pytest
-from rigs.chat import Bot, labels
+from rigs.chat import Bot, get_labels
 
 from bot.demo.clusters import DemoClusters
 
@@ -23,7 +23,7 @@ async def apply_service(bot: Bot, world: DemoClusters, name: str = "myapp", by: 
 
 
 async def confirm(bot: Bot, answer, by: str = "alice") -> None:
-    if "Confirm" in labels(answer.reply.buttons()):
+    if "Confirm" in get_labels(answer.reply.buttons()):
         await bot.clicks("Confirm", by=by)
 
 
@@ -38,7 +38,7 @@ async def test_undo_offers_a_newer_apply_of_the_service(bot: Bot, world: DemoClu
     again = await bot.says(line)
 
     assert asked.reply.headline.startswith("The newest change of myapp: Apply service/myapp, by @alice ")
-    assert labels(again.reply.buttons())[0] == "Bring it back"
+    assert get_labels(again.reply.buttons())[0] == "Bring it back"
     assert (ports(world)[0]["targetPort"], image(world)) == (before, "myapp:v2")
 
 

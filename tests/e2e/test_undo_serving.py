@@ -8,23 +8,24 @@ from pathlib import Path
 import pytest
 from rigs import planning
 from rigs.apiserver import eventually
-from rigs.chat import Bot, labels
+from rigs.chat import Bot, get_labels
 from rigs.oracle_kubectl import needs_kubectl
-from rigs.oracle_manifests import KINDS, container, workload
-from rigs.undo_model import Stage, Version, set_stage
+from rigs.oracle_manifests import KINDS, make_container, make_workload
+from rigs.undo_model import UndoRig, Version, run_undo_rig
 
-from bot.core.policy.rules import Consent, Gate
-from bot.core.workload import Status
+from bot.core.policy.rules import ApprovalRule, Gate
+from bot.core.workload import WorkloadStatus
 from bot.demo.clusters import DemoClusters
-from bot.demo.policy import demo_policy
+from bot.demo.policy import build_demo_policy
 
 ON_CALL = replace(
-    demo_policy(), gates=(Gate(consent=Consent(("alice", "bob"), undo_alone=("bob",)), exempt=("alice",)),)
+    build_demo_policy(),
+    gates=(Gate(approval_rule=ApprovalRule(("alice", "bob"), undo_alone=("bob",)), exempt=("alice",)),),
 )
 AT = "--cluster dev -n shop"
 
 
-async def say_all(stage: Stage, *lines: str) -> None:
+async def say_all(stage: UndoRig, *lines: str) -> None:
     for line in lines:
         await (stage.run_kubectl(line.removeprefix("kubectl ")) if line.startswith("kubectl ") else stage.say(line))
 
@@ -39,7 +40,7 @@ def spec_of(world: DemoClusters, name: str) -> dict:
 
 @pytest.mark.parametrize("kind", KINDS)
 async def test_undo_returns_to_a_serving_version_that_was_once_undone(kind: str, tmp_path: Path) -> None:
-    async with set_stage(kind, tmp_path) as stage:
+    async with run_undo_rig(kind, tmp_path) as stage:
         await say_all(stage, "deploy web 6.1", "deploy web 6.2", "restart web", "undo web", "deploy web 6.2")
         served = stage.template
         stuck = await stage.say("deploy web 6.3-bad")
@@ -52,7 +53,7 @@ async def test_undo_returns_to_a_serving_version_that_was_once_undone(kind: str,
 
 
 async def test_undo_keeps_the_variable_and_the_cpu_of_what_serves(tmp_path: Path) -> None:
-    async with set_stage("deploy", tmp_path) as stage:
+    async with run_undo_rig("deploy", tmp_path) as stage:
         await say_all(stage, "env set web MODE=x", "resources web cpu=200m", "restart web", "undo web")
         await stage.say("resources web cpu=200m")
         served = stage.template
@@ -65,7 +66,7 @@ async def test_undo_keeps_the_variable_and_the_cpu_of_what_serves(tmp_path: Path
 
 
 async def test_undo_returns_to_a_version_that_was_undone_and_ran_well_later(tmp_path: Path) -> None:
-    async with set_stage("deploy", tmp_path) as stage:
+    async with run_undo_rig("deploy", tmp_path) as stage:
         await say_all(stage, "deploy web v2", "restart web", "undo web", "deploy web v2", "deploy web v3")
 
         await stage.say("undo web")
@@ -75,7 +76,7 @@ async def test_undo_returns_to_a_version_that_was_undone_and_ran_well_later(tmp_
 
 @needs_kubectl
 async def test_undo_asks_about_an_undone_version_that_kubectl_ran_again(tmp_path: Path) -> None:
-    async with set_stage("deploy", tmp_path) as stage:
+    async with run_undo_rig("deploy", tmp_path) as stage:
         await say_all(stage, "deploy web v2", "undo web", kubectl_deploy("v2"), kubectl_deploy("v3"))
 
         asked = await stage.say("undo web")
@@ -87,18 +88,18 @@ async def test_undo_asks_about_an_undone_version_that_kubectl_ran_again(tmp_path
 @needs_kubectl
 @pytest.mark.parametrize("kind", KINDS)
 async def test_undo_skips_bad_versions_of_kubectl_without_asking(kind: str, tmp_path: Path) -> None:
-    async with set_stage(kind, tmp_path) as stage:
+    async with run_undo_rig(kind, tmp_path) as stage:
         await say_all(stage, *(f"kubectl set image {kind}/web web=web:{tag}" for tag in ("v2", "v3-bad", "v4-bad")))
 
         undone = await stage.say("undo web")
 
         assert "Back to v2, which still serves." in undone.all_text
         assert stage.version == Version("v2")
-        assert "Undo" not in labels(undone.reply.buttons()), "it would bring back what got stuck"
+        assert "Undo" not in get_labels(undone.reply.buttons()), "it would bring back what got stuck"
 
 
 async def test_undo_of_a_stuck_undo_returns_to_what_serves(tmp_path: Path) -> None:
-    async with set_stage("deploy", tmp_path) as stage:
+    async with run_undo_rig("deploy", tmp_path) as stage:
         await say_all(stage, "deploy web v2-bad", "deploy web v3", "rollout undo web")
 
         await stage.say("undo web")
@@ -108,7 +109,7 @@ async def test_undo_of_a_stuck_undo_returns_to_what_serves(tmp_path: Path) -> No
 
 @pytest.mark.parametrize("message", ["", "status web", "app web"])
 async def test_undo_button_is_out_of_date_once_another_version_is_set(message: str, tmp_path: Path) -> None:
-    async with set_stage("deploy", tmp_path) as stage:
+    async with run_undo_rig("deploy", tmp_path) as stage:
         await say_all(stage, "deploy web v2-bad", *filter(None, [message]))
         old = stage.whole.bot.button("Undo")
         await say_all(stage, "deploy web v3")
@@ -122,7 +123,7 @@ async def test_undo_button_is_out_of_date_once_another_version_is_set(message: s
 
 
 async def test_undo_button_is_out_of_date_when_the_same_version_is_stuck_over_another(tmp_path: Path) -> None:
-    async with set_stage("deploy", tmp_path) as stage:
+    async with run_undo_rig("deploy", tmp_path) as stage:
         await stage.say("deploy web v2-bad")
         old = stage.whole.bot.button("Undo")
         await say_all(stage, "deploy web v3", "deploy web v2-bad")
@@ -130,13 +131,13 @@ async def test_undo_button_is_out_of_date_when_the_same_version_is_stuck_over_an
         refused = await stage.press(old.id)
 
         assert refused.reply.headline == "This button is out of date: v1 no longer serves."
-        assert labels(refused.reply.buttons()) == ["Undo the newest change", "Go back to v1"]
+        assert get_labels(refused.reply.buttons()) == ["Undo the newest change", "Go back to v1"]
         assert stage.version == Version("v2-bad")
 
 
 @pytest.mark.parametrize("line", ["scale web 5", "config set web LEVEL=b"])
 async def test_undo_button_of_another_change_on_a_stuck_rollout_returns_to_what_it_names(line: str, tmp_path) -> None:
-    async with set_stage("deploy", tmp_path) as stage:
+    async with run_undo_rig("deploy", tmp_path) as stage:
         await stage.say("deploy web v2-bad")
         stuck = await stage.say(line)
         values = stage.values
@@ -152,7 +153,7 @@ async def test_undo_button_of_another_change_on_a_stuck_rollout_returns_to_what_
     "stored", ["undo web", "undo web --from v3-bad", "undo web --change {id}", 'undo web --to "revision 2"']
 )
 async def test_undo_lines_of_earlier_buttons_still_work(stored: str, tmp_path: Path) -> None:
-    async with set_stage("deploy", tmp_path) as stage:
+    async with run_undo_rig("deploy", tmp_path) as stage:
         await say_all(stage, "deploy web v2", "deploy web v3-bad")
 
         await stage.say(f"{stored.format(id=stage.whole.ledger.last.id)} {AT}")
@@ -161,7 +162,7 @@ async def test_undo_lines_of_earlier_buttons_still_work(stored: str, tmp_path: P
 
 
 async def test_undo_from_one_version_to_another_checks_both(tmp_path: Path) -> None:
-    async with set_stage("deploy", tmp_path) as stage:
+    async with run_undo_rig("deploy", tmp_path) as stage:
         await say_all(stage, "deploy web v2", "deploy web v3")
 
         refused = await stage.say("undo web --from v2 --to v1")
@@ -182,7 +183,7 @@ async def test_undo_from_one_version_to_another_checks_both(tmp_path: Path) -> N
     ids=["seen to run well", "serves, but nothing is recorded", "an undo of an undo"],
 )
 async def test_undo_alone_covers_only_what_the_ledger_knows_as_last_good(lines, alone: bool, tmp_path: Path) -> None:
-    async with set_stage("deploy", tmp_path, ON_CALL) as stage:
+    async with run_undo_rig("deploy", tmp_path, ON_CALL) as stage:
         await say_all(stage, *lines, "status web")
 
         pressed = await stage.click("Undo", by="bob")
@@ -193,7 +194,7 @@ async def test_undo_alone_covers_only_what_the_ledger_knows_as_last_good(lines, 
 @needs_kubectl
 async def test_undo_asks_where_two_versions_serve(tmp_path: Path) -> None:
     partition = {"type": "RollingUpdate", "rollingUpdate": {"partition": 1}}
-    async with set_stage("sts", tmp_path) as stage:
+    async with run_undo_rig("sts", tmp_path) as stage:
         bot = stage.whole.bot
         await stage.kubectl.run(f"patch sts web -n shop -p '{json.dumps({'spec': {'updateStrategy': partition}})}'")
         await bot.says("deploy web v2")
@@ -228,13 +229,13 @@ async def test_undo_asks_where_one_workload_is_stuck_and_another_changed_later(b
         asked.reply.headline
         == "The rollout of `deploy/cart-web` has not finished, and `deploy/cart-worker` changed after it."
     )
-    assert labels(asked.reply.buttons()) == ["deploy/cart-web", "deploy/cart-worker"]
+    assert get_labels(asked.reply.buttons()) == ["deploy/cart-web", "deploy/cart-worker"]
     assert spec_of(world, "cart-worker")["template"]["spec"]["containers"][0]["image"].endswith(":v7")
 
 
 @needs_kubectl
 async def test_undo_of_a_stuck_restart_keeps_the_version(tmp_path: Path) -> None:
-    async with set_stage("deploy", tmp_path) as stage:
+    async with run_undo_rig("deploy", tmp_path) as stage:
         await stage.say("deploy web v2")
         served = stage.template
         await stage.kubectl.run("delete configmap web-config -n shop")
@@ -250,9 +251,9 @@ async def test_undo_of_a_stuck_restart_keeps_the_version(tmp_path: Path) -> None
 @pytest.mark.parametrize("apply", ["apply", "apply --server-side --force-conflicts"])
 @pytest.mark.parametrize("undo", ["undo web", "rollout undo web"])
 async def test_undo_leaves_the_annotations_that_kubectl_applied(apply: str, undo: str, tmp_path: Path) -> None:
-    async with set_stage("deploy", tmp_path) as stage:
+    async with run_undo_rig("deploy", tmp_path) as stage:
         for tag, annotations in (("v2", {"dropped": "yes", "team": "old"}), ("v3-bad", {"team": "new"})):
-            manifest = workload("deploy", container(f"web:{tag}"), annotations=annotations)
+            manifest = make_workload("deploy", make_container(f"web:{tag}"), annotations=annotations)
             await stage.run_kubectl(f"{apply} -f -", json.dumps(manifest))
 
         await stage.say(undo)
@@ -265,8 +266,8 @@ async def test_undo_leaves_the_annotations_that_kubectl_applied(apply: str, undo
 async def test_undo_to_a_revision_from_before_helm_took_over_leaves_helms_marks(tmp_path: Path) -> None:
     marks = {"meta.helm.sh/release-name": "shop", "meta.helm.sh/release-namespace": "shop"}
     metadata = {"labels": {"app.kubernetes.io/managed-by": "Helm"}, "annotations": marks}
-    upgrade = {"metadata": metadata, "spec": {"template": {"spec": {"containers": [container("web:v2-bad")]}}}}
-    async with set_stage("deploy", tmp_path) as stage:
+    upgrade = {"metadata": metadata, "spec": {"template": {"spec": {"containers": [make_container("web:v2-bad")]}}}}
+    async with run_undo_rig("deploy", tmp_path) as stage:
         await stage.run_kubectl(f"patch deploy web --field-manager helm -p '{json.dumps(upgrade)}'")
 
         await stage.say("undo web")
@@ -276,7 +277,7 @@ async def test_undo_to_a_revision_from_before_helm_took_over_leaves_helms_marks(
 
 
 async def test_undo_twice_does_not_return_to_the_pods_that_the_first_still_replaces(tmp_path: Path) -> None:
-    async with set_stage("deploy", tmp_path) as stage:
+    async with run_undo_rig("deploy", tmp_path) as stage:
         bot = stage.whole.bot
         await say_all(stage, "deploy web v2-slow", "deploy web v3")
         await bot.says("undo web", settle=False)
@@ -289,9 +290,9 @@ async def test_undo_twice_does_not_return_to_the_pods_that_the_first_still_repla
 
 
 async def test_undo_without_the_right_to_list_pods_goes_by_the_ready_counts_of_replica_sets() -> None:
-    myapp = planning.workload(images={"myapp": "myapp:v3"}, status=Status(4, 4, 1, 3, 3))
-    first, *later = (planning.revision(myapp, number, f"myapp:v{number}") for number in (1, 2, 3))
-    desk = planning.desk(myapp, revisions={"myapp": [replace(first, ready=3), *later]})
+    myapp = planning.make_workload(images={"myapp": "myapp:v3"}, status=WorkloadStatus(4, 4, 1, 3, 3))
+    first, *later = (planning.make_revision(myapp, number, f"myapp:v{number}") for number in (1, 2, 3))
+    desk = planning.make_planner(myapp, revisions={"myapp": [replace(first, ready=3), *later]})
     desk.reader.may_see_pods = False
 
     plan = await desk.plans("undo myapp")
@@ -300,7 +301,7 @@ async def test_undo_without_the_right_to_list_pods_goes_by_the_ready_counts_of_r
 
 
 async def test_undo_button_of_a_digest_does_not_take_back_the_fix(tmp_path: Path) -> None:
-    async with set_stage("deploy", tmp_path) as stage:
+    async with run_undo_rig("deploy", tmp_path) as stage:
         await stage.say("deploy web v2-bad")
         stage.whole.clock.by += timedelta(minutes=5)
         await stage.say("digest")

@@ -3,12 +3,12 @@
 from pathlib import Path
 
 from rigs.oracle_kubectl import needs_kubectl
-from rigs.undo_model import Version, set_stage
+from rigs.undo_model import Version, run_undo_rig
 
 
 @needs_kubectl
 async def test_undo_of_an_unobserved_change_leaves_a_later_one_of_kubectl_alone(tmp_path: Path) -> None:
-    async with set_stage("deploy", tmp_path) as stage:
+    async with run_undo_rig("deploy", tmp_path) as stage:
         await stage.whole.bot.says("rollout pause web")
         await stage.whole.bot.says("deploy web v2")
         change = stage.whole.ledger.last.id

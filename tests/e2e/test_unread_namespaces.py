@@ -4,11 +4,18 @@ from collections.abc import AsyncIterator
 from dataclasses import replace
 
 import pytest
-from rigs.asked_rights import take_from_viewers
-from rigs.whole_bot import Whole, deployment, granted, small_world, unbind, whole_bot
+from rigs.asked_rights import revoke_from_viewers
+from rigs.whole_bot import (
+    WholeBot,
+    make_deployment,
+    make_policy_with_grants,
+    run_small_world,
+    run_whole_bot,
+    unbind_groups,
+)
 
 from bot.core.args import Args
-from bot.core.cluster import Reach
+from bot.core.cluster import NamespaceScope
 from bot.core.command import list_
 from bot.core.errors import NotFound
 from bot.core.policy.rules import Grant
@@ -25,7 +32,7 @@ RBAC = "rbac.authorization.k8s.io"
 LINES = ("digest -A", "check -A on dev", "get deploy -A", "pods -A", "apps -A", "events -A", "top -A", "versions")
 
 
-def bind_viewers(whole: Whole, role: str, namespace: str = "") -> None:
+def bind_viewers(whole: WholeBot, role: str, namespace: str = "") -> None:
     kind = "RoleBinding" if namespace else "ClusterRoleBinding"
     binding = {
         "apiVersion": f"{RBAC}/v1",
@@ -38,23 +45,23 @@ def bind_viewers(whole: Whole, role: str, namespace: str = "") -> None:
 
 
 @pytest.fixture
-async def narrow() -> AsyncIterator[Whole]:
+async def narrow() -> AsyncIterator[WholeBot]:
     """The policy lets Carol read all of dev; its RBAC only the namespace shop, and the names of the others."""
-    async with small_world("web", replicas=1) as world, whole_bot(world) as whole:
+    async with run_small_world("web", replicas=1) as world, run_whole_bot(world) as whole:
         store = world.clusters["dev"].store
-        hidden = deployment("grafana", 1)
+        hidden = make_deployment("grafana", 1)
         hidden["metadata"]["namespace"] = "ops"
         admission.create(store, "deployments.apps", hidden)
         rule = {"apiGroups": [""], "resources": ["namespaces", "nodes"], "verbs": ["get", "list"]}
         role = {"apiVersion": f"{RBAC}/v1", "kind": "ClusterRole", "metadata": {"name": "names"}, "rules": [rule]}
         admission.create(store, f"clusterroles.{RBAC}", role)
-        unbind(world, VIEWER)
+        unbind_groups(world, VIEWER)
         bind_viewers(whole, "names")
         bind_viewers(whole, VIEWER, "shop")
         yield whole
 
 
-async def test_unread_namespaces_are_named_in_every_answer_about_a_cluster(narrow: Whole) -> None:
+async def test_unread_namespaces_are_named_in_every_answer_about_a_cluster(narrow: WholeBot) -> None:
     for line in (*LINES, "digest -A on prod and dev", "versions grafana"):
         answer = await narrow.bot.says(line, by="carol")
 
@@ -64,16 +71,16 @@ async def test_unread_namespaces_are_named_in_every_answer_about_a_cluster(narro
         assert not any(claim in answer.reply.headline for claim in ("All is well", "is fine", "everywhere.")), line
 
 
-async def test_unread_namespaces_do_not_mark_an_answer_about_another(narrow: Whole) -> None:
+async def test_unread_namespaces_do_not_mark_an_answer_about_another(narrow: WholeBot) -> None:
     for line in ("digest", "apps", "pods", "get deploy", "status web", "web", "logs web"):
         assert "refuses to list" not in (await narrow.bot.says(line, by="carol")).text, line
     assert (await narrow.bot.says("apps", by="carol")).reply.tone is Tone.GOOD
 
 
 async def test_unread_namespaces_whose_names_are_refused_too_are_mentioned() -> None:
-    policy = granted(Grant(("carol",), "viewer", ("dev",), ("shop",)))
-    async with small_world("web", replicas=1) as world, whole_bot(world, policy=policy) as whole:
-        unbind(world, VIEWER)
+    policy = make_policy_with_grants(Grant(("carol",), "viewer", ("dev",), ("shop",)))
+    async with run_small_world("web", replicas=1) as world, run_whole_bot(world, policy=policy) as whole:
+        unbind_groups(world, VIEWER)
         bind_viewers(whole, VIEWER, "shop")
 
         for line in ("digest -A", "apps -A", "pods -A", "get deploy -A"):
@@ -83,10 +90,10 @@ async def test_unread_namespaces_whose_names_are_refused_too_are_mentioned() -> 
 
 
 async def test_unread_kinds_of_workloads_take_the_green_from_a_digest() -> None:
-    async with small_world("web", replicas=1) as world, whole_bot(world) as whole:
+    async with run_small_world("web", replicas=1) as world, run_whole_bot(world) as whole:
         for line in LINES:
             assert "refuses to list" not in (await whole.bot.says(line, by="carol")).text, line
-        take_from_viewers(world.clusters["dev"].store, list_("statefulsets.apps"))
+        revoke_from_viewers(world.clusters["dev"].store, list_("statefulsets.apps"))
 
         answer = await whole.bot.says("digest -A", by="carol")
 
@@ -110,7 +117,7 @@ async def test_unread_namespaces_are_named_where_a_query_finds_nothing() -> None
         raise NotFound("There is no such pod.", hint="`pods` lists them.")
 
     with pytest.raises(NotFound) as raised:
-        await run_query(replace(pods, run=search), None, Args(), Reach(("*",)))
+        await run_query(replace(pods, run=search), None, Args(), NamespaceScope(("*",)))
 
     assert raised.value.hint == (
         "Not everything is shown. dev refuses to list pods in the namespace ops. `pods` lists them."

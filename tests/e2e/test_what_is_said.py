@@ -4,12 +4,12 @@ import asyncio
 import re
 
 from rigs.apiserver import eventually
-from rigs.chat import Bot, labels
+from rigs.chat import Bot, get_labels
 
 from bot.core.reply import Tone
 
 
-async def test_whoever_takes_a_deploy_back_is_named_in_its_message(bot: Bot) -> None:
+async def test_deploy_message_names_the_person_who_undid_it(bot: Bot) -> None:
     stuck = await bot.says("deploy myapp v-bad")
 
     await bot.says("undo myapp", by="bob")
@@ -20,7 +20,7 @@ async def test_whoever_takes_a_deploy_back_is_named_in_its_message(bot: Bot) -> 
     assert "Changed: the image changed from `myapp:v1` to `myapp:v-bad`" in stuck.text
 
 
-async def test_of_two_who_press_the_same_undo_only_one_undoes(bot: Bot) -> None:
+async def test_only_one_of_two_concurrent_undo_clicks_runs(bot: Bot) -> None:
     await bot.says("deploy myapp v2")
     stuck = await bot.says("deploy myapp v-bad")
     undo = next(button for button in stuck.reply.buttons() if button.label == "Undo")
@@ -33,13 +33,13 @@ async def test_of_two_who_press_the_same_undo_only_one_undoes(bot: Bot) -> None:
     assert "myapp is up: v2" in (await bot.says("myapp")).text
 
 
-async def test_of_two_who_deploy_at_once_the_second_may_try_again(bot: Bot) -> None:
+async def test_second_of_two_concurrent_deploys_may_retry(bot: Bot) -> None:
     answers = await asyncio.gather(bot.says("deploy myapp v2"), bot.says("deploy myapp v3", by="bob"))
     late = next(answer for answer in answers if "another user" in answer.reply.headline)
 
     again = await bot.clicks("Run it again", by="bob")
 
-    assert labels(late.reply.buttons()) == ["Run it again"]
+    assert get_labels(late.reply.buttons()) == ["Run it again"]
     assert "myapp" in again.reply.headline
 
 
@@ -48,23 +48,23 @@ async def test_a_pause_can_be_taken_back_with_one_press(bot: Bot) -> None:
 
     resumed = await bot.clicks("Undo")
 
-    assert labels(paused.reply.buttons()) == ["Undo"]
+    assert get_labels(paused.reply.buttons()) == ["Undo"]
     assert resumed.reply.headline.startswith("myapp is resumed")
 
 
-async def test_of_a_version_that_waits_in_a_paused_deployment_it_is_said_which_one_serves(bot: Bot) -> None:
+async def test_paused_deployment_reply_names_the_serving_version(bot: Bot) -> None:
     await bot.says("rollout pause myapp")
 
     held = await bot.says("deploy myapp v2")
     card = await bot.says("myapp")
 
     assert held.reply.headline == "myapp v2 waits: its rollout is paused"
-    assert labels(held.reply.buttons()) == ["Resume"], "kubectl does not roll back what is paused"
+    assert get_labels(held.reply.buttons()) == ["Resume"], "kubectl does not roll back what is paused"
     assert card.reply.headline == "myapp is paused: v2; v1 still serves 3/3."
-    assert labels(card.reply.buttons()) == ["Deploy…", "Logs", "Resume", "Status"]
+    assert get_labels(card.reply.buttons()) == ["Deploy…", "Logs", "Resume", "Status"]
 
 
-async def test_an_app_that_is_well_is_not_undone_by_a_slip_of_the_thumb(bot: Bot) -> None:
+async def test_healthy_app_is_not_undone_by_one_accidental_click(bot: Bot) -> None:
     card = await bot.says("myapp")
 
     asked = {button.label: button.ask for button in card.reply.buttons()}
@@ -73,7 +73,7 @@ async def test_an_app_that_is_well_is_not_undone_by_a_slip_of_the_thumb(bot: Bot
     assert asked["Logs"] == ""
 
 
-async def test_what_fails_at_a_place_says_where(bot: Bot) -> None:
+async def test_failure_names_its_place(bot: Bot) -> None:
     alone = await bot.says("undo mailer")
     nowhere = await bot.says("versions nosuch")
 
@@ -81,13 +81,13 @@ async def test_what_fails_at_a_place_says_where(bot: Bot) -> None:
     assert nowhere.reply.place == "", "it was looked for everywhere"
 
 
-async def test_roles_are_told_in_words(bot: Bot) -> None:
+async def test_roles_are_described_in_plain_language(bot: Bot) -> None:
     answer = await bot.says("whoami")
 
     assert "Roles: viewer: everywhere\ndeployer: everywhere\n" in answer.text
 
 
-async def test_when_an_app_was_changed_is_when_its_version_came(bot: Bot) -> None:
+async def test_change_time_of_an_app_is_that_of_its_version(bot: Bot) -> None:
     card = await bot.says("db in data")
 
     # Its first version is 88 days old, its present one 20 (by the calendar: less, early in the day).

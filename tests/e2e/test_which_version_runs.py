@@ -4,30 +4,30 @@ from collections.abc import AsyncIterator
 
 import pytest
 from rigs.apiserver import eventually
-from rigs.chat import Bot, labels
-from rigs.whole_bot import deployment, small_world, whole_bot
+from rigs.chat import Bot, get_labels
+from rigs.whole_bot import make_deployment, run_small_world, run_whole_bot
 
 from bot.demo import admission
 from bot.demo.objects import Json
-from bot.demo.store import Store
+from bot.demo.store import ObjectStore
 
 ON_DELETE = {"type": "OnDelete"}
 PARTITION = {"type": "RollingUpdate", "rollingUpdate": {"partition": 2}}
 
 
 def stateful(name: str, strategy: Json) -> Json:
-    made = deployment(name)
+    made = make_deployment(name)
     return {**made, "kind": "StatefulSet", "spec": {**made["spec"], "serviceName": name, "updateStrategy": strategy}}
 
 
-def ready(store: Store, name: str) -> bool:
+def ready(store: ObjectStore, name: str) -> bool:
     return (store.get("statefulsets.apps", "shop", name).get("status") or {}).get("readyReplicas") == 3
 
 
 @pytest.fixture
-async def chat() -> AsyncIterator[tuple[Bot, Store]]:
+async def chat() -> AsyncIterator[tuple[Bot, ObjectStore]]:
     """The bot beside `graph`, whose pods change when they are deleted, and `queue`, of which only the last changes."""
-    async with small_world() as world, whole_bot(world) as whole:
+    async with run_small_world() as world, run_whole_bot(world) as whole:
         store = world.clusters["dev"].store
         for name, strategy in (("graph", ON_DELETE), ("queue", PARTITION)):
             admission.create(store, "statefulsets.apps", stateful(name, strategy))
@@ -35,7 +35,7 @@ async def chat() -> AsyncIterator[tuple[Bot, Store]]:
         yield whole.bot, store
 
 
-async def test_until_its_pods_are_deleted_the_old_version_runs(chat: tuple[Bot, Store]) -> None:
+async def test_until_its_pods_are_deleted_the_old_version_runs(chat: tuple[Bot, ObjectStore]) -> None:
     bot, _ = chat
 
     deployed = await bot.says("deploy graph v2")
@@ -49,7 +49,7 @@ async def test_until_its_pods_are_deleted_the_old_version_runs(chat: tuple[Bot, 
     assert "graph  v2  3/3  not fully updated" in apps.text
 
 
-async def test_behind_a_partition_the_old_version_runs_on(chat: tuple[Bot, Store]) -> None:
+async def test_behind_a_partition_the_old_version_runs_on(chat: tuple[Bot, ObjectStore]) -> None:
     bot, _ = chat
 
     deployed = await bot.says("deploy queue v2")
@@ -60,7 +60,7 @@ async def test_behind_a_partition_the_old_version_runs_on(chat: tuple[Bot, Store
     assert versions.reply.headline == "queue is set to v2, in dev/shop only; an older version still runs in 2 pods."
 
 
-async def test_once_the_pods_are_deleted_the_new_version_runs(chat: tuple[Bot, Store]) -> None:
+async def test_once_the_pods_are_deleted_the_new_version_runs(chat: tuple[Bot, ObjectStore]) -> None:
     bot, store = chat
     await bot.says("deploy graph v2")
 
@@ -73,12 +73,12 @@ async def test_once_the_pods_are_deleted_the_new_version_runs(chat: tuple[Bot, S
     assert (await bot.says("versions graph")).reply.headline == "graph runs v2, in dev/shop only."
 
 
-async def test_while_a_bad_version_is_stuck_the_one_before_is_said_to_run() -> None:
-    async with small_world("myapp") as world, whole_bot(world) as whole:
+async def test_previous_version_is_shown_as_running_while_a_bad_one_is_stuck() -> None:
+    async with run_small_world("myapp") as world, run_whole_bot(world) as whole:
         await whole.bot.says("deploy myapp v-bad")
 
         versions, again = await whole.bot.says("versions myapp"), await whole.bot.says("deploy myapp v-bad")
 
     assert versions.reply.headline == "myapp is set to 2 versions: v-bad, v1; an older version still runs in 3 pods."
     assert again.reply.headline == "myapp is already set to v-bad; its rollout has not finished. Nothing was changed."
-    assert labels(again.reply.buttons()) == ["Status"]
+    assert get_labels(again.reply.buttons()) == ["Status"]

@@ -4,20 +4,20 @@ from dataclasses import replace
 from functools import cache
 
 import pytest
-from rigs.assessed_health import objects, snapshot
-from rigs.digests import running
+from rigs.assessed_health import build_snapshot, copy_objects
+from rigs.digests import make_healthy_cluster
 
-from bot.core.health.checks.inventory import Objects, inventory
-from bot.core.health.checks.score import assess, known_check
+from bot.core.health.checks.inventory import ObjectLists, build_inventory
+from bot.core.health.checks.score import get_check, run_checks
 from bot.core.samples import DAY
-from bot.core.workload import Condition, Status
+from bot.core.workload import Condition, WorkloadStatus
 
 WEB = {"matchLabels": {"app": "web"}}
 
 
 @cache
 def web():
-    return snapshot(objects(running("web").store)).workloads[0].workload
+    return build_snapshot(copy_objects(make_healthy_cluster("web").store)).workloads[0].workload
 
 
 def one(**fields):
@@ -54,10 +54,12 @@ def fails(check, container=(), init=(), paused=None, **lists) -> bool:
     manifest = {"spec": {"template": {"metadata": {"labels": {"app": "web"}}, "spec": pod}}}
     workload, now = replace(web(), manifest=manifest), web().created
     if paused:
-        status = Status(conditions=(Condition("Progressing", "Unknown", since=now - paused),))
+        status = WorkloadStatus(conditions=(Condition("Progressing", "Unknown", since=now - paused),))
         workload = replace(workload, paused=True, status=status)
-    found = inventory([workload], Objects({"services": one(spec={"selector": {"app": "web"}}), **lists}), now)
-    return bool(assess(found, [known_check(check)]).findings[0].failed)
+    inventory = build_inventory(
+        [workload], ObjectLists({"services": one(spec={"selector": {"app": "web"}}), **lists}), now
+    )
+    return bool(run_checks(inventory, [get_check(check)]).findings[0].failed)
 
 
 CASES = {

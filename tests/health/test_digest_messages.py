@@ -6,23 +6,23 @@ from textwrap import fill
 
 import pytest
 from inline_snapshot import snapshot
-from rigs.assessed_health import HOUR, objects
-from rigs.assessed_health import snapshot as snapshot_of
-from rigs.digests import SITUATIONS, digest, report, running, with_history
-from rigs.incidents import incident
+from rigs.assessed_health import HOUR, copy_objects
+from rigs.assessed_health import build_snapshot as snapshot_of
+from rigs.digests import SITUATIONS, build_digest, build_report, make_healthy_cluster, with_history
+from rigs.incidents import make_incident
 from rigs.store_values import BOB
-from rigs.virtual_cluster import SPACE
+from rigs.virtual_cluster import NAMESPACE
 
 import commands
 from bot.core.alerts.settings import Acknowledgement, Silence
-from bot.core.alerts.telling import Shown
+from bot.core.alerts.telling import IncidentView
 from bot.core.command import CommandRegistry
-from bot.core.health.digest.report import health_of
+from bot.core.health.digest.report import compute_health
 from bot.core.parsing.command_parser import CommandParser
 from bot.core.reply import Reply, Tone
-from bot.core.samples import SeenProblem
+from bot.core.samples import SampledProblem
 from bot.slack.render import limits
-from bot.slack.render.plain_text import whole
+from bot.slack.render.plain_text import format_reply
 from bot.slack.render.render import render
 
 PARSER = CommandParser(CommandRegistry.of(commands))
@@ -30,15 +30,15 @@ PARSER = CommandParser(CommandRegistry.of(commands))
 
 def said(reply: Reply | None) -> str:
     """Return all the words, in lines that are not too long for this file."""
-    return "\n".join(fill(line, 110) for line in whole(reply).rstrip("\n").split("\n")) if reply else ""
+    return "\n".join(fill(line, 110) for line in format_reply(reply).rstrip("\n").split("\n")) if reply else ""
 
 
 def main(name: str) -> str:
-    return said(digest(SITUATIONS[name]()).main)
+    return said(build_digest(SITUATIONS[name]()).main)
 
 
 def details(name: str) -> str:
-    return said(digest(SITUATIONS[name]()).details)
+    return said(build_digest(SITUATIONS[name]()).details)
 
 
 def test_a_green_day_is_one_line() -> None:
@@ -59,7 +59,7 @@ Changed
 """)
 
 
-def test_what_is_down_comes_first_then_what_got_worse_and_what_is_over() -> None:
+def test_digest_lists_outages_first_then_worsened_and_resolved_problems() -> None:
     assert main("one app down") == snapshot("""\
 lab/shop  2 problems, 1 of them critical. 3 of 4 workloads have all replicas.
 
@@ -123,7 +123,7 @@ Broken now
 """)
 
 
-def test_a_quota_and_a_certificate_are_told_before_they_break_something() -> None:
+def test_quota_and_certificate_are_reported_before_they_break_something() -> None:
     assert main("quota full") == snapshot("""\
 lab/shop  No problem now, 2 coming up. 3 of 3 workloads have all replicas.
 
@@ -167,17 +167,17 @@ Changes: `changes 7d --cluster lab -n shop`\
 """)
 
 
-def test_an_autoscaler_that_was_at_its_maximum_for_most_of_the_day_is_told_though_it_is_not_now() -> None:
-    lab = running()
+def test_autoscaler_at_its_maximum_for_most_of_the_day_is_reported_afterwards() -> None:
+    lab = make_healthy_cluster()
     begin, end, rule = lab.now - 15 * HOUR, lab.now - HOUR, "autoscaler-at-maximum"
     some = [
-        SeenProblem(SPACE, f"deploy/{name}", rule, "is at its maximum", 2, begin, end, 12 * length)
+        SampledProblem(NAMESPACE, f"deploy/{name}", rule, "is at its maximum", 2, begin, end, 12 * length)
         for name, length in (("api", 14), ("web", 5))
     ]
 
-    shown = digest(with_history(lab, report(lab), problems=tuple(some))).main
+    reply = build_digest(with_history(lab, build_report(lab), problems=tuple(some))).main
 
-    assert "Coming up\n• `deploy/api`: autoscaler was at its maximum for 14 h\n\nSince" in said(shown)
+    assert "Coming up\n• `deploy/api`: autoscaler was at its maximum for 14 h\n\nSince" in said(reply)
 
 
 def test_a_cluster_that_does_not_answer_is_named() -> None:
@@ -202,7 +202,7 @@ Changes: `changes 24h --cluster lab -n shop`\
 """)
 
 
-def test_of_many_problems_the_first_are_told_and_the_others_counted() -> None:
+def test_first_problems_are_listed_and_the_rest_counted() -> None:
     assert main("large") == snapshot("""\
 lab  20 critical problems. 480 of 500 workloads have all replicas.
 
@@ -224,12 +224,12 @@ Changes: `changes 24h --cluster lab -A`\
 
 
 @pytest.mark.parametrize("name", SITUATIONS)
-def test_it_fits_into_a_message_of_slack_and_its_buttons_run(name: str) -> None:
-    shown = digest(SITUATIONS[name]())
+def test_digest_fits_a_slack_message_and_its_buttons_run(name: str) -> None:
+    digest = build_digest(SITUATIONS[name]())
 
-    for reply in filter(None, (shown.main, shown.details)):
+    for reply in filter(None, (digest.main, digest.details)):
         rendered = render(reply)
-        assert not limits.faults(rendered.blocks)
+        assert not limits.find_violations(rendered.blocks)
         assert rendered.overflow is None
         assert len(rendered.blocks) <= 16
         for button in reply.buttons():
@@ -237,27 +237,28 @@ def test_it_fits_into_a_message_of_slack_and_its_buttons_run(name: str) -> None:
 
 
 def test_a_list_that_may_not_be_read_is_named_and_the_digest_is_not_green() -> None:
-    lab = running()
-    partly = replace(snapshot_of(objects(lab.store)), nodes=None)
+    lab = make_healthy_cluster()
+    partly = replace(snapshot_of(copy_objects(lab.store)), list_node_usage=None)
 
-    shown = digest(report(lab, health=health_of(partly, lab.now, {SPACE}))).main
+    reply = build_digest(build_report(lab, health=compute_health(partly, lab.now, {NAMESPACE}))).main
 
-    assert shown.tone is Tone.PLAIN
-    assert "Not checked, for lack of rights: nodes." in said(shown)
+    assert reply.tone is Tone.PLAIN
+    assert "Not checked, for lack of rights: nodes." in said(reply)
 
 
 def test_alerts_are_listed_with_who_takes_care_of_them_and_counted() -> None:
-    lab = running()
-    place = report(lab).place
-    one, other, third = (
-        Shown(incident(f"{number}fa91c", f"deploy/{name}", place)) for number, name in enumerate(("api", "cart", "web"))
+    lab = make_healthy_cluster()
+    place = build_report(lab).place
+    incident_view, other, third = (
+        IncidentView(make_incident(f"{number}fa91c", f"deploy/{name}", place))
+        for number, name in enumerate(("api", "cart", "web"))
     )
     cared = replace(other, acknowledged=Acknowledgement("1fa91c", place, BOB, lab.now))
     quiet = replace(third, silence=Silence("s1", place, BOB, lab.now, lab.now + timedelta(hours=2), reason="migration"))
 
-    told = report(lab, alerts=(one, cared, quiet), alerted=21)
+    recorded_report = build_report(lab, alerts=(incident_view, cared, quiet), alert_message_count=21)
 
-    assert said(digest(told).main) == snapshot("""\
+    assert said(build_digest(recorded_report).main) == snapshot("""\
 lab/shop  All is well: all 3 workloads have all replicas.
 
 Alerts

@@ -7,11 +7,11 @@ from datetime import datetime, timedelta
 from typing import Final
 
 import pytest
-from rigs.digests import BERLIN, SITUATIONS, Recorded, digest
+from rigs.digests import BERLIN, SITUATIONS, RecordedReport, build_digest
 
 from bot.core.reply import Buttons, Reply
 from bot.demo.objects import Json
-from bot.slack.render.plain_text import whole
+from bot.slack.render.plain_text import format_reply
 
 DAY: Final = timedelta(days=1)
 UNITS: Final = {"m": timedelta(minutes=1), "h": timedelta(hours=1), "d": DAY}
@@ -22,7 +22,7 @@ SEVEN: Final = ("green", "one app down", "node lost", "quota full", "unreachable
 class Kubectl:
     """Counts in the objects of a situation what a person would count in kubectl's output."""
 
-    def __init__(self, situation: Recorded) -> None:
+    def __init__(self, situation: RecordedReport) -> None:
         self.now = situation.now
         self.samples = situation.samples
         self.changes = situation.changes
@@ -33,9 +33,9 @@ class Kubectl:
 
     def deployment(self, namespace: str | None, name: str) -> Json:
         (one,) = (
-            one
-            for one in self.deployments
-            if one["metadata"]["name"] == name and namespace in (None, one["metadata"]["namespace"])
+            deployment
+            for deployment in self.deployments
+            if deployment["metadata"]["name"] == name and namespace in (None, deployment["metadata"]["namespace"])
         )
         return one
 
@@ -55,13 +55,13 @@ class Kubectl:
     def broken(self) -> list[Json]:
         """Return the deployments with a pod that is not ready, but for those that a lost node explains."""
         return [
-            one
-            for one in self.deployments
-            if any(pod["spec"].get("nodeName") not in self.lost for pod in self.unready(one))
+            deployment
+            for deployment in self.deployments
+            if any(pod["spec"].get("nodeName") not in self.lost for pod in self.unready(deployment))
         ]
 
     def under_lost_nodes(self) -> int:
-        return sum(bool(self.unready(one)) for one in self.deployments) - len(self.broken())
+        return sum(bool(self.unready(deployment)) for deployment in self.deployments) - len(self.broken())
 
     def problems(self) -> int:
         return len(self.broken()) + len(self.lost)
@@ -71,7 +71,10 @@ class Kubectl:
         return sum(not one["status"].get("availableReplicas") for one in self.broken()) + len(self.lost)
 
     def complete(self) -> int:
-        return sum(one["status"].get("availableReplicas", 0) >= one["spec"]["replicas"] for one in self.deployments)
+        return sum(
+            deployment["status"].get("availableReplicas", 0) >= deployment["spec"]["replicas"]
+            for deployment in self.deployments
+        )
 
     def coming(self) -> int:
         """Count certificates that expire within two weeks, and quotas of which nine tenths are used."""
@@ -89,7 +92,7 @@ class Kubectl:
     def restarts(self, name: str, days_ago: int) -> int:
         """Count the restarts of a day in the samples: Kubernetes keeps only the number of now."""
         end = self.now.replace(minute=0) - days_ago * DAY
-        some = [one.workloads for one in self.samples if end - DAY <= one.hour < end]
+        some = [sample.workloads for sample in self.samples if end - DAY <= sample.hour < end]
         return sum(one[name].restarts for one in some if name in one)
 
 
@@ -190,13 +193,13 @@ def _(kubectl: Kubectl, name: str, now: str, before: str) -> bool:
 
 @claim(r"`(deploy/[\w-]+)`: [\w ]+, for about (\d+) m until (\d\d:\d\d)")
 def _(kubectl: Kubectl, label: str, minutes: str, clock: str) -> bool:
-    (seen,) = (one for hour in kubectl.samples for one in hour.problems if one.label == label)
+    (seen,) = (problem for hour in kubectl.samples for problem in hour.problems if problem.label == label)
     return seen.samples * 5 == int(minutes) and f"{seen.last.astimezone(BERLIN):%H:%M}" == clock
 
 
 @claim(r"(\d\d:\d\d) @alice")
 def _(kubectl: Kubectl, clock: str) -> bool:
-    return clock in [f"{one.at.astimezone(BERLIN):%H:%M}" for one in kubectl.changes]
+    return clock in [f"{change.at.astimezone(BERLIN):%H:%M}" for change in kubectl.changes]
 
 
 @claim(r"[Ss]ince (\w{3} \d\d:\d\d) Europe/Berlin")
@@ -207,16 +210,16 @@ def _(kubectl: Kubectl, clock: str) -> bool:
 @pytest.mark.parametrize("name", SEVEN)
 def test_kubectl_has_the_same_numbers(name: str) -> None:
     situation = SITUATIONS[name]()
-    shown = digest(situation)
-    text = "\n".join(map(words, filter(None, (shown.main, shown.details))))
+    digest = build_digest(situation)
+    text = "\n".join(map(words, filter(None, (digest.main, digest.details))))
     if situation.health is None:
         assert not re.search(r"\d", text)
         return
     kubectl = Kubectl(situation)
 
     for pattern, holds in CLAIMS.items():
-        for found in re.finditer(pattern, text):
-            assert holds(kubectl, *found.groups()), found[0]
+        for match in re.finditer(pattern, text):
+            assert holds(kubectl, *match.groups()), match[0]
         text = re.sub(pattern, "", text)
 
     assert not re.search(r"\d", re.sub(r"`[^`]*`|Deploy .*|Node [\w-]+", "", text)), (
@@ -226,4 +229,4 @@ def test_kubectl_has_the_same_numbers(name: str) -> None:
 
 def words(reply: Reply) -> str:
     """Return a message without its buttons."""
-    return whole(replace(reply, parts=tuple(part for part in reply.parts if not isinstance(part, Buttons))))
+    return format_reply(replace(reply, parts=tuple(part for part in reply.parts if not isinstance(part, Buttons))))

@@ -6,26 +6,26 @@ from typing import cast
 
 import pytest
 from rigs.memory_alerts import MemoryAlerts
-from rigs.memory_holds import MemoryHolds
-from rigs.process_ledger import MemoryLedger
+from rigs.memory_holds import MemoryLockStore
+from rigs.process_ledger import ProcessLedger
 
 import commands
 from bot.core.cluster import Access, Clusters, Reader
 from bot.core.command import CommandRegistry
-from bot.core.errors import Forbidden, Judge, SteersmanError, Unavailable
+from bot.core.errors import Forbidden, RefusedBy, SteersmanError, Unavailable
 from bot.core.health.digest.posting import DigestRenderer
 from bot.core.health.digest.scope import DigestScope
-from bot.core.health.digest.subscribed import since_last, stored
+from bot.core.health.digest.subscribed import compute_period_start, encode_scope
 from bot.core.people import Actor
 from bot.core.plan import Place
 from bot.core.policy.directory import PolicyDirectory
-from bot.core.policy.rules import THE_OBSERVER, Grant
+from bot.core.policy.rules import OBSERVER_IDENTITY, Grant
 from bot.core.reply import Reply, Tone
 from bot.core.samples import NO_SAMPLES
 from bot.core.schedules.subscriptions import Slot, Subscription
 from bot.core.schedules.typed import parse_schedule
-from bot.demo.policy import demo_policy
-from bot.slack.render.plain_text import whole
+from bot.demo.policy import build_demo_policy
+from bot.slack.render.plain_text import format_reply
 
 NOW = datetime(2026, 11, 24, 9, 0, tzinfo=UTC)
 PROD = Place("prod", "shop")
@@ -84,7 +84,7 @@ class Desk:
     places: tuple[Place, ...] = (PROD,)
 
     async def renders(self, *, declared: bool = False, late: timedelta = timedelta()) -> tuple[list[Reply], bool]:
-        policy = demo_policy()
+        policy = build_demo_policy()
         people = PolicyDirectory(replace(policy, grants=(*policy.grants, Grant(("eve",), "viewer", ("prod",)))))
 
         async def objection(channel: str) -> str:
@@ -95,20 +95,22 @@ class Desk:
             directory=people,
             clusters=cast(Clusters, self.clusters),
             samples=NO_SAMPLES,
-            ledger=MemoryLedger(),
-            holds=MemoryHolds(),
+            ledger=ProcessLedger(),
+            locks=MemoryLockStore(),
             alerts=MemoryAlerts(),
             registry=CommandRegistry.of(commands),
             clock=cast("object", self),
-            objection=objection,
+            check_channel=objection,
             log=lambda name, why: self.logged.append((name, why)),
-            observer=THE_OBSERVER,
+            observer=OBSERVER_IDENTITY,
         )
         owner = Actor("", "policy.yaml") if declared else Actor(self.owner, self.owner)
-        about = stored(DigestScope(self.places), declared=declared)
+        about = encode_scope(DigestScope(self.places), declared=declared)
         schedule = parse_schedule("daily 9:00")
-        one = Subscription("s1", "C1", owner, PROD, about, schedule, created=NOW, since=NOW - timedelta(days=1))
-        rendered = await renderer(Slot(one, NOW, late))
+        subscription = Subscription(
+            "s1", "C1", owner, PROD, about, schedule, created=NOW, since=NOW - timedelta(days=1)
+        )
+        rendered = await renderer(Slot(subscription, NOW, late))
         return [message.reply for message in rendered.messages], rendered.pause is not None
 
     def now(self) -> datetime:
@@ -116,48 +118,48 @@ class Desk:
 
 
 SILENT = Unavailable("prod cannot be reached.")
-DENIED = Forbidden("No.", judge=Judge.CLUSTER)
+DENIED = Forbidden("No.", refused_by=RefusedBy.CLUSTER)
 
 
 @pytest.mark.parametrize("asks", [None, SILENT])
 async def test_a_cluster_that_does_not_answer_is_named_and_the_digest_goes_on(asks: SteersmanError | None) -> None:
-    (told,), paused = await Desk(Closed(SILENT, asks)).renders()
+    (reply,), paused = await Desk(Closed(SILENT, asks)).renders()
 
-    assert told.tone is Tone.BAD
-    assert "I could not read prod, so I do not know how it is." in whole(told)
-    assert "prod cannot be reached." in whole(told)
+    assert reply.tone is Tone.BAD
+    assert "I could not read prod, so I do not know how it is." in format_reply(reply)
+    assert "prod cannot be reached." in format_reply(reply)
     assert not paused
 
 
 async def test_rights_that_the_observer_lacks_are_named_with_how_to_apply_them() -> None:
-    (told,), paused = await Desk(Closed(DENIED)).renders()
+    (reply,), paused = await Desk(Closed(DENIED)).renders()
 
-    assert "The workloads and pods of prod/shop may not be listed." in whole(told)
-    assert "`steersman rbac --cluster prod` prints the rights to apply." in whole(told)
+    assert "The workloads and pods of prod/shop may not be listed." in format_reply(reply)
+    assert "`steersman rbac --cluster prod` prints the rights to apply." in format_reply(reply)
     assert not paused
 
 
 async def test_a_digest_that_comes_late_says_so() -> None:
-    (told,), _ = await Desk(Closed(SILENT)).renders(late=timedelta(minutes=25))
+    (reply,), _ = await Desk(Closed(SILENT)).renders(late=timedelta(minutes=25))
 
-    assert "This digest is 25 m late" in whole(told)
+    assert "This digest is 25 m late" in format_reply(reply)
 
 
 async def test_a_channel_that_is_not_ours_any_more_pauses_the_digest() -> None:
-    (told,), paused = await Desk(Closed(SILENT), "Its channel is archived.").renders()
+    (reply,), paused = await Desk(Closed(SILENT), "Its channel is archived.").renders()
 
     assert paused
-    assert "Its channel is archived." in whole(told)
+    assert "Its channel is archived." in format_reply(reply)
 
 
 async def test_an_owner_who_may_not_read_one_of_several_places_any_more_gets_none_of_them() -> None:
-    (told,), paused = await Desk(Closed(SILENT), owner="eve", places=(PROD, Place("dev", "shop"))).renders()
+    (reply,), paused = await Desk(Closed(SILENT), owner="eve", places=(PROD, Place("dev", "shop"))).renders()
 
     assert paused
-    assert "The policy does not let you read all of dev/shop any more." in whole(told)
+    assert "The policy does not let you read all of dev/shop any more." in format_reply(reply)
 
 
-async def test_a_digest_of_the_policy_has_no_owner_to_tell_so_the_log_has_it() -> None:
+async def test_policy_digest_has_no_owner_so_its_problem_is_logged() -> None:
     desk = Desk(Closed(SILENT), "Its channel is archived.")
 
     told, paused = await desk.renders(declared=True)
@@ -178,11 +180,11 @@ async def test_a_digest_of_the_policy_has_no_owner_to_tell_so_the_log_has_it() -
     ],
 )
 def test_a_digest_tells_of_the_time_since_the_last_one(schedule: str, posted: timedelta | None, days: int) -> None:
-    one = Subscription(
-        *("s1", "C1", Actor("alice", "alice"), PROD, stored(DigestScope((PROD,))), parse_schedule(schedule)),
+    subscription = Subscription(
+        *("s1", "C1", Actor("alice", "alice"), PROD, encode_scope(DigestScope((PROD,))), parse_schedule(schedule)),
         created=NOW,
         since=NOW,
-        posted=posted and NOW - posted,
+        last_posted=posted and NOW - posted,
     )
 
-    assert NOW - since_last(one, NOW) == timedelta(days=days)
+    assert NOW - compute_period_start(subscription, NOW) == timedelta(days=days)

@@ -3,8 +3,18 @@
 from datetime import timedelta
 
 import pytest
-from rigs.assessed_health import HOUR, MINUTE, SECOND, Objects, begins, condition, judged, objects, stamp
-from rigs.virtual_cluster import DEPLOYMENTS, SPACE, Lab, deployed
+from rigs.assessed_health import (
+    HOUR,
+    MINUTE,
+    SECOND,
+    Objects,
+    assert_problem_begins,
+    copy_objects,
+    find_problems,
+    format_time,
+    make_condition,
+)
+from rigs.virtual_cluster import DEPLOYMENTS, NAMESPACE, VirtualCluster, deploy_web
 
 from bot.core.health.problem import Rule, Severity
 from bot.demo.objects import Json
@@ -13,10 +23,10 @@ DAY = timedelta(days=1)
 
 
 @pytest.fixture
-def lab() -> Lab:
+def lab() -> VirtualCluster:
     """A Deployment behind a Service, an hour old."""
-    lab = Lab()
-    deployed(lab, "myapp:v1", replicas=2)
+    lab = VirtualCluster()
+    deploy_web(lab, "myapp:v1", replicas=2)
     ports = [{"name": "http", "port": 80, "targetPort": 8080}]
     lab.create("services", {"metadata": {"name": "web"}, "spec": {"selector": {"app": "web"}, "ports": ports}})
     lab.wait(3600)
@@ -26,57 +36,59 @@ def lab() -> Lab:
 def ingress(service: str = "web", port: Json | None = None) -> Json:
     backend = {"service": {"name": service, "port": port or {"name": "http"}}}
     rules = [{"host": "shop.example.com", "http": {"paths": [{"path": "/cart", "backend": backend}]}}]
-    meta = {"name": "shop", "namespace": SPACE, "creationTimestamp": "2026-01-01T00:00:00Z"}
+    meta = {"name": "shop", "namespace": NAMESPACE, "creationTimestamp": "2026-01-01T00:00:00Z"}
     return {"metadata": meta, "spec": {"ingressClassName": "nginx", "rules": rules}, "status": {}}
 
 
-def without_endpoints(lab: Lab) -> Objects:
-    found = objects(lab.store)
+def without_endpoints(lab: VirtualCluster) -> Objects:
+    found = copy_objects(lab.store)
     for piece in found["endpointslices"]:
         notes = piece["metadata"].setdefault("annotations", {})
-        notes["endpoints.kubernetes.io/last-change-trigger-time"] = stamp(lab.now)
+        notes["endpoints.kubernetes.io/last-change-trigger-time"] = format_time(lab.now)
         for endpoint in piece["endpoints"]:
             endpoint["conditions"] = {"ready": False}
     return found
 
 
-def test_a_service_without_endpoints_counts_after_three_minutes_and_is_critical_behind_an_ingress(lab: Lab) -> None:
+def test_a_service_without_endpoints_counts_after_three_minutes_and_is_critical_behind_an_ingress(
+    lab: VirtualCluster,
+) -> None:
     found = without_endpoints(lab)
 
-    problem = begins(found, Rule.NO_ENDPOINTS, lab.now + 3 * MINUTE)
+    problem = assert_problem_begins(found, Rule.NO_ENDPOINTS, lab.now + 3 * MINUTE)
 
     assert (problem.severity, problem.subject.label) == (Severity.WARNING, "service/web")
     assert problem.sentence == "Service web does not answer: none of its pods is ready."
     found["ingresses"] = [ingress()]
-    assert judged(found, lab.now + HOUR)[Rule.NO_ENDPOINTS].severity is Severity.CRITICAL
+    assert find_problems(found, lab.now + HOUR)[Rule.NO_ENDPOINTS].severity is Severity.CRITICAL
 
 
-def test_a_service_without_endpoints_belongs_to_the_workload_that_is_down(lab: Lab) -> None:
+def test_a_service_without_endpoints_belongs_to_the_workload_that_is_down(lab: VirtualCluster) -> None:
     found = without_endpoints(lab)
     found["deployments"][0]["status"] |= {"readyReplicas": 0, "availableReplicas": 0}
 
-    problems = judged(found, lab.now + HOUR)
+    problems = find_problems(found, lab.now + HOUR)
 
     assert {problem.subject.label for problem in problems.values()} == {"deploy/web"}
 
 
-def test_a_service_whose_workload_is_scaled_to_zero_is_no_problem(lab: Lab) -> None:
+def test_a_service_whose_workload_is_scaled_to_zero_is_no_problem(lab: VirtualCluster) -> None:
     lab.change(DEPLOYMENTS, "web", replicas=0)
     lab.wait(60)
-    found = objects(lab.store)
+    found = copy_objects(lab.store)
     found["ingresses"] = [ingress()]
 
-    assert not judged(found, lab.now + HOUR)
+    assert not find_problems(found, lab.now + HOUR)
 
 
-def test_a_service_that_selects_nothing_matters_only_behind_an_ingress(lab: Lab) -> None:
+def test_a_service_that_selects_nothing_matters_only_behind_an_ingress(lab: VirtualCluster) -> None:
     found = without_endpoints(lab)
     found["services"][0]["spec"]["selector"] = {"app": "wbe"}
-    assert not judged(found, lab.now + HOUR)
+    assert not find_problems(found, lab.now + HOUR)
 
     found["ingresses"] = [ingress()]
 
-    problem = judged(found, lab.now + HOUR)[Rule.NO_ENDPOINTS]
+    problem = find_problems(found, lab.now + HOUR)[Rule.NO_ENDPOINTS]
     assert problem.sentence == "Service web does not answer: no workload has the labels that it selects."
 
 
@@ -89,45 +101,45 @@ def test_a_service_that_selects_nothing_matters_only_behind_an_ingress(lab: Lab)
     ],
 )
 def test_an_ingress_to_what_does_not_exist_names_the_path_and_what_is_missing(
-    lab: Lab, backend: Json, missing: str
+    lab: VirtualCluster, backend: Json, missing: str
 ) -> None:
-    found = objects(lab.store)
+    found = copy_objects(lab.store)
     found["ingresses"] = [backend]
 
-    problem = judged(found, lab.now)[Rule.INGRESS_BROKEN]
+    problem = find_problems(found, lab.now)[Rule.INGRESS_BROKEN]
 
     assert problem.sentence == f"Ingress shop sends shop.example.com/cart to {missing}, which does not exist."
-    backend["metadata"]["creationTimestamp"] = stamp(lab.now)
-    begins(found, Rule.INGRESS_BROKEN, lab.now + 2 * MINUTE)
+    backend["metadata"]["creationTimestamp"] = format_time(lab.now)
+    assert_problem_begins(found, Rule.INGRESS_BROKEN, lab.now + 2 * MINUTE)
 
 
 @pytest.mark.parametrize("port", [{"name": "http"}, {"number": 80}])
-def test_an_ingress_may_name_a_port_or_its_number(lab: Lab, port: Json) -> None:
-    found = objects(lab.store)
+def test_an_ingress_may_name_a_port_or_its_number(lab: VirtualCluster, port: Json) -> None:
+    found = copy_objects(lab.store)
     found["ingresses"] = [ingress(port=port)]
 
-    assert not judged(found, lab.now)
+    assert not find_problems(found, lab.now)
 
 
-def test_a_load_balancer_without_an_address_counts_after_ten_minutes(lab: Lab) -> None:
-    found = objects(lab.store)
-    found["services"][0]["metadata"]["creationTimestamp"] = stamp(lab.now)
+def test_a_load_balancer_without_an_address_counts_after_ten_minutes(lab: VirtualCluster) -> None:
+    found = copy_objects(lab.store)
+    found["services"][0]["metadata"]["creationTimestamp"] = format_time(lab.now)
     found["services"][0]["spec"]["type"] = "LoadBalancer"
 
-    assert begins(found, Rule.NO_ADDRESS, lab.now + 10 * MINUTE).subject.label == "service/web"
+    assert assert_problem_begins(found, Rule.NO_ADDRESS, lab.now + 10 * MINUTE).subject.label == "service/web"
 
 
-def test_an_ingress_without_an_address_counts_only_if_others_of_its_class_have_one(lab: Lab) -> None:
-    found = objects(lab.store)
+def test_an_ingress_without_an_address_counts_only_if_others_of_its_class_have_one(lab: VirtualCluster) -> None:
+    found = copy_objects(lab.store)
     found["ingresses"] = [ingress()]
-    assert not judged(found, lab.now)
+    assert not find_problems(found, lab.now)
 
     other = ingress()
     other["metadata"]["name"] = "other"
     other["status"] = {"loadBalancer": {"ingress": [{"ip": "192.0.2.1"}]}}
     found["ingresses"].append(other)
 
-    assert judged(found, lab.now)[Rule.NO_ADDRESS].subject.label == "ingress/shop"
+    assert find_problems(found, lab.now)[Rule.NO_ADDRESS].subject.label == "ingress/shop"
 
 
 # -- certificates ------------------------------------------------------------------------------------------------------
@@ -135,7 +147,7 @@ def test_an_ingress_without_an_address_counts_only_if_others_of_its_class_have_o
 
 def certificate(expires: str, renews: str | None = None, *conditions: Json) -> Json:
     status = {"notAfter": expires, "renewalTime": renews, "conditions": list(conditions)}
-    meta = {"name": "shop-tls", "namespace": SPACE, "creationTimestamp": "2026-01-01T00:00:00Z"}
+    meta = {"name": "shop-tls", "namespace": NAMESPACE, "creationTimestamp": "2026-01-01T00:00:00Z"}
     return {"metadata": meta, "spec": {"dnsNames": ["shop.example.com"]}, "status": status}
 
 
@@ -149,29 +161,31 @@ def certificate(expires: str, renews: str | None = None, *conditions: Json) -> J
     ],
 )
 def test_a_certificate_is_the_more_urgent_the_sooner_it_expires(
-    lab: Lab, left: timedelta, severity: Severity, title: str
+    lab: VirtualCluster, left: timedelta, severity: Severity, title: str
 ) -> None:
-    found = objects(lab.store)
-    found["certificates"] = [certificate(stamp(lab.now + left))]
+    found = copy_objects(lab.store)
+    found["certificates"] = [certificate(format_time(lab.now + left))]
 
-    problem = judged(found, lab.now)[Rule.CERTIFICATE_EXPIRES]
+    problem = find_problems(found, lab.now)[Rule.CERTIFICATE_EXPIRES]
 
     assert (problem.severity, problem.title) == (severity, title)
-    assert not judged(found, lab.now + left - 30 * DAY)
+    assert not find_problems(found, lab.now + left - 30 * DAY)
 
 
-def test_a_certificate_that_lasts_for_days_counts_only_when_its_renewal_is_late(lab: Lab) -> None:
-    found = objects(lab.store)
-    found["certificates"] = [certificate(stamp(lab.now + 2 * DAY), stamp(lab.now))]
+def test_a_certificate_that_lasts_for_days_counts_only_when_its_renewal_is_late(lab: VirtualCluster) -> None:
+    found = copy_objects(lab.store)
+    found["certificates"] = [certificate(format_time(lab.now + 2 * DAY), format_time(lab.now))]
 
-    assert begins(found, Rule.CERTIFICATE_EXPIRES, lab.now + HOUR).severity is Severity.CRITICAL
+    assert assert_problem_begins(found, Rule.CERTIFICATE_EXPIRES, lab.now + HOUR).severity is Severity.CRITICAL
 
 
-def test_a_certificate_that_is_not_issued_counts_after_an_hour(lab: Lab) -> None:
-    found = objects(lab.store)
-    waits = condition("Ready", "False", stamp(lab.now), "DoesNotExist", "Issuing certificate as Secret does not exist")
+def test_a_certificate_that_is_not_issued_counts_after_an_hour(lab: VirtualCluster) -> None:
+    found = copy_objects(lab.store)
+    waits = make_condition(
+        "Ready", "False", format_time(lab.now), "DoesNotExist", "Issuing certificate as Secret does not exist"
+    )
     found["certificates"] = [certificate("", None, waits)]
 
-    problem = begins(found, Rule.CERTIFICATE_NOT_ISSUED, lab.now + HOUR)
+    problem = assert_problem_begins(found, Rule.CERTIFICATE_NOT_ISSUED, lab.now + HOUR)
 
     assert problem.sentence == "Certificate shop-tls is not ready: Issuing certificate as Secret does not exist."

@@ -4,51 +4,70 @@ import re
 from datetime import datetime
 
 import pytest
-from rigs.assessed_health import HOUR, MINUTE, SECOND, Objects, begins, condition, event, judged, objects, stamp
-from rigs.virtual_cluster import DEPLOYMENTS, Lab, container, deployed, workload
+from rigs.assessed_health import (
+    HOUR,
+    MINUTE,
+    SECOND,
+    Objects,
+    assert_problem_begins,
+    copy_objects,
+    find_problems,
+    format_time,
+    make_condition,
+    make_event,
+)
+from rigs.virtual_cluster import DEPLOYMENTS, VirtualCluster, deploy_web, make_container, make_workload
 
 from bot.core.health.problem import Rule, Severity
-from bot.demo.controllers.tempo import Tempo
+from bot.demo.controllers.tempo import Delays
 from bot.demo.objects import Json
 
-REAL = Tempo(pull=5, ready=5, crash=1, back_off=10, back_off_cap=300, retry=15, probe=10)
+REAL = Delays(pull=5, ready=5, crash=1, back_off=10, back_off_cap=300, retry=15, probe=10)
 
 
 @pytest.fixture
-def lab() -> Lab:
-    lab = Lab(REAL)
-    deployed(lab, "myapp:v1", replicas=3)
+def lab() -> VirtualCluster:
+    lab = VirtualCluster(REAL)
+    deploy_web(lab, "myapp:v1", replicas=3)
     lab.wait(600)
     return lab
 
 
-def restarted(lab: Lab, restarts: int, reason: str, began: float, ended: float, runs: float) -> Objects:
+def restarted(lab: VirtualCluster, restarts: int, reason: str, began: float, ended: float, runs: float) -> Objects:
     """Return objects whose containers run again after an end; the times are seconds from now."""
-    found = objects(lab.store)
-    end = {"exitCode": 137, "reason": reason, "startedAt": stamp(lab.now, began), "finishedAt": stamp(lab.now, ended)}
+    found = copy_objects(lab.store)
+    end = {
+        "exitCode": 137,
+        "reason": reason,
+        "startedAt": format_time(lab.now, began),
+        "finishedAt": format_time(lab.now, ended),
+    }
     for pod in found["pods"]:
         pod["status"]["containerStatuses"][0] |= {
             "restartCount": restarts,
             "lastState": {"terminated": end},
-            "state": {"running": {"startedAt": stamp(lab.now, runs)}},
+            "state": {"running": {"startedAt": format_time(lab.now, runs)}},
         }
     return found
 
 
 def unready(pod: Json, since: datetime, **status: object) -> None:
     pod["status"] |= {
-        "conditions": [condition("Ready", "False", stamp(since)), condition("PodScheduled", "True", stamp(since))],
+        "conditions": [
+            make_condition("Ready", "False", format_time(since)),
+            make_condition("PodScheduled", "True", format_time(since)),
+        ],
         **status,
     }
     pod["status"]["containerStatuses"][0]["ready"] = False
 
 
-def test_an_image_that_cannot_be_pulled_counts_after_two_minutes(lab: Lab) -> None:
+def test_an_image_that_cannot_be_pulled_counts_after_two_minutes(lab: VirtualCluster) -> None:
     began = lab.now
     lab.image(DEPLOYMENTS, "web", "myapp:v-bad")
     lab.wait(60)
 
-    problem = begins(objects(lab.store), Rule.IMAGE_PULL, began + 2 * MINUTE)
+    problem = assert_problem_begins(copy_objects(lab.store), Rule.IMAGE_PULL, began + 2 * MINUTE)
 
     assert (problem.severity, problem.subject.label) == (Severity.WARNING, "deploy/web")
     assert problem.title == "image cannot be pulled"
@@ -63,31 +82,33 @@ def test_an_image_that_cannot_be_pulled_counts_after_two_minutes(lab: Lab) -> No
 
 
 def test_a_workload_without_a_single_pod_is_critical_and_has_nothing_to_go_back_to() -> None:
-    lab = Lab(REAL)
-    lab.create(DEPLOYMENTS, workload("myapp:v-bad", replicas=2))
+    lab = VirtualCluster(REAL)
+    lab.create(DEPLOYMENTS, make_workload("myapp:v-bad", replicas=2))
     lab.wait(150)
 
-    problem = judged(objects(lab.store), lab.now)[Rule.IMAGE_PULL]
+    problem = find_problems(copy_objects(lab.store), lab.now)[Rule.IMAGE_PULL]
 
     assert problem.severity is Severity.CRITICAL
     assert problem.line == "status deploy/web --cluster lab -n shop"
-    assert len(problem.pods) == 2
+    assert len(problem.list_pod_usage) == 2
 
 
-def test_missing_configuration_counts_after_two_minutes_for_a_new_pod_and_after_one_for_an_old_one(lab: Lab) -> None:
+def test_missing_configuration_counts_after_two_minutes_for_a_new_pod_and_after_one_for_an_old_one(
+    lab: VirtualCluster,
+) -> None:
     began = lab.now
     lab.image(DEPLOYMENTS, "web", "myapp:v-noconfig")
     lab.wait(30)
-    found = objects(lab.store)
+    found = copy_objects(lab.store)
 
-    problem = begins(found, Rule.CANNOT_START, began + 2 * MINUTE)
+    problem = assert_problem_begins(found, Rule.CANNOT_START, began + 2 * MINUTE)
 
     assert problem.sentence == 'Container `main` cannot start: configmap "main-settings" not found.'
-    assert problem.shared is not None
-    assert problem.shared.label == "configmap/main-settings"
+    assert problem.shared_cause is not None
+    assert problem.shared_cause.label == "configmap/main-settings"
     for pod in found["pods"]:
         pod["metadata"]["creationTimestamp"] = "2026-11-01T00:00:00Z"
-    begins(found, Rule.CANNOT_START, began + MINUTE)
+    assert_problem_begins(found, Rule.CANNOT_START, began + MINUTE)
 
 
 @pytest.mark.parametrize(
@@ -101,105 +122,115 @@ def test_missing_configuration_counts_after_two_minutes_for_a_new_pod_and_after_
         ("AnErrorOfTomorrow", Rule.CANNOT_START),
     ],
 )
-def test_every_reason_to_wait_falls_under_a_rule(lab: Lab, reason: str, rule: Rule) -> None:
-    found = objects(lab.store)
+def test_every_reason_to_wait_falls_under_a_rule(lab: VirtualCluster, reason: str, rule: Rule) -> None:
+    found = copy_objects(lab.store)
     for pod in found["pods"]:
         unready(pod, lab.now)
         pod["status"]["containerStatuses"][0]["state"] = {"waiting": {"reason": reason, "message": "no"}}
 
-    assert rule in judged(found, lab.now + 2 * MINUTE)
+    assert rule in find_problems(found, lab.now + 2 * MINUTE)
 
 
-def test_a_crash_loop_counts_after_two_minutes_and_also_between_two_crashes(lab: Lab) -> None:
+def test_a_crash_loop_counts_after_two_minutes_and_also_between_two_crashes(lab: VirtualCluster) -> None:
     began = lab.now
     lab.image(DEPLOYMENTS, "web", "myapp:v-crash")
     counts = []
     for _ in range(240):
         lab.wait(5)
-        counts.append(Rule.CRASH_LOOP in judged(objects(lab.store), lab.now))
+        counts.append(Rule.CRASH_LOOP in find_problems(copy_objects(lab.store), lab.now))
 
     first = counts.index(True)
     assert 2 * MINUTE <= first * 5 * SECOND <= 3 * MINUTE
     assert all(counts[first:])
-    problem = judged(objects(lab.store), lab.now)[Rule.CRASH_LOOP]
+    problem = find_problems(copy_objects(lab.store), lab.now)[Rule.CRASH_LOOP]
     assert problem.since is not None
     assert abs(problem.since - began) < MINUTE
     assert problem.command == "logs deploy/web"
 
 
-def test_a_container_that_runs_longer_than_before_its_last_crash_has_recovered(lab: Lab) -> None:
+def test_a_container_that_runs_longer_than_before_its_last_crash_has_recovered(lab: VirtualCluster) -> None:
     found = restarted(lab, 5, "Error", began=-200, ended=-140, runs=-100)
 
-    assert Rule.CRASH_LOOP in judged(found, lab.now - 11 * SECOND)
-    assert not judged(found, lab.now)
+    assert Rule.CRASH_LOOP in find_problems(found, lab.now - 11 * SECOND)
+    assert not find_problems(found, lab.now)
 
 
-def test_restarts_of_long_ago_are_no_crash_loop(lab: Lab) -> None:
-    assert not judged(restarted(lab, 40, "Error", began=-9000, ended=-30, runs=-20), lab.now)
+def test_restarts_of_long_ago_are_no_crash_loop(lab: VirtualCluster) -> None:
+    assert not find_problems(restarted(lab, 40, "Error", began=-9000, ended=-30, runs=-20), lab.now)
 
 
-def test_a_kill_for_memory_counts_for_an_hour(lab: Lab) -> None:
+def test_a_kill_for_memory_counts_for_an_hour(lab: VirtualCluster) -> None:
     found = restarted(lab, 1, "OOMKilled", began=-9000, ended=0, runs=1)
 
-    problem = judged(found, lab.now + HOUR - SECOND)[Rule.OUT_OF_MEMORY]
+    problem = find_problems(found, lab.now + HOUR - SECOND)[Rule.OUT_OF_MEMORY]
 
     assert (problem.title, problem.severity) == ("out of memory", Severity.WARNING)
-    assert not judged(found, lab.now + HOUR)
+    assert not find_problems(found, lab.now + HOUR)
 
 
-def test_an_exit_code_alone_does_not_prove_a_lack_of_memory(lab: Lab) -> None:
-    assert not judged(restarted(lab, 1, "Error", began=-9000, ended=0, runs=1), lab.now)
+def test_an_exit_code_alone_does_not_prove_a_lack_of_memory(lab: VirtualCluster) -> None:
+    assert not find_problems(restarted(lab, 1, "Error", began=-9000, ended=0, runs=1), lab.now)
 
 
-def test_a_pod_without_a_node_counts_after_five_minutes_and_after_ten_while_a_node_is_added(lab: Lab) -> None:
+def test_a_pod_without_a_node_counts_after_five_minutes_and_after_ten_while_a_node_is_added(
+    lab: VirtualCluster,
+) -> None:
     began = lab.now
-    huge = workload("myapp:v1", replicas=1)
+    huge = make_workload("myapp:v1", replicas=1)
     huge["metadata"] = {"name": "huge"}
-    huge["spec"]["template"]["spec"]["containers"] = [container(resources={"requests": {"cpu": "64"}})]
+    huge["spec"]["template"]["spec"]["containers"] = [make_container(resources={"requests": {"cpu": "64"}})]
     lab.create(DEPLOYMENTS, huge)
     lab.wait(30)
-    found = objects(lab.store)
+    found = copy_objects(lab.store)
 
-    problem = begins(found, Rule.UNSCHEDULABLE, began + 5 * MINUTE)
+    problem = assert_problem_begins(found, Rule.UNSCHEDULABLE, began + 5 * MINUTE)
 
     assert problem.severity is Severity.CRITICAL
-    assert problem.sentence.startswith(f"Pod {problem.pods[0]} waits for a node: 0/2 nodes are available: 2 Insuff")
-    (waiting,) = (pod for pod in found["pods"] if pod["metadata"]["name"] in problem.pods)
-    found["events"] += [event(waiting, "TriggeredScaleUp", "pod triggered scale-up: [{a 1->2}]", stamp(began, 30))]
-    begins(found, Rule.UNSCHEDULABLE, began + 10 * MINUTE)
+    assert problem.sentence.startswith(
+        f"Pod {problem.list_pod_usage[0]} waits for a node: 0/2 nodes are available: 2 Insuff"
+    )
+    (waiting,) = (pod for pod in found["pods"] if pod["metadata"]["name"] in problem.list_pod_usage)
+    found["events"] += [
+        make_event(waiting, "TriggeredScaleUp", "pod triggered scale-up: [{a 1->2}]", format_time(began, 30))
+    ]
+    assert_problem_begins(found, Rule.UNSCHEDULABLE, began + 10 * MINUTE)
 
 
-def test_a_pod_whose_volume_does_not_come_counts_after_ten_minutes(lab: Lab) -> None:
-    found = objects(lab.store)
+def test_a_pod_whose_volume_does_not_come_counts_after_ten_minutes(lab: VirtualCluster) -> None:
+    found = copy_objects(lab.store)
     for pod in found["pods"]:
         unready(pod, lab.now, phase="Pending")
         pod["status"]["containerStatuses"][0]["state"] = {"waiting": {"reason": "ContainerCreating"}}
-        found["events"] += [event(pod, "FailedAttachVolume", "Multi-Attach error for volume pvc-1", stamp(lab.now))]
+        found["events"] += [
+            make_event(pod, "FailedAttachVolume", "Multi-Attach error for volume pvc-1", format_time(lab.now))
+        ]
 
-    problem = begins(found, Rule.STUCK_STARTING, lab.now + 10 * MINUTE)
+    problem = assert_problem_begins(found, Rule.STUCK_STARTING, lab.now + 10 * MINUTE)
 
     assert problem.title == "volume cannot be mounted"
     assert "Multi-Attach error for volume pvc-1" in problem.sentence
-    assert len(problem.pods) == 3
+    assert len(problem.list_pod_usage) == 3
 
 
-def test_a_running_pod_that_is_not_ready_counts_after_fifteen_minutes_and_sooner_if_most_are_down(lab: Lab) -> None:
-    found = objects(lab.store)
+def test_a_running_pod_that_is_not_ready_counts_after_fifteen_minutes_and_sooner_if_most_are_down(
+    lab: VirtualCluster,
+) -> None:
+    found = copy_objects(lab.store)
     unready(found["pods"][0], lab.now)
 
-    begins(found, Rule.NOT_READY, lab.now + 15 * MINUTE)
+    assert_problem_begins(found, Rule.NOT_READY, lab.now + 15 * MINUTE)
 
     found["deployments"][0]["status"] |= {"readyReplicas": 1, "availableReplicas": 1}
-    begins(found, Rule.NOT_READY, lab.now + 5 * MINUTE)
+    assert_problem_begins(found, Rule.NOT_READY, lab.now + 5 * MINUTE)
 
 
-def test_a_pod_that_waits_for_its_readiness_gate_says_so(lab: Lab) -> None:
-    found = objects(lab.store)
+def test_a_pod_that_waits_for_its_readiness_gate_says_so(lab: VirtualCluster) -> None:
+    found = copy_objects(lab.store)
     gate = 'corresponding condition of pod readiness gate "example.com/lb" does not exist.'
-    ready = condition("Ready", "False", stamp(lab.now), "ReadinessGatesNotReady", gate)
+    ready = make_condition("Ready", "False", format_time(lab.now), "ReadinessGatesNotReady", gate)
     found["pods"][0]["status"]["conditions"] = [ready]
 
-    problem = judged(found, lab.now + HOUR)[Rule.NOT_READY]
+    problem = find_problems(found, lab.now + HOUR)[Rule.NOT_READY]
 
     assert problem.title == "a readiness gate is not met"
     assert "example.com/lb" in problem.sentence
@@ -210,44 +241,44 @@ def test_a_pod_that_waits_for_its_readiness_gate_says_so(lab: Lab) -> None:
     [
         {"phase": "Succeeded"},
         {"phase": "Failed"},
-        {"conditions": [condition("DisruptionTarget", "True", "2026-11-23T09:00:00Z", "EvictionByEvictionAPI")]},
-        {"conditions": [condition("PodScheduled", "False", "2026-11-23T09:00:00Z", "SchedulingGated")]},
+        {"conditions": [make_condition("DisruptionTarget", "True", "2026-11-23T09:00:00Z", "EvictionByEvictionAPI")]},
+        {"conditions": [make_condition("PodScheduled", "False", "2026-11-23T09:00:00Z", "SchedulingGated")]},
     ],
 )
 def test_a_pod_that_ends_or_is_held_back_on_purpose_is_no_problem(status: Json) -> None:
-    lab = Lab(REAL)
-    lab.create("pods", {"metadata": {"name": "solo"}, "spec": {"containers": [container("myapp:v-bad")]}})
+    lab = VirtualCluster(REAL)
+    lab.create("pods", {"metadata": {"name": "solo"}, "spec": {"containers": [make_container("myapp:v-bad")]}})
     lab.wait(150)
-    found = objects(lab.store)
-    assert set(judged(found, lab.now)) == {Rule.IMAGE_PULL}
+    found = copy_objects(lab.store)
+    assert set(find_problems(found, lab.now)) == {Rule.IMAGE_PULL}
 
     found["pods"][0]["status"] |= status
     if status.get("conditions", [{}])[0].get("reason") == "SchedulingGated":
         del found["pods"][0]["spec"]["nodeName"], found["pods"][0]["status"]["containerStatuses"]
 
-    assert not judged(found, lab.now + HOUR)
+    assert not find_problems(found, lab.now + HOUR)
 
 
-def test_a_deleted_pod_that_stays_is_a_remark_and_after_half_an_hour_a_warning(lab: Lab) -> None:
-    found = objects(lab.store)
+def test_a_deleted_pod_that_stays_is_a_remark_and_after_half_an_hour_a_warning(lab: VirtualCluster) -> None:
+    found = copy_objects(lab.store)
     gone_by = lab.now + 30 * SECOND
-    found["pods"][0]["metadata"]["deletionTimestamp"] = stamp(gone_by)
+    found["pods"][0]["metadata"]["deletionTimestamp"] = format_time(gone_by)
 
-    problem = begins(found, Rule.STUCK_DELETING, gone_by + 5 * MINUTE)
+    problem = assert_problem_begins(found, Rule.STUCK_DELETING, gone_by + 5 * MINUTE)
 
     assert problem.severity is Severity.INFO
-    assert problem.sentence == f"Pod {problem.pods[0]} was deleted and should have ended 5 m ago."
-    assert judged(found, gone_by + 30 * MINUTE)[Rule.STUCK_DELETING].severity is Severity.WARNING
+    assert problem.sentence == f"Pod {problem.list_pod_usage[0]} was deleted and should have ended 5 m ago."
+    assert find_problems(found, gone_by + 30 * MINUTE)[Rule.STUCK_DELETING].severity is Severity.WARNING
 
 
-def test_evicted_pods_are_told_of_their_node_for_half_an_hour(lab: Lab) -> None:
-    found = objects(lab.store)
+def test_evicted_pods_are_reported_for_their_node_for_half_an_hour(lab: VirtualCluster) -> None:
+    found = copy_objects(lab.store)
     for pod in found["pods"]:
         unready(pod, lab.now, phase="Failed", reason="Evicted")
         pod["spec"]["nodeName"] = "lab-worker-1"
 
-    problem = judged(found, lab.now)[Rule.EVICTED]
+    problem = find_problems(found, lab.now)[Rule.EVICTED]
 
     assert (problem.subject.label, problem.severity) == ("node/lab-worker-1", Severity.INFO)
     assert problem.sentence == "Node lab-worker-1 ran short of memory or disk and evicted 3 pods."
-    assert Rule.EVICTED not in judged(found, lab.now + 30 * MINUTE)
+    assert Rule.EVICTED not in find_problems(found, lab.now + 30 * MINUTE)

@@ -10,25 +10,25 @@ from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 from cryptography.x509.oid import NameOID
-from rigs.recording_server import Wire
+from rigs.recording_server import RecordingServer
 
 from bot.kube.clusters import KubeClusters
 
 
 @pytest.fixture
-async def wire() -> AsyncIterator[Wire]:
-    async with Wire().serving() as server:
+async def recording_server() -> AsyncIterator[RecordingServer]:
+    async with RecordingServer().listen() as server:
         yield server
 
 
 @pytest.fixture
-async def clusters(wire: Wire, tmp_path: Path) -> AsyncIterator[KubeClusters]:
-    async with wire.connected(tmp_path) as connected:
+async def clusters(recording_server: RecordingServer, tmp_path: Path) -> AsyncIterator[KubeClusters]:
+    async with recording_server.connect(tmp_path) as connected:
         yield connected
 
 
 @pytest.fixture
-def authority() -> Callable[[Path], Path]:
+def write_ca() -> Callable[[Path], Path]:
     """Writes a self-signed certificate and its key (`ca.crt`, `ca.key`) into a folder."""
 
     def make(folder: Path) -> Path:

@@ -13,11 +13,18 @@ from typing import Any
 import pytest
 from aiohttp import web
 from rigs.oracle_kubectl import Kubectl, needs_kubectl
-from rigs.recording_server import Standstill, Wire, connected_by, kubeconfig, reading, status
+from rigs.recording_server import (
+    RecordingServer,
+    Standstill,
+    connect_by_kubeconfig,
+    make_reader,
+    make_status,
+    write_config,
+)
 
 from bot.core.errors import Refused, Unavailable
 from bot.kube import credentials, logins
-from bot.kube.clusters import Options, connect
+from bot.kube.clusters import ConnectionOptions, connect
 from bot.kube.credentials import InCluster, Kubeconfig, open_credentials
 
 HERE = "https://127.0.0.1:6443"
@@ -62,49 +69,51 @@ def plugin(command: str, **more: Any) -> dict[str, Any]:
 )
 async def test_a_credential_that_cannot_be_used_is_refused(tmp_path: Path, parts: dict[str, Any], words: str) -> None:
     with pytest.raises(Refused, match=words):
-        await opened(kubeconfig(tmp_path / "config", HERE, **parts))
+        await opened(write_config(tmp_path / "config", HERE, **parts))
 
 
-async def test_two_contexts_of_one_file_keep_their_own_credentials(wire: Wire, tmp_path: Path) -> None:
-    wire.serve(PODS, EMPTY)
-    one = kubeconfig(tmp_path / "one", wire.url, user={"token": "first"})
-    two = kubeconfig(tmp_path / "two", wire.url, user={"token": "second"})
+async def test_two_contexts_of_one_file_keep_their_own_credentials(
+    recording_server: RecordingServer, tmp_path: Path
+) -> None:
+    recording_server.serve(PODS, EMPTY)
+    one = write_config(tmp_path / "one", recording_server.url, user={"token": "first"})
+    two = write_config(tmp_path / "two", recording_server.url, user={"token": "second"})
     sources = {"prod": Kubeconfig(str(one)), "dev": Kubeconfig(str(two), "prod")}
-    clusters = await connect(sources, Options(wire.clock, lambda: 0.0))
+    clusters = await connect(sources, ConnectionOptions(recording_server.clock, lambda: 0.0))
     try:
-        await reading(clusters).pods.list("shop")
-        await clusters.reader("dev", reading(clusters)._caller.identity, reading(clusters)._caller.reach).pods.list(
-            "shop"
-        )
+        await make_reader(clusters).pods.list("shop")
+        await clusters.get_reader(
+            "dev", make_reader(clusters)._client.identity, make_reader(clusters)._client.visible_namespaces
+        ).pods.list("shop")
     finally:
         await clusters.close()
 
-    assert [heard.headers["Authorization"] for heard in wire.heard] == ["Bearer first", "Bearer second"]
+    assert [heard.headers["Authorization"] for heard in recording_server.received] == ["Bearer first", "Bearer second"]
 
 
-async def test_a_token_file_wins_over_the_token_beside_it_and_is_read_again(tmp_path: Path) -> None:
+async def test_token_file_overrides_the_inline_token_and_is_read_again(tmp_path: Path) -> None:
     clock = Standstill()
     (tmp_path / "token").write_text("one\n")
-    path = kubeconfig(tmp_path / "config", HERE, user={"token": "stale", "tokenFile": str(tmp_path / "token")})
-    found = await open_credentials(Kubeconfig(str(path)), clock.now)
-    assert await found.authorization() == "Bearer one"
+    path = write_config(tmp_path / "config", HERE, user={"token": "stale", "tokenFile": str(tmp_path / "token")})
+    credentials = await open_credentials(Kubeconfig(str(path)), clock.now)
+    assert await credentials.get_authorization() == "Bearer one"
 
     (tmp_path / "token").write_text("two\n")
-    assert await found.authorization() == "Bearer one"
+    assert await credentials.get_authorization() == "Bearer one"
     clock.time += timedelta(minutes=2)
-    assert await found.authorization() == "Bearer two"
+    assert await credentials.get_authorization() == "Bearer two"
 
 
 async def test_a_token_file_that_vanishes_for_a_moment_does_not_lock_us_out(tmp_path: Path) -> None:
     clock = Standstill()
     (tmp_path / "token").write_text("one")
-    path = kubeconfig(tmp_path / "config", HERE, user={"tokenFile": str(tmp_path / "token")})
-    found = await open_credentials(Kubeconfig(str(path)), clock.now)
+    path = write_config(tmp_path / "config", HERE, user={"tokenFile": str(tmp_path / "token")})
+    credentials = await open_credentials(Kubeconfig(str(path)), clock.now)
 
     (tmp_path / "token").unlink()
     clock.time += timedelta(minutes=2)
 
-    assert await found.authorization() == "Bearer one"
+    assert await credentials.get_authorization() == "Bearer one"
 
 
 async def test_a_plugins_token_is_used_until_shortly_before_it_expires(tmp_path: Path) -> None:
@@ -112,78 +121,86 @@ async def test_a_plugins_token_is_used_until_shortly_before_it_expires(tmp_path:
     expires = (clock.time + timedelta(minutes=30)).isoformat().replace("+00:00", "Z")
     count = tmp_path / "count"
     command = script(tmp_path / "login", f'echo x >> "{count}"\n{printing(token="fresh", expirationTimestamp=expires)}')
-    path = kubeconfig(tmp_path / "config", HERE, user=plugin(command))
-    found = await open_credentials(Kubeconfig(str(path)), clock.now)
+    path = write_config(tmp_path / "config", HERE, user=plugin(command))
+    credentials = await open_credentials(Kubeconfig(str(path)), clock.now)
 
     clock.time += timedelta(minutes=28)
-    assert await found.authorization() == "Bearer fresh"
+    assert await credentials.get_authorization() == "Bearer fresh"
     assert count.read_text() == "x\n"
     clock.time += timedelta(minutes=1, seconds=1)
     for _ in range(20):  # the plugin prints the cached token again, which now lives for 59 s
-        assert await found.authorization() == "Bearer fresh"
+        assert await credentials.get_authorization() == "Bearer fresh"
     assert count.read_text() == "x\nx\n"
 
 
-async def test_renewing_happens_once_for_all_who_wait(tmp_path: Path) -> None:
+async def test_concurrent_callers_share_one_renewal(tmp_path: Path) -> None:
     clock = Standstill()
     count = tmp_path / "count"
     command = script(tmp_path / "login", f'echo x >> "{count}"\nsleep 0.1\n{printing(token="t")}')
-    path = kubeconfig(tmp_path / "config", HERE, user=plugin(command))
-    found = await open_credentials(Kubeconfig(str(path)), clock.now)
+    path = write_config(tmp_path / "config", HERE, user=plugin(command))
+    credentials = await open_credentials(Kubeconfig(str(path)), clock.now)
 
-    found.rejected()
-    assert set(await asyncio.gather(*(found.authorization() for _ in range(20)))) == {"Bearer t"}
+    credentials.mark_rejected()
+    assert set(await asyncio.gather(*(credentials.get_authorization() for _ in range(20)))) == {"Bearer t"}
     assert count.read_text() == "x\nx\n"
 
 
-async def test_a_rejected_token_is_renewed_and_the_read_repeated(wire: Wire, tmp_path: Path) -> None:
+async def test_a_rejected_token_is_renewed_and_the_read_repeated(
+    recording_server: RecordingServer, tmp_path: Path
+) -> None:
     async def only_second(request: web.BaseRequest) -> web.StreamResponse:
         if request.headers["Authorization"] == "Bearer 2":
             return web.json_response(EMPTY)
-        return status(401, "Unauthorized")
+        return make_status(401, "Unauthorized")
 
-    wire.script(PODS, only_second)
+    recording_server.script(PODS, only_second)
     count = tmp_path / "count"
     token = '{"apiVersion":"%s","kind":"ExecCredential","status":{"token":"\'$(wc -l < "%s" | tr -d " ")\'"}}'
     command = script(tmp_path / "login", f"echo x >> \"{count}\"\necho '{token % (API, count)}'")
-    path = kubeconfig(tmp_path / "config", wire.url, user=plugin(command))
-    clusters = await connect({"prod": Kubeconfig(str(path))}, Options(wire.clock, lambda: 0.0))
+    path = write_config(tmp_path / "config", recording_server.url, user=plugin(command))
+    clusters = await connect({"prod": Kubeconfig(str(path))}, ConnectionOptions(recording_server.clock, lambda: 0.0))
     try:
-        assert await reading(clusters).pods.list("shop") == ()
+        assert await make_reader(clusters).pods.list("shop") == ()
     finally:
         await clusters.close()
-    assert [heard.headers["Authorization"] for heard in wire.heard] == ["Bearer 1", "Bearer 2"]
+    assert [heard.headers["Authorization"] for heard in recording_server.received] == ["Bearer 1", "Bearer 2"]
 
 
 async def only_new(request: web.BaseRequest) -> web.StreamResponse:
-    return web.json_response(EMPTY) if request.headers["Authorization"] == "Bearer new" else status(401, "Unauthorized")
+    return (
+        web.json_response(EMPTY)
+        if request.headers["Authorization"] == "Bearer new"
+        else make_status(401, "Unauthorized")
+    )
 
 
 async def test_a_new_token_in_the_kubeconfig_is_used_once_the_cluster_refuses_the_old_one(
-    wire: Wire, tmp_path: Path
+    recording_server: RecordingServer, tmp_path: Path
 ) -> None:
-    wire.script(PODS, only_new)
-    config = kubeconfig(tmp_path / "config", wire.url, user={"token": "old"})
-    async with connected_by(config, wire.clock) as clusters:
+    recording_server.script(PODS, only_new)
+    config = write_config(tmp_path / "config", recording_server.url, user={"token": "old"})
+    async with connect_by_kubeconfig(config, recording_server.clock) as clusters:
         with pytest.raises(Unavailable, match="does not accept the credentials"):
-            await reading(clusters).pods.list("shop")
+            await make_reader(clusters).pods.list("shop")
         config.write_text("{ half written")
         with pytest.raises(Unavailable, match="does not accept the credentials"):
-            await reading(clusters).pods.list("shop")
+            await make_reader(clusters).pods.list("shop")
 
-        kubeconfig(config, wire.url, user={"token": "new"})
-        assert await reading(clusters).pods.list("shop") == ()
+        write_config(config, recording_server.url, user={"token": "new"})
+        assert await make_reader(clusters).pods.list("shop") == ()
 
 
-async def test_a_server_is_never_sent_the_token_of_another_one(wire: Wire, tmp_path: Path) -> None:
-    wire.script(PODS, only_new)
-    config = kubeconfig(tmp_path / "config", wire.url, user={"token": "old"})
-    async with connected_by(config, wire.clock) as clusters:
-        kubeconfig(config, "https://another.corp", user={"token": "new"})
+async def test_a_server_is_never_sent_the_token_of_another_one(
+    recording_server: RecordingServer, tmp_path: Path
+) -> None:
+    recording_server.script(PODS, only_new)
+    config = write_config(tmp_path / "config", recording_server.url, user={"token": "old"})
+    async with connect_by_kubeconfig(config, recording_server.clock) as clusters:
+        write_config(config, "https://another.corp", user={"token": "new"})
         with pytest.raises(Unavailable, match="does not accept the credentials"):
-            await reading(clusters).pods.list("shop")
+            await make_reader(clusters).pods.list("shop")
 
-    assert {heard.headers["Authorization"] for heard in wire.heard} == {"Bearer old"}
+    assert {heard.headers["Authorization"] for heard in recording_server.received} == {"Bearer old"}
 
 
 @pytest.mark.parametrize(
@@ -203,11 +220,11 @@ async def test_a_server_is_never_sent_the_token_of_another_one(wire: Wire, tmp_p
         ("cat >/dev/null; " + printing(), "neither a token nor a certificate"),
     ],
 )
-async def test_a_plugin_that_fails_is_told_and_never_becomes_anonymous(
+async def test_failing_plugin_is_reported_and_never_falls_back_to_anonymous(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, body: str, words: str
 ) -> None:
-    monkeypatch.setattr(logins, "SECONDS", 0.5)
-    path = kubeconfig(tmp_path / "config", HERE, user=plugin(script(tmp_path / "login", body)))
+    monkeypatch.setattr(logins, "LOGIN_SECONDS", 0.5)
+    path = write_config(tmp_path / "config", HERE, user=plugin(script(tmp_path / "login", body)))
     began = time.monotonic()
 
     with pytest.raises(Unavailable, match="The credential plugin login of the context prod") as told:
@@ -219,29 +236,29 @@ async def test_a_plugin_that_fails_is_told_and_never_becomes_anonymous(
 
 
 async def test_a_missing_plugin_gives_its_own_hint(tmp_path: Path) -> None:
-    path = kubeconfig(tmp_path / "config", HERE, user=plugin("no-such-login", installHint="brew install login"))
+    path = write_config(tmp_path / "config", HERE, user=plugin("no-such-login", installHint="brew install login"))
 
     with pytest.raises(Unavailable, match="cannot be started") as told:
         await opened(path)
     assert told.value.hint == "brew install login"
 
 
-async def test_a_plugin_is_found_beside_the_kubeconfig_and_gets_its_variables(tmp_path: Path) -> None:
+async def test_plugin_is_found_relative_to_the_kubeconfig_and_gets_its_variables(tmp_path: Path) -> None:
     script(tmp_path / "login", f'echo "$KUBERNETES_EXEC_INFO $EXTRA" > "{tmp_path}/info"\n{printing(token="t")}')
     user = plugin("./login", env=[{"name": "EXTRA", "value": "yes"}])
-    found = await opened(kubeconfig(tmp_path / "config", HERE, user=user))
+    credentials = await opened(write_config(tmp_path / "config", HERE, user=user))
 
-    assert await found.authorization() == "Bearer t"
+    assert await credentials.get_authorization() == "Bearer t"
     info, _, extra = (tmp_path / "info").read_text().strip().rpartition(" ")
     assert json.loads(info)["spec"] == {"interactive": False}
     assert extra == "yes"
 
 
 @needs_kubectl
-async def test_a_plugin_is_told_as_much_of_the_cluster_as_kubectl_tells_it(
-    tmp_path: Path, authority: Callable[[Path], Path]
+async def test_plugin_gets_the_same_cluster_info_as_from_kubectl(
+    tmp_path: Path, write_ca: Callable[[Path], Path]
 ) -> None:
-    authority(tmp_path)
+    write_ca(tmp_path)
     info = tmp_path / "info"
     script(tmp_path / "login", f'echo "$KUBERNETES_EXEC_INFO" > "{info}"\nexit 1')
     cluster = {
@@ -254,7 +271,7 @@ async def test_a_plugin_is_told_as_much_of_the_cluster_as_kubectl_tells_it(
             {"name": "another", "extension": 3},
         ],
     }
-    config = kubeconfig(tmp_path / "config", HERE, cluster=cluster, user=plugin("./login", provideClusterInfo=True))
+    config = write_config(tmp_path / "config", HERE, cluster=cluster, user=plugin("./login", provideClusterInfo=True))
     with pytest.raises(Unavailable, match="ended with code 1"):
         await opened(config)
     ours = json.loads(info.read_text())
@@ -267,19 +284,19 @@ async def test_a_plugin_is_told_as_much_of_the_cluster_as_kubectl_tells_it(
 
 
 async def test_a_plugin_is_not_asked_where_the_user_has_another_credential(tmp_path: Path) -> None:
-    config = kubeconfig(tmp_path / "config", HERE, user={"token": "own", **plugin("no-such-login")})
+    config = write_config(tmp_path / "config", HERE, user={"token": "own", **plugin("no-such-login")})
 
-    assert await (await opened(config)).authorization() == "Bearer own"
+    assert await (await opened(config)).get_authorization() == "Bearer own"
 
 
 async def test_the_service_account_of_a_pod_is_read_with_its_line_break_stripped(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, authority: Callable[[Path], Path]
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, write_ca: Callable[[Path], Path]
 ) -> None:
     with pytest.raises(Refused, match="does not run in a pod"):
         await open_credentials(InCluster(), Standstill().now)
 
     (tmp_path / "token").write_text("pod-token\n")
-    authority(tmp_path)
+    write_ca(tmp_path)
     monkeypatch.setattr(credentials, "_ACCOUNT", tmp_path)
     monkeypatch.setenv("KUBERNETES_SERVICE_HOST", "10.0.0.1")
     monkeypatch.setenv("KUBERNETES_SERVICE_PORT", "443")
@@ -287,15 +304,17 @@ async def test_the_service_account_of_a_pod_is_read_with_its_line_break_stripped
     found = await open_credentials(InCluster(), Standstill().now)
 
     assert found.server.url == "https://10.0.0.1:443"
-    assert await found.authorization() == "Bearer pod-token"
+    assert await found.get_authorization() == "Bearer pod-token"
 
 
-async def test_a_client_certificate_speaks_without_a_token(tmp_path: Path, authority: Callable[[Path], Path]) -> None:
-    pem = base64.b64encode(authority(tmp_path).read_bytes()).decode()
+async def test_client_certificate_authenticates_without_a_token(
+    tmp_path: Path, write_ca: Callable[[Path], Path]
+) -> None:
+    pem = base64.b64encode(write_ca(tmp_path).read_bytes()).decode()
     key = base64.b64encode((tmp_path / "ca.key").read_bytes()).decode()
-    found = await opened(
-        kubeconfig(tmp_path / "config", HERE, user={"client-certificate-data": pem, "client-key-data": key})
+    credentials = await opened(
+        write_config(tmp_path / "config", HERE, user={"client-certificate-data": pem, "client-key-data": key})
     )
 
-    assert await found.authorization() == ""
-    assert "key" not in repr(found)
+    assert await credentials.get_authorization() == ""
+    assert "key" not in repr(credentials)

@@ -3,14 +3,14 @@
 from typing import Any
 
 import pytest
-from rigs.recording_server import Wire, reading
+from rigs.recording_server import RecordingServer, make_reader
 
 from bot.core.errors import NotFound
 from bot.core.people import Impersonated
 from bot.kube.clusters import KubeClusters
 
 
-def legacy(wire: Wire) -> None:
+def legacy(wire: RecordingServer) -> None:
     """A cluster that answers discovery in the old form, with one aggregated API that is away."""
 
     def resource(name: str, kind: str, *short: str, namespaced: bool = True) -> dict[str, Any]:
@@ -58,39 +58,43 @@ def legacy(wire: Wire) -> None:
     ],
 )
 async def test_a_word_names_a_kind_as_kubectl_reads_it(
-    wire: Wire, clusters: KubeClusters, word: str, meant: str
+    recording_server: RecordingServer, clusters: KubeClusters, word: str, meant: str
 ) -> None:
-    legacy(wire)
+    legacy(recording_server)
 
-    kind = await reading(clusters).objects.find_kind(word)
+    kind = await make_reader(clusters).objects.find_kind(word)
 
     assert f"{kind.api_version} {kind.resource}" == meant
 
 
-async def test_an_unknown_kind_is_answered_with_the_nearest_names(wire: Wire, clusters: KubeClusters) -> None:
-    legacy(wire)
+async def test_an_unknown_kind_is_answered_with_the_nearest_names(
+    recording_server: RecordingServer, clusters: KubeClusters
+) -> None:
+    legacy(recording_server)
 
     with pytest.raises(NotFound, match="no kind 'wigdets'") as told:
-        await reading(clusters).objects.find_kind("wigdets")
+        await make_reader(clusters).objects.find_kind("wigdets")
     assert "widgets" in told.value.hint
 
 
 async def test_discovery_is_read_once_for_all_and_again_for_a_word_that_is_new(
-    wire: Wire, clusters: KubeClusters
+    recording_server: RecordingServer, clusters: KubeClusters
 ) -> None:
-    legacy(wire)
-    await reading(clusters).objects.find_kind("pods")
-    before = len(wire.heard)
-    await reading(clusters, Impersonated("alice")).objects.find_kind("widgets")
-    assert len(wire.heard) == before
+    legacy(recording_server)
+    await make_reader(clusters).objects.find_kind("pods")
+    before = len(recording_server.received)
+    await make_reader(clusters, Impersonated("alice")).objects.find_kind("widgets")
+    assert len(recording_server.received) == before
 
     new = {"name": "gizmos", "kind": "Gizmo", "namespaced": True, "verbs": ["list"]}
-    wire.serve("/apis/corp.io/v2", {"resources": [new]})
-    await wire.clock.sleep(60)
-    assert (await reading(clusters).objects.find_kind("gizmo")).resource == "gizmos"
+    recording_server.serve("/apis/corp.io/v2", {"resources": [new]})
+    await recording_server.clock.sleep(60)
+    assert (await make_reader(clusters).objects.find_kind("gizmo")).resource == "gizmos"
 
 
-async def test_aggregated_discovery_needs_two_requests(wire: Wire, clusters: KubeClusters) -> None:
+async def test_aggregated_discovery_needs_two_requests(
+    recording_server: RecordingServer, clusters: KubeClusters
+) -> None:
     def answer(group: str, version: str, resource: str, kind: str) -> dict[str, Any]:
         listed = {
             "resource": resource,
@@ -106,13 +110,13 @@ async def test_aggregated_discovery_needs_two_requests(wire: Wire, clusters: Kub
             "items": [{"metadata": metadata, "versions": [{"version": version, "resources": [listed]}]}],
         }
 
-    wire.serve("/api", answer("", "v1", "pods", "Pod"))
-    wire.serve("/apis", answer("apps", "v1", "deployments", "Deployment"))
+    recording_server.serve("/api", answer("", "v1", "pods", "Pod"))
+    recording_server.serve("/apis", answer("apps", "v1", "deployments", "Deployment"))
 
-    kinds = await reading(clusters).objects.kinds()
+    kinds = await make_reader(clusters).objects.list_kinds()
 
     assert [(kind.api_version, kind.kind, kind.namespaced) for kind in kinds] == [
         ("v1", "Pod", True),
         ("apps/v1", "Deployment", True),
     ]
-    assert len(wire.heard) == 2
+    assert len(recording_server.received) == 2

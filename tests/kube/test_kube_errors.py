@@ -15,9 +15,9 @@ from bot.core.errors import (
     FieldConflict,
     Forbidden,
     Invalid,
-    Judge,
     NotFound,
     Refused,
+    RefusedBy,
     Stale,
     SteersmanError,
     TimedOut,
@@ -25,21 +25,23 @@ from bot.core.errors import (
     Unavailable,
 )
 from bot.core.people import Impersonated
-from bot.kube.errors import broken, failure
-from bot.kube.request import Address, Request
+from bot.kube.errors import translate_exception, translate_response
+from bot.kube.request import KubeRequest, ResourceAddress
 
 ALICE = Impersonated("alice", ("viewer",))
-GET_WEB = Address("apps/v1", "deployments", "shop").request("get", "web")
-PATCH_WEB = Address("apps/v1", "deployments", "shop").request("patch", "web", body=b"{}", changes=True)
-DRY_RUN = Address("apps/v1", "deployments", "shop").request("patch", "web", body=b"{}")
-PATCH_SECRET = Address("v1", "secrets", "shop").request("patch", "db", body=b"{}", changes=True)
-LIST_PODS = Address("v1", "pods", "shop").request("list")
+GET_WEB = ResourceAddress("apps/v1", "deployments", "shop").build_request("get", "web")
+PATCH_WEB = ResourceAddress("apps/v1", "deployments", "shop").build_request("patch", "web", body=b"{}", changes=True)
+DRY_RUN = ResourceAddress("apps/v1", "deployments", "shop").build_request("patch", "web", body=b"{}")
+PATCH_SECRET = ResourceAddress("v1", "secrets", "shop").build_request("patch", "db", body=b"{}", changes=True)
+LIST_PODS = ResourceAddress("v1", "pods", "shop").build_request("list")
 KEY = ConnectionKey("api.prod", 6443, True, True, None, None, None)
 
 
-def told(code: int, reason: str = "", message: str = "", request: Request = GET_WEB, **details: Any) -> SteersmanError:
+def told(
+    code: int, reason: str = "", message: str = "", request: KubeRequest = GET_WEB, **details: Any
+) -> SteersmanError:
     body = {"kind": "Status", "code": code, "reason": reason, "message": message, "details": details}
-    return failure(code, json.dumps(body).encode(), request, ALICE, cluster="prod")
+    return translate_response(code, json.dumps(body).encode(), request, ALICE, cluster="prod")
 
 
 def test_a_missing_right_names_who_what_and_where() -> None:
@@ -52,7 +54,7 @@ def test_a_missing_right_names_who_what_and_where() -> None:
     )
 
     assert isinstance(error, Forbidden)
-    assert error.judge is Judge.CLUSTER
+    assert error.refused_by is RefusedBy.CLUSTER
     assert error.message == "alice may not patch deployments/scale web in prod/shop."
     assert error.hint == "An administrator of prod can grant it: patch deployments/scale.apps in the namespace shop."
 
@@ -62,7 +64,7 @@ def test_a_right_missing_for_the_whole_cluster_says_so() -> None:
         403,
         "Forbidden",
         'pods is forbidden: User "alice" cannot list resource "pods" in API group "" at the cluster scope',
-        Address("v1", "pods").request("list"),
+        ResourceAddress("v1", "pods").build_request("list"),
     )
 
     assert error.message == "alice may not list pods on prod."
@@ -183,7 +185,7 @@ def test_a_secrets_value_is_never_quoted(causes: list[dict[str, str]]) -> None:
 
 
 def test_an_eviction_against_a_budget_says_when_to_come_back() -> None:
-    evict = Address("v1", "pods", "shop").request("create", "web-1", "eviction", body=b"{}", changes=True)
+    evict = ResourceAddress("v1", "pods", "shop").build_request("create", "web-1", "eviction", body=b"{}", changes=True)
     causes = [{"reason": "DisruptionBudget", "message": "The disruption budget web needs 2 healthy pods"}]
     error = told(429, "TooManyRequests", "Cannot evict pod", evict, causes=causes, retryAfterSeconds=10)
 
@@ -196,7 +198,7 @@ def test_an_eviction_against_a_budget_says_when_to_come_back() -> None:
     ("header", "seconds"), [("3", 3.0), ("", 1.0), ("soon", 1.0), ("-5", 1.0), ("99999999", 600.0)]
 )
 def test_retry_after_is_read_in_seconds_and_within_reason(header: str, seconds: float) -> None:
-    error = failure(429, b"Too many requests", GET_WEB, ALICE, cluster="prod", retry_after=header)
+    error = translate_response(429, b"Too many requests", GET_WEB, ALICE, cluster="prod", retry_after=header)
 
     assert isinstance(error, TooManyRequests)
     assert error.retry_after == seconds
@@ -212,8 +214,8 @@ def test_retry_after_is_read_in_seconds_and_within_reason(header: str, seconds: 
         (404, b'{"error": "no route"}', "is not a Kubernetes API server (HTTP 404)"),
     ],
 )
-def test_what_a_proxy_answers_is_not_taken_for_the_cluster(code: int, body: bytes, words: str) -> None:
-    assert words in failure(code, body, GET_WEB, ALICE, cluster="prod").message
+def test_proxy_response_is_not_taken_for_the_clusters(code: int, body: bytes, words: str) -> None:
+    assert words in translate_response(code, body, GET_WEB, ALICE, cluster="prod").message
 
 
 @pytest.mark.parametrize(
@@ -229,17 +231,17 @@ def test_what_a_proxy_answers_is_not_taken_for_the_cluster(code: int, body: byte
         (OSError("reset"), "broke before its answer"),
     ],
 )
-def test_each_failure_of_the_line_has_its_sentence(error: Exception, words: str) -> None:
-    assert words in broken(error, LIST_PODS, "prod").message
+def test_each_connection_failure_has_its_message(error: Exception, words: str) -> None:
+    assert words in translate_exception(error, LIST_PODS, "prod").message
 
 
-def test_what_was_never_sent_leaves_no_doubt_and_what_was_sent_does() -> None:
+def test_only_a_sent_request_has_an_unknown_outcome() -> None:
     refused = aiohttp.ClientConnectorError(KEY, OSError(111, "refused"))
 
-    assert type(broken(refused, PATCH_WEB, "prod")) is Unavailable
-    assert type(broken(TimeoutError(), PATCH_WEB, "prod")) is TimedOut
-    assert type(broken(aiohttp.ServerDisconnectedError(), PATCH_WEB, "prod")) is TimedOut
-    assert type(broken(aiohttp.ServerDisconnectedError(), DRY_RUN, "prod")) is Unavailable
+    assert type(translate_exception(refused, PATCH_WEB, "prod")) is Unavailable
+    assert type(translate_exception(TimeoutError(), PATCH_WEB, "prod")) is TimedOut
+    assert type(translate_exception(aiohttp.ServerDisconnectedError(), PATCH_WEB, "prod")) is TimedOut
+    assert type(translate_exception(aiohttp.ServerDisconnectedError(), DRY_RUN, "prod")) is Unavailable
 
 
 words = st.text(max_size=60) | st.none()
@@ -262,10 +264,10 @@ statuses = st.fixed_dictionaries(
     request=st.sampled_from([GET_WEB, PATCH_WEB, DRY_RUN, PATCH_SECRET, LIST_PODS]),
     retry_after=st.text(max_size=8),
 )
-def test_whatever_the_server_says_the_person_reads_one_short_line(
-    code: int, body: bytes, request: Request, retry_after: str
+def test_any_server_error_becomes_one_short_line(
+    code: int, body: bytes, request: KubeRequest, retry_after: str
 ) -> None:
-    error = failure(code, body, request, ALICE, cluster="prod", retry_after=retry_after)
+    error = translate_response(code, body, request, ALICE, cluster="prod", retry_after=retry_after)
 
     assert error.message.isprintable()
     assert 10 < len(error.message) < 1200

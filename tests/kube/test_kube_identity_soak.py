@@ -11,9 +11,9 @@ from pathlib import Path
 
 import pytest
 from aiohttp import web
-from rigs.recording_server import Wire
+from rigs.recording_server import RecordingServer
 
-from bot.core.cluster import Reach, Right, Stamp
+from bot.core.cluster import NamespaceScope, Right, WriteIds
 from bot.core.people import Actor
 from bot.core.plan import Absent, ClusterWrite, ObjectRef, PatchType, Verb
 from bot.core.policy.engine import Policy
@@ -51,10 +51,10 @@ def expected(name: str, mode: Mode) -> list[tuple[str, str]]:
 
 
 @dataclass
-class Witness:
+class IdentityCheckingServer:
     """The server: each path ends with the name of who calls, and the headers must be theirs."""
 
-    wire: Wire
+    wire: RecordingServer
     mode: Mode
     chance: random.Random
     wrong: list[str] = field(default_factory=list)
@@ -67,11 +67,11 @@ class Witness:
         self.most = max(self.most, self.inside)
         name = request.path.rpartition("/")[2]
         if request.method == "POST":
-            name = self.wire.heard[-1].json["spec"]["resourceAttributes"]["name"]
+            name = self.wire.received[-1].json["spec"]["resourceAttributes"]["name"]
         sent = sorted((key.lower(), value) for key, value in request.headers.items() if key.lower().startswith("imp"))
         if sent != expected(name, self.mode):
             self.wrong.append(f"{request.method} {request.path}: {sent}")
-        self.wire.heard.clear()
+        self.wire.received.clear()
         await asyncio.sleep(self.chance.random() * 0.3)  # answers overtake one another, and nearly all callers wait
         self.inside -= 1
         return web.json_response({"metadata": {"name": name}, "status": {"allowed": True}})
@@ -79,39 +79,43 @@ class Witness:
 
 async def call(clusters: KubeClusters, name: str, mode: Mode, kind: int) -> None:
     """A read, a question about rights, or a write, as one person."""
-    identity = replace(POLICY, mode=mode).identity(Actor(name, name), "prod")
-    reader = clusters.reader("prod", identity, Reach(("*",)))
+    identity = replace(POLICY, mode=mode).get_identity(Actor(name, name), "prod")
+    reader = clusters.get_reader("prod", identity, NamespaceScope(("*",)))
     match kind:
         case 0:
             await reader.pods.get("shop", name)
         case 1:
-            await reader.can(Right("patch", "apps", "deployments"), "shop", name)
+            await reader.review_access(Right("patch", "apps", "deployments"), "shop", name)
         case _:
             target = ObjectRef("prod", "apps/v1", "Deployment", "deployments", "shop", name)
             body = {"spec": {"paused": True}}
             write = ClusterWrite(target, Verb.PATCH, body, PatchType.MERGE, Absent())
-            await clusters.writer("prod", identity).send(
-                write, resource_version="7", stamp=Stamp("a1", "audit-1"), dry_run=False
+            await clusters.get_writer("prod", identity).send(
+                write, resource_version="7", write_ids=WriteIds("a1", "audit-1"), dry_run=False
             )
 
 
 @pytest.mark.parametrize("mode", list(Mode))
 @pytest.mark.timeout(1800)
-async def test_many_calls_at_once_never_mix_user_or_groups(mode: Mode, wire: Wire, tmp_path: Path) -> None:
+async def test_many_calls_at_once_never_mix_user_or_groups(
+    mode: Mode, recording_server: RecordingServer, tmp_path: Path
+) -> None:
     chance = random.Random(20261124)  # noqa: S311 - a repeatable run, nothing secret
-    witness = Witness(wire, mode, chance)
-    wire.answer = witness.answer
+    witness = IdentityCheckingServer(recording_server, mode, chance)
+    recording_server.answer = witness.answer
     people = [chance.choice(PEOPLE) for _ in range(CALLS // 2)]
     left = iter(enumerate(people))
 
     # A cluster takes a hundred calls at a time: two doors to one server make them two hundred.
-    async with wire.connected(tmp_path) as one, wire.connected(tmp_path) as other:
+    async with recording_server.connect(tmp_path) as kube_clusters, recording_server.connect(tmp_path) as other:
 
-        async def caller(door: KubeClusters) -> None:
+        async def caller(kube_clusters: KubeClusters) -> None:
             for number, name in left:
-                await call(door, name, mode, number % 3)
+                await call(kube_clusters, name, mode, number % 3)
 
-        await asyncio.gather(*(caller(door) for door in (one, other) for _ in range(AT_ONCE // 2)))
+        await asyncio.gather(
+            *(caller(kube_clusters) for kube_clusters in (kube_clusters, other) for _ in range(AT_ONCE // 2))
+        )
 
     assert witness.wrong == []
     assert witness.calls == CALLS // 2  # the other half in the other mode

@@ -11,10 +11,10 @@ from typing import Any
 import pytest
 import yaml
 from rigs.oracle_kubectl import KUBECTL, needs_kubectl
-from rigs.recording_server import kubeconfig
+from rigs.recording_server import write_config
 
 from bot.core.errors import NotFound, Refused
-from bot.kube.kubeconfig import contexts, entry
+from bot.kube.kubeconfig import list_contexts, load_context
 
 HERE = "https://127.0.0.1:6443"
 
@@ -68,7 +68,7 @@ def test_several_files_are_merged_as_kubectl_merges_them(tmp_path: Path, files: 
     )
     expected = json.loads(told.stdout)
 
-    chosen = entry(listed)
+    chosen = load_context(listed)
 
     assert chosen.context.name == expected["current-context"]
     assert chosen.user.token == expected["users"][0]["user"]["token"]
@@ -82,9 +82,9 @@ def test_the_first_current_context_of_several_files_wins(tmp_path: Path) -> None
     (tmp_path / "dev.yaml").write_text(config("dev", "dev"))
     (tmp_path / "prod.yaml").write_text(config("prod", "prod"))
 
-    found = contexts(f"{tmp_path}/dev.yaml:{tmp_path}/prod.yaml")
+    kube_contexts = list_contexts(f"{tmp_path}/dev.yaml:{tmp_path}/prod.yaml")
 
-    assert [(context.name, context.current) for context in found] == [("dev", True), ("prod", False)]
+    assert [(context.name, context.current) for context in kube_contexts] == [("dev", True), ("prod", False)]
 
 
 @pytest.mark.parametrize(
@@ -100,7 +100,7 @@ def test_the_first_current_context_of_several_files_wins(tmp_path: Path) -> None
 def test_a_file_may_be_saved_by_any_editor(tmp_path: Path, encode: Any) -> None:
     (tmp_path / "config").write_bytes(encode(config("dev", "dev", "prod")))
 
-    assert [found.name for found in contexts(f"{tmp_path}/config")] == ["dev", "prod"]
+    assert [kube_context.name for kube_context in list_contexts(f"{tmp_path}/config")] == ["dev", "prod"]
 
 
 @pytest.mark.parametrize(
@@ -122,7 +122,7 @@ def test_a_file_that_is_no_kubeconfig_is_refused_without_quoting_it(tmp_path: Pa
     path.write_text(text + "\n# token: hunter2\n")
 
     with pytest.raises(Refused, match=words) as told:
-        entry(str(path))
+        load_context(str(path))
 
     assert f"{path}" in told.value.message
     assert "hunter2" not in f"{told.value.message} {told.value.__cause__}"
@@ -130,13 +130,13 @@ def test_a_file_that_is_no_kubeconfig_is_refused_without_quoting_it(tmp_path: Pa
 
 def test_a_missing_file_says_where_to_name_another(tmp_path: Path) -> None:
     with pytest.raises(NotFound, match="No kubeconfig") as told:
-        entry(f"{tmp_path}/none")
+        load_context(f"{tmp_path}/none")
     assert "KUBECONFIG" in told.value.hint
 
 
 def test_a_folder_is_no_kubeconfig(tmp_path: Path) -> None:
     with pytest.raises(Refused, match="cannot be read") as told:
-        entry(str(tmp_path))
+        load_context(str(tmp_path))
     assert "is a file" in told.value.hint
 
 
@@ -145,12 +145,12 @@ def test_a_file_without_a_current_context_asks_for_one(tmp_path: Path, text: str
     (tmp_path / "config").write_text(text)
 
     with pytest.raises(NotFound, match="no current context"):
-        entry(f"{tmp_path}/config")
+        load_context(f"{tmp_path}/config")
 
 
 def test_an_unknown_context_is_answered_with_the_nearest(tmp_path: Path) -> None:
     with pytest.raises(NotFound, match="no context prdo") as told:
-        entry(str(kubeconfig(tmp_path / "config", HERE)), "prdo")
+        load_context(str(write_config(tmp_path / "config", HERE)), "prdo")
     assert "prod" in told.value.hint
 
 
@@ -183,13 +183,15 @@ def test_an_unknown_context_is_answered_with_the_nearest(tmp_path: Path) -> None
 )
 def test_a_context_that_cannot_be_used_safely_is_refused(tmp_path: Path, parts: dict[str, Any], words: str) -> None:
     with pytest.raises(Refused, match=words):
-        entry(str(kubeconfig(tmp_path / "config", HERE, **parts)))
+        load_context(str(write_config(tmp_path / "config", HERE, **parts)))
 
 
 def test_a_user_is_never_printed_with_its_credential(tmp_path: Path) -> None:
-    found = entry(str(kubeconfig(tmp_path / "config", HERE, user={"token": "hunter2", "password": "hunter2"})))
+    context_entry = load_context(
+        str(write_config(tmp_path / "config", HERE, user={"token": "hunter2", "password": "hunter2"}))
+    )
 
-    assert "hunter2" not in repr(found)
+    assert "hunter2" not in repr(context_entry)
 
 
 FIRST_READS = """

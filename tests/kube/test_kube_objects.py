@@ -5,11 +5,11 @@ from typing import Any
 
 import pytest
 from aiohttp import web
-from rigs.recording_server import Wire, reading
+from rigs.recording_server import RecordingServer, make_reader
 
 from bot.core.errors import NotFound, Refused
 from bot.core.pod import LogRequest
-from bot.core.workload import Kind
+from bot.core.workload import WorkloadKind
 from bot.kube.clusters import KubeClusters
 
 
@@ -17,20 +17,22 @@ def inside(namespace: str) -> str:
     return f"/api/v1/namespaces/{namespace}/pods"
 
 
-async def test_the_last_lines_of_a_log_are_kept_and_made_plain(wire: Wire, clusters: KubeClusters) -> None:
+async def test_the_last_lines_of_a_log_are_kept_and_made_plain(
+    recording_server: RecordingServer, clusters: KubeClusters
+) -> None:
     lines = [f"\x1b[31mline {n}\x1b[0m \x07\u202e" for n in range(200)]
 
     async def log(_: web.BaseRequest) -> web.StreamResponse:
         return web.Response(body="\r\n".join([*lines, ""]).encode() + b"\xff end")
 
-    wire.routes[f"{inside('shop')}/web-1/log"] = log
+    recording_server.routes[f"{inside('shop')}/web-1/log"] = log
     request = LogRequest("web-1", "web", previous=True, tail=20, since=60, limit=200, timestamps=True)
 
-    text = await reading(clusters).pods.logs("shop", request)
+    text = await make_reader(clusters).pods.read_logs("shop", request)
 
     assert text.splitlines()[-2:] == ["line 199 ", "\ufffd end"]
     assert all(line.startswith("line ") for line in text.splitlines()[:-1])
-    assert wire.heard[0].query == {
+    assert recording_server.received[0].query == {
         "container": "web",
         "tailLines": "20",
         "limitBytes": str(1024 * 1024),
@@ -40,7 +42,9 @@ async def test_the_last_lines_of_a_log_are_kept_and_made_plain(wire: Wire, clust
     }
 
 
-async def test_the_newest_lines_survive_however_long_the_ones_before_are(wire: Wire, clusters: KubeClusters) -> None:
+async def test_the_newest_lines_survive_however_long_the_ones_before_are(
+    recording_server: RecordingServer, clusters: KubeClusters
+) -> None:
     """A kubelet sends the beginning of what it is asked for, up to `limitBytes`."""
     written = [f"{n} password=hunter2 {'x' * 200_000}" for n in range(20)] + ["ERROR out of disk"]
 
@@ -48,9 +52,9 @@ async def test_the_newest_lines_survive_however_long_the_ones_before_are(wire: W
         lines = written[-int(request.query["tailLines"]) :]
         return web.Response(body="\n".join([*lines, ""]).encode()[: int(request.query["limitBytes"])])
 
-    wire.routes[f"{inside('shop')}/web-1/log"] = log
+    recording_server.routes[f"{inside('shop')}/web-1/log"] = log
 
-    text = await reading(clusters).pods.logs("shop", LogRequest("web-1", "web", tail=100))
+    text = await make_reader(clusters).pods.read_logs("shop", LogRequest("web-1", "web", tail=100))
 
     *before, last = text.splitlines()
     assert last == "ERROR out of disk"
@@ -72,15 +76,17 @@ async def test_the_newest_lines_survive_however_long_the_ones_before_are(wire: W
     ],
 )
 async def test_a_log_that_is_not_there_says_why(
-    wire: Wire, clusters: KubeClusters, said: str, kind: type[Exception], words: str
+    recording_server: RecordingServer, clusters: KubeClusters, said: str, kind: type[Exception], words: str
 ) -> None:
-    wire.refuse(f"{inside('shop')}/web-1/log", 400, "BadRequest", said)
+    recording_server.refuse(f"{inside('shop')}/web-1/log", 400, "BadRequest", said)
 
     with pytest.raises(kind, match=words):
-        await reading(clusters).pods.logs("shop", LogRequest("web-1", "web"))
+        await make_reader(clusters).pods.read_logs("shop", LogRequest("web-1", "web"))
 
 
-async def test_events_are_told_in_the_order_of_kubectl_events(wire: Wire, clusters: KubeClusters) -> None:
+async def test_events_are_in_the_order_of_kubectl_events(
+    recording_server: RecordingServer, clusters: KubeClusters
+) -> None:
     def happened(reason: str, **times: Any) -> dict[str, Any]:
         about = {"kind": "Pod", "name": "web-1", "fieldPath": "spec.containers{web}"}
         return {"metadata": {"namespace": "shop"}, "involvedObject": about, "reason": reason, "message": "m\n", **times}
@@ -91,17 +97,17 @@ async def test_events_are_told_in_the_order_of_kubectl_events(wire: Wire, cluste
         happened("New", lastTimestamp=None, eventTime=early),
         happened("Old", firstTimestamp=early, lastTimestamp=late, count=3, type="Warning"),
     ]
-    wire.serve("/api/v1/namespaces/shop/events", {"metadata": {}, "items": events})
+    recording_server.serve("/api/v1/namespaces/shop/events", {"metadata": {}, "items": events})
 
-    found = await reading(clusters).events.list("shop")
+    found = await make_reader(clusters).events.list("shop")
 
     assert [(event.reason, event.count) for event in found] == [("New", 1), ("Old", 3), ("Series", 7)]
-    assert found[1].warning
+    assert found[1].is_warning
     assert found[1].first == datetime(2026, 11, 23, 9, 1, tzinfo=UTC)
     assert (found[0].message, found[0].field, found[0].namespace) == ("m", "spec.containers{web}", "shop")
 
 
-async def test_a_combined_event_keeps_its_own_words(wire: Wire, clusters: KubeClusters) -> None:
+async def test_a_combined_event_keeps_its_own_words(recording_server: RecordingServer, clusters: KubeClusters) -> None:
     """After ten similar events client-go writes one more, with words of its own before the newest message."""
     about = {"kind": "Pod", "name": "web-1"}
     event = {
@@ -109,15 +115,15 @@ async def test_a_combined_event_keeps_its_own_words(wire: Wire, clusters: KubeCl
         "involvedObject": about,
         "message": "(combined from similar events): Liveness probe failed",
     }
-    wire.serve("/api/v1/namespaces/shop/events", {"metadata": {}, "items": [event]})
+    recording_server.serve("/api/v1/namespaces/shop/events", {"metadata": {}, "items": [event]})
 
-    (found,) = await reading(clusters).events.list("shop")
+    (found,) = await make_reader(clusters).events.list("shop")
 
     assert (found.message, found.combined) == ("Liveness probe failed", True)
 
 
-async def test_a_refused_pod_is_told_once_and_not_for_each_name_that_was_tried(
-    wire: Wire, clusters: KubeClusters
+async def test_refused_pod_is_reported_once_for_all_tried_names(
+    recording_server: RecordingServer, clusters: KubeClusters
 ) -> None:
     def refused(name: str, minute: int, uid: str = "rs", why: str = "no such account") -> dict[str, Any]:
         at = f"2026-11-23T09:0{minute}:00Z"
@@ -133,17 +139,17 @@ async def test_a_refused_pod_is_told_once_and_not_for_each_name_that_was_tried(
         refused("web-5d8f-q4wkc", 2, why=full.format(8)),
     ]
     others = [refused("web-5d8f-fffff", 4), refused("web-5d8f-ggggg", 5, uid="an earlier one")]
-    wire.serve("/api/v1/namespaces/shop/events", {"metadata": {}, "items": [*quota, *others]})
+    recording_server.serve("/api/v1/namespaces/shop/events", {"metadata": {}, "items": [*quota, *others]})
 
-    found = await reading(clusters).events.list("shop")
+    events = await make_reader(clusters).events.list("shop")
 
-    assert [(event.count, event.last.minute) for event in found] == [(6, 3), (4, 4), (5, 5)]
-    assert found[0].first == datetime(2026, 11, 23, 9, 1, tzinfo=UTC)
-    assert '"web-5d8f-9bqzt"' in found[0].message
+    assert [(event.count, event.last.minute) for event in events] == [(6, 3), (4, 4), (5, 5)]
+    assert events[0].first == datetime(2026, 11, 23, 9, 1, tzinfo=UTC)
+    assert '"web-5d8f-9bqzt"' in events[0].message
 
 
 async def test_a_pod_tells_its_sidecars_its_gates_and_the_images_of_its_volumes(
-    wire: Wire, clusters: KubeClusters
+    recording_server: RecordingServer, clusters: KubeClusters
 ) -> None:
     spec = {
         "initContainers": [
@@ -159,13 +165,13 @@ async def test_a_pod_tells_its_sidecars_its_gates_and_the_images_of_its_volumes(
     ended = {"name": "setup", "ready": True, "started": False, "state": {"terminated": {"exitCode": 0}}}
     status = {"initContainerStatuses": [running, ended], "conditions": [gate], "message": "password=hunter2"}
     meta = {"name": "web-1", "annotations": {"kubectl.kubernetes.io/default-container": "web"}}
-    wire.serve(f"{inside('shop')}/web-1", {"metadata": meta, "spec": spec, "status": status})
+    recording_server.serve(f"{inside('shop')}/web-1", {"metadata": meta, "spec": spec, "status": status})
 
-    pod = await reading(clusters).pods.get("shop", "web-1")
+    pod = await make_reader(clusters).pods.get("shop", "web-1")
 
     web, proxy, setup = pod.containers
     assert web.volumes == ("example/data:v1",)
-    assert [(one.sidecar, one.initialised) for one in (proxy, setup, web)] == [
+    assert [(container_state.sidecar, container_state.initialised) for container_state in (proxy, setup, web)] == [
         (True, True),
         (False, True),
         (False, False),
@@ -175,20 +181,22 @@ async def test_a_pod_tells_its_sidecars_its_gates_and_the_images_of_its_volumes(
 
 
 async def test_events_are_asked_for_once_by_what_their_objects_have_in_common(
-    wire: Wire, clusters: KubeClusters
+    recording_server: RecordingServer, clusters: KubeClusters
 ) -> None:
     def of(name: str) -> dict[str, Any]:
         return {"metadata": {"namespace": "shop"}, "involvedObject": {"kind": "Pod", "name": name}}
 
-    wire.serve("/api/v1/namespaces/shop/events", {"metadata": {}, "items": [of("p1"), of("p2"), of("other")]})
-    events = reading(clusters).events
+    recording_server.serve(
+        "/api/v1/namespaces/shop/events", {"metadata": {}, "items": [of("p1"), of("p2"), of("other")]}
+    )
+    events = make_reader(clusters).events
 
     one = await events.list("shop", [("Pod", "p1")])
     pods = await events.list("shop", [("Pod", "p1"), ("Pod", "p2")], warnings=True)
-    mixed = await events.list("shop", [("Pod", "p2"), ("Deployment", "other")], without=["Pulled"])
+    mixed = await events.list("shop", [("Pod", "p2"), ("Deployment", "other")], skip_reasons=["Pulled"])
 
-    assert [[event.name for event in found] for found in (one, pods, mixed)] == [["p1"], ["p1", "p2"], ["p2"]]
-    assert [heard.query["fieldSelector"] for heard in wire.heard] == [
+    assert [[event.name for event in events] for events in (one, pods, mixed)] == [["p1"], ["p1", "p2"], ["p2"]]
+    assert [heard.query["fieldSelector"] for heard in recording_server.received] == [
         "involvedObject.kind=Pod,involvedObject.name=p1",
         "involvedObject.kind=Pod,type=Warning",
         "reason!=Pulled",
@@ -196,7 +204,7 @@ async def test_events_are_asked_for_once_by_what_their_objects_have_in_common(
 
 
 async def test_revisions_are_those_that_the_workload_controls_whatever_their_names(
-    wire: Wire, clusters: KubeClusters
+    recording_server: RecordingServer, clusters: KubeClusters
 ) -> None:
     def replica_set(name: str, owner: str, number: str | None, *, controller: bool = True) -> dict[str, Any]:
         owners = [{"kind": "Deployment", "name": "web", "uid": owner, "controller": controller}]
@@ -218,7 +226,7 @@ async def test_revisions_are_those_that_the_workload_controls_whatever_their_nam
         "metadata": {"name": "web", "namespace": "shop", "uid": "u1"},
         "spec": {"selector": selector, "template": {"spec": {"containers": None}}},
     }
-    wire.serve("/apis/apps/v1/namespaces/shop/deployments/web", deployment)
+    recording_server.serve("/apis/apps/v1/namespaces/shop/deployments/web", deployment)
     sets = [
         replica_set("ten", "u1", "10"),
         replica_set("two", "u1", "2"),
@@ -227,21 +235,21 @@ async def test_revisions_are_those_that_the_workload_controls_whatever_their_nam
         replica_set("odd", "u1", "five"),
         replica_set("new", "u1", None),
     ]
-    wire.serve("/apis/apps/v1/namespaces/shop/replicasets", {"metadata": {}, "items": sets})
-    reader = reading(clusters).workloads
-    workload = await reader.get(Kind.DEPLOYMENT, "shop", "web")
+    recording_server.serve("/apis/apps/v1/namespaces/shop/replicasets", {"metadata": {}, "items": sets})
+    reader = make_reader(clusters).workloads
+    workload = await reader.get(WorkloadKind.DEPLOYMENT, "shop", "web")
 
-    found = await reader.revisions(workload)
+    revisions = await reader.list_revisions(workload)
 
-    assert [(revision.number, revision.name) for revision in found] == [(0, "new"), (2, "two"), (10, "ten")]
-    assert (found[1].change_cause, found[1].replicas, found[1].ready) == ("cause of two", 2, 1)
-    assert found[1].containers[0].image == "app:two"
-    assert wire.heard[-1].query["labelSelector"] == "app=web,tier in (a,b),!old"
+    assert [(revision.number, revision.name) for revision in revisions] == [(0, "new"), (2, "two"), (10, "ten")]
+    assert (revisions[1].change_cause, revisions[1].replicas, revisions[1].ready) == ("cause of two", 2, 1)
+    assert revisions[1].containers[0].image == "app:two"
+    assert recording_server.received[-1].query["labelSelector"] == "app=web,tier in (a,b),!old"
     assert (workload.replicas, workload.containers) == (1, ())
 
 
 async def test_a_pod_that_the_kubelet_has_not_seen_yet_has_its_containers_all_the_same(
-    wire: Wire, clusters: KubeClusters
+    recording_server: RecordingServer, clusters: KubeClusters
 ) -> None:
     unschedulable = {"type": "PodScheduled", "status": "False", "reason": "Unschedulable", "message": "no node fits"}
     pod = {
@@ -249,9 +257,9 @@ async def test_a_pod_that_the_kubelet_has_not_seen_yet_has_its_containers_all_th
         "spec": {"containers": [{"name": "c", "image": "app:v1"}], "initContainers": [{"name": "i", "image": "init"}]},
         "status": {"phase": "Pending", "conditions": [unschedulable]},
     }
-    wire.serve(f"{inside('shop')}/web-1", pod)
+    recording_server.serve(f"{inside('shop')}/web-1", pod)
 
-    found = await reading(clusters).pods.get("shop", "web-1")
+    found = await make_reader(clusters).pods.get("shop", "web-1")
 
     assert [(c.name, c.image, c.init, c.ready) for c in found.containers] == [
         ("c", "app:v1", False, False),

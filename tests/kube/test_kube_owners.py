@@ -5,10 +5,10 @@ import copy
 import pytest
 from rigs.chat import Bot
 
-from bot.core.workload import Kind, Owner, Reverts
+from bot.core.workload import Owner, RevertTrigger, WorkloadKind
 from bot.demo.clusters import DemoClusters
 from bot.kube.meta import ManagedFields, ManagedMeta, OwnerReference
-from bot.kube.owners import owner
+from bot.kube.owners import find_workload_owner
 
 ARGO = "argocd.argoproj.io/tracking-id"
 INSTANCE = {"app.kubernetes.io/instance": "shop"}
@@ -16,16 +16,16 @@ HELM_LABEL = {"app.kubernetes.io/managed-by": "Helm"}
 HELM_RELEASE = {"meta.helm.sh/release-name": "web-release"}
 FLUX = "kustomize.toolkit.fluxcd.io"
 FLUX_HELM = "helm.toolkit.fluxcd.io"
-APPS = Owner("Flux", "apps", Reverts.SYNC)
+APPS = Owner("Flux", "apps", RevertTrigger.SYNC)
 
 
 @pytest.mark.parametrize(
     ("labels", "annotations", "manager", "expected"),
     [
-        ({}, {ARGO: "shop-app:apps/Deployment:shop/web"}, "", Owner("Argo CD", "shop-app", Reverts.SYNC)),
+        ({}, {ARGO: "shop-app:apps/Deployment:shop/web"}, "", Owner("Argo CD", "shop-app", RevertTrigger.SYNC)),
         ({}, {ARGO: "shop-app:apps/Deployment:shop/another"}, "", None),
-        ({"argocd.argoproj.io/instance": "shop-app"}, {}, "", Owner("Argo CD", "shop-app", Reverts.SYNC)),
-        (INSTANCE, {}, "argocd-controller", Owner("Argo CD", "shop", Reverts.SYNC)),
+        ({"argocd.argoproj.io/instance": "shop-app"}, {}, "", Owner("Argo CD", "shop-app", RevertTrigger.SYNC)),
+        (INSTANCE, {}, "argocd-controller", Owner("Argo CD", "shop", RevertTrigger.SYNC)),
         (INSTANCE, {}, "kubectl", None),
         ({f"{FLUX}/name": "apps"}, {}, "", APPS),
         ({f"{FLUX}/name": "apps"}, {f"{FLUX}/reconcile": "disabled"}, "", None),
@@ -33,20 +33,20 @@ APPS = Owner("Flux", "apps", Reverts.SYNC)
         ({f"{FLUX}/name": "apps"}, {f"{FLUX}/ssa": "IfNotPresent"}, "", None),
         ({f"{FLUX}/name": "apps"}, {f"{FLUX}/ssa": "Ignore"}, "", None),
         ({f"{FLUX}/name": "apps"}, {f"{FLUX}/ssa": "Merge"}, "", APPS),
-        ({f"{FLUX_HELM}/name": "web"}, {}, "", Owner("Flux", "web", Reverts.DRIFT)),
+        ({f"{FLUX_HELM}/name": "web"}, {}, "", Owner("Flux", "web", RevertTrigger.DRIFT)),
         (
             {f"{FLUX_HELM}/name": "web"},
             {f"{FLUX_HELM}/driftDetection": "disabled"},
             "",
-            Owner("Flux", "web", Reverts.UPGRADE),
+            Owner("Flux", "web", RevertTrigger.UPGRADE),
         ),
         (
             {**HELM_LABEL, f"{FLUX_HELM}/name": "web", f"{FLUX_HELM}/driftDetection": "disabled"},
             HELM_RELEASE,
             "",
-            Owner("Flux", "web", Reverts.UPGRADE),
+            Owner("Flux", "web", RevertTrigger.UPGRADE),
         ),
-        (HELM_LABEL, HELM_RELEASE, "helm", Owner("Helm", "web-release", Reverts.UPGRADE)),
+        (HELM_LABEL, HELM_RELEASE, "helm", Owner("Helm", "web-release", RevertTrigger.UPGRADE)),
         (HELM_LABEL, {}, "helm", None),
         ({**HELM_LABEL, f"{FLUX}/name": "apps"}, HELM_RELEASE, "", APPS),
         ({}, {}, "", None),
@@ -58,7 +58,7 @@ def test_the_owner_is_read_from_the_marks_of_the_tool_itself(
     managers = [ManagedFields(manager=manager)]
     meta = ManagedMeta(name="web", namespace="shop", labels=labels, annotations=annotations, managed_fields=managers)
 
-    assert owner(Kind.DEPLOYMENT, meta) == expected
+    assert find_workload_owner(WorkloadKind.DEPLOYMENT, meta) == expected
 
 
 PROMETHEUS = OwnerReference(api_version="monitoring.coreos.com/v1", kind="Prometheus", name="main", controller=True)
@@ -79,9 +79,11 @@ PROMETHEUS = OwnerReference(api_version="monitoring.coreos.com/v1", kind="Promet
 def test_an_operator_is_known_by_the_object_that_it_made_this_one_from(
     references: list[OwnerReference], named: str | None, copied: dict[str, str]
 ) -> None:
-    found = owner(Kind.STATEFUL_SET, ManagedMeta(name="web", labels=copied, owner_references=references))
+    owner = find_workload_owner(
+        WorkloadKind.STATEFUL_SET, ManagedMeta(name="web", labels=copied, owner_references=references)
+    )
 
-    assert (found.tool if found and found.reverts is Reverts.OPERATOR else None) == named
+    assert (owner.tool if owner and owner.revert_trigger is RevertTrigger.OPERATOR else None) == named
 
 
 async def test_an_operator_is_named_before_the_write(bot: Bot, world: DemoClusters) -> None:

@@ -10,18 +10,18 @@ from typing import Any
 import pytest
 from aiohttp import web
 from rigs.chat import Bot
-from rigs.recording_server import Answer, Wire, reset, silence, status, streaming
+from rigs.recording_server import Handler, RecordingServer, make_status, reset_connection, stay_silent, stream_lines
 
 from bot.app import SystemClock
-from bot.core.cluster import Reach
+from bot.core.cluster import NamespaceScope
 from bot.core.errors import Forbidden
 from bot.core.people import KubeconfigUser
 from bot.demo.clusters import ADMIN, DemoClusters
-from bot.kube.clusters import KubeClusters, Options, connect
+from bot.kube.clusters import ConnectionOptions, KubeClusters, connect
 from bot.kube.credentials import Kubeconfig
-from bot.kube.pod_watch import AllKnown, PodNews, PodWatch
+from bot.kube.pod_watch import PodsSynced, PodWatch, PodWatchEvent
 from bot.kube.read_client import ReadClient
-from bot.kube.watch import Pace
+from bot.kube.watch import WatchTimeouts
 
 PATH = "/api/v1/pods"
 LIST = "list"
@@ -46,20 +46,20 @@ def bookmark(version: int, *, end: bool = False) -> bytes:
 
 def there(version: int, *pods: dict[str, Any]) -> bytes:
     """The beginning of a streamed list: what there is, and that this was all."""
-    return b"".join(event("ADDED", one) for one in pods) + bookmark(version, end=True)
+    return b"".join(event("ADDED", pod) for pod in pods) + bookmark(version, end=True)
 
 
 TOO_OLD = event("ERROR", {"kind": "Status", "code": 410, "reason": "Expired"})
 
 
-def refusing(code: int, reason: str = "", message: str = "") -> Answer:
+def refusing(code: int, reason: str = "", message: str = "") -> Handler:
     async def answer(_: web.BaseRequest) -> web.StreamResponse:
-        return status(code, reason, message)
+        return make_status(code, reason, message)
 
     return answer
 
 
-def page(version: int, *pods: dict[str, Any], more: str = "") -> Answer:
+def page(version: int, *pods: dict[str, Any], more: str = "") -> Handler:
     async def answer(_: web.BaseRequest) -> web.StreamResponse:
         return web.json_response({"metadata": {"resourceVersion": str(version), "continue": more}, "items": pods})
 
@@ -67,18 +67,18 @@ def page(version: int, *pods: dict[str, Any], more: str = "") -> Answer:
 
 
 def watching(
-    wire: Wire, clusters: KubeClusters, *answers: Answer, reach: str = "*", patience: float = 60.0
+    wire: RecordingServer, clusters: KubeClusters, *answers: Handler, reach: str = "*", patience: float = 60.0
 ) -> PodWatch:
     """A watch of a server that answers as it is told; the last answer is a line that stays open."""
-    wire.script(PATH, *answers, streaming(then=silence))
-    caller = ReadClient(clusters._transport("prod"), KubeconfigUser(), Reach((reach,)))
-    return PodWatch(caller, Pace(wire.clock, lambda: 0.0, silence=patience))
+    wire.script(PATH, *answers, stream_lines(then=stay_silent))
+    read_client = ReadClient(clusters._get_transport("prod"), KubeconfigUser(), NamespaceScope((reach,)))
+    return PodWatch(read_client, WatchTimeouts(wire.clock, lambda: 0.0, silence=patience))
 
 
 async def until(watch: PodWatch, done: Callable[[list[str]], bool]) -> list[str]:
     """What is told until that is enough: `+web`, `~web`, `-web`, and `all` when everything is known."""
     told: list[str] = []
-    async with asyncio.timeout(5), aclosing(watch.news()) as news:
+    async with asyncio.timeout(5), aclosing(watch.iter_updates()) as news:
         async for one in news:
             told.append(short(one))
             if done(told):
@@ -86,8 +86,8 @@ async def until(watch: PodWatch, done: Callable[[list[str]], bool]) -> list[str]
     return told
 
 
-def short(news: PodNews) -> str:
-    if isinstance(news, AllKnown):
+def short(news: PodWatchEvent) -> str:
+    if isinstance(news, PodsSynced):
         return "all"
     pod = news.now or news.before
     assert pod is not None
@@ -98,7 +98,7 @@ def names(watch: PodWatch) -> list[str]:
     return sorted(pod.name for pod in watch.pods.values())
 
 
-def asked(wire: Wire) -> list[str]:
+def asked(wire: RecordingServer) -> list[str]:
     """How the server was asked, one word a request: by list, by streamed list, or from a version on."""
     return [
         LIST
@@ -106,17 +106,22 @@ def asked(wire: Wire) -> list[str]:
         else STREAMED
         if "sendInitialEvents" in heard.query
         else heard.query["resourceVersion"]
-        for heard in wire.heard
+        for heard in wire.received
     ]
 
 
-async def test_all_pods_are_told_then_that_this_was_all_then_each_change(wire: Wire, clusters: KubeClusters) -> None:
+async def test_watch_reports_all_pods_then_synced_then_each_change(
+    recording_server: RecordingServer, clusters: KubeClusters
+) -> None:
     web_now, web_then = pod("web", 3), pod("web", 12, phase="Failed", reason="Evicted")
     watch = watching(
-        wire,
+        recording_server,
         clusters,
-        streaming(
-            there(10, web_now, pod("db", 7)), event("MODIFIED", web_then), event("DELETED", pod("db", 13)), then=silence
+        stream_lines(
+            there(10, web_now, pod("db", 7)),
+            event("MODIFIED", web_then),
+            event("DELETED", pod("db", 13)),
+            then=stay_silent,
         ),
     )
 
@@ -124,7 +129,7 @@ async def test_all_pods_are_told_then_that_this_was_all_then_each_change(wire: W
 
     assert names(watch) == ["web"]
     assert watch.pods["uid-web"].reason == "Evicted"
-    query = wire.heard[0].query
+    query = recording_server.received[0].query
     assert query == {
         "watch": "true",
         "allowWatchBookmarks": "true",
@@ -134,24 +139,28 @@ async def test_all_pods_are_told_then_that_this_was_all_then_each_change(wire: W
     }
 
 
-async def test_it_is_synced_once_everything_was_told_and_not_before(wire: Wire, clusters: KubeClusters) -> None:
-    watch = watching(wire, clusters, streaming(there(10, pod("web", 3)), then=silence))
-    before = (watch.synced, watch.heard)
+async def test_watch_is_synced_only_after_all_pods_were_reported(
+    recording_server: RecordingServer, clusters: KubeClusters
+) -> None:
+    watch = watching(recording_server, clusters, stream_lines(there(10, pod("web", 3)), then=stay_silent))
+    before = (watch.synced, watch.last_event_at)
 
     states = []
-    async with asyncio.timeout(5), aclosing(watch.news()) as news:
+    async with asyncio.timeout(5), aclosing(watch.iter_updates()) as news:
         async for one in news:
             states.append((short(one), watch.synced))
-            if isinstance(one, AllKnown):
+            if isinstance(one, PodsSynced):
                 break
 
     assert before == (False, None)
     assert states == [("+web", False), ("all", True)]
-    assert watch.heard == wire.clock.now()
+    assert watch.last_event_at == recording_server.clock.now()
 
 
-async def test_a_cluster_without_pods_is_known_as_such(wire: Wire, clusters: KubeClusters) -> None:
-    watch = watching(wire, clusters, streaming(there(10), then=silence))
+async def test_a_cluster_without_pods_is_known_as_such(
+    recording_server: RecordingServer, clusters: KubeClusters
+) -> None:
+    watch = watching(recording_server, clusters, stream_lines(there(10), then=stay_silent))
 
     assert await until(watch, lambda told: "all" in told) == ["all"]
     assert watch.synced
@@ -160,82 +169,86 @@ async def test_a_cluster_without_pods_is_known_as_such(wire: Wire, clusters: Kub
 
 @pytest.mark.parametrize("code", [400, 422])
 async def test_a_server_that_does_not_stream_lists_is_read_in_pages(
-    wire: Wire, clusters: KubeClusters, code: int
+    recording_server: RecordingServer, clusters: KubeClusters, code: int
 ) -> None:
     watch = watching(
-        wire,
+        recording_server,
         clusters,
         refusing(code, "Invalid", "sendInitialEvents: Forbidden: sendInitialEvents is forbidden for watch"),
         page(5, pod("web", 3), more="next"),
         page(5, pod("db", 4)),
-        streaming(event("MODIFIED", pod("web", 6, phase="Failed"))),
-        streaming(TOO_OLD),
+        stream_lines(event("MODIFIED", pod("web", 6, phase="Failed"))),
+        stream_lines(TOO_OLD),
         page(9, pod("web", 6, phase="Failed")),
     )
 
     told = await until(watch, lambda told: told.count("all") == 2)
 
     assert told == ["+web", "+db", "all", "~web", "-db", "all"]
-    assert asked(wire) == [STREAMED, LIST, LIST, "5", "6", LIST]
-    assert wire.heard[1].query == {"limit": "500"}
-    assert wire.heard[2].query == {"limit": "500", "continue": "next"}
+    assert asked(recording_server) == [STREAMED, LIST, LIST, "5", "6", LIST]
+    assert recording_server.received[1].query == {"limit": "500"}
+    assert recording_server.received[2].query == {"limit": "500", "continue": "next"}
 
 
-async def test_a_server_that_ends_the_stream_before_everything_was_told_is_read_in_pages(
-    wire: Wire, clusters: KubeClusters
+async def test_incomplete_initial_stream_falls_back_to_pages(
+    recording_server: RecordingServer, clusters: KubeClusters
 ) -> None:
-    watch = watching(wire, clusters, streaming(event("ADDED", pod("web", 3))), page(5, pod("web", 3)))
+    watch = watching(recording_server, clusters, stream_lines(event("ADDED", pod("web", 3))), page(5, pod("web", 3)))
 
     assert await until(watch, lambda told: "all" in told) == ["+web", "all"]
-    assert asked(wire) == [STREAMED, LIST]
+    assert asked(recording_server) == [STREAMED, LIST]
 
 
 @pytest.mark.parametrize(
     "fault",
     [
-        streaming(there(10, pod("web", 3)), event("MODIFIED", pod("db", 11)), b'{"type": "MODI', then=reset),
-        streaming(there(10, pod("web", 3)), event("MODIFIED", pod("db", 11)), b"<html>\n"),
-        streaming(there(10, pod("web", 3)), event("MODIFIED", pod("db", 11)), b'{"type":"ADDED","object":[]}\n'),
-        streaming(there(10, pod("web", 3)), event("MODIFIED", pod("db", 11))),
-        streaming(there(10, pod("web", 3)), event("ADDED", pod("db", 8)), bookmark(11)),
-        streaming(there(10, pod("web", 3)), event("MODIFIED", pod("db", 11)), then=silence),
+        stream_lines(
+            there(10, pod("web", 3)), event("MODIFIED", pod("db", 11)), b'{"type": "MODI', then=reset_connection
+        ),
+        stream_lines(there(10, pod("web", 3)), event("MODIFIED", pod("db", 11)), b"<html>\n"),
+        stream_lines(there(10, pod("web", 3)), event("MODIFIED", pod("db", 11)), b'{"type":"ADDED","object":[]}\n'),
+        stream_lines(there(10, pod("web", 3)), event("MODIFIED", pod("db", 11))),
+        stream_lines(there(10, pod("web", 3)), event("ADDED", pod("db", 8)), bookmark(11)),
+        stream_lines(there(10, pod("web", 3)), event("MODIFIED", pod("db", 11)), then=stay_silent),
     ],
     ids=["reset mid-line", "HTML", "another shape", "an end", "an end after a bookmark", "silence"],
 )
-async def test_a_stream_that_breaks_is_taken_up_where_it_was(wire: Wire, clusters: KubeClusters, fault: Answer) -> None:
-    watch = watching(wire, clusters, fault, streaming(event("DELETED", pod("web", 14))), patience=0.2)
+async def test_broken_stream_resumes_where_it_was(
+    recording_server: RecordingServer, clusters: KubeClusters, fault: Handler
+) -> None:
+    watch = watching(recording_server, clusters, fault, stream_lines(event("DELETED", pod("web", 14))), patience=0.2)
 
     assert await until(watch, lambda told: "-web" in told) == ["+web", "all", "+db", "-web"]
-    assert asked(wire)[:2] == [STREAMED, "11"]
+    assert asked(recording_server)[:2] == [STREAMED, "11"]
     assert names(watch) == ["db"]
 
 
-async def test_a_break_before_everything_was_told_begins_anew_and_repeats_nothing(
-    wire: Wire, clusters: KubeClusters
+async def test_break_before_sync_restarts_without_duplicates(
+    recording_server: RecordingServer, clusters: KubeClusters
 ) -> None:
     watch = watching(
-        wire,
+        recording_server,
         clusters,
-        streaming(event("ADDED", pod("web", 3)), event("ADDED", pod("old", 4)), then=reset),
-        streaming(there(20, pod("web", 3), pod("db", 15)), then=silence),
+        stream_lines(event("ADDED", pod("web", 3)), event("ADDED", pod("old", 4)), then=reset_connection),
+        stream_lines(there(20, pod("web", 3), pod("db", 15)), then=stay_silent),
     )
 
     assert await until(watch, lambda told: "all" in told) == ["+web", "+old", "+db", "-old", "all"]
-    assert asked(wire) == [STREAMED, STREAMED]
+    assert asked(recording_server) == [STREAMED, STREAMED]
     assert names(watch) == ["db", "web"]
 
 
-@pytest.mark.parametrize("refusal", [refusing(410, "Expired"), streaming(TOO_OLD)], ids=["at the door", "within"])
+@pytest.mark.parametrize("refusal", [refusing(410, "Expired"), stream_lines(TOO_OLD)], ids=["at the door", "within"])
 async def test_a_version_too_old_is_answered_by_a_new_list_that_tells_the_difference(
-    wire: Wire, clusters: KubeClusters, refusal: Answer
+    recording_server: RecordingServer, clusters: KubeClusters, refusal: Handler
 ) -> None:
     watch = watching(
-        wire,
+        recording_server,
         clusters,
-        streaming(there(10, pod("web", 3), pod("db", 4), pod("same", 5))),
+        stream_lines(there(10, pod("web", 3), pod("db", 4), pod("same", 5))),
         refusal,
-        streaming(
-            there(90, pod("web", 80, phase="Failed"), pod("db", 85, uid="another"), pod("same", 5)), then=silence
+        stream_lines(
+            there(90, pod("web", 80, phase="Failed"), pod("db", 85, uid="another"), pod("same", 5)), then=stay_silent
         ),
     )
 
@@ -243,26 +256,28 @@ async def test_a_version_too_old_is_answered_by_a_new_list_that_tells_the_differ
 
     assert told[4:] == ["~web", "+db", "-db", "all"]
     assert sorted(watch.pods) == ["another", "uid-same", "uid-web"]
-    assert asked(wire) == [STREAMED, "10", STREAMED]
+    assert asked(recording_server) == [STREAMED, "10", STREAMED]
 
 
-async def test_while_the_line_is_down_it_says_why_and_keeps_what_it_knew(wire: Wire, clusters: KubeClusters) -> None:
+async def test_disconnected_watch_reports_why_and_keeps_its_pods(
+    recording_server: RecordingServer, clusters: KubeClusters
+) -> None:
     watch = watching(
-        wire,
+        recording_server,
         clusters,
-        streaming(there(10, pod("web", 3)), then=reset),
+        stream_lines(there(10, pod("web", 3)), then=reset_connection),
         refusing(503, "ServiceUnavailable", "etcd is away"),
         refusing(503, "ServiceUnavailable", "etcd is away"),
-        streaming(there(30, pod("web", 3), pod("db", 25)), then=silence),
+        stream_lines(there(30, pod("web", 3), pod("db", 25)), then=stay_silent),
     )
     during: list[tuple[str, bool, list[str]]] = []
-    sleep = wire.clock.sleep
+    sleep = recording_server.clock.sleep
 
     async def looked_at(seconds: float) -> None:
-        during.append((str(watch.trouble), watch.synced, names(watch)))
+        during.append((str(watch.error), watch.synced, names(watch)))
         await sleep(seconds)
 
-    wire.clock.sleep = looked_at
+    recording_server.clock.sleep = looked_at
 
     told = await until(watch, lambda told: "+db" in told)
 
@@ -272,39 +287,41 @@ async def test_while_the_line_is_down_it_says_why_and_keeps_what_it_knew(wire: W
         *["prod failed (HTTP 503): etcd is away"] * 2,
     ]
     assert {(synced, *known) for _, synced, known in during} == {(True, "web")}
-    assert watch.trouble is None
-    assert wire.clock.slept == [1.0, 2.0, 4.0]
+    assert watch.error is None
+    assert recording_server.clock.slept == [1.0, 2.0, 4.0]
 
 
-async def test_a_lost_right_ends_it(wire: Wire, clusters: KubeClusters) -> None:
+async def test_lost_right_ends_the_watch(recording_server: RecordingServer, clusters: KubeClusters) -> None:
     forbidden = refusing(
         403, "Forbidden", 'User "bot" cannot watch resource "pods" in API group "" at the cluster scope'
     )
-    watch = watching(wire, clusters, streaming(there(10)), *[forbidden] * 10)
+    watch = watching(recording_server, clusters, stream_lines(there(10)), *[forbidden] * 10)
 
     with pytest.raises(Forbidden, match="bot may not watch pods on prod"):
         await until(watch, lambda told: False)
 
 
-async def test_outside_the_reach_nothing_is_asked_and_nothing_kept(wire: Wire, clusters: KubeClusters) -> None:
+async def test_pods_out_of_reach_are_neither_requested_nor_kept(
+    recording_server: RecordingServer, clusters: KubeClusters
+) -> None:
     watch = watching(
-        wire,
+        recording_server,
         clusters,
-        streaming(
+        stream_lines(
             there(10, pod("web", 3), pod("key", 4, namespace="vault")),
             event("DELETED", pod("key", 12, namespace="vault")),
             event("ADDED", pod("db", 13)),
-            then=silence,
+            then=stay_silent,
         ),
         reach="sh*",
     )
     assert await until(watch, lambda told: "+db" in told) == ["+web", "all", "+db"]
 
-    elsewhere = clusters.pod_watch("prod", KubeconfigUser(), Reach(("shop",)), "vault")
-    heard = len(wire.heard)
+    elsewhere = clusters.create_pod_watch("prod", KubeconfigUser(), NamespaceScope(("shop",)), "vault")
+    heard = len(recording_server.received)
     with pytest.raises(Forbidden, match="does not open the namespace vault"):
         await until(elsewhere, lambda told: False)
-    assert len(wire.heard) == heard
+    assert len(recording_server.received) == heard
 
 
 async def test_the_pods_of_a_whole_cluster_are_known_through_a_rollout(
@@ -313,8 +330,10 @@ async def test_the_pods_of_a_whole_cluster_are_known_through_a_rollout(
     bot, world = demo
     store = world.clusters["dev"].store
     world.write_kubeconfig(tmp_path / "config", ADMIN)
-    doors = await connect({"dev": Kubeconfig(str(tmp_path / "config"), "dev")}, Options(SystemClock(), lambda: 0.0))
-    watch = doors.pod_watch("dev", KubeconfigUser(), Reach(("*",)))
+    doors = await connect(
+        {"dev": Kubeconfig(str(tmp_path / "config"), "dev")}, ConnectionOptions(SystemClock(), lambda: 0.0)
+    )
+    watch = doors.create_pod_watch("dev", KubeconfigUser(), NamespaceScope(("*",)))
 
     async def known(pods: int) -> str:
         """The one ReplicaSet of myapp's pods once it has so many, and the watch knows all there is and no more."""
@@ -326,7 +345,7 @@ async def test_the_pods_of_a_whole_cluster_are_known_through_a_rollout(
         raise AssertionError("the watch ended")
 
     try:
-        async with asyncio.timeout(20), aclosing(watch.news()) as news:
+        async with asyncio.timeout(20), aclosing(watch.iter_updates()) as news:
             before = await known(3)
             await bot.says("deploy myapp v2")
             await bot.says("scale myapp 5")

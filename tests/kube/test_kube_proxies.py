@@ -9,11 +9,11 @@ from typing import Any
 
 import pytest
 from rigs.oracle_kubectl import KUBECTL, needs_kubectl
-from rigs.proxy import Proxy, papers, serving_tls
-from rigs.recording_server import Standstill, Wire, connected_by, kubeconfig, reading
+from rigs.proxy import ForwardProxy, make_credentials, make_server_tls
+from rigs.recording_server import RecordingServer, Standstill, connect_by_kubeconfig, make_reader, write_config
 
 from bot.core.errors import Refused, Unavailable
-from bot.kube.proxies import proxy_of
+from bot.kube.proxies import choose_proxy
 
 PODS = "/api/v1/namespaces/shop/pods"
 EMPTY: dict[str, Any] = {"kind": "PodList", "apiVersion": "v1", "metadata": {}, "items": []}
@@ -58,7 +58,7 @@ HTTPS = {"HTTPS_PROXY": "http://proxy.corp:3128"}
     ],
 )
 def test_no_proxy_names_hosts_domains_networks_and_ports(server: str, no_proxy: str, direct: bool) -> None:
-    assert (proxy_of(server, "", {**HTTPS, "NO_PROXY": no_proxy}) is None) is direct
+    assert (choose_proxy(server, "", {**HTTPS, "NO_PROXY": no_proxy}) is None) is direct
 
 
 @pytest.mark.parametrize(
@@ -77,26 +77,26 @@ def test_no_proxy_names_hosts_domains_networks_and_ports(server: str, no_proxy: 
     ],
 )
 def test_the_variables_count_in_capitals_first(environment: dict[str, str], url: str | None) -> None:
-    found = proxy_of("https://api.corp", "", environment)
+    proxy = choose_proxy("https://api.corp", "", environment)
 
-    assert (found.url if found else None) == url
+    assert (proxy.url if proxy else None) == url
 
 
 @asynccontextmanager
 async def behind(
     folder: Path, server: str = AWAY, *, scheme: str = "http", in_file: bool = False, login: str = "", refuses: int = 0
-) -> AsyncIterator[tuple[Proxy, Path, dict[str, str]]]:
+) -> AsyncIterator[tuple[ForwardProxy, Path, dict[str, str]]]:
     """A cluster with TLS that only a proxy leads to: the proxy, the kubeconfig, and the environment that names it."""
-    own = papers(folder / "papers", "prod")
-    tls = serving_tls(own)
+    own = make_credentials(folder / "papers", "prod")
+    tls = make_server_tls(own)
     async with (
-        Wire().serving(tls=tls) as wire,
-        Proxy(wire.url, login=login, refuses=refuses).serving(tls=tls if scheme == "https" else None) as proxy,
+        RecordingServer().listen(tls=tls) as wire,
+        ForwardProxy(wire.url, login=login, refuses=refuses).serve(tls=tls if scheme == "https" else None) as proxy,
     ):
         wire.serve(PODS, EMPTY)
         url = f"{scheme}://{login}{'@' if login else ''}{proxy.address}"
         cluster = {"certificate-authority": str(own.ca), "tls-server-name": "localhost"}
-        config = kubeconfig(folder / "config", server, cluster={**cluster, **({"proxy-url": url} if in_file else {})})
+        config = write_config(folder / "config", server, cluster={**cluster, **({"proxy-url": url} if in_file else {})})
         yield proxy, config, {} if in_file else {"HTTPS_PROXY": url}
 
 
@@ -138,19 +138,19 @@ async def test_a_cluster_behind_a_proxy_is_reached(
 ) -> None:
     async with behind(tmp_path, **way) as (proxy, config, environment):
         env(environment)
-        async with connected_by(config, Standstill()) as clusters:
-            assert await reading(clusters).pods.list("shop") == ()
+        async with connect_by_kubeconfig(config, Standstill()) as clusters:
+            assert await make_reader(clusters).pods.list("shop") == ()
 
-    assert proxy.asked == [way.get("server", AWAY).removeprefix("https://")]
+    assert proxy.targets == [way.get("server", AWAY).removeprefix("https://")]
 
 
-async def test_a_proxy_sees_neither_the_credential_nor_what_is_asked(
+async def test_proxy_sees_neither_the_credential_nor_the_request(
     tmp_path: Path, env: Callable[[dict[str, str]], None]
 ) -> None:
     async with behind(tmp_path) as (proxy, config, environment):
         env(environment)
-        async with connected_by(config, Standstill()) as clusters:
-            await reading(clusters).pods.list("shop")
+        async with connect_by_kubeconfig(config, Standstill()) as clusters:
+            await make_reader(clusters).pods.list("shop")
 
     assert len(proxy.seen) > 500
     assert b"sesame" not in proxy.seen
@@ -159,7 +159,7 @@ async def test_a_proxy_sees_neither_the_credential_nor_what_is_asked(
 
 @needs_kubectl
 @WAYS
-async def test_kubectl_takes_the_same_way(tmp_path: Path, way: dict[str, Any]) -> None:
+async def test_kubectl_uses_the_same_proxy(tmp_path: Path, way: dict[str, Any]) -> None:
     async with behind(tmp_path, **way) as (proxy, config, environment):
         process = await asyncio.create_subprocess_exec(
             *(str(KUBECTL), "--kubeconfig", str(config), "get", "--raw", PODS),
@@ -170,7 +170,7 @@ async def test_kubectl_takes_the_same_way(tmp_path: Path, way: dict[str, Any]) -
         out, err = await process.communicate()
 
     assert "PodList" in out.decode(), err.decode()
-    assert set(proxy.asked) == {way.get("server", AWAY).removeprefix("https://")}
+    assert set(proxy.targets) == {way.get("server", AWAY).removeprefix("https://")}
 
 
 @pytest.mark.parametrize(
@@ -186,9 +186,9 @@ async def test_a_proxy_that_refuses_is_named_with_its_setting_and_without_its_pa
 ) -> None:
     async with behind(tmp_path, scheme=scheme, refuses=refuses, login="bot:sesame") as (proxy, config, environment):
         env(environment)
-        async with connected_by(config, Standstill()) as clusters:
+        async with connect_by_kubeconfig(config, Standstill()) as clusters:
             with pytest.raises(Unavailable, match=words) as told:
-                await reading(clusters).pods.list("shop")
+                await make_reader(clusters).pods.list("shop")
 
     assert f"{scheme}://{proxy.address} (`HTTPS_PROXY`)" in told.value.hint
     assert "sesame" not in f"{told.value.message} {told.value.hint}"
@@ -199,16 +199,16 @@ async def test_a_proxy_that_is_down_is_named(tmp_path: Path, env: Callable[[dict
         pass
     env({})
 
-    async with connected_by(config, Standstill()) as clusters:
+    async with connect_by_kubeconfig(config, Standstill()) as clusters:
         with pytest.raises(Unavailable, match=r"its proxy 127\.0\.0\.1 does not answer") as told:
-            await reading(clusters).pods.list("shop")
+            await make_reader(clusters).pods.list("shop")
     assert f"{proxy.address} (`proxy-url`)" in told.value.hint
 
 
 @pytest.mark.parametrize("url", ["ftp://proxy:21", "http://", "http://proxy:99999", "proxy:3128"])
-async def test_a_proxy_url_that_is_none_is_refused(tmp_path: Path, url: str) -> None:
-    config = kubeconfig(tmp_path / "config", AWAY, cluster={"proxy-url": url})
+async def test_invalid_proxy_url_is_refused(tmp_path: Path, url: str) -> None:
+    config = write_config(tmp_path / "config", AWAY, cluster={"proxy-url": url})
 
-    async with connected_by(config, Standstill()) as clusters:
+    async with connect_by_kubeconfig(config, Standstill()) as clusters:
         assert isinstance(clusters.failures["prod"], Refused)
         assert "`proxy-url` is not the address of" in clusters.failures["prod"].message

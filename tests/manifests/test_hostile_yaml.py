@@ -75,7 +75,7 @@ def numbers(some: random.Random) -> str:
 
 
 @pytest.mark.parametrize("make", [bomb, nested, flat, repeated, twice, mutated, binary, numbers])
-def test_each_is_read_or_refused_in_a_sentence(make: Make) -> None:
+def test_hostile_yaml_is_read_or_refused_in_one_sentence(make: Make) -> None:
     slowest = most = 0.0
     for seed in range(12_500 if SOAK else 25):
         text = make(random.Random(seed))  # noqa: S311 - samples, no secrets

@@ -22,31 +22,31 @@ def refusal(text: str) -> str:
     return f"{refused.value.message} {refused.value.hint}"
 
 
-def test_what_pods_need_comes_before_the_pods() -> None:
-    assert [one.kind.kind for one in read_manifests(WITHOUT_SECRET)] == [
+def test_dependencies_of_pods_are_ordered_before_the_pods() -> None:
+    assert [manifest.kind.kind for manifest in read_manifests(WITHOUT_SECRET)] == [
         "StorageClass", "ConfigMap", "PersistentVolumeClaim", "Service", "Deployment", "HorizontalPodAutoscaler",
         "Ingress",
     ]  # fmt: skip
 
 
-def test_what_a_cluster_adds_to_an_object_is_left_out() -> None:
+def test_fields_added_by_the_cluster_are_left_out() -> None:
     text = (
         "apiVersion: v1\nkind: ConfigMap\nstatus: {a: b}\n"
         "metadata:\n  name: settings\n  uid: u\n  resourceVersion: '7'\n  managedFields: [{manager: kubectl}]\n"
         "  annotations: {kubectl.kubernetes.io/last-applied-configuration: '{}', steersman.dev/action-id: a1}\n"
     )
 
-    [one] = read_manifests(text)
+    [manifest] = read_manifests(text)
 
-    assert one.body == {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "settings"}}
+    assert manifest.body == {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "settings"}}
 
 
 def test_words_without_quotes_mean_what_kubectl_takes_them_for() -> None:
     words = "[0644, 0x1F, 1_000, 0.5, 1e3, yes, off, ~, 1.2.3, 08, .inf, '5']"
 
-    [one] = read_manifests(f"{JOB}  all: {words}\n")
+    [manifest] = read_manifests(f"{JOB}  all: {words}\n")
 
-    assert one.body["spec"] == {"all": [420, 31, 1000, 0.5, 1000.0, True, False, None, "1.2.3", 8.0, ".inf", "5"]}
+    assert manifest.body["spec"] == {"all": [420, 31, 1000, 0.5, 1000.0, True, False, None, "1.2.3", 8.0, ".inf", "5"]}
 
 
 @pytest.mark.parametrize(
@@ -83,7 +83,7 @@ def test_words_without_quotes_mean_what_kubectl_takes_them_for() -> None:
         ("apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a, labels: {n: 1}}", "The labels of a must be texts."),
     ],
 )
-def test_what_cannot_be_applied_is_named_with_its_line(text: str, says: str) -> None:
+def test_invalid_manifest_is_refused_with_its_line(text: str, says: str) -> None:
     said = refusal(text)
 
     assert says in said

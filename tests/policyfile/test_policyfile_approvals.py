@@ -7,10 +7,10 @@ import pytest
 import commands
 from bot.core.command import CommandRegistry
 from bot.core.plan import Risk
-from bot.core.policy.explain import standing_rules
-from bot.core.policy.rules import Consent, Environment, Gate, Glass, UserGroup
+from bot.core.policy.explain import describe_rules
+from bot.core.policy.rules import ApprovalRule, BreakGlassRule, Environment, Gate, UserGroup
 from bot.core.policy.user_groups import with_members
-from bot.policyfile.load import load
+from bot.policyfile.load import load_policy
 from bot.policyfile.problem import BadPolicy
 
 REGISTRY = CommandRegistry.of(commands)
@@ -146,7 +146,7 @@ def test_a_bad_rule_of_approvals_is_refused_with_its_line(there: str, instead: s
     assert GOOD.count(there) == 1
 
     with pytest.raises(BadPolicy) as refused:
-        load(GOOD.replace(there, instead).encode(), REGISTRY)
+        load_policy(GOOD.replace(there, instead).encode(), REGISTRY)
 
     assert [problem for problem in refused.value.problems if problem.line == line and reason in problem.message], (
         refused.value.message
@@ -154,7 +154,7 @@ def test_a_bad_rule_of_approvals_is_refused_with_its_line(there: str, instead: s
 
 
 def test_a_gate_is_read_with_all_that_it_names() -> None:
-    policy = load(GOOD.encode(), REGISTRY)
+    policy = load_policy(GOOD.encode(), REGISTRY)
 
     assert policy.gates[0] == Gate(
         clusters=("prod-*",),
@@ -164,7 +164,7 @@ def test_a_gate_is_read_with_all_that_it_names() -> None:
         commands=("deploy", "rollout *"),
         from_risk=Risk.CHANGE,
         exempt=("U4",),
-        consent=Consent(
+        approval_rule=ApprovalRule(
             approvers=("U1", "U2", "U3"),
             groups=("sre",),
             quorum=2,
@@ -177,68 +177,69 @@ def test_a_gate_is_read_with_all_that_it_names() -> None:
     assert [gate.line for gate in policy.gates] == [20, 35, 36]
 
 
-def test_what_is_not_said_is_one_approval_within_half_an_hour_before_everything() -> None:
-    policy = load(GOOD.encode(), REGISTRY)
+def test_default_gate_needs_one_approval_within_half_an_hour_for_everything() -> None:
+    policy = load_policy(GOOD.encode(), REGISTRY)
 
     assert policy.gates[1] == Gate(from_risk=Risk.DANGER, reason="Look twice.")
     assert policy.gates[2] == Gate(
-        consent=Consent(("U2", "U3"), ("sre",), quorum=1, within=timedelta(minutes=30)), reason="Somebody else looks."
+        approval_rule=ApprovalRule(("U2", "U3"), ("sre",), quorum=1, within=timedelta(minutes=30)),
+        reason="Somebody else looks.",
     )
 
 
-def test_those_who_may_break_the_glass_are_read_with_their_line() -> None:
-    glass = load(GOOD.encode(), REGISTRY).glass
+def test_break_glass_users_are_read_with_their_line() -> None:
+    glass = load_policy(GOOD.encode(), REGISTRY).break_glass
 
-    assert glass == (Glass(("U2", "U3"), ("prod-eu",), ("*",)),)
+    assert glass == (BreakGlassRule(("U2", "U3"), ("prod-eu",), ("*",)),)
     assert glass[0].line == 38
 
 
 def test_accounts_are_the_persons_own() -> None:
-    policy = load(GOOD.encode(), REGISTRY)
+    policy = load_policy(GOOD.encode(), REGISTRY)
 
-    assert policy.find("U92") == policy.find("U1")
-    assert policy.same_person("U93", "U3")
-    assert not policy.same_person("U93", "U1")
+    assert policy.find_person("U92") == policy.find_person("U1")
+    assert policy.is_same_person("U93", "U3")
+    assert not policy.is_same_person("U93", "U1")
 
 
-def test_one_may_approve_alone_before_whom_the_gate_does_not_stand() -> None:
+def test_single_approver_is_valid_if_exempt_from_the_gate() -> None:
     alone = GOOD.replace("{ask: {groups: [sre]}", "{exempt: {people: [U3]}, ask: {groups: [oncall]}")
 
-    gate = load(alone.encode(), REGISTRY).gates[2]
+    gate = load_policy(alone.encode(), REGISTRY).gates[2]
 
-    assert gate.consent is not None
-    assert (gate.exempt, gate.consent.approvers) == (("U3",), ("U3",))
+    assert gate.approval_rule is not None
+    assert (gate.exempt, gate.approval_rule.approvers) == (("U3",), ("U3",))
 
 
-def test_a_group_that_misses_somebody_is_not_called_too_small_as_well() -> None:
+def test_group_with_an_unknown_member_is_not_also_called_too_small() -> None:
     with pytest.raises(BadPolicy) as refused:
-        load(GOOD.replace("people: [U1]\n", "people: [U9]\n").encode(), REGISTRY)
+        load_policy(GOOD.replace("people: [U1]\n", "people: [U9]\n").encode(), REGISTRY)
 
     assert [problem.line for problem in refused.value.problems] == [29]
 
 
 @pytest.mark.parametrize(("said", "meant"), [("1m", 60), ("90s", 90), ("24h", 86_400), ("7d", 604_800)])
 def test_a_time_is_read_as_people_write_it(said: str, meant: int) -> None:
-    policy = load(GOOD.replace("1h30m", said).encode(), REGISTRY)
+    policy = load_policy(GOOD.replace("1h30m", said).encode(), REGISTRY)
 
-    consent = policy.gates[0].consent
-    assert consent is not None
-    assert consent.within == timedelta(seconds=meant)
+    approval_rule = policy.gates[0].approval_rule
+    assert approval_rule is not None
+    assert approval_rule.within == timedelta(seconds=meant)
 
 
 def test_another_rule_is_another_version_of_the_policy() -> None:
     versions = {
-        load(GOOD.replace(*change).encode(), REGISTRY).version
+        load_policy(GOOD.replace(*change).encode(), REGISTRY).version
         for change in [("1h30m", "90m"), ("1h30m", "2h"), ("quorum: 2", "quorum: 3"), ("oncall: [U3]", "oncall: [U2]")]
     }
 
     assert len(versions) == 4
 
 
-def test_a_user_group_of_slack_stands_for_whoever_is_in_it() -> None:
-    policy = load(GOOD.replace("sre: [U2, U3]", "sre: S0SRE0001").encode(), REGISTRY)
+def test_slack_user_group_resolves_to_its_members() -> None:
+    policy = load_policy(GOOD.replace("sre: [U2, U3]", "sre: S0SRE0001").encode(), REGISTRY)
 
     assert policy.user_groups == (UserGroup("S0SRE0001", "sre"),)
-    assert "anyone in sre approves within" in "\n".join(standing_rules(policy))
+    assert "anyone in sre approves within" in "\n".join(describe_rules(policy))
     (group,) = with_members(policy, {"S0SRE0001": frozenset({"U2", "U93", "U7STRANGER"})}).user_groups
     assert group.members == ("U2", "U3"), "people of the policy, by whichever account, and nobody else"

@@ -4,8 +4,8 @@ import pytest
 
 import commands
 from bot.core.command import CommandRegistry
-from bot.policyfile.load import load
-from bot.policyfile.problem import BadPolicy, Problem
+from bot.policyfile.load import load_policy
+from bot.policyfile.problem import BadPolicy, PolicyProblem
 
 REGISTRY = CommandRegistry.of(commands)
 GOOD = """\
@@ -218,7 +218,7 @@ def test_a_bad_file_is_refused_with_its_line_and_the_reason(there: str, instead:
     assert GOOD.count(there) == 1
 
     with pytest.raises(BadPolicy) as refused:
-        load(GOOD.replace(there, instead).encode(), REGISTRY)
+        load_policy(GOOD.replace(there, instead).encode(), REGISTRY)
 
     assert [problem for problem in refused.value.problems if problem.line == line and reason in problem.message], (
         refused.value.message
@@ -226,19 +226,19 @@ def test_a_bad_file_is_refused_with_its_line_and_the_reason(there: str, instead:
 
 
 def test_the_good_file_is_good() -> None:
-    assert load(GOOD.encode(), REGISTRY).name == "the test's"
+    assert load_policy(GOOD.encode(), REGISTRY).name == "the test's"
 
 
 def test_text_that_is_not_utf_8_is_refused_with_its_line() -> None:
     with pytest.raises(BadPolicy) as refused:
-        load(GOOD.replace("bob,", "b\u00f6b,").encode("latin-1"), REGISTRY)
+        load_policy(GOOD.replace("bob,", "b\u00f6b,").encode("latin-1"), REGISTRY)
 
-    assert refused.value.problems == (Problem(9, "this is not UTF-8 text"),)
+    assert refused.value.problems == (PolicyProblem(9, "this is not UTF-8 text"),)
 
 
-def test_all_problems_are_told_at_once_in_the_order_of_their_lines() -> None:
+def test_all_problems_are_reported_at_once_in_line_order() -> None:
     with pytest.raises(BadPolicy) as refused:
-        load(
+        load_policy(
             GOOD.replace("role: viewer", "role: boss").replace("[shop]", "[]").replace("deploy, ", "").encode(),
             REGISTRY,
         )
@@ -248,17 +248,19 @@ def test_all_problems_are_told_at_once_in_the_order_of_their_lines() -> None:
     )  # what the parts say of each other is asked once each part is right
 
 
-def test_a_mistake_in_two_places_is_told_twice() -> None:
+def test_mistake_in_two_places_is_reported_twice() -> None:
     with pytest.raises(BadPolicy) as refused:
-        load(GOOD.replace("role: viewer", "role: boss").replace("cluster: dev", "cluster: eu").encode(), REGISTRY)
+        load_policy(
+            GOOD.replace("role: viewer", "role: boss").replace("cluster: dev", "cluster: eu").encode(), REGISTRY
+        )
 
     assert [problem.line for problem in refused.value.problems] == [17, 21]
 
 
-def test_a_bomb_is_refused_before_it_is_built() -> None:
+def test_yaml_bomb_is_refused_before_it_is_expanded() -> None:
     bomb = "a: &a [x]\n" + "".join(f"{n}: &{n} [*{p},*{p},*{p}]\n" for p, n in zip("abcdefgh", "bcdefghi", strict=True))
 
     with pytest.raises(BadPolicy) as refused:
-        load(bomb.encode(), REGISTRY)
+        load_policy(bomb.encode(), REGISTRY)
 
     assert refused.value.problems[0].line == 1

@@ -70,7 +70,9 @@ def told() -> Told:
 
 
 async def opened(path: Path, told: Told, clock: Steps) -> PolicySource:
-    return await PolicySource.opened(path, REGISTRY, clock, changed=told.policies.append, refused=told.refusals.append)
+    return await PolicySource.from_file(
+        path, REGISTRY, clock, on_change=told.policies.append, on_error=told.refusals.append
+    )
 
 
 @pytest.fixture
@@ -80,16 +82,16 @@ async def source(file: File, told: Told) -> PolicySource:
 
 async def looks(source: PolicySource, times: int = 2) -> None:
     for _ in range(times):
-        await source.look()
+        await source.poll()
 
 
-async def test_a_file_that_stays_is_not_told(source: PolicySource, told: Told) -> None:
+async def test_unchanged_file_is_not_reported(source: PolicySource, told: Told) -> None:
     await looks(source, 3)
 
     assert (told.policies, told.refusals) == ([], [])
 
 
-async def test_a_new_policy_is_in_force_and_told_once(source: PolicySource, file: File, told: Told) -> None:
+async def test_new_policy_applies_and_is_reported_once(source: PolicySource, file: File, told: Told) -> None:
     file.is_named("the new one")
 
     await looks(source, 4)
@@ -98,16 +100,16 @@ async def test_a_new_policy_is_in_force_and_told_once(source: PolicySource, file
     assert source.policy is told.policies[0]
 
 
-async def test_a_file_is_taken_only_when_it_stands_still(source: PolicySource, file: File, told: Told) -> None:
+async def test_file_is_loaded_only_after_it_stops_changing(source: PolicySource, file: File, told: Told) -> None:
     file.says(GOOD[: GOOD.index("channels:")])
-    await source.look()
+    await source.poll()
     file.is_named("whole")
     await looks(source)
 
     assert [policy.name for policy in told.policies] == ["whole"]
 
 
-async def test_a_wrong_file_leaves_the_old_policy_in_force_and_is_told_once(
+async def test_invalid_file_keeps_the_old_policy_and_is_reported_once(
     source: PolicySource, file: File, told: Told
 ) -> None:
     before = source.policy
@@ -120,7 +122,7 @@ async def test_a_wrong_file_leaves_the_old_policy_in_force_and_is_told_once(
     assert told.policies == []
 
 
-async def test_a_wrong_file_that_is_mended_counts_again(source: PolicySource, file: File, told: Told) -> None:
+async def test_invalid_file_is_loaded_once_it_is_fixed(source: PolicySource, file: File, told: Told) -> None:
     file.says("nonsense")
     await looks(source)
     file.is_named("mended")
@@ -129,7 +131,7 @@ async def test_a_wrong_file_that_is_mended_counts_again(source: PolicySource, fi
     assert [policy.name for policy in told.policies] == ["mended"]
 
 
-async def test_a_lost_file_is_told_once_and_counts_when_it_is_back(
+async def test_missing_file_is_reported_once_and_loaded_when_it_returns(
     source: PolicySource, file: File, told: Told
 ) -> None:
     file.goes()
@@ -142,7 +144,7 @@ async def test_a_lost_file_is_told_once_and_counts_when_it_is_back(
     assert [policy.name for policy in told.policies] == ["back"]
 
 
-async def test_a_link_that_is_turned_is_a_change_as_a_configmap_makes_it(tmp_path: Path, told: Told) -> None:
+async def test_symlink_swap_by_a_config_map_counts_as_a_change(tmp_path: Path, told: Told) -> None:
     for name in ("one", "two"):
         (tmp_path / name).mkdir()
         (tmp_path / name / "policy.yaml").write_text(GOOD.replace("the shop's policy", name))
@@ -165,7 +167,7 @@ async def test_a_comment_alone_is_no_new_policy(source: PolicySource, file: File
     assert told.policies == []
 
 
-async def test_without_a_right_file_there_is_no_start(tmp_path: Path, told: Told) -> None:
+async def test_start_fails_without_a_valid_file(tmp_path: Path, told: Told) -> None:
     with pytest.raises(BadPolicy, match="cannot be read"):
         await opened(tmp_path / "policy.yaml", told, Steps())
 

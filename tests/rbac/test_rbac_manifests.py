@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 import yaml
-from rigs.demo_rights import demo_rights, seed
+from rigs.demo_rights import get_seed_path, render_demo_rights
 
 import commands
 from bot.core.command import CommandRegistry
@@ -15,19 +15,19 @@ from bot.core.plan import Place
 from bot.core.policy.engine import Policy
 from bot.core.policy.rules import ClusterRule, Environment, Grant, Mode, Person, Role
 from bot.demo.objects import Json
-from bot.demo.policy import demo_policy
+from bot.demo.policy import build_demo_policy
 from bot.demo.seed_people import CLUSTERS, PEOPLE
-from bot.policyfile.load import load
-from bot.rbac.manifests import Account, manifests
-from bot.rbac.text import text
+from bot.policyfile.load import load_policy
+from bot.rbac.manifests import Account, build_manifests
+from bot.rbac.text import render_manifests
 
 REGISTRY = CommandRegistry.of(commands)
-EXAMPLE = load((Path(__file__).parents[2] / "deploy/policy.yaml").read_bytes(), REGISTRY)
+EXAMPLE = load_policy((Path(__file__).parents[2] / "deploy/policy.yaml").read_bytes(), REGISTRY)
 
 
 def made(policy: Policy, cluster: str = "dev", *, constrained: bool = False) -> dict[tuple[str, str, str], Json]:
     """The objects by kind, namespace and name, through the very text that is printed."""
-    printed = text(manifests(policy, REGISTRY, cluster, constrained=constrained), "Rights.")
+    printed = render_manifests(build_manifests(policy, REGISTRY, cluster, constrained=constrained), "Rights.")
     return {
         (one["kind"], one["metadata"].get("namespace", ""), one["metadata"]["name"]): one
         for one in yaml.safe_load_all(printed)
@@ -51,7 +51,7 @@ def policy(*grants: Grant, mode: Mode = Mode.PERSON) -> Policy:
     )
 
 
-def test_a_role_of_one_namespace_is_a_role_there_and_what_stands_nowhere_is_only_read() -> None:
+def test_namespace_role_stays_there_and_cluster_scoped_kinds_are_read_only() -> None:
     objects = made(policy(Grant(("ANN",), "shipper", ("dev",), ("shop",))))
 
     assert ("ClusterRole", "", "steersman:shipper") not in objects
@@ -77,7 +77,7 @@ def test_a_binding_is_to_the_bots_group_and_never_to_a_person() -> None:
     assert names == {"steersman:viewer", "steersman:deployer", "steersman:sre", "steersman:observer"}
 
 
-def test_nobody_is_given_secrets_or_a_wildcard() -> None:
+def test_no_role_gets_secrets_or_a_wildcard() -> None:
     for cluster in ("dev", "prod"):
         for one in made(EXAMPLE, cluster).values():
             for rule in one.get("rules", ()):
@@ -86,24 +86,28 @@ def test_nobody_is_given_secrets_or_a_wildcard() -> None:
 
 @pytest.mark.parametrize("mode", list(Mode))
 @pytest.mark.parametrize("cluster", ["dev", "prod"])
-def test_the_bot_may_speak_for_exactly_the_identities_that_the_policy_makes(mode: Mode, cluster: str) -> None:
+def test_bot_may_impersonate_exactly_the_policys_identities(mode: Mode, cluster: str) -> None:
     wanted = replace(EXAMPLE, mode=mode)
     people = [Actor(person.id, person.name) for person in wanted.people]
-    identities = [wanted.identity(one, cluster) for one in people if wanted.grants_of(one.id, Place(cluster, ""))]
+    identities = [
+        wanted.get_identity(actor, cluster) for actor in people if wanted.list_grants(actor.id, Place(cluster, ""))
+    ]
 
     users, groups, *extra = rules(made(wanted, cluster), "ClusterRole", "", "steersman-impersonator")
 
-    assert {one.user for one in identities} <= set(users["resourceNames"])
-    assert {name for one in identities for name in one.groups} | {"steersman:observer"} == set(groups["resourceNames"])
+    assert {identity.user for identity in identities} <= set(users["resourceNames"])
+    assert {name for identity in identities for name in identity.groups} | {"steersman:observer"} == set(
+        groups["resourceNames"]
+    )
     assert bool(extra) == (mode is Mode.ROLE)
     if mode is Mode.PERSON:
-        assert set(users["resourceNames"]) == {one.user for one in identities} | {"steersman:observer"}
+        assert set(users["resourceNames"]) == {identity.user for identity in identities} | {"steersman:observer"}
     else:
         assert all(name.startswith("steersman:") for name in users["resourceNames"])
         assert extra[0]["resources"] == ["userextras/steersman/person"]
 
 
-def test_a_cluster_without_grants_still_names_whom_the_bot_may_speak_for() -> None:
+def test_cluster_without_grants_still_names_the_identities_to_impersonate() -> None:
     impersonator = rules(
         made(policy(Grant(("ANN",), "viewer", ("dev",))), "prod"), "ClusterRole", "", "steersman-impersonator"
     )
@@ -111,23 +115,25 @@ def test_a_cluster_without_grants_still_names_whom_the_bot_may_speak_for() -> No
     assert [rule["resourceNames"] for rule in impersonator] == [["steersman:observer"], ["steersman:observer"]]
 
 
-def test_a_pattern_becomes_a_cluster_role_that_says_whom_only_the_policy_keeps_in() -> None:
-    printed = text(manifests(policy(Grant(("ANN",), "viewer", ("dev",), ("team-*",))), REGISTRY, "dev"), "Rights.")
+def test_pattern_becomes_a_cluster_role_with_a_note_that_only_the_policy_limits_it() -> None:
+    printed = render_manifests(
+        build_manifests(policy(Grant(("ANN",), "viewer", ("dev",), ("team-*",))), REGISTRY, "dev"), "Rights."
+    )
 
     assert "# The policy alone keeps ann to their namespaces" in printed
     assert "kind: Role\n" not in printed
 
 
-def test_a_role_held_at_two_places_by_two_people_says_what_the_cluster_cannot_tell_apart() -> None:
+def test_role_of_two_people_at_two_places_notes_that_the_cluster_cannot_separate_them() -> None:
     both = policy(Grant(("ANN",), "viewer", ("dev",), ("shop",)), Grant(("BEN",), "viewer", ("dev",), ("data",)))
-    printed = text(manifests(both, REGISTRY, "dev"), "Rights.").split("---\n")
+    printed = render_manifests(build_manifests(both, REGISTRY, "dev"), "Rights.").split("---\n")
     notes = {one["metadata"]["namespace"]: said for said in printed if (one := yaml.safe_load(said))["kind"] == "Role"}
 
     assert "# The policy alone keeps ben out of here" in notes["shop"]
     assert "# The policy alone keeps ann out of here" in notes["data"]
 
 
-def test_what_get_shows_are_kubernetes_own_kinds_and_those_of_the_policy() -> None:
+def test_get_rights_cover_built_in_kinds_and_those_of_the_policy() -> None:
     more = replace(policy(Grant(("ANN",), "viewer")), kinds=("certificates.cert-manager.io",))
 
     assert {"apiGroups": ["cert-manager.io"], "resources": ["certificates"], "verbs": ["get", "list"]} in rules(
@@ -135,7 +141,7 @@ def test_what_get_shows_are_kubernetes_own_kinds_and_those_of_the_policy() -> No
     )
 
 
-def test_the_observer_looks_and_does_nothing_else() -> None:
+def test_observer_is_read_only() -> None:
     verbs = {verb for rule in rules(made(EXAMPLE), "ClusterRole", "", "steersman:observer") for verb in rule["verbs"]}
 
     assert verbs <= {"get", "list", "watch"}
@@ -172,29 +178,31 @@ def test_constrained_rights_limit_what_may_be_done_as_others_and_name_no_plain_i
 def test_one_policy_makes_one_text_whatever_the_order_of_its_grants() -> None:
     turned = replace(EXAMPLE, grants=EXAMPLE.grants[::-1])
 
-    assert text(manifests(EXAMPLE, REGISTRY, "dev"), "x") == text(manifests(turned, REGISTRY, "dev"), "x")
+    assert render_manifests(build_manifests(EXAMPLE, REGISTRY, "dev"), "x") == render_manifests(
+        build_manifests(turned, REGISTRY, "dev"), "x"
+    )
 
 
-def test_the_account_is_the_one_that_is_said() -> None:
-    bound = manifests(EXAMPLE, REGISTRY, "dev", Account("bots", "steer"))[-1].body
+def test_manifests_use_the_given_account() -> None:
+    bound = build_manifests(EXAMPLE, REGISTRY, "dev", Account("bots", "steer"))[-1].body
 
     assert bound["subjects"] == [{"kind": "ServiceAccount", "name": "steer", "namespace": "bots"}]
 
 
 def test_an_unknown_cluster_is_refused_with_the_nearest() -> None:
     with pytest.raises(NotFound) as refused:
-        manifests(EXAMPLE, REGISTRY, "prd")
+        build_manifests(EXAMPLE, REGISTRY, "prd")
 
     assert refused.value.hint == "Did you mean `prod`?"
 
 
 @pytest.mark.parametrize("cluster", CLUSTERS)
 def test_the_demos_rights_are_what_its_policy_makes(cluster: str) -> None:
-    assert seed(cluster).read_text() == demo_rights(cluster), "run tests/rigs/demo_rights.py"
+    assert get_seed_path(cluster).read_text() == render_demo_rights(cluster), "run tests/rigs/demo_rights.py"
 
 
 @pytest.mark.parametrize("cluster", CLUSTERS)
 def test_the_demos_people_are_in_the_groups_of_their_roles(cluster: str) -> None:
     for person in PEOPLE:
-        groups = demo_policy().identity(Actor(person.name, person.name), cluster).groups
+        groups = build_demo_policy().get_identity(Actor(person.name, person.name), cluster).groups
         assert set(person.groups.get(cluster, ())) == set(groups)

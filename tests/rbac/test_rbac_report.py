@@ -6,7 +6,7 @@ from bot.core.json_values import Json
 from bot.core.policy.engine import Policy
 from bot.core.policy.rules import ClusterRule, Environment, Person
 from bot.rbac.manifests import Account
-from bot.rbac.report import Direct, Granted, report
+from bot.rbac.report import DirectAccess, RbacObjects, find_direct_access
 
 REGISTRY = CommandRegistry.of(commands)
 POLICY = Policy(
@@ -36,25 +36,27 @@ Several = tuple[Json, ...]
 
 def told(
     roles: Several = (), bindings: Several = (), *, local: Several = (), inside: Several = ()
-) -> tuple[Direct, ...]:
-    return report(Granted(roles, local, bindings, inside), POLICY, REGISTRY, Account())
+) -> tuple[DirectAccess, ...]:
+    return find_direct_access(RbacObjects(roles, local, bindings, inside), POLICY, REGISTRY, Account())
 
 
-def test_a_direct_right_is_told_with_what_it_could_and_whose_it_is() -> None:
-    found = told((role("edit", PATCH_SCALE),), (binding("edit", user("alice@example.com"), user("devs", "Group")),))
+def test_direct_right_is_reported_with_its_commands_and_subject() -> None:
+    direct_accesses = told(
+        (role("edit", PATCH_SCALE),), (binding("edit", user("alice@example.com"), user("devs", "Group")),)
+    )
 
-    assert found == (
-        Direct("Group devs", "everywhere", ("scale",), "ClusterRole edit"),
-        Direct("User alice@example.com", "everywhere", ("scale",), "ClusterRole edit", "alice"),
+    assert direct_accesses == (
+        DirectAccess("Group devs", "everywhere", ("scale",), "ClusterRole edit"),
+        DirectAccess("User alice@example.com", "everywhere", ("scale",), "ClusterRole edit", "alice"),
     )
 
 
-def test_a_wildcard_is_all_of_it_and_leads_further() -> None:
-    (found,) = told(
+def test_wildcard_covers_every_right_and_allows_escalation() -> None:
+    (direct_access,) = told(
         (role("admin", {"apiGroups": ["*"], "resources": ["*"], "verbs": ["*"]}),), (binding("admin", user("root")),)
     )
 
-    assert {"deploy", "scale", "undo", "rollout restart", "impersonate groups"} <= set(found.could)
+    assert {"deploy", "scale", "undo", "rollout restart", "impersonate groups"} <= set(direct_access.abilities)
 
 
 def test_a_role_counts_in_its_own_namespace_only() -> None:
@@ -62,21 +64,23 @@ def test_a_role_counts_in_its_own_namespace_only() -> None:
     here = binding("edit", user("ann"), kind="Role", namespace="shop")
     elsewhere = binding("edit", user("ben"), kind="Role", namespace="data")
 
-    assert [(one.subject, one.where) for one in told(local=local, inside=(here, elsewhere))] == [("User ann", "shop")]
+    assert [
+        (direct_access.subject, direct_access.scope) for direct_access in told(local=local, inside=(here, elsewhere))
+    ] == [("User ann", "shop")]
 
 
 def test_a_cluster_role_that_is_bound_in_a_namespace_counts_there() -> None:
-    found = told((role("edit", PATCH_SCALE),), inside=(binding("edit", user("ann"), namespace="shop"),))
+    direct_accesses = told((role("edit", PATCH_SCALE),), inside=(binding("edit", user("ann"), namespace="shop"),))
 
-    assert [one.where for one in found] == ["shop"]
+    assert [access.scope for access in direct_accesses] == ["shop"]
 
 
-def test_whoever_could_speak_as_the_bots_groups_is_told() -> None:
+def test_subjects_that_can_impersonate_the_bots_groups_are_reported() -> None:
     speaks = {"apiGroups": [""], "resources": ["groups"], "verbs": ["impersonate"], "resourceNames": ["steersman:sre"]}
 
-    (found,) = told((role("speaker", speaks),), (binding("speaker", user("other-bot")),))
+    (direct_access,) = told((role("speaker", speaks),), (binding("speaker", user("other-bot")),))
 
-    assert found.could == ("impersonate groups",)
+    assert direct_access.abilities == ("impersonate groups",)
 
 
 def test_the_bot_its_groups_and_the_control_plane_are_left_out() -> None:
@@ -85,12 +89,17 @@ def test_the_bot_its_groups_and_the_control_plane_are_left_out() -> None:
     other = {"kind": "ServiceAccount", "namespace": "ci", "name": "deployer"}
     subjects = (bot, controller, other, user("steersman:sre", "Group"), user("system:kube-controller-manager"))
 
-    found = told((role("edit", PATCH_SCALE),), (binding("edit", *subjects, user("system:authenticated", "Group")),))
+    direct_accesses = told(
+        (role("edit", PATCH_SCALE),), (binding("edit", *subjects, user("system:authenticated", "Group")),)
+    )
 
-    assert [one.subject for one in found] == ["Group system:authenticated", "ServiceAccount ci/deployer"]
+    assert [access.subject for access in direct_accesses] == [
+        "Group system:authenticated",
+        "ServiceAccount ci/deployer",
+    ]
 
 
-def test_reading_and_roles_that_are_gone_are_no_news() -> None:
+def test_read_rights_and_deleted_roles_are_not_reported() -> None:
     look = {"apiGroups": ["apps"], "resources": ["deployments"], "verbs": ["get", "list"]}
 
     assert told((role("view", look),), (binding("view", user("ann")), binding("gone", user("ben")))) == ()

@@ -7,14 +7,20 @@ import pytest
 from rigs.recording_server import Standstill
 
 import commands
-from bot.core.cluster import Access, Reach, Reader, Right, Writer
+from bot.core.cluster import Access, NamespaceScope, Reader, Right, Writer
 from bot.core.command import CommandRegistry
 from bot.core.errors import Forbidden, SteersmanError, Unavailable
 from bot.core.people import Identity, KubeconfigUser
 from bot.core.plan import Place
 from bot.core.policy.engine import Policy
 from bot.core.policy.rules import AppRule, ChannelRule, ClusterRule, Environment, Grant
-from bot.rbac.selfaudit import QUESTIONS, ask_again, named_namespaces, refuse_overprivileged, self_audit
+from bot.rbac.selfaudit import (
+    EXCESS_RIGHTS,
+    find_excess_rights,
+    list_named_namespaces,
+    recheck_blocked,
+    refuse_overprivileged,
+)
 
 REGISTRY = CommandRegistry.of(commands)
 SECRETS = "get secrets"  # pragma: allowlist secret
@@ -28,7 +34,7 @@ class Login:
         self.down = down
         self.slow = slow
 
-    async def can(self, right: Right, namespace: str, name: str = "") -> Access:
+    async def review_access(self, right: Right, namespace: str, name: str = "") -> Access:
         if self.slow:
             await asyncio.Event().wait()
         if self.down:
@@ -48,17 +54,17 @@ class Logins:
     def names(self) -> tuple[str, ...]:
         return tuple(self.logins)
 
-    def reader(self, cluster: str, identity: Identity, reach: Reach) -> Reader:
+    def get_reader(self, cluster: str, identity: Identity, visible_namespaces: NamespaceScope) -> Reader:
         assert identity == KubeconfigUser()
         return cast("Reader", self.logins[cluster])
 
-    def writer(self, cluster: str, identity: Identity) -> Writer:
+    def get_writer(self, cluster: str, identity: Identity) -> Writer:
         raise AssertionError("an audit writes nothing")
 
-    def bar(self, cluster: str, why: SteersmanError | None) -> None:
+    def block(self, cluster: str, error: SteersmanError | None) -> None:
         self.barred.pop(cluster, None)
-        if why is not None:
-            self.barred[cluster] = why
+        if error is not None:
+            self.barred[cluster] = error
 
 
 class Log:
@@ -72,26 +78,26 @@ class Log:
 
 
 async def test_a_bot_that_only_impersonates_by_name_is_fine() -> None:
-    assert await self_audit(cast("Reader", Login()), ["shop"]) == ()
+    assert await find_excess_rights(cast("Reader", Login()), ["shop"]) == ()
 
 
 async def test_each_question_finds_the_right_that_it_asks_for() -> None:
-    for asked in QUESTIONS:
+    for asked in EXCESS_RIGHTS:
         login = Login(f"{asked.right} {asked.name}".strip())
 
-        assert await self_audit(cast("Reader", login)) == (asked,)
+        assert await find_excess_rights(cast("Reader", login)) == (asked,)
 
 
 async def test_a_right_that_a_role_of_one_namespace_gives_is_found_there() -> None:
-    found = await self_audit(cast("Reader", Login(f"{SECRETS}@shop")), ["data", "shop"])
+    excess_rights = await find_excess_rights(cast("Reader", Login(f"{SECRETS}@shop")), ["data", "shop"])
 
-    assert [str(one) for one in found] == ["read Secrets in shop (get secrets)"]
+    assert [str(right) for right in excess_rights] == ["read Secrets in shop (get secrets)"]
 
 
-async def test_a_right_on_everything_is_told_once_and_not_again_for_each_namespace() -> None:
-    found = await self_audit(cast("Reader", Login(SECRETS, f"{SECRETS}@shop")), ["shop"])
+async def test_cluster_wide_right_is_reported_once() -> None:
+    excess_rights = await find_excess_rights(cast("Reader", Login(SECRETS, f"{SECRETS}@shop")), ["shop"])
 
-    assert [str(one) for one in found] == ["read Secrets (get secrets)"]
+    assert [str(right) for right in excess_rights] == ["read Secrets (get secrets)"]
 
 
 def test_the_namespaces_of_a_policy_are_those_that_it_calls_by_name() -> None:
@@ -105,14 +111,14 @@ def test_the_namespaces_of_a_policy_are_those_that_it_calls_by_name() -> None:
         apps=(AppRule("db", "data"),),
     )
 
-    assert named_namespaces(policy) == {"shop", "ops", "data"}
+    assert list_named_namespaces(policy) == {"shop", "ops", "data"}
 
 
-async def test_a_start_with_too_many_rights_is_refused_with_what_they_are_and_how_to_mend_it() -> None:
+async def test_start_with_too_many_rights_is_refused_with_the_rights_and_a_fix() -> None:
     logins = Logins(dev=Login(), prod=Login(SECRETS, "impersonate groups system:masters"))
 
     with pytest.raises(Forbidden) as refused:
-        await refuse_overprivileged(logins, (), allowed=False, told=Log())
+        await refuse_overprivileged(logins, (), allowed=False, on_finding=Log())
 
     assert refused.value.message == (
         "On prod Steersman's own login has too many rights: impersonate an administrator of the cluster "
@@ -124,27 +130,27 @@ async def test_a_start_with_too_many_rights_is_refused_with_what_they_are_and_ho
 
 
 async def test_many_rights_are_not_all_listed() -> None:
-    everything = Login(*(f"{asked.right} {asked.name}".strip() for asked in QUESTIONS))
+    everything = Login(*(f"{asked.right} {asked.name}".strip() for asked in EXCESS_RIGHTS))
 
-    with pytest.raises(Forbidden, match=f", and {len(QUESTIONS) - 4} more\\."):
-        await refuse_overprivileged(Logins(dev=everything), (), allowed=False, told=Log())
+    with pytest.raises(Forbidden, match=f", and {len(EXCESS_RIGHTS) - 4} more\\."):
+        await refuse_overprivileged(Logins(dev=everything), (), allowed=False, on_finding=Log())
 
 
-async def test_who_allows_it_is_told_and_served() -> None:
+async def test_explicitly_allowed_extra_rights_are_reported_and_the_bot_starts() -> None:
     logins, log = Logins(dev=Login(SECRETS), prod=Login(down=True)), Log()
 
-    assert await refuse_overprivileged(logins, (), allowed=True, told=log) == ()
+    assert await refuse_overprivileged(logins, (), allowed=True, on_finding=log) == ()
 
     assert logins.barred == {}
-    ((cluster, told),) = log.lines
+    ((cluster, steersman_error),) = log.lines
     assert cluster == "dev"
-    assert "read Secrets" in told.message
+    assert "read Secrets" in steersman_error.message
 
 
 async def test_a_cluster_that_cannot_be_asked_is_barred_and_the_others_are_served() -> None:
     logins, log = Logins(dev=Login(), prod=Login(down=True)), Log()
 
-    assert await refuse_overprivileged(logins, (), allowed=False, told=log) == ("prod",)
+    assert await refuse_overprivileged(logins, (), allowed=False, on_finding=log) == ("prod",)
 
     assert list(logins.barred) == ["prod"]
     assert "permissions of Steersman's own login could not be checked" in logins.barred["prod"].message
@@ -152,18 +158,18 @@ async def test_a_cluster_that_cannot_be_asked_is_barred_and_the_others_are_serve
     assert [cluster for cluster, _ in log.lines] == ["prod"]
 
 
-async def test_a_cluster_that_does_not_answer_holds_the_start_up_for_seconds_only(
+async def test_unresponsive_cluster_delays_startup_by_seconds_only(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr("bot.rbac.selfaudit._WITHIN", 0.01)
+    monkeypatch.setattr("bot.rbac.selfaudit._CHECK_TIMEOUT", 0.01)
 
-    assert await refuse_overprivileged(Logins(dev=Login(slow=True)), (), allowed=False, told=Log()) == ("dev",)
+    assert await refuse_overprivileged(Logins(dev=Login(slow=True)), (), allowed=False, on_finding=Log()) == ("dev",)
 
 
 async def test_a_barred_cluster_is_opened_once_it_is_found_in_order() -> None:
     prod = Login(down=True)
     logins, log, clock = Logins(dev=Login(), prod=prod), Log(), Standstill()
-    barred = await refuse_overprivileged(logins, (), allowed=False, told=log)
+    barred = await refuse_overprivileged(logins, (), allowed=False, on_finding=log)
 
     class Turning(Standstill):
         """The cluster comes up with too many rights at the third look, and is mended before the fifth."""
@@ -173,7 +179,7 @@ async def test_a_barred_cluster_is_opened_once_it_is_found_in_order() -> None:
             prod.down = len(clock.slept) < 3
             prod.may = {SECRETS} if len(clock.slept) < 5 else set()
 
-    await ask_again(logins, barred, (), clock=Turning(), told=log)
+    await recheck_blocked(logins, barred, (), clock=Turning(), on_finding=log)
 
     assert logins.barred == {}
     assert clock.slept == [30.0] * 5
@@ -181,15 +187,15 @@ async def test_a_barred_cluster_is_opened_once_it_is_found_in_order() -> None:
     assert told == [Unavailable, Unavailable, Unavailable, Forbidden, Forbidden]
 
 
-async def test_what_it_asks_of_a_policy_is_bounded_by_the_namespaces_it_names() -> None:
+async def test_number_of_checks_is_bounded_by_the_policys_namespaces() -> None:
     asked: list[str] = []
 
     class Counting(Login):
-        async def can(self, right: Right, namespace: str, name: str = "") -> Access:
+        async def review_access(self, right: Right, namespace: str, name: str = "") -> Access:
             asked.append(namespace)
-            return await super().can(right, namespace, name)
+            return await super().review_access(right, namespace, name)
 
-    await self_audit(cast("Reader", Counting()), ["shop", "shop", "data"])
+    await find_excess_rights(cast("Reader", Counting()), ["shop", "shop", "data"])
 
-    local = sum(question.local for question in QUESTIONS)
-    assert len(asked) == len(QUESTIONS) + 2 * local
+    local = sum(question.local for question in EXCESS_RIGHTS)
+    assert len(asked) == len(EXCESS_RIGHTS) + 2 * local

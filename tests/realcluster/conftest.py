@@ -5,55 +5,55 @@ from pathlib import Path
 
 import pytest
 from rigs.chat import Bot
-from rigs.oracle_manifests import workload
-from rigs.real import DEV, LONE, Real, bot_on, real_cluster
-from rigs.tcp_proxy import Line
-from rigs.whole_bot import OpenLedger
+from rigs.oracle_manifests import make_workload
+from rigs.real import DEV, LONE, RealCluster, open_real_cluster, run_real_bot
+from rigs.tcp_proxy import TcpProxy
+from rigs.whole_bot import InspectableLedger
 
 
 @pytest.fixture
-async def dev(tmp_path: Path) -> AsyncIterator[Real]:
-    async with real_cluster(DEV, tmp_path) as cluster:
+async def dev(tmp_path: Path) -> AsyncIterator[RealCluster]:
+    async with open_real_cluster(DEV, tmp_path) as cluster:
         yield cluster
 
 
 @pytest.fixture
-async def space(dev: Real) -> AsyncIterator[str]:
+async def web_namespace(dev: RealCluster) -> AsyncIterator[str]:
     """A namespace in which the Deployment `web` runs `web:v1` three times."""
     name = await dev.namespace()
-    await dev.runs(name, workload("deploy", replicas=3))
+    await dev.runs(name, make_workload("deploy", replicas=3))
     yield name
     await dev.api.clear(name)
 
 
 @pytest.fixture
-async def lone(tmp_path: Path) -> AsyncIterator[Real]:
+async def lone(tmp_path: Path) -> AsyncIterator[RealCluster]:
     """The cluster whose API server may be killed: only for tests of the group `lone`."""
-    async with real_cluster(LONE, tmp_path) as cluster:
+    async with open_real_cluster(LONE, tmp_path) as cluster:
         yield cluster
 
 
 @pytest.fixture
-async def lone_space(lone: Real) -> str:
+async def lone_namespace(lone: RealCluster) -> str:
     """As `space`, on `lone`."""
     name = await lone.namespace()
-    await lone.runs(name, workload("deploy", replicas=3))
+    await lone.runs(name, make_workload("deploy", replicas=3))
     return name
 
 
 @pytest.fixture
-async def line(lone: Real) -> AsyncIterator[Line]:
+async def line(lone: RealCluster) -> AsyncIterator[TcpProxy]:
     """A line to `lone` that can be held and cut."""
-    async with Line(lone.at.url).standing() as standing:
-        yield standing
+    async with TcpProxy(lone.at.url).listen() as proxy:
+        yield proxy
 
 
 @pytest.fixture
-def ledger() -> OpenLedger:
-    return OpenLedger()
+def ledger() -> InspectableLedger:
+    return InspectableLedger()
 
 
 @pytest.fixture
-async def bot(dev: Real, tmp_path: Path, ledger: OpenLedger) -> AsyncIterator[Bot]:
-    async with bot_on((dev,), tmp_path, ledger=ledger) as chat:
+async def bot(dev: RealCluster, tmp_path: Path, ledger: InspectableLedger) -> AsyncIterator[Bot]:
+    async with run_real_bot((dev,), tmp_path, ledger=ledger) as chat:
         yield chat

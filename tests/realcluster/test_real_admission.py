@@ -6,10 +6,10 @@ from datetime import UTC, datetime
 from typing import Any
 
 import pytest
-from rigs.apiserver import Scripted
-from rigs.controlplane.api import Json, Refusal, login, path_of
-from rigs.real import Real
-from rigs.refused_manifests import REFUSED, Refused, parts
+from rigs.apiserver import ScriptedSources
+from rigs.controlplane.api import ApiRefusal, Json, build_manifest_path, login
+from rigs.real import RealCluster
+from rigs.refused_manifests import REFUSED, RefusedManifest, load_parts
 
 from bot.demo import admission
 from bot.demo.server import EmbeddedCluster
@@ -19,14 +19,14 @@ pytestmark = pytest.mark.real
 STRICT = "?dryRun=All&fieldValidation=Strict&fieldManager=rig"
 
 
-async def test_a_wrong_field_is_refused_in_these_words(dev: Real) -> None:
+async def test_a_wrong_field_is_refused_in_these_words(dev: RealCluster) -> None:
     space = await dev.namespace()
 
-    async def said(case: Refused) -> str:
+    async def said(case: RefusedManifest) -> str:
         if "namespace" in case.manifest["metadata"]:
             case.manifest["metadata"]["namespace"] = space
-        with pytest.raises(Refusal) as refusal:
-            await dev.api.ask("POST", f"{path_of(case.manifest)}{STRICT}", case.manifest)
+        with pytest.raises(ApiRefusal) as refusal:
+            await dev.api.ask("POST", f"{build_manifest_path(case.manifest)}{STRICT}", case.manifest)
         return str(refusal.value)
 
     answers = await asyncio.gather(*(said(case) for case in REFUSED))
@@ -34,17 +34,21 @@ async def test_a_wrong_field_is_refused_in_these_words(dev: Real) -> None:
     assert [(answer, case.why) for answer, case in zip(answers, REFUSED, strict=True) if case.why not in answer] == []
 
 
-async def test_the_embedded_cluster_completes_manifests_alike(dev: Real) -> None:
+async def test_the_embedded_cluster_completes_manifests_alike(dev: RealCluster) -> None:
     space = await dev.namespace()
-    manifests = parts(space)
+    manifests = load_parts(space)
     here = EmbeddedCluster(
-        "dev", clock=lambda: datetime.now(UTC), new_uid=lambda: str(uuid.uuid4()), logs=Scripted(), metrics=Scripted()
+        "dev",
+        clock=lambda: datetime.now(UTC),
+        new_uid=lambda: str(uuid.uuid4()),
+        logs=ScriptedSources(),
+        metrics=ScriptedSources(),
     )
     admission.create(here.store, "namespaces", {"metadata": {"name": space}})
 
-    async with here, login(here.url, here.ca_pem, here.token("admin", ("system:masters",))) as embedded:
+    async with here, login(here.url, here.ca_pem, here.issue_token("admin", ("system:masters",))) as embedded:
         for manifest in manifests.values():
-            at = f"{path_of(manifest)}{STRICT}"
+            at = f"{build_manifest_path(manifest)}{STRICT}"
             real, ours = [await api.ask("POST", at, manifest) for api in (dev.api, embedded)]
             assert lasting(ours) == lasting(real)
 

@@ -2,13 +2,13 @@
 
 import pytest
 from rigs.chat import Bot
-from rigs.oracle_manifests import workload
-from rigs.real import DEV, Real, eventually
+from rigs.oracle_manifests import make_workload
+from rigs.real import DEV, RealCluster, eventually
 
 pytestmark = pytest.mark.real
 
 
-async def quota(dev: Real, space: str, **hard: str) -> None:
+async def quota(dev: RealCluster, space: str, **hard: str) -> None:
     """Create a quota, and wait until the server has counted it."""
     manifest = {"apiVersion": "v1", "kind": "ResourceQuota", "metadata": {"name": "compute", "namespace": space}}
     await dev.api.create({**manifest, "spec": {"hard": hard}})
@@ -19,9 +19,9 @@ async def quota(dev: Real, space: str, **hard: str) -> None:
     await eventually(counted)
 
 
-async def test_a_full_quota_is_one_cause_and_one_event(dev: Real, space: str, bot: Bot) -> None:
-    await quota(dev, space, pods="3")
-    at = f"-n {space} --cluster {DEV}"
+async def test_a_full_quota_is_one_cause_and_one_event(dev: RealCluster, web_namespace: str, bot: Bot) -> None:
+    await quota(dev, web_namespace, pods="3")
+    at = f"-n {web_namespace} --cluster {DEV}"
 
     answer = await bot.says(f"scale web 5 {at}")
     events = await bot.says(f"events web --warnings {at}")
@@ -33,18 +33,18 @@ async def test_a_full_quota_is_one_cause_and_one_event(dev: Real, space: str, bo
     assert events.text.count("FailedCreate") == 1
 
 
-async def test_a_quota_that_asks_for_limits_is_not_called_full(dev: Real, space: str, bot: Bot) -> None:
-    await quota(dev, space, **{"limits.cpu": "10"})
+async def test_a_quota_that_asks_for_limits_is_not_called_full(dev: RealCluster, web_namespace: str, bot: Bot) -> None:
+    await quota(dev, web_namespace, **{"limits.cpu": "10"})
 
-    answer = await bot.says(f"scale web 5 -n {space} --cluster {DEV}")
+    answer = await bot.says(f"scale web 5 -n {web_namespace} --cluster {DEV}")
 
     assert "is stuck: resources are not set" in answer.reply.headline
     assert "must specify limits.cpu for: web" in answer.text
 
 
-async def test_a_pod_behind_a_scheduling_gate_names_it(dev: Real, bot: Bot) -> None:
+async def test_a_pod_behind_a_scheduling_gate_names_it(dev: RealCluster, bot: Bot) -> None:
     space = await dev.namespace()
-    manifest = workload("deploy", replicas=1)
+    manifest = make_workload("deploy", replicas=1)
     manifest["metadata"]["namespace"] = space
     manifest["spec"]["template"]["spec"]["schedulingGates"] = [{"name": "example.com/queue"}]
     await dev.api.create(manifest)
@@ -58,9 +58,9 @@ async def test_a_pod_behind_a_scheduling_gate_names_it(dev: Real, bot: Bot) -> N
     assert "1 SchedulingGated" in (await bot.says(f"pods web {at}")).reply.headline
 
 
-async def test_of_the_schedulers_words_only_what_is_missing_is_told(dev: Real, bot: Bot) -> None:
+async def test_scheduler_message_is_reduced_to_what_is_missing(dev: RealCluster, bot: Bot) -> None:
     space = await dev.namespace()
-    manifest = workload("deploy", replicas=1)
+    manifest = make_workload("deploy", replicas=1)
     manifest["metadata"]["namespace"] = space
     manifest["spec"]["template"]["spec"]["nodeSelector"] = {"disk": "ssd"}
     await dev.api.create(manifest)

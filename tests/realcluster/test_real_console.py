@@ -8,9 +8,9 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import pytest
-from rigs.auditor import records
-from rigs.oracle_manifests import autoscaler, workload
-from rigs.real import DEV, Real
+from rigs.auditor import read_audit_records
+from rigs.oracle_manifests import make_autoscaler, make_workload
+from rigs.real import DEV, RealCluster
 
 pytestmark = [pytest.mark.real, pytest.mark.timeout(180)]
 
@@ -31,7 +31,7 @@ TOUR = """\
 
 
 @dataclass(frozen=True)
-class Told:
+class Transcript:
     """What the console printed, cut at its prompts: line → answer."""
 
     code: int
@@ -39,7 +39,7 @@ class Told:
     errors: str
 
 
-async def console(cluster: Real, user: str, space: str, script: str, *options: str) -> Told:
+async def console(cluster: RealCluster, user: str, space: str, script: str, *options: str) -> Transcript:
     """Run the script as one of those who log in; its database lies where the cluster's test keeps its things."""
     env = os.environ | {
         "STEERSMAN_KUBECONFIG": str(cluster.kubeconfig(user, space)),
@@ -57,26 +57,26 @@ async def console(cluster: Real, user: str, space: str, script: str, *options: s
             process.kill()
             await process.wait()
     parts = re.split(r"^\S+ ▸ /k8s ?(.*)$", out.decode(), flags=re.MULTILINE)
-    return Told(process.returncode or 0, dict(zip(parts[1::2], parts[2::2], strict=True)), err.decode())
+    return Transcript(process.returncode or 0, dict(zip(parts[1::2], parts[2::2], strict=True)), err.decode())
 
 
 @pytest.fixture
-async def tour_space(dev: Real) -> str:
+async def tour_space(dev: RealCluster) -> str:
     """`web`, `late` with a deadline that its slow version misses, and `scaled` under an autoscaler of 2 to 4."""
     space = await dev.namespace()
-    late = workload("deploy", name="late", replicas=2, progressDeadlineSeconds=1)
-    scaled = workload("deploy", name="scaled", replicas=2)
-    await dev.runs(space, workload("deploy", replicas=3), late, scaled)
-    hpa = autoscaler("deploy", 2, 4, "scaled")
+    late = make_workload("deploy", name="late", replicas=2, progressDeadlineSeconds=1)
+    scaled = make_workload("deploy", name="scaled", replicas=2)
+    await dev.runs(space, make_workload("deploy", replicas=3), late, scaled)
+    hpa = make_autoscaler("deploy", 2, 4, "scaled")
     await dev.api.create({**hpa, "metadata": {**hpa["metadata"], "namespace": space}})
     return space
 
 
-async def test_the_whole_tour(dev: Real, tour_space: str) -> None:
-    told = await console(dev, "bob", tour_space, TOUR, "--yes")
+async def test_the_whole_tour(dev: RealCluster, tour_space: str) -> None:
+    transcript = await console(dev, "bob", tour_space, TOUR, "--yes")
 
-    said = told.answers
-    assert told.code == 0, told.errors
+    said = transcript.answers
+    assert transcript.code == 0, transcript.errors
     assert "web" in said[""]
     assert "- image: web:v1" in said["deploy web v2"]
     assert "v2 rolled out" in said["deploy web v2"]
@@ -93,38 +93,40 @@ async def test_the_whole_tour(dev: Real, tour_space: str) -> None:
     assert (await dev.api.get("deployments.apps", tour_space, "web"))["status"]["readyReplicas"] == 5
 
 
-async def test_without_yes_a_script_changes_nothing(dev: Real, space: str) -> None:
-    told = await console(dev, "bob", space, "/k8s deploy web v2\n")
+async def test_without_yes_a_script_changes_nothing(dev: RealCluster, web_namespace: str) -> None:
+    transcript = await console(dev, "bob", web_namespace, "/k8s deploy web v2\n")
 
-    assert "Not applied" in told.answers["deploy web v2"]
-    assert (await dev.api.get("deployments.apps", space, "web"))["metadata"]["generation"] == 1
+    assert "Not applied" in transcript.answers["deploy web v2"]
+    assert (await dev.api.get("deployments.apps", web_namespace, "web"))["metadata"]["generation"] == 1
 
 
-async def test_the_console_writes_as_the_kubeconfigs_own_user(dev: Real, space: str) -> None:
-    await console(dev, "bob", space, "/k8s deploy web v2\n/k8s scale web 2\n", "--yes")
+async def test_the_console_writes_as_the_kubeconfigs_own_user(dev: RealCluster, web_namespace: str) -> None:
+    await console(dev, "bob", web_namespace, "/k8s deploy web v2\n/k8s scale web 2\n", "--yes")
 
     written = [
         line
         for line in dev.audit()
-        if line.get("objectRef", {}).get("namespace") == space
+        if line.get("objectRef", {}).get("namespace") == web_namespace
         and line["verb"] in {"patch", "update", "create", "delete"}
         and line["userAgent"].startswith("steersman/")
         and "dryRun=All" not in line["requestURI"]
     ]
-    kept = {audit for record in await records(dev.folder / "console" / f"{DEV}.db") for audit in record.audit_ids}
+    kept = {
+        audit for record in await read_audit_records(dev.folder / "console" / f"{DEV}.db") for audit in record.audit_ids
+    }
 
     assert [line["user"]["username"] for line in written] == ["bob", "bob"]
     assert [line for line in written if "impersonatedUser" in line] == []
     assert all(line["auditID"] in kept for line in written)
 
 
-async def test_whom_the_cluster_forbids_hears_it_in_the_console_too(dev: Real, space: str) -> None:
-    told = await console(dev, "carol", space, "/k8s deploy web v2\n", "--yes")
+async def test_cluster_refusal_is_shown_in_the_console(dev: RealCluster, web_namespace: str) -> None:
+    transcript = await console(dev, "carol", web_namespace, "/k8s deploy web v2\n", "--yes")
 
-    assert "patch deployments" in told.answers["deploy web v2"]
+    assert "patch deployments" in transcript.answers["deploy web v2"]
 
 
-async def test_an_operator_without_the_context_is_told(dev: Real, tmp_path: Path) -> None:
+async def test_missing_context_is_reported(dev: RealCluster, tmp_path: Path) -> None:
     process = await asyncio.create_subprocess_exec(
         sys.executable, "-m", "bot", "console", "--context", "nowhere", "--kubeconfig", str(dev.kubeconfig("bob")),
         stdin=asyncio.subprocess.DEVNULL, stdout=asyncio.subprocess.PIPE, stderr=asyncio.subprocess.PIPE,

@@ -7,9 +7,9 @@ from pathlib import Path
 
 import pytest
 from rigs.chat import Bot
-from rigs.real import LONE, Real, bot_on, eventually
-from rigs.tcp_proxy import Line
-from rigs.whole_bot import granted
+from rigs.real import LONE, RealCluster, eventually, run_real_bot
+from rigs.tcp_proxy import TcpProxy
+from rigs.whole_bot import make_policy_with_grants
 
 from bot.core.policy.rules import ClusterRule, Environment, Grant
 
@@ -17,24 +17,24 @@ pytestmark = [pytest.mark.real, pytest.mark.xdist_group("lone")]
 
 
 @pytest.fixture
-async def bot(lone: Real, line: Line, tmp_path: Path) -> AsyncIterator[Bot]:
-    rules = granted(Grant(("alice",), "deployer", (LONE,)))
+async def bot(lone: RealCluster, line: TcpProxy, tmp_path: Path) -> AsyncIterator[Bot]:
+    rules = make_policy_with_grants(Grant(("alice",), "deployer", (LONE,)))
     rules = replace(rules, clusters=(ClusterRule(LONE, Environment.DEVELOPMENT),))
-    async with bot_on((lone.over(line),), tmp_path, policy=rules) as chat:
+    async with run_real_bot((lone.over(line),), tmp_path, policy=rules) as chat:
         yield chat
 
 
 @pytest.mark.parametrize(("version", "verdict"), [("v-slow", "v-slow rolled out"), ("v-bad", "image cannot be pulled")])
 async def test_a_follow_outlives_its_api_server_and_ends_with_the_true_verdict(
-    lone: Real, lone_space: str, bot: Bot, version: str, verdict: str
+    lone: RealCluster, lone_namespace: str, bot: Bot, version: str, verdict: str
 ) -> None:
-    answer = await bot.says(f"deploy web {version} -n {lone_space} --cluster {LONE}", settle=False)
+    answer = await bot.says(f"deploy web {version} -n {lone_namespace} --cluster {LONE}", settle=False)
     await lone.kill_apiserver()
     await asyncio.sleep(0.5)  # so that the follow meets the closed door
     await lone.revive_apiserver()
 
     (request,) = bot.recorder.messages
-    await bot.pipeline.settled(request)
+    await bot.pipeline.wait_until_settled(request)
 
     # Meanwhile the controllers may have told that they could create no pods: that passes, and the verdict comes.
     async def told() -> bool:
@@ -44,34 +44,34 @@ async def test_a_follow_outlives_its_api_server_and_ends_with_the_true_verdict(
 
 
 async def test_a_follow_whose_version_was_forgotten_meanwhile_ends_with_the_true_verdict(
-    lone: Real, lone_space: str, line: Line, bot: Bot
+    lone: RealCluster, lone_namespace: str, line: TcpProxy, bot: Bot
 ) -> None:
     """410 in the middle: its line hangs, the cluster goes on, forgets, and only then the line breaks."""
-    answer = await bot.says(f"deploy web v-slow -n {lone_space} --cluster {LONE}", settle=False)
-    await eventually(lambda: watched(lone, lone_space))
+    answer = await bot.says(f"deploy web v-slow -n {lone_namespace} --cluster {LONE}", settle=False)
+    await eventually(lambda: watched(lone, lone_namespace))
     line.hold()
-    before = asked(lone, lone_space)
-    await lone.forget_everything(lone_space)
+    before = asked(lone, lone_namespace)
+    await lone.compact_and_restart(lone_namespace)
     await line.cut()
 
     (request,) = bot.recorder.messages
-    await bot.pipeline.settled(request)
+    await bot.pipeline.wait_until_settled(request)
 
     assert "v-slow rolled out" in answer.reply.headline
     assert before == ["list", "watch"]
-    await eventually(lambda: begun_anew(lone, lone_space))
+    await eventually(lambda: begun_anew(lone, lone_namespace))
 
 
-async def begun_anew(cluster: Real, namespace: str) -> bool:
+async def begun_anew(cluster: RealCluster, namespace: str) -> bool:
     """Taken up where it was, refused as too old, and begun anew."""
     return asked(cluster, namespace)[:5] == ["list", "watch", "watch", "list", "watch"]
 
 
-async def watched(cluster: Real, namespace: str) -> bool:
+async def watched(cluster: RealCluster, namespace: str) -> bool:
     return "watch" in asked(cluster, namespace)
 
 
-def asked(cluster: Real, namespace: str) -> list[str]:
+def asked(cluster: RealCluster, namespace: str) -> list[str]:
     """How the follow asked about its Deployment, by the API server's account."""
     return [
         line["verb"]

@@ -136,7 +136,7 @@ async def test_helm_removes_and_replaces_fields_that_the_bot_has_changed(dev, bo
 
 
 @pytest.mark.parametrize("major", [4, 3])
-async def test_helm_is_said_to_fail_after_an_undo_brings_back_another_probe(dev, bot, tmp_path, major) -> None:
+async def test_reply_warns_that_helm_will_fail_after_an_undo_restores_another_probe(dev, bot, tmp_path, major) -> None:
     space = await dev.namespace()
     release = await find_helm(major, dev.kubeconfig("admin", space), tmp_path)
     for tag, handler in (("v1", "tcpSocket"), ("v2", "httpGet")):

@@ -4,16 +4,16 @@ import asyncio
 
 import pytest
 from rigs.controlplane.api import MERGE
-from rigs.pod_statuses import PODS, Shown
-from rigs.real import Real
+from rigs.pod_statuses import PODS, PodCase
+from rigs.real import RealCluster
 
 pytestmark = pytest.mark.real
 
 
-async def test_the_api_server_prints_each_pod_as_the_demo_does(dev: Real) -> None:
+async def test_the_api_server_prints_each_pod_as_the_demo_does(dev: RealCluster) -> None:
     space = await dev.namespace()
 
-    async def put(number: int, pod: Shown) -> None:
+    async def put(number: int, pod: PodCase) -> None:
         await dev.api.create(pod.manifest(f"pod-{number:02}", space))
         await dev.api.patch("pods", space, f"pod-{number:02}/status", {"status": pod.status}, MERGE)
 

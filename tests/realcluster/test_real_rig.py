@@ -10,10 +10,10 @@ from pathlib import Path
 import psutil
 import pytest
 from rigs.controlplane.api import Json
-from rigs.controlplane.location import ask
+from rigs.controlplane.location import ask_rig
 from rigs.controlplane.mirror import UNSCHEDULED
-from rigs.controlplane.programs import version
-from rigs.real import Real, eventually
+from rigs.controlplane.programs import read_kubernetes_version
+from rigs.real import RealCluster, eventually
 
 from bot.demo.controllers.behaviour import BEHAVIOURS
 
@@ -39,16 +39,16 @@ def pod(name: str, image: str, scheduler: str) -> Json:
     return {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name}, "spec": spec}
 
 
-async def test_it_is_the_version_that_was_asked_for(dev: Real) -> None:
-    assert (await dev.api.ask("GET", "/version"))["gitVersion"] == f"v{version()}"
+async def test_control_plane_has_the_requested_version(dev: RealCluster) -> None:
+    assert (await dev.api.ask("GET", "/version"))["gitVersion"] == f"v{read_kubernetes_version()}"
 
 
-def test_every_word_of_the_table_is_looked_at() -> None:
-    assert {one.word for one in BEHAVIOURS} | {""} == SHOWN.keys()
+def test_every_behaviour_tag_is_covered() -> None:
+    assert {behaviour.word for behaviour in BEHAVIOURS} | {""} == SHOWN.keys()
 
 
 @pytest.mark.parametrize("scheduler", ["default-scheduler", UNSCHEDULED])
-async def test_pods_behave_by_their_image_tag_with_nodes_and_without(dev: Real, scheduler: str) -> None:
+async def test_pods_behave_by_their_image_tag_with_nodes_and_without(dev: RealCluster, scheduler: str) -> None:
     space = await dev.namespace()
     for word in SHOWN:
         made = pod(f"pod-{word or 'usual'}", f"web:v-{word}" if word else "web:v1", scheduler)
@@ -70,7 +70,7 @@ async def test_pods_behave_by_their_image_tag_with_nodes_and_without(dev: Real, 
     await dev.api.delete("namespaces", "", space)
 
 
-async def gone(dev: Real, space: str) -> bool:
+async def gone(dev: RealCluster, space: str) -> bool:
     return "pod-usual" not in {one["metadata"]["name"] for one in await dev.api.list("pods", space)}
 
 
@@ -84,7 +84,7 @@ async def rig(tmp_path: Path) -> AsyncIterator[tuple[asyncio.subprocess.Process,
         stdin=asyncio.subprocess.PIPE,
     )  # fmt: skip
     try:
-        await ask(socket, "start", "solo")
+        await ask_rig(socket, "start", "solo")
         yield process, psutil.Process(process.pid).children(recursive=True)
     finally:
         if process.returncode is None:

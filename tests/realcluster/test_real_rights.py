@@ -5,8 +5,8 @@ from pathlib import Path
 
 import pytest
 from rigs.oracle_kubectl import Kubectl
-from rigs.real import DEV, Real, bot_on, eventually
-from rigs.real_rights import logged_in
+from rigs.real import DEV, RealCluster, eventually, run_real_bot
+from rigs.real_rights import create_account
 
 import commands
 from bot.app import SystemClock
@@ -15,9 +15,9 @@ from bot.core.errors import Forbidden, SteersmanError
 from bot.core.policy.engine import Policy
 from bot.core.policy.rules import ClusterRule, Environment, Grant, Mode, Person, Role
 from bot.core.reply import Table
-from bot.kube.clusters import KubeClusters, Options, connect
+from bot.kube.clusters import ConnectionOptions, KubeClusters, connect
 from bot.kube.credentials import Kubeconfig
-from bot.rbac.selfaudit import named_namespaces, refuse_overprivileged
+from bot.rbac.selfaudit import list_named_namespaces, refuse_overprivileged
 
 pytestmark = pytest.mark.real
 
@@ -39,26 +39,26 @@ def policy_of(space: str, mode: Mode) -> Policy:
 
 @pytest.mark.parametrize("constrained", [False, True], ids=["plain", "constrained"])
 @pytest.mark.parametrize("mode", list(Mode))
-async def test_the_printed_rights_suffice_and_are_no_more(
-    dev: Real, space: str, tmp_path: Path, mode: Mode, constrained: bool
+async def test_printed_rights_are_sufficient_and_minimal(
+    dev: RealCluster, web_namespace: str, tmp_path: Path, mode: Mode, constrained: bool
 ) -> None:
-    policy = policy_of(space, mode)
-    path = await logged_in(dev, space, policy, REGISTRY, constrained=constrained)
+    policy = policy_of(web_namespace, mode)
+    path = await create_account(dev, web_namespace, policy, REGISTRY, constrained=constrained)
 
-    async with bot_on((dev,), tmp_path, policy=policy, kubeconfig=path) as bot:
+    async with run_real_bot((dev,), tmp_path, policy=policy, kubeconfig=path) as bot:
 
         async def heard() -> bool:
             """The server's authorizer learns of new rights a moment later."""
-            return "Yes, you may" in (await bot.says(f"can deploy -n {space}", by="zoe")).text
+            return "Yes, you may" in (await bot.says(f"can deploy -n {web_namespace}", by="zoe")).text
 
         await eventually(heard)
-        here = await bot.says(f"can -n {space}", by="zoe")
-        shipped = await bot.says(f"deploy web v2 -n {space}", by="zoe")
-        kinds = await bot.says(f"get configmaps -n {space}", by="yan")
-        denied = await bot.says(f"deploy web v1 -n {space}", by="yan")
-    async with bot_on((dev,), tmp_path, policy=wider(policy), kubeconfig=path) as bot:
-        forbidden = await bot.says(f"can deploy -n {space}", by="yan")
-    secrets = await as_zoe(Kubectl(path, dev.folder), policy, f"get secrets -n {space}")
+        here = await bot.says(f"can -n {web_namespace}", by="zoe")
+        shipped = await bot.says(f"deploy web v2 -n {web_namespace}", by="zoe")
+        kinds = await bot.says(f"get configmaps -n {web_namespace}", by="yan")
+        denied = await bot.says(f"deploy web v1 -n {web_namespace}", by="yan")
+    async with run_real_bot((dev,), tmp_path, policy=wider(policy), kubeconfig=path) as bot:
+        forbidden = await bot.says(f"can deploy -n {web_namespace}", by="yan")
+    secrets = await as_zoe(Kubectl(path, dev.folder), policy, f"get secrets -n {web_namespace}")
     stranger = await Kubectl(path, dev.folder).run("get pods --as stranger", code=None)
 
     (table,) = [part for part in here.reply.parts if isinstance(part, Table)]
@@ -89,20 +89,22 @@ async def as_zoe(kubectl: Kubectl, policy: Policy, line: str) -> str:
 @pytest.mark.parametrize("constrained", [False, True], ids=["plain", "constrained"])
 @pytest.mark.parametrize("mode", list(Mode))
 async def test_a_bot_with_the_printed_rights_starts_and_one_with_more_does_not(
-    dev: Real, space: str, mode: Mode, constrained: bool
+    dev: RealCluster, web_namespace: str, mode: Mode, constrained: bool
 ) -> None:
-    path = await logged_in(dev, space, policy_of(space, mode), REGISTRY, constrained=constrained)
-    spaces = named_namespaces(policy_of(space, mode))
-    clusters = await connect({DEV: Kubeconfig(str(path), DEV)}, Options(SystemClock(), lambda: 0.0))
+    path = await create_account(dev, web_namespace, policy_of(web_namespace, mode), REGISTRY, constrained=constrained)
+    spaces = list_named_namespaces(policy_of(web_namespace, mode))
+    clusters = await connect({DEV: Kubeconfig(str(path), DEV)}, ConnectionOptions(SystemClock(), lambda: 0.0))
     try:
-        assert await refuse_overprivileged(clusters, spaces, allowed=False, told=quiet) == ()
+        assert await refuse_overprivileged(clusters, spaces, allowed=False, on_finding=quiet) == ()
 
         for kind, rule, said in TOO_MUCH:
-            await dev.kubectl().run(f"create {kind} more -n {space} {rule}")
-            await dev.kubectl().run(f"create {kind}binding more -n {space} --{kind}=more --serviceaccount={space}:bot")
+            await dev.kubectl().run(f"create {kind} more -n {web_namespace} {rule}")
+            await dev.kubectl().run(
+                f"create {kind}binding more -n {web_namespace} --{kind}=more --serviceaccount={web_namespace}:bot"
+            )
             told = await eventually_refused(clusters, spaces)
-            await dev.kubectl().run(f"delete {kind}binding/more {kind}/more -n {space}")
-            assert said.format(space) in told
+            await dev.kubectl().run(f"delete {kind}binding/more {kind}/more -n {web_namespace}")
+            assert said.format(web_namespace) in told
             await eventually(lambda: is_in_order(clusters, spaces))
     finally:
         await clusters.close()
@@ -125,7 +127,7 @@ async def eventually_refused(clusters: KubeClusters, spaces: frozenset[str]) -> 
 
     async def refused() -> bool:
         try:
-            await refuse_overprivileged(clusters, spaces, allowed=False, told=quiet)
+            await refuse_overprivileged(clusters, spaces, allowed=False, on_finding=quiet)
         except Forbidden as error:
             told.append(error.message)
         return bool(told)
@@ -136,6 +138,6 @@ async def eventually_refused(clusters: KubeClusters, spaces: frozenset[str]) -> 
 
 async def is_in_order(clusters: KubeClusters, spaces: frozenset[str]) -> bool:
     try:
-        return await refuse_overprivileged(clusters, spaces, allowed=False, told=quiet) == ()
+        return await refuse_overprivileged(clusters, spaces, allowed=False, on_finding=quiet) == ()
     except Forbidden:
         return False

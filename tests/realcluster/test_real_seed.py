@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 from rigs.chat import Bot
-from rigs.real import DEV, Real, bot_on, eventually
+from rigs.real import DEV, RealCluster, eventually, run_real_bot
 
 pytestmark = [pytest.mark.real, pytest.mark.xdist_group("shop")]
 
@@ -20,13 +20,13 @@ LINES = (
 
 
 @pytest.fixture
-async def bot(dev: Real, tmp_path: Path) -> AsyncIterator[Bot]:
-    await dev.seeded()
-    async with bot_on((dev,), tmp_path) as chat:
+async def bot(dev: RealCluster, tmp_path: Path) -> AsyncIterator[Bot]:
+    await dev.seed_myapp()
+    async with run_real_bot((dev,), tmp_path) as chat:
         yield chat
 
 
-async def test_every_part_of_it_stands(dev: Real, bot: Bot) -> None:
+async def test_every_part_of_the_application_is_up(dev: RealCluster, bot: Bot) -> None:
     claim = await dev.api.get("persistentvolumeclaims", "shop", "myapp-data")
     service = await dev.api.get("services", "shop", "myapp")
 
@@ -36,35 +36,35 @@ async def test_every_part_of_it_stands(dev: Real, bot: Bot) -> None:
 
 @pytest.mark.parametrize("line", LINES)
 async def test_a_read_command_answers(bot: Bot, line: str) -> None:
-    said = await bot.says(line)
+    answer = await bot.says(line)
 
-    assert said.reply.tone != "bad", said.text
-    assert said.reply.place or line in {"", "versions myapp", "nodes", "whoami"}
+    assert answer.reply.tone != "bad", answer.text
+    assert answer.reply.place or line in {"", "versions myapp", "nodes", "whoami"}
 
 
 @pytest.mark.parametrize("part", PARTS)
 async def test_each_part_is_shown(bot: Bot, part: str) -> None:
-    said = await bot.says(f"show {part}")
+    answer = await bot.says(f"show {part}")
 
-    assert said.reply.tone != "bad", said.text
-    assert part.partition("/")[2] in said.text
+    assert answer.reply.tone != "bad", answer.text
+    assert part.partition("/")[2] in answer.text
 
 
-async def test_a_log_crosses_the_way_over_the_kubelet(bot: Bot) -> None:
-    said = await bot.says("logs myapp")
+async def test_log_is_read_through_the_kubelet(bot: Bot) -> None:
+    answer = await bot.says("logs myapp")
 
-    assert "Starting myapp v1" in said.text
+    assert "Starting myapp v1" in answer.text
 
 
 @pytest.mark.forbidden("get secrets")
-async def test_the_secret_shows_its_keys_to_nobody_who_may_not_see_them(bot: Bot) -> None:
-    said = await bot.says("show secret/myapp-secrets")
+async def test_secret_keys_are_shown_only_to_permitted_readers(bot: Bot) -> None:
+    answer = await bot.says("show secret/myapp-secrets")
 
-    assert "not-a-real-password" not in said.text
-    assert "secrets" in said.text
+    assert "not-a-real-password" not in answer.text
+    assert "secrets" in answer.text
 
 
-async def test_the_figures_are_those_of_the_metrics_api(dev: Real, bot: Bot) -> None:
+async def test_the_figures_are_those_of_the_metrics_api(dev: RealCluster, bot: Bot) -> None:
     async def measured() -> bool:
         return "Mi" in (await bot.says("top myapp")).text
 

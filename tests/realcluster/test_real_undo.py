@@ -2,17 +2,19 @@
 
 import pytest
 from rigs.chat import Bot
-from rigs.oracle_manifests import workload
-from rigs.real import Real
+from rigs.oracle_manifests import make_workload
+from rigs.real import RealCluster
 from rigs.undo_model import RESOURCES
 
 pytestmark = [pytest.mark.real, pytest.mark.timeout(180)]
 
 
 @pytest.mark.parametrize("kind", ["deploy", "sts"])
-async def test_undo_returns_to_the_serving_version_with_all_that_it_had(dev: Real, bot: Bot, kind: str) -> None:
+async def test_undo_returns_to_the_serving_version_with_all_that_it_had(dev: RealCluster, bot: Bot, kind: str) -> None:
     space = await dev.namespace()
-    await dev.runs(space, workload(kind, replicas=2, **({"podManagementPolicy": "Parallel"} if kind == "sts" else {})))
+    await dev.runs(
+        space, make_workload(kind, replicas=2, **({"podManagementPolicy": "Parallel"} if kind == "sts" else {}))
+    )
     at = f"--cluster dev -n {space}"
     settings = ("env set web MODE=x", "resources web cpu=200m")
     for line in (*settings, "deploy web 6.1", "deploy web 6.2", "restart web", "undo web", "deploy web 6.2"):

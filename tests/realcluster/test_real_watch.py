@@ -7,48 +7,48 @@ from typing import Any
 
 import pytest
 from rigs.controlplane.api import Json
-from rigs.oracle_manifests import workload
-from rigs.real import LONE, Real, door_to
-from rigs.tcp_proxy import Line
+from rigs.oracle_manifests import make_workload
+from rigs.real import LONE, RealCluster, connect_to
+from rigs.tcp_proxy import TcpProxy
 
-from bot.core.cluster import Reach
+from bot.core.cluster import NamespaceScope
 from bot.core.errors import Expired
 from bot.core.people import KubeconfigUser
 from bot.kube.clusters import KubeClusters
 from bot.kube.meta import Page
-from bot.kube.pod_watch import AllKnown, PodNews, PodWatch
+from bot.kube.pod_watch import PodsSynced, PodWatch, PodWatchEvent
 from bot.kube.read_client import ReadClient
-from bot.kube.request import Address
-from bot.kube.watch import Broken, Collection, _counts_from_before, changes, versions
+from bot.kube.request import ResourceAddress
+from bot.kube.watch import Collection, Disconnected, _is_cluster_behind, watch_collection, watch_object
 
 pytestmark = [pytest.mark.real, pytest.mark.xdist_group("lone")]
 
-ALL = Reach(("*",))
+ALL = NamespaceScope(("*",))
 
 
 @pytest.fixture
-async def doors(lone: Real, line: Line) -> AsyncIterator[KubeClusters]:
-    async with door_to(lone.over(line)) as opened:
+async def doors(lone: RealCluster, line: TcpProxy) -> AsyncIterator[KubeClusters]:
+    async with connect_to(lone.over(line)) as opened:
         yield opened
 
 
 @pytest.fixture
 def caller(doors: KubeClusters) -> ReadClient:
-    return ReadClient(doors._transport(LONE), KubeconfigUser(), ALL)
+    return ReadClient(doors._get_transport(LONE), KubeconfigUser(), ALL)
 
 
-def deployments(namespace: str) -> Address:
-    return Address("apps/v1", "deployments", namespace)
+def deployments(namespace: str) -> ResourceAddress:
+    return ResourceAddress("apps/v1", "deployments", namespace)
 
 
 async def test_a_watch_goes_on_where_a_restarted_server_is(
-    lone: Real, lone_space: str, caller: ReadClient, doors: KubeClusters
+    lone: RealCluster, lone_namespace: str, caller: ReadClient, doors: KubeClusters
 ) -> None:
-    async with aclosing(versions(caller, deployments(lone_space), "web", doors._pace)) as told:
+    async with aclosing(watch_object(caller, deployments(lone_namespace), "web", doors._timeouts)) as told:
         first = await anext(told)
         await lone.kill_apiserver()
         await lone.revive_apiserver()
-        await lone.api.patch("deployments.apps", lone_space, "web", {"metadata": {"annotations": {"seen": "yes"}}})
+        await lone.api.patch("deployments.apps", lone_namespace, "web", {"metadata": {"annotations": {"seen": "yes"}}})
 
         async with asyncio.timeout(30):
             async for now in told:
@@ -58,23 +58,25 @@ async def test_a_watch_goes_on_where_a_restarted_server_is(
     assert first is not None
 
 
-async def test_a_version_too_old_in_the_middle_is_told_as_expired_and_everything_anew(
-    lone: Real, lone_space: str, line: Line, caller: ReadClient, doors: KubeClusters
+async def test_expired_version_is_reported_and_everything_is_listed_again(
+    lone: RealCluster, lone_namespace: str, line: TcpProxy, caller: ReadClient, doors: KubeClusters
 ) -> None:
-    watched = Collection(deployments(lone_space), dict[str, Any])
+    watched = Collection(deployments(lone_namespace), dict[str, Any])
     words: list[str] = []
     held = False
-    async with asyncio.timeout(60), aclosing(changes(caller, watched, doors._pace)) as told:
+    async with asyncio.timeout(60), aclosing(watch_collection(caller, watched, doors._timeouts)) as told:
         async for change in told:
-            word = type(change.error).__name__ if isinstance(change, Broken) else type(change).__name__
+            word = type(change.error).__name__ if isinstance(change, Disconnected) else type(change).__name__
             if words[-1:] != [word]:
                 words.append(word)
             if word == "Whole" and not held:
-                await lone.api.patch("deployments.apps", lone_space, "web", {"metadata": {"annotations": {"a": "b"}}})
+                await lone.api.patch(
+                    "deployments.apps", lone_namespace, "web", {"metadata": {"annotations": {"a": "b"}}}
+                )
             if words[-2:] == ["Whole", "Seen"] and not held:  # the watch is under way
                 held = True
                 line.hold()
-                await lone.forget_everything(lone_space)
+                await lone.compact_and_restart(lone_namespace)
                 await line.cut()
             if words.count("Whole") == 2:
                 break
@@ -83,20 +85,22 @@ async def test_a_version_too_old_in_the_middle_is_told_as_expired_and_everything
 
 
 async def test_a_version_that_the_cluster_has_not_reached_is_noticed_although_its_watch_ends_well(
-    lone: Real, lone_space: str, caller: ReadClient
+    lone: RealCluster, lone_namespace: str, caller: ReadClient
 ) -> None:
     """So it is after a restore from a backup: the server counts from before what we know."""
-    watched = Collection(deployments(lone_space), dict[str, Any])
-    listed = await caller.read(watched.address.request("list"), Page[Any])
+    watched = Collection(deployments(lone_namespace), dict[str, Any])
+    listed = await caller.read(watched.address.build_request("list"), Page[Any])
     now = listed.metadata.resource_version
     later = str(int(now) + 1_000_000)
     query = (("watch", "true"), ("allowWatchBookmarks", "true"), ("resourceVersion", later), ("timeoutSeconds", "3"))
-    lines = asyncio.create_task(_all(caller.lines(watched.address.request("watch", query=query), silence=30)))
-    await lone.api.patch("deployments.apps", lone_space, "web", {"metadata": {"annotations": {"after": "restore"}}})
+    lines = asyncio.create_task(
+        _all(caller.stream_lines(watched.address.build_request("watch", query=query), silence=30))
+    )
+    await lone.api.patch("deployments.apps", lone_namespace, "web", {"metadata": {"annotations": {"after": "restore"}}})
 
     assert await lines == []
-    assert await _counts_from_before(caller, watched, later)
-    assert not await _counts_from_before(caller, watched, now)
+    assert await _is_cluster_behind(caller, watched, later)
+    assert not await _is_cluster_behind(caller, watched, now)
 
 
 async def _all(lines: AsyncGenerator[bytes, None]) -> list[bytes]:
@@ -104,29 +108,29 @@ async def _all(lines: AsyncGenerator[bytes, None]) -> list[bytes]:
 
 
 async def test_all_pods_are_known_before_and_after_the_server_forgot_everything(
-    lone: Real, lone_space: str, line: Line, doors: KubeClusters
+    lone: RealCluster, lone_namespace: str, line: TcpProxy, doors: KubeClusters
 ) -> None:
-    watch = doors.pod_watch(LONE, KubeconfigUser(), ALL)
-    async with asyncio.timeout(90), aclosing(watch.news()) as news:
+    watch = doors.create_pod_watch(LONE, KubeconfigUser(), ALL)
+    async with asyncio.timeout(90), aclosing(watch.iter_updates()) as news:
         await known(lone, watch, news)
         line.hold()
-        await lone.runs(lone_space, workload("deploy", name="later", replicas=2))
-        await lone.api.patch("deployments.apps", lone_space, "web", {"spec": {"replicas": 1}})
-        await lone.forget_everything(lone_space)
+        await lone.runs(lone_namespace, make_workload("deploy", name="later", replicas=2))
+        await lone.api.patch("deployments.apps", lone_namespace, "web", {"spec": {"replicas": 1}})
+        await lone.compact_and_restart(lone_namespace)
         await line.cut()
 
         await known(lone, watch, news)
 
-    mine = {pod.owner.rpartition("-")[0] for pod in watch.pods.values() if pod.namespace == lone_space}
+    mine = {pod.owner.rpartition("-")[0] for pod in watch.pods.values() if pod.namespace == lone_namespace}
     assert mine == {"web", "later"}
-    assert watch.trouble is None
+    assert watch.error is None
 
 
-async def known(cluster: Real, watch: PodWatch, news: AsyncGenerator[PodNews, None]) -> None:
+async def known(cluster: RealCluster, watch: PodWatch, news: AsyncGenerator[PodWatchEvent, None]) -> None:
     """Until the watch has told everything and knows what an administrator sees."""
     told = False
     while True:
-        told = isinstance(await anext(news), AllKnown) or told
+        told = isinstance(await anext(news), PodsSynced) or told
         if told and facts(watch) == await seen(cluster):
             return
 
@@ -135,7 +139,7 @@ def facts(watch: PodWatch) -> dict[str, tuple[str, str, bool, int]]:
     return {pod.uid: (pod.namespace, pod.name, pod.ready, pod.restarts) for pod in watch.pods.values()}
 
 
-async def seen(cluster: Real) -> dict[str, tuple[str, str, bool, int]]:
+async def seen(cluster: RealCluster) -> dict[str, tuple[str, str, bool, int]]:
     def told(pod: Json) -> tuple[str, str, bool, int]:
         status = pod.get("status", {})
         ready = any(c["type"] == "Ready" and c["status"] == "True" for c in status.get("conditions", ()))
@@ -146,15 +150,15 @@ async def seen(cluster: Real) -> dict[str, tuple[str, str, bool, int]]:
 
 
 async def test_a_server_that_streams_no_lists_is_read_in_pages(
-    lone: Real, lone_space: str, doors: KubeClusters, caller: ReadClient, monkeypatch: pytest.MonkeyPatch
+    lone: RealCluster, lone_namespace: str, doors: KubeClusters, caller: ReadClient, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """A question that the real server refuses (422), as one that does not know the way would."""
     monkeypatch.setattr("bot.kube.watch._STREAMED_LIST", (("sendInitialEvents", "true"),))
-    watch = doors.pod_watch(LONE, KubeconfigUser(), ALL)
-    async with asyncio.timeout(30), aclosing(watch.news()) as news:
+    watch = doors.create_pod_watch(LONE, KubeconfigUser(), ALL)
+    async with asyncio.timeout(30), aclosing(watch.iter_updates()) as news:
         await known(lone, watch, news)
 
-    watched = Collection(deployments(lone_space), dict[str, Any], streamed=True)
-    async with asyncio.timeout(30), aclosing(changes(caller, watched, doors._pace)) as told:
+    watched = Collection(deployments(lone_namespace), dict[str, Any], streamed=True)
+    async with asyncio.timeout(30), aclosing(watch_collection(caller, watched, doors._timeouts)) as told:
         words = [type(await anext(told)).__name__ for _ in range(4)]
     assert words == ["Anew", "Anew", "Seen", "Whole"]

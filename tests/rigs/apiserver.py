@@ -30,35 +30,35 @@ class LogLine:
 
 
 @dataclass(frozen=True)
-class Used:
+class ResourceUsage:
     cpu: int
     memory: int
 
 
-class Scripted:
+class ScriptedSources:
     """Logs and metrics as the test sets them."""
 
     def __init__(self) -> None:
         self.log: list[LogLine] = []
 
-    def lines(self, pod: Json, container: str, *, previous: bool) -> list[LogLine]:
+    def read_lines(self, pod: Json, container: str, *, previous: bool) -> list[LogLine]:
         return [LogLine(line.at, f"before: {line.text}") for line in self.log] if previous else list(self.log)
 
-    def pod(self, pod: Json) -> Mapping[str, Used]:
-        return {container["name"]: Used(12, 34 * 1024 * 1024) for container in pod["spec"]["containers"]}
+    def measure_pod(self, pod: Json) -> Mapping[str, ResourceUsage]:
+        return {container["name"]: ResourceUsage(12, 34 * 1024 * 1024) for container in pod["spec"]["containers"]}
 
-    def node(self, node: Json) -> Used:
-        return Used(250, 1024 * 1024 * 1024)
+    def measure_node(self, node: Json) -> ResourceUsage:
+        return ResourceUsage(250, 1024 * 1024 * 1024)
 
 
 @dataclass(frozen=True)
-class Reply:
+class ApiResponse:
     code: int
     body: Any
     headers: CIMultiDictProxy[str]
 
 
-class Api:
+class ApiClient:
     """Speaks to the cluster as one user; ``as_user`` gives the same client with another token or other headers."""
 
     def __init__(
@@ -69,13 +69,13 @@ class Api:
         self.headers = headers
         self.ssl = ssl.create_default_context(cadata=cluster.ca_pem)
 
-    def as_user(self, user: str, *groups: str) -> Api:
-        token = self.cluster.token(user, groups)
-        return Api(self.cluster, self.session, [("Authorization", f"Bearer {token}")])
+    def as_user(self, user: str, *groups: str) -> ApiClient:
+        token = self.cluster.issue_token(user, groups)
+        return ApiClient(self.cluster, self.session, [("Authorization", f"Bearer {token}")])
 
-    def speaking(self, headers: Sequence[tuple[str, str]]) -> Api:
+    def with_headers(self, headers: Sequence[tuple[str, str]]) -> ApiClient:
         """Return the same client with more headers; a name may repeat."""
-        return Api(self.cluster, self.session, [*self.headers, *headers])
+        return ApiClient(self.cluster, self.session, [*self.headers, *headers])
 
     def raw(self, method: str, path: str, **options: Any) -> Any:
         headers = [*self.headers, *options.pop("headers", {}).items()]
@@ -83,27 +83,27 @@ class Api:
 
     async def ask(
         self, method: str, path: str, body: Any = None, *, media: str = "application/json", accept: str = ""
-    ) -> Reply:
+    ) -> ApiResponse:
         headers = {"Content-Type": media, **({"Accept": accept} if accept else {})}
         data = None if body is None else json.dumps(body).encode()
         async with self.raw(method, path, data=data, headers=headers) as response:
             text = await response.text()
             is_json = response.content_type == "application/json"
-            return Reply(response.status, json.loads(text) if is_json else text, response.headers)
+            return ApiResponse(response.status, json.loads(text) if is_json else text, response.headers)
 
-    async def get(self, path: str, accept: str = "") -> Reply:
+    async def get(self, path: str, accept: str = "") -> ApiResponse:
         return await self.ask("GET", path, accept=accept)
 
-    async def post(self, path: str, body: Any) -> Reply:
+    async def post(self, path: str, body: Any) -> ApiResponse:
         return await self.ask("POST", path, body)
 
-    async def put(self, path: str, body: Any) -> Reply:
+    async def put(self, path: str, body: Any) -> ApiResponse:
         return await self.ask("PUT", path, body)
 
-    async def patch(self, path: str, body: Any, media: str = STRATEGIC) -> Reply:
+    async def patch(self, path: str, body: Any, media: str = STRATEGIC) -> ApiResponse:
         return await self.ask("PATCH", path, body, media=media)
 
-    async def delete(self, path: str, body: Any = None) -> Reply:
+    async def delete(self, path: str, body: Any = None) -> ApiResponse:
         return await self.ask("DELETE", path, body)
 
     async def watch(self, path: str) -> list[Json]:
@@ -113,14 +113,14 @@ class Api:
             return [json.loads(line) for line in (await response.text()).splitlines()]
 
 
-async def eventually(holds: Callable[[], bool], seconds: float = 30.0) -> None:
+async def eventually(condition: Callable[[], bool], seconds: float = 30.0) -> None:
     """Wait until a condition holds; fails after a deadline."""
     async with asyncio.timeout(seconds):
-        while not holds():  # noqa: ASYNC110  # the store has no event for an arbitrary condition
+        while not condition():  # noqa: ASYNC110  # the store has no event for an arbitrary condition
             await asyncio.sleep(0.01)
 
 
-def deployment(name: str = "web", *, replicas: int | None = 2, image: str = "web:v1") -> Json:
+def make_deployment(name: str = "web", *, replicas: int | None = 2, image: str = "web:v1") -> Json:
     spec: Json = {
         "selector": {"matchLabels": {"app": name}},
         "template": {
@@ -133,7 +133,7 @@ def deployment(name: str = "web", *, replicas: int | None = 2, image: str = "web
     return {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": name}, "spec": spec}
 
 
-def pod(name: str, *, node: str = "", labels: Mapping[str, str] | None = None) -> Json:
+def make_pod(name: str, *, node: str = "", labels: Mapping[str, str] | None = None) -> Json:
     spec: Json = {"containers": [{"name": "main", "image": "web:v1"}]}
     if node:
         spec["nodeName"] = node

@@ -4,14 +4,14 @@ import base64
 import json
 from random import Random
 
-from rigs.canaries import Flock, canary
-from rigs.whole_bot import deployment
+from rigs.canaries import Canaries, make_canary
+from rigs.whole_bot import make_deployment
 
 from bot.demo import admission
 from bot.demo.clusters import DemoClusters
 from bot.demo.objects import Json
 from bot.demo.seed_people import SRE
-from bot.demo.store import Store
+from bot.demo.store import ObjectStore
 
 RBAC = "rbac.authorization.k8s.io"
 SECRETS = "of the Secret", "of its annotation"  # pragma: allowlist secret
@@ -27,30 +27,30 @@ IN_OBJECTS = (
     "change cause",
 )
 IN_FILES = "key of a file", "line of a file", "private key"
-FLOCK = Flock({name: canary(Random(name)) for name in (*SECRETS, *IN_OBJECTS, *IN_FILES)})  # noqa: S311 - repeatable
-OLD, NEW = FLOCK.values["old variable"], FLOCK.values["new variable"]
+CANARIES = Canaries({name: make_canary(Random(name)) for name in (*SECRETS, *IN_OBJECTS, *IN_FILES)})  # noqa: S311 - repeatable
+OLD, NEW = CANARIES.values["old variable"], CANARIES.values["new variable"]
 
 
-def settle_in(store: Store) -> None:
+def create_app_with_secrets(store: ObjectStore) -> None:
     """An app `bank` with a secret wherever one may stand, and a reader for whom Secrets are open."""
-    value = FLOCK.values
-    made = deployment("bank", 1)
+    value = CANARIES.values
+    manifest = make_deployment("bank", 1)
     applied = json.dumps({"spec": {"password": value["applied copy"]}})
     cause = f"kubectl set env deployment/bank DB_PASSWORD='{value['change cause']}' --record=true"
-    made["metadata"]["annotations"] = {
+    manifest["metadata"]["annotations"] = {
         "kubectl.kubernetes.io/last-applied-configuration": applied,
         "kubernetes.io/change-cause": cause,
     }
-    spec = made["spec"]["template"]["spec"]
+    spec = manifest["spec"]["template"]["spec"]
     (main,) = spec["containers"]
-    main["env"] = [{"name": "DB_PASSWORD", "value": OLD}, {"name": "DSN", "value": address()}]
+    main["env"] = [{"name": "DB_PASSWORD", "value": OLD}, {"name": "DSN", "value": make_database_url()}]
     main["args"] = ["--db-password", value["flag"], f"--api-token={value['flag with =']}"]
     main["readinessProbe"] = {"exec": {"command": ["check", "--password", value["probe"]]}}
     spec["initContainers"] = [
         {"name": "prepare", "image": "bank:v1", "env": [{"name": "JWT_SECRET", "value": value["init variable"]}]}
     ]
-    admission.create(store, "deployments.apps", made)
-    held = base64.b64encode(value["of the Secret"].encode()).decode()
+    admission.create(store, "deployments.apps", manifest)
+    encoded = base64.b64encode(value["of the Secret"].encode()).decode()
     admission.create(
         store,
         "secrets",
@@ -66,7 +66,7 @@ def settle_in(store: Store) -> None:
                     )
                 },
             },
-            "data": {"pin": held},
+            "data": {"pin": encoded},
         },
     )
     files = {
@@ -77,36 +77,36 @@ def settle_in(store: Store) -> None:
     config = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "bank", "namespace": "shop"}}
     admission.create(store, "configmaps", {**config, "data": files})
     role = {"apiVersion": f"{RBAC}/v1", "kind": "ClusterRole", "metadata": {"name": "opener"}}
-    opens = {"apiGroups": [""], "resources": ["secrets"], "verbs": ["get", "list"]}
-    admission.create(store, f"clusterroles.{RBAC}", {**role, "rules": [opens]})
+    rule = {"apiGroups": [""], "resources": ["secrets"], "verbs": ["get", "list"]}
+    admission.create(store, f"clusterroles.{RBAC}", {**role, "rules": [rule]})
     binding = {"apiVersion": f"{RBAC}/v1", "kind": "ClusterRoleBinding", "metadata": {"name": "opener"}}
     reference = {"apiGroup": RBAC, "kind": "ClusterRole", "name": "opener"}
     subject = {"apiGroup": RBAC, "kind": "Group", "name": SRE}
     admission.create(store, f"clusterrolebindings.{RBAC}", {**binding, "roleRef": reference, "subjects": [subject]})
 
 
-def address() -> str:
+def make_database_url() -> str:
     """A login in an address holds no marks that an address could not."""
-    plain = "".join(letter for letter in FLOCK.values["address"] if letter.isascii() and letter.isalnum())
+    plain = "".join(letter for letter in CANARIES.values["address"] if letter.isascii() and letter.isalnum())
     return f"postgres://bank:{plain}@db:5432/bank"
 
 
 def change_password(world: DemoClusters) -> None:
     """A new revision, whose variable has another value."""
     for cluster in world.clusters.values():
-        known = json.loads(json.dumps(cluster.store.get("deployments.apps", "shop", "bank")))
-        known["spec"]["template"]["spec"]["containers"][0]["env"][0]["value"] = NEW
-        admission.update(cluster.store, "deployments.apps", known)
+        manifest = json.loads(json.dumps(cluster.store.get("deployments.apps", "shop", "bank")))
+        manifest["spec"]["template"]["spec"]["containers"][0]["env"][0]["value"] = NEW
+        admission.update(cluster.store, "deployments.apps", manifest)
 
 
-def event(world: DemoClusters, name: str, message: str, about: str = "bank") -> None:
+def create_event(world: DemoClusters, name: str, message: str, workload: str = "bank") -> None:
     store = world.clusters["dev"].store
     now = store.now.isoformat().replace("+00:00", "Z")
     body: Json = {
         "apiVersion": "v1",
         "kind": "Event",
         "metadata": {"name": name, "namespace": "shop"},
-        "involvedObject": {"kind": "Deployment", "name": about, "namespace": "shop", "apiVersion": "apps/v1"},
+        "involvedObject": {"kind": "Deployment", "name": workload, "namespace": "shop", "apiVersion": "apps/v1"},
         "type": "Warning",
         "reason": "Odd",
         "message": message,
@@ -117,7 +117,7 @@ def event(world: DemoClusters, name: str, message: str, about: str = "bank") -> 
     admission.create(store, "events", body)
 
 
-LOOKS = (
+READ_COMMANDS = (
     "apps",
     "bank",
     "show bank",
@@ -151,7 +151,7 @@ LOOKS = (
     "why bank",
     "audit",
 )
-DEEDS = (
+CHANGE_COMMANDS = (
     "rollout undo bank --to 1",
     "deploy bank v3 --reason spring",
     "undo bank",

@@ -13,33 +13,33 @@ from datetime import timedelta
 from typing import Annotated, cast
 
 from rigs.chat import Bot, as_text
-from rigs.memory_holds import MemoryHolds
+from rigs.memory_holds import MemoryLockStore
 from rigs.pipelines import build_pipeline, build_services
-from rigs.planning import Held, workload
-from rigs.process_ledger import MemoryLedger
+from rigs.planning import PlanningReader, make_workload
+from rigs.process_ledger import ProcessLedger
 from rigs.rollouts import HeldClock
 
 import commands.approvals
 import commands.decide
 from bot.core.args import AppArgs, Arg, ChangeArgs
 from bot.core.clock import Clock
-from bot.core.cluster import Clusters, Reach, Reader, Stamp, Writer, Written
+from bot.core.cluster import Clusters, NamespaceScope, Reader, WriteIds, Writer, WriteResult
 from bot.core.command import Action, CommandRegistry, Context, Decision, Query
 from bot.core.errors import Stale, SteersmanError
 from bot.core.json_values import Json, JsonValue
 from bot.core.ledger import Ledger
-from bot.core.locks import Holds
+from bot.core.locks import LockStore
 from bot.core.people import Identity
-from bot.core.plan import ClusterWrite, ObjectRef, PatchType, Place, Plan, Risk, Verb, same
+from bot.core.plan import ClusterWrite, ObjectRef, PatchType, Place, Plan, Risk, Verb, expect_unchanged
 from bot.core.policy.directory import PolicyDirectory
 from bot.core.policy.engine import Policy
 from bot.core.policy.rules import (
+    ApprovalRule,
+    BreakGlassRule,
     ChannelRule,
     ClusterRule,
-    Consent,
     Environment,
     Gate,
-    Glass,
     Grant,
     Person,
     Role,
@@ -49,11 +49,11 @@ PROD = Place("prod", "shop")
 APPROVERS = ("bob", "dave", "erin")
 
 
-def approval_policy(
-    *gates: Gate, quorum: int = 1, consent: Consent | None = None, glass: Sequence[Glass] = ()
+def make_approval_policy(
+    *gates: Gate, quorum: int = 1, approval_rule: ApprovalRule | None = None, break_glass: Sequence[BreakGlassRule] = ()
 ) -> Policy:
     """alice and carol may change the app once some of bob, dave and erin agree; alice has a second account."""
-    asked = consent or Consent(APPROVERS, ("sre",), quorum=quorum)
+    rule = approval_rule or ApprovalRule(APPROVERS, ("sre",), quorum=quorum)
     return Policy(
         name="the law",
         clusters=(ClusterRule("prod", Environment.PRODUCTION),),
@@ -63,14 +63,14 @@ def approval_policy(
         ),
         roles=(Role("deployer", ("*",)),),
         grants=(Grant(("alice", "carol", *APPROVERS), "deployer"),),
-        gates=gates or (Gate(consent=asked, reason="It is production."),),
+        gates=gates or (Gate(approval_rule=rule, reason="It is production."),),
         channels=(ChannelRule("shop", PROD),),
-        glass=tuple(glass),
+        break_glass=tuple(break_glass),
     )
 
 
 @dataclass(slots=True)
-class Sent:
+class SentWrite:
     """One write: what it made of the image, as whom, and for which action."""
 
     image: str
@@ -90,7 +90,7 @@ class FakeObject:
     version: int = 1
     precious: bool = False
     fails: SteersmanError | None = None
-    writes: list[Sent] = field(default_factory=list)
+    writes: list[SentWrite] = field(default_factory=list)
 
     @property
     def manifest(self) -> Json:
@@ -122,28 +122,30 @@ class HurriedClock(HeldClock):
 
 
 @dataclass(frozen=True)
-class Pen:
-    thing: FakeObject
+class FakeWriter:
+    fake_object: FakeObject
     identity: Identity
     manager = "steersman"
 
     async def read(self, target: ObjectRef) -> Json:
         await asyncio.sleep(0)
-        if self.thing.fails:
-            raise self.thing.fails
-        return copy.deepcopy(self.thing.manifest)
+        if self.fake_object.fails:
+            raise self.fake_object.fails
+        return copy.deepcopy(self.fake_object.manifest)
 
-    async def send(self, write: ClusterWrite, *, resource_version: str, stamp: Stamp | None, dry_run: bool) -> Written:
+    async def send(
+        self, write: ClusterWrite, *, resource_version: str, write_ids: WriteIds | None, dry_run: bool
+    ) -> WriteResult:
         await asyncio.sleep(0)
-        if resource_version != str(self.thing.version):
+        if resource_version != str(self.fake_object.version):
             raise Stale("the object was changed")
         spec = cast(Json, write.body["spec"])
         if dry_run:
-            return Written(replace_image(self.thing.manifest, str(spec["image"])))
-        self.thing.changes(image=spec["image"])
-        assert stamp is not None
-        self.thing.writes.append(Sent(self.thing.image, str(self.identity), stamp.action))
-        return Written(copy.deepcopy(self.thing.manifest))
+            return WriteResult(replace_image(self.fake_object.manifest, str(spec["image"])))
+        self.fake_object.changes(image=spec["image"])
+        assert write_ids is not None
+        self.fake_object.writes.append(SentWrite(self.fake_object.image, str(self.identity), write_ids.action))
+        return WriteResult(copy.deepcopy(self.fake_object.manifest))
 
 
 def replace_image(manifest: Json, image: str) -> Json:
@@ -152,39 +154,41 @@ def replace_image(manifest: Json, image: str) -> Json:
 
 
 @dataclass(frozen=True)
-class OneThing:
+class OneObjectClusters:
     """The cluster."""
 
-    thing: FakeObject
+    fake_object: FakeObject
     names: tuple[str, ...] = ("prod",)
 
-    def reader(self, cluster: str, identity: Identity, reach: Reach) -> Reader:
-        return cast(Reader, Held("prod", there=(workload(place=PROD),), fails=self.thing.fails))
+    def get_reader(self, cluster: str, identity: Identity, visible_namespaces: NamespaceScope) -> Reader:
+        return cast(
+            Reader, PlanningReader("prod", all_workloads=(make_workload(place=PROD),), fails=self.fake_object.fails)
+        )
 
-    def writer(self, cluster: str, identity: Identity) -> Writer:
-        return Pen(self.thing, identity)
+    def get_writer(self, cluster: str, identity: Identity) -> Writer:
+        return FakeWriter(self.fake_object, identity)
 
 
-class ChangeThingArgs(ChangeArgs, AppArgs):
+class ChangeObjectArgs(ChangeArgs, AppArgs):
     """Change the thing."""
 
     to: Annotated[str, Arg(metavar="version")] = "v2"
 
 
-def change(thing: FakeObject, *, risk: Risk = Risk.CHANGE, restores: bool = False) -> Action:
-    async def plan(ctx: Context, args: ChangeThingArgs) -> Plan:
-        if thing.fails:
-            raise thing.fails
-        manifest, image = thing.manifest, f"myapp:{args.to}"
-        if thing.image == image:
+def make_change_action(fake_object: FakeObject, *, risk: Risk = Risk.CHANGE, restores: bool = False) -> Action:
+    async def plan(ctx: Context, args: ChangeObjectArgs) -> Plan:
+        if fake_object.fails:
+            raise fake_object.fails
+        manifest, image = fake_object.manifest, f"myapp:{args.to}"
+        if fake_object.image == image:
             return Plan(f"myapp already runs {args.to}", (), risk)
         target = ObjectRef("prod", "apps/v1", "Deployment", "deployments", "shop", "myapp")
-        expects = same(thing.uid, manifest, "spec.image")
+        expects = expect_unchanged(fake_object.uid, manifest, "spec.image")
         step = ClusterWrite(target, Verb.PATCH, {"spec": {"image": image}}, PatchType.STRATEGIC, expects)
-        danger = Risk.DANGER if thing.precious else risk
+        danger = Risk.DANGER if fake_object.precious else risk
         return Plan(f"Change myapp to {args.to}", (step,), danger, done=f"myapp is {args.to}", restores=restores)
 
-    return Action("change", ChangeThingArgs, (), ("change myapp",), (), risk, plan)
+    return Action("change", ChangeObjectArgs, (), ("change myapp",), (), risk, plan)
 
 
 class ApprovalRig(Bot):
@@ -192,64 +196,67 @@ class ApprovalRig(Bot):
 
     def __init__(
         self,
-        thing: FakeObject,
+        fake_object: FakeObject,
         policy: Policy,
         *,
         ledger: Ledger | None = None,
-        holds: Holds | None = None,
+        locks: LockStore | None = None,
         clock: Clock,
         action: Action | None = None,
         name: str = "",
     ) -> None:
-        self.ledger = ledger or MemoryLedger()
-        self.holds = holds or MemoryHolds()
+        self.ledger = ledger or ProcessLedger()
+        self.locks = locks or MemoryLockStore()
         self.bugs: list[Exception] = []
         self.directory = PolicyDirectory(policy)
         values = [value for module in (commands.decide, commands.approvals) for value in vars(module).values()]
-        said = [value for value in values if isinstance(value, Decision | Query)]
+        other_commands = [value for value in values if isinstance(value, Decision | Query)]
         super().__init__(
             build_pipeline(
                 self.directory,
-                cast(Clusters, OneThing(thing)),
+                cast(Clusters, OneObjectClusters(fake_object)),
                 clock,
-                build_services(self.ledger, self.holds),
-                registry=CommandRegistry([action or change(thing), *said]),
+                build_services(self.ledger, self.locks),
+                registry=CommandRegistry([action or make_change_action(fake_object), *other_commands]),
                 report=lambda reference, error: self.bugs.append(error),
                 id_prefix=name,
             ),
             requests=f"{name}r",
         )
-        self.thing = thing
+        self.fake_object = fake_object
         self.name = name
 
-    def rules(self, policy: Policy) -> None:
+    def set_policy(self, policy: Policy) -> None:
         """The policy is another from now on."""
-        self.directory.adopt(policy)
+        self.directory.set_policy(policy)
 
-    async def asked(self, line: str = "change myapp", *, by: str = "alice") -> str:
+    async def request_change(self, line: str = "change myapp", *, by: str = "alice") -> str:
         """Ask for something that waits; returns its action's id."""
         answer = await self.says(line, by=by)
         button = next(button for button in answer.reply.buttons() if button.label in ("Approve", "Confirm"))
         return button.line.split()[1]
 
-    async def keeps(self) -> None:
+    async def run_maintenance(self) -> None:
         """Look after what is over time, as a process does now and then."""
-        await self.pipeline.keep(self.recorder)
+        await self.pipeline.run_maintenance(self.recorder)
 
     def card(self) -> str:
         """The newest version of the message in which the first thing was asked for."""
         return as_text(self.recorder.messages[f"{self.name}r1"][-1])
 
 
-def without(policy: Policy, approver: str) -> Policy:
+def without_approver(policy: Policy, approver: str) -> Policy:
     """The policy after somebody left the group of those who approve."""
     gates = tuple(
-        replace(gate, consent=replace(gate.consent, approvers=_others(gate.consent, approver)))
+        replace(
+            gate,
+            approval_rule=replace(gate.approval_rule, approvers=_list_other_approvers(gate.approval_rule, approver)),
+        )
         for gate in policy.gates
-        if gate.consent is not None
+        if gate.approval_rule is not None
     )
     return replace(policy, gates=gates)
 
 
-def _others(consent: Consent, one: str) -> tuple[str, ...]:
-    return tuple(person for person in consent.approvers if person != one)
+def _list_other_approvers(approval_rule: ApprovalRule, approver: str) -> tuple[str, ...]:
+    return tuple(person for person in approval_rule.approvers if person != approver)

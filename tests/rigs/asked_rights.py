@@ -4,16 +4,16 @@ from copy import deepcopy
 from urllib.parse import urlsplit
 
 from bot.core.cluster import Right
-from bot.demo.audit import Audit
+from bot.demo.audit import AuditEntry
 from bot.demo.seed_people import VIEWER
-from bot.demo.store import Store
+from bot.demo.store import ObjectStore
 
 # What the bot asks about itself and about what is served: every person may (system:discovery, system:basic-user).
-EVERYBODYS = frozenset({"selfsubjectaccessreviews", "selfsubjectrulesreviews", "selfsubjectreviews"})
+PUBLIC_RESOURCES = frozenset({"selfsubjectaccessreviews", "selfsubjectrulesreviews", "selfsubjectreviews"})
 _ROLES = "clusterroles.rbac.authorization.k8s.io"
 
 
-def right_of(entry: Audit) -> Right | None:
+def find_needed_right(entry: AuditEntry) -> Right | None:
     """The right that a request needs; None for discovery and for what everybody may."""
     if not entry.impersonated_user:
         return None
@@ -21,20 +21,24 @@ def right_of(entry: Audit) -> Right | None:
     group, rest = ("", parts[2:]) if parts[0] == "api" else (parts[1] if len(parts) > 1 else "", parts[3:])
     if rest[:1] == ["namespaces"] and len(rest) > 2:
         rest = rest[2:]
-    if not rest or rest[0] in EVERYBODYS:
+    if not rest or rest[0] in PUBLIC_RESOURCES:
         return None
     return Right(entry.verb, group, rest[0], rest[2] if len(rest) > 2 else "")
 
 
-def take_from_viewers(store: Store, right: Right) -> None:
+def revoke_from_viewers(store: ObjectStore, right: Right) -> None:
     """Let the role that all people have lack one right."""
     role = deepcopy(store.get(_ROLES, "", VIEWER))
     resource = f"{right.resource}/{right.subresource}" if right.subresource else right.resource
     role["rules"] = [
-        {"apiGroups": [group], "resources": [known], "verbs": verbs}
+        {"apiGroups": [group], "resources": [rule_resource], "verbs": verbs}
         for rule in role["rules"]
         for group in rule["apiGroups"]
-        for known in rule["resources"]
-        if (verbs := [verb for verb in rule["verbs"] if (verb, group, known) != (right.verb, right.group, resource)])
+        for rule_resource in rule["resources"]
+        if (
+            verbs := [
+                verb for verb in rule["verbs"] if (verb, group, rule_resource) != (right.verb, right.group, resource)
+            ]
+        )
     ]
     store.update(_ROLES, role)

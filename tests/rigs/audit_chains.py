@@ -6,10 +6,10 @@ from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 from typing import Final
 
-from bot.core.audit.checkpoints import Checkpoint, Head, Trusts
-from bot.core.audit.hash_chain import GENESIS, link
-from bot.core.audit.verify import ChainVerifier, Findings
-from bot.core.ledger import Entry, Record
+from bot.core.audit.checkpoints import ChainHead, Checkpoint, SignatureCheck
+from bot.core.audit.hash_chain import GENESIS, compute_record_hash
+from bot.core.audit.verify import ChainVerifier, VerificationReport
+from bot.core.ledger import AuditEntry, AuditRecord
 from bot.core.people import Actor
 from bot.core.plan import Place
 
@@ -17,9 +17,9 @@ BEGAN: Final = datetime(2026, 11, 24, 10, 0, tzinfo=UTC)
 KINDS: Final = ("STARTED", "DONE", "DENIED", "FAILED")
 
 
-def record(number: int, **more: object) -> Record:
+def make_record(number: int, **more: object) -> AuditRecord:
     """A record, the `number`th minute's."""
-    made = Record(
+    record = AuditRecord(
         at=BEGAN + timedelta(minutes=number),
         kind=KINDS[number % len(KINDS)],
         action=f"a{number // 2}",
@@ -32,37 +32,37 @@ def record(number: int, **more: object) -> Record:
         diff=("deployment/myapp", f"- image: myapp:v{number - 1}", f"+ image: myapp:v{number}"),
         policy="demo@1",
     )
-    return replace(made, **more)
+    return replace(record, **more)
 
 
-def chained(records: Sequence[Record]) -> list[Entry]:
+def build_chain(records: Sequence[AuditRecord]) -> list[AuditEntry]:
     """The entries of a chain that nobody touched."""
-    entries: list[Entry] = []
+    entries: list[AuditEntry] = []
     previous = GENESIS
-    for seq, one in enumerate(records, start=1):
-        previous = link(previous, seq, one)
-        entries.append(Entry(seq, one, previous))
+    for seq, record in enumerate(records, start=1):
+        previous = compute_record_hash(previous, seq, record)
+        entries.append(AuditEntry(seq, record, previous))
     return entries
 
 
-def checkpoint(entry: Entry, sign: Callable[[bytes], str] = lambda statement: "") -> Checkpoint:
+def make_checkpoint(entry: AuditEntry, sign: Callable[[bytes], str] = lambda statement: "") -> Checkpoint:
     """What the bot would have said just after this entry."""
     unsigned = Checkpoint(entry.seq, entry.hash, entry.record.at)
     return replace(unsigned, signature=sign(unsigned.statement))
 
 
-def head(entries: Sequence[Entry]) -> Head:
-    return Head(entries[-1].seq, entries[-1].hash) if entries else Head(0, GENESIS)
+def get_head(entries: Sequence[AuditEntry]) -> ChainHead:
+    return ChainHead(entries[-1].seq, entries[-1].hash) if entries else ChainHead(0, GENESIS)
 
 
-def tampering(seed: int) -> random.Random:
+def make_rng(seed: int) -> random.Random:
     """The luck of one tampering: the same seed tampers in the same way."""
     return random.Random(seed)  # noqa: S311 - chance that can be repeated is what is wanted
 
 
-def edited(entries: list[Entry], luck: random.Random) -> list[Entry]:
+def edit_record(entries: list[AuditEntry], rng: random.Random) -> list[AuditEntry]:
     """One field of one record is another."""
-    at = luck.randrange(len(entries))
+    at = rng.randrange(len(entries))
     old = entries[at].record
     changes: list[dict[str, object]] = [
         {"actor": Actor("U9", old.actor.name)},
@@ -75,61 +75,65 @@ def edited(entries: list[Entry], luck: random.Random) -> list[Entry]:
         {"diff": old.diff[:-1]},
         {"policy": ""},
     ]
-    new = replace(old, **luck.choice(changes))
+    new = replace(old, **rng.choice(changes))
     return [*entries[:at], replace(entries[at], record=new), *entries[at + 1 :]]
 
 
-def deleted(entries: list[Entry], luck: random.Random) -> list[Entry]:
+def delete_records(entries: list[AuditEntry], rng: random.Random) -> list[AuditEntry]:
     """Some records in the middle are gone."""
-    first = luck.randrange(len(entries) - 1)
-    return entries[:first] + entries[luck.randrange(first + 1, len(entries)) :]
+    first = rng.randrange(len(entries) - 1)
+    return entries[:first] + entries[rng.randrange(first + 1, len(entries)) :]
 
 
-def inserted(entries: list[Entry], luck: random.Random) -> list[Entry]:
+def insert_record(entries: list[AuditEntry], rng: random.Random) -> list[AuditEntry]:
     """A record more, with a hash that somebody computed; those behind it count on."""
-    at = luck.randrange(len(entries))
-    new = record(luck.randrange(1000), detail="I was always here")
+    at = rng.randrange(len(entries))
+    new = make_record(rng.randrange(1000), detail="I was always here")
     before = entries[at - 1].hash if at else GENESIS
-    return renumbered([*entries[:at], Entry(at + 1, new, link(before, at + 1, new)), *entries[at:]])
+    return renumber_entries(
+        [*entries[:at], AuditEntry(at + 1, new, compute_record_hash(before, at + 1, new)), *entries[at:]]
+    )
 
 
-def reordered(entries: list[Entry], luck: random.Random) -> list[Entry]:
+def swap_records(entries: list[AuditEntry], rng: random.Random) -> list[AuditEntry]:
     """Two records have changed places, with or without their hashes."""
-    one, other = luck.sample(range(len(entries)), 2)
+    first, second = rng.sample(range(len(entries)), 2)
     moved = list(entries)
-    if luck.random() < 0.5:
-        moved[one], moved[other] = entries[other], entries[one]
-        return renumbered(moved)
-    moved[one] = replace(entries[one], record=entries[other].record)
-    moved[other] = replace(entries[other], record=entries[one].record)
+    if rng.random() < 0.5:
+        moved[first], moved[second] = entries[second], entries[first]
+        return renumber_entries(moved)
+    moved[first] = replace(entries[first], record=entries[second].record)
+    moved[second] = replace(entries[second], record=entries[first].record)
     return moved
 
 
-def truncated(entries: list[Entry], luck: random.Random) -> list[Entry]:
+def truncate_chain(entries: list[AuditEntry], rng: random.Random) -> list[AuditEntry]:
     """The end is gone."""
-    return entries[: luck.randrange(len(entries))]
+    return entries[: rng.randrange(len(entries))]
 
 
-def made_anew(tamper: Callable[[list[Entry], random.Random], list[Entry]]) -> Callable[..., list[Entry]]:
+def with_rebuilt_chain(
+    tamper: Callable[[list[AuditEntry], random.Random], list[AuditEntry]],
+) -> Callable[..., list[AuditEntry]]:
     """The same by somebody who knows how the chain is made, and makes all of it again."""
-    return lambda entries, luck: chained([entry.record for entry in tamper(entries, luck)])
+    return lambda entries, rng: build_chain([entry.record for entry in tamper(entries, rng)])
 
 
-def renumbered(entries: Sequence[Entry]) -> list[Entry]:
+def renumber_entries(entries: Sequence[AuditEntry]) -> list[AuditEntry]:
     return [replace(entry, seq=seq) for seq, entry in enumerate(entries, start=1)]
 
 
-TAMPERINGS: Final = (edited, deleted, inserted, reordered, truncated)
+TAMPERINGS: Final = (edit_record, delete_records, insert_record, swap_records, truncate_chain)
 
 
-def verify(
-    entries: Iterable[Entry],
+def verify_chain(
+    entries: Iterable[AuditEntry],
     checkpoints: Sequence[Checkpoint] = (),
-    trusts: Trusts | None = None,
-    head: Head | None = None,
-) -> Findings:
+    trusts: SignatureCheck | None = None,
+    head: ChainHead | None = None,
+) -> VerificationReport:
     """The findings of one walk over all entries, in the order of their numbers."""
-    walk = ChainVerifier(checkpoints, trusts, head)
+    verifier = ChainVerifier(checkpoints, trusts, head)
     for entry in entries:
-        walk.take(entry)
-    return walk.end()
+        verifier.check_entry(entry)
+    return verifier.finish()

@@ -4,11 +4,11 @@ from datetime import timedelta
 from pathlib import Path
 
 from bot.app import SystemClock
-from bot.core.ledger import Record
+from bot.core.ledger import AuditRecord
 from bot.store.engine import open_store
 
 
-async def records(database: Path) -> list[Record]:
+async def read_audit_records(database: Path) -> list[AuditRecord]:
     """All records of the audit, oldest first. Raises StoreUnavailable where there is no database."""
     opened = open_store(
         f"sqlite:///{database}",
@@ -19,4 +19,4 @@ async def records(database: Path) -> list[Record]:
         readonly=True,
     )
     async with opened as store:
-        return list(await store.ledger.records())
+        return list(await store.ledger.list_records())

@@ -10,12 +10,12 @@ from uuid import uuid4
 
 import pytest
 from rigs.chat import Bot
-from rigs.controlplane.api import Api, login
+from rigs.controlplane.api import RealApiClient, login
 from rigs.oracle_kubectl import Kubectl
-from rigs.real import DEV, PROD, bot_on, real_cluster
-from rigs.whole_bot import small_world, whole_bot
+from rigs.real import DEV, PROD, open_real_cluster, run_real_bot
+from rigs.whole_bot import run_small_world, run_whole_bot
 
-from bot.cli.chat import demo_pipeline
+from bot.cli.chat import open_demo_pipeline
 from bot.core.policy.engine import Policy
 from bot.demo.access import MASTERS
 from bot.demo.clusters import ADMIN
@@ -23,28 +23,28 @@ from bot.demo.controllers.tempo import FAST
 from bot.settings import Settings
 
 EMBEDDED_AND_REAL: Final = ("embedded", pytest.param("real", marks=[pytest.mark.real, pytest.mark.xdist_group("shop")]))
-"""The parameters of a fixture that gives `bot_before`."""
+"""The parameters of a fixture that gives `run_bot_on`."""
 
 
 @asynccontextmanager
-async def bot_before(clusters: str, folder: Path) -> AsyncIterator[Bot]:
+async def run_bot_on(clusters: str, folder: Path) -> AsyncIterator[Bot]:
     """The bot before two `embedded` or `real` clusters, `dev` and `prod`, where all of the demo's apps run."""
     if clusters == "embedded":
-        async with demo_pipeline(Settings.model_construct(), FAST) as (pipeline, _):
+        async with open_demo_pipeline(Settings.model_construct(), FAST) as (pipeline, _):
             yield Bot(pipeline)
         return
-    async with real_cluster(DEV, folder) as dev, real_cluster(PROD, folder) as prod:
-        await asyncio.gather(dev.inhabited(), prod.inhabited())
-        async with bot_on((dev, prod), folder) as chat:
+    async with open_real_cluster(DEV, folder) as dev, open_real_cluster(PROD, folder) as prod:
+        await asyncio.gather(dev.seed_all_apps(), prod.seed_all_apps())
+        async with run_real_bot((dev, prod), folder) as chat:
             yield chat
 
 
 @dataclass
-class Served:
+class ServedCluster:
     """The bot, and one cluster as its administrator reaches it."""
 
     bot: Bot
-    api: Api
+    api: RealApiClient
     kubectl: Kubectl
     cluster: str
 
@@ -57,14 +57,17 @@ class Served:
 
 
 @asynccontextmanager
-async def served_cluster(kind: str, folder: Path, policy: Policy, real: str = DEV) -> AsyncIterator[Served]:
+async def serve_cluster(kind: str, folder: Path, policy: Policy, real: str = DEV) -> AsyncIterator[ServedCluster]:
     """The bot before one `embedded` or `real` cluster without apps."""
     if kind == "real":
-        async with real_cluster(real, folder) as one, bot_on((one,), folder, policy=policy) as bot:
-            yield Served(bot, one.api, one.kubectl(), real)
+        async with open_real_cluster(real, folder) as cluster, run_real_bot((cluster,), folder, policy=policy) as bot:
+            yield ServedCluster(bot, cluster.api, cluster.kubectl(), real)
         return
-    async with small_world(tempo=replace(FAST, autoscale=600.0)) as world, whole_bot(world, policy=policy) as whole:
+    async with (
+        run_small_world(delays=replace(FAST, autoscale=600.0)) as world,
+        run_whole_bot(world, policy=policy) as whole,
+    ):
         dev = world.clusters[DEV]
         world.write_kubeconfig(folder / "admin", ADMIN)
-        async with login(dev.url, dev.ca_pem, dev.token(ADMIN, (MASTERS,))) as api:
-            yield Served(whole.bot, api, Kubectl(folder / "admin", folder, DEV), DEV)
+        async with login(dev.url, dev.ca_pem, dev.issue_token(ADMIN, (MASTERS,))) as api:
+            yield ServedCluster(whole.bot, api, Kubectl(folder / "admin", folder, DEV), DEV)

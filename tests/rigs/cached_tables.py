@@ -9,10 +9,10 @@ from bot.store import schema
 
 def migrate_once() -> None:
     """From now on, in this process, the demo's database is migrated once."""
-    schema._upgrade = _replayed(schema._upgrade)
+    schema._run_migrations = _cache_upgrade(schema._run_migrations)
 
 
-def _replayed(upgrade: Callable[[Connection], None]) -> Callable[[Connection], None]:
+def _cache_upgrade(upgrade: Callable[[Connection], None]) -> Callable[[Connection], None]:
     """Migrate the demo's first database, and give the later ones the same tables and rows. Others are migrated."""
     statements: list[tuple[str, tuple[object, ...]]] = []
 
@@ -25,14 +25,19 @@ def _replayed(upgrade: Callable[[Connection], None]) -> Callable[[Connection], N
                 run(*statement)
         else:
             upgrade(connection)
-            statements[:] = _dump(connection)
+            statements[:] = _dump_database(connection)
 
     return replay
 
 
-def _dump(connection: Connection) -> list[tuple[str, tuple[object, ...]]]:
+def _dump_database(connection: Connection) -> list[tuple[str, tuple[object, ...]]]:
     run = connection.exec_driver_sql
-    made = run("SELECT type, name, sql FROM sqlite_master WHERE name NOT LIKE 'sqlite_%' ORDER BY rowid").all()
-    rows = [(one.name, tuple(row)) for one in made if one.type == "table" for row in run(f"SELECT * FROM {one.name}")]  # noqa: S608 - our own tables
+    schema_rows = run("SELECT type, name, sql FROM sqlite_master WHERE name NOT LIKE 'sqlite_%' ORDER BY rowid").all()
+    rows = [
+        (entry.name, tuple(row))
+        for entry in schema_rows
+        if entry.type == "table"
+        for row in run(f"SELECT * FROM {entry.name}")
+    ]  # noqa: S608 - our own tables
     inserts = [(f"INSERT INTO {table} VALUES ({', '.join('?' * len(row))})", row) for table, row in rows]  # noqa: S608 - as above
-    return [*((one.sql, ()) for one in made), *inserts]
+    return [*((entry.sql, ()) for entry in schema_rows), *inserts]

@@ -17,15 +17,15 @@ _FRAGMENT = 8
 _MARKS = "&%+/=?#\"'\\<>é "
 
 
-def canary(chance: Random) -> str:
+def make_canary(rng: Random) -> str:
     """Letters and digits with one of each mark that some encoding changes."""
-    letters = [chance.choice(ascii_letters + digits) for _ in range(30)]
+    letters = [rng.choice(ascii_letters + digits) for _ in range(30)]
     for mark in _MARKS:
-        letters.insert(chance.randrange(1, len(letters) - 1), mark)
+        letters.insert(rng.randrange(1, len(letters) - 1), mark)
     return "".join(letters)
 
 
-def forms(value: str) -> dict[str, str]:
+def list_encodings(value: str) -> dict[str, str]:
     """The ways in which error texts, logs and dumps repeat a value."""
     raw = value.encode()
     return {
@@ -43,31 +43,34 @@ def forms(value: str) -> dict[str, str]:
 
 
 @dataclass(frozen=True)
-class Flock:
+class Canaries:
     """All canaries of a test by what they are called."""
 
     values: dict[str, str]
 
-    def found_in(self, text: str) -> list[str]:
+    def find_in(self, text: str) -> list[str]:
         """Which of them stand in a text, and how."""
-        whole, tight = _fragments(text.casefold()), _fragments(_tight(text))
+        plain, stripped = _split_fragments(text.casefold()), _split_fragments(_strip_blanks(text))
         return [
             f"{name} ({form})"
             for name, value in self.values.items()
-            for form, wholly, tightly in _traces(value)
-            if not (whole.isdisjoint(wholly) and tight.isdisjoint(tightly))
+            for form, plain_fragments, stripped_fragments in _list_traces(value)
+            if not (plain.isdisjoint(plain_fragments) and stripped.isdisjoint(stripped_fragments))
         ]
 
 
 @cache
-def _traces(value: str) -> tuple[tuple[str, frozenset[str], frozenset[str]], ...]:
+def _list_traces(value: str) -> tuple[tuple[str, frozenset[str], frozenset[str]], ...]:
     """Each form with all the fragments by which it is known, in the text as it is and without blanks and quotes."""
-    return tuple((form, _fragments(text.casefold()), _fragments(_tight(text))) for form, text in forms(value).items())
+    return tuple(
+        (form, _split_fragments(text.casefold()), _split_fragments(_strip_blanks(text)))
+        for form, text in list_encodings(value).items()
+    )
 
 
-def _fragments(text: str) -> frozenset[str]:
+def _split_fragments(text: str) -> frozenset[str]:
     return frozenset(text[at : at + _FRAGMENT] for at in range(len(text) - _FRAGMENT + 1))
 
 
-def _tight(text: str) -> str:
+def _strip_blanks(text: str) -> str:
     return re.sub(r"\\[nrt]|[\s\"'\\+|>]", "", text).casefold()

@@ -9,12 +9,12 @@ from rich.console import Console
 
 from bot.console.output import TerminalOutput
 from bot.console.script import run_script
-from bot.console.session import Road, Session, Speaking
+from bot.console.session import ChatBackend, ChatSetup, Session
 from bot.core.reply import Reply
 
 
 @dataclass
-class Paper:
+class CapturedOutput:
     """A board, as wide as one likes. At a `terminal` it prints only what has come to something."""
 
     width: int = 100
@@ -23,13 +23,13 @@ class Paper:
 
     def __post_init__(self) -> None:
         console = Console(file=self.file, width=self.width, no_color=True, force_terminal=False)
-        self.board = TerminalOutput(console, eager=not self.terminal)
+        self.output = TerminalOutput(console, eager=not self.terminal)
 
     @property
     def text(self) -> str:
         return self.file.getvalue()
 
-    def tear(self) -> str:
+    def take_text(self) -> str:
         """What was printed since the last time."""
         text = self.text
         self.file.seek(0)
@@ -37,23 +37,23 @@ class Paper:
         return text
 
 
-async def shown(reply: Reply, width: int = 100) -> str:
+async def print_to_text(reply: Reply, width: int = 100) -> str:
     """A reply as a script prints it."""
-    paper = Paper(width)
-    await paper.board.say("r1", reply)
-    return paper.text
+    captured = CapturedOutput(width)
+    await captured.output.show_reply("r1", reply)
+    return captured.text
 
 
-def session(road: Road, paper: Paper, *people: str) -> Session:
+def make_session(handler: ChatBackend, captured: CapturedOutput, *people: str) -> Session:
     ids = itertools.count(1)
-    return Session(road, paper.board, Speaking(people or ("alice", "bob"), "shop"), lambda: f"s{next(ids)}")
+    return Session(handler, captured.output, ChatSetup(people or ("alice", "bob"), "shop"), lambda: f"s{next(ids)}")
 
 
-async def play(chat: Session, script: str, *, confirms: bool = False) -> None:
+async def play_script(chat: Session, script: str, *, confirms: bool = False) -> None:
     """Run a script, a line each."""
 
     async def lines() -> AsyncIterator[str]:
         for line in script.splitlines(keepends=True):
             yield line
 
-    await run_script(chat, lines(), confirms=confirms)
+    await run_script(chat, lines(), needs_confirmation=confirms)

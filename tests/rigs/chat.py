@@ -8,7 +8,21 @@ from dataclasses import dataclass, field
 import yaml
 
 from bot.core.message import Message
-from bot.core.reply import Bullets, Button, Code, Diff, Fields, Link, Mention, Note, Progress, Reply, Sign, Table, Text
+from bot.core.reply import (
+    Bullets,
+    Button,
+    Code,
+    Diff,
+    DiffSign,
+    Fields,
+    Link,
+    Mention,
+    Note,
+    Progress,
+    Reply,
+    Table,
+    Text,
+)
 from bot.core.request import Request
 from bot.core.requests.pipeline import Pipeline
 
@@ -18,7 +32,7 @@ class Recorder:
     """A Conversation that keeps every version of every message."""
 
     messages: dict[str, list[Reply]] = field(default_factory=dict)
-    said: list[Reply] = field(default_factory=list)
+    replies: list[Reply] = field(default_factory=list)
     notices: list[Message] = field(default_factory=list)
 
     async def post(self, message: Message) -> None:
@@ -26,7 +40,7 @@ class Recorder:
             self.notices.append(message)
             return
         self.messages.setdefault(message.key, []).append(message.reply)
-        self.said.append(message.reply)
+        self.replies.append(message.reply)
 
 
 @dataclass
@@ -81,7 +95,7 @@ class Bot:
         return await self._send(by, channel, settle=settle, text=filled, button=button)
 
     def button(self, label: str) -> Button:
-        for reply in reversed(self.recorder.said):
+        for reply in reversed(self.recorder.replies):
             for button in reply.buttons():
                 if button.label == label:
                     return button
@@ -99,10 +113,10 @@ class Bot:
         attachment: str = "",
     ) -> Answer:
         key = f"{self._requests}{next(self._ids)}"
-        request = Request(key, by, channel or self.channel, text, button, about=about, attachment=attachment)
+        request = Request(key, by, channel or self.channel, text, button, thread_key=about, attachment=attachment)
         await self.pipeline.handle(request, self.recorder)
         if settle:
-            await self.pipeline.settled(request.id)
+            await self.pipeline.wait_until_settled(request.id)
         return Answer(self.recorder.messages[request.id])
 
 
@@ -128,20 +142,20 @@ def as_text(reply: Reply) -> str:
                 out.extend("  ".join(row) for row in (columns, *rows))
             case Diff(title, lines):
                 out.append(title)
-                out.extend(f"{sign} {line}" if sign is not Sign.SAME else line for sign, line in lines)
+                out.extend(f"{sign} {line}" if sign is not DiffSign.SAME else line for sign, line in lines)
             case Progress(done, total, text):
                 out.append(f"{done}/{total} {text}")
             case Mention(people, groups, text):
-                out.append(" ".join([*(f"@{one.name}" for one in people), *groups, text]))
+                out.append(" ".join([*(f"@{actor.name}" for actor in people), *groups, text]))
             case _:
                 out.append(" ".join(f"[{button.label}]" for button in reply.buttons()))
     return "\n".join(out)
 
 
-def counter(prefix: str) -> Callable[[], str]:
+def make_id_counter(prefix: str) -> Callable[[], str]:
     numbers = itertools.count(1)
     return lambda: f"{prefix}{next(numbers)}"
 
 
-def labels(buttons: Sequence[Button]) -> list[str]:
+def get_labels(buttons: Sequence[Button]) -> list[str]:
     return [button.label for button in buttons]

@@ -11,7 +11,7 @@ from typing import Final
 _ROOT: Final = Path(__file__).parents[2]
 
 
-class Child:
+class ChildProcess:
     """What runs; its lines come one by one."""
 
     def __init__(self, process: asyncio.subprocess.Process) -> None:
@@ -30,12 +30,12 @@ class Child:
         """kill -9; what it had printed by then."""
         with suppress(ProcessLookupError):
             self.process.kill()
-        said, _ = await self.process.communicate()
-        return said.decode().split("\n")[:-1]
+        output, _ = await self.process.communicate()
+        return output.decode().split("\n")[:-1]
 
 
 @asynccontextmanager
-async def child(source: str, *arguments: str) -> AsyncIterator[Child]:
+async def run_child(source: str, *arguments: str) -> AsyncIterator[ChildProcess]:
     """Run a program, with `rigs` and `bot` at hand; it is killed at the end."""
     process = await asyncio.create_subprocess_exec(
         sys.executable,
@@ -45,7 +45,7 @@ async def child(source: str, *arguments: str) -> AsyncIterator[Child]:
         stdout=asyncio.subprocess.PIPE,
         env=os.environ | {"PYTHONPATH": os.pathsep.join((str(_ROOT), str(_ROOT / "tests")))},
     )
-    running = Child(process)
+    running = ChildProcess(process)
     try:
         yield running
     finally:

@@ -7,49 +7,49 @@ from typing import Any, Final
 
 from sqlalchemy import event, insert, select, update
 
-from bot.core.audit.hash_chain import link
+from bot.core.audit.hash_chain import compute_record_hash
 from bot.core.codec import dumps
-from bot.core.ledger import Record
+from bot.core.ledger import AuditRecord
 from bot.store import tables
-from bot.store.audit import _columns
+from bot.store.audit import _build_search_columns
 from bot.store.database import Database
 
 _STEPS: Final = 10
 
 
 @dataclass
-class Work:
+class StepCounter:
     """What was done so far, in tens of steps."""
 
     tens: int = 0
 
-    def more(self) -> int:
+    def count_steps(self) -> int:
         """Count on; 0 lets the query go on."""
         self.tens += 1
         return 0
 
 
 @contextmanager
-def counted_work(database: Database) -> Iterator[Work]:
+def count_query_steps(database: Database) -> Iterator[StepCounter]:
     """Count the work of all queries from enter to exit."""
-    work = Work()
+    counter = StepCounter()
 
-    def taken(connection: Any, *_: object) -> None:
-        connection.run_async(lambda driver: driver.set_progress_handler(work.more, _STEPS))
+    def on_checkout(connection: Any, *_: object) -> None:
+        connection.run_async(lambda driver: driver.set_progress_handler(counter.count_steps, _STEPS))
 
-    event.listen(database.engine.sync_engine, "checkout", taken)
-    yield work
-    event.remove(database.engine.sync_engine, "checkout", taken)
+    event.listen(database.engine.sync_engine, "checkout", on_checkout)
+    yield counter
+    event.remove(database.engine.sync_engine, "checkout", on_checkout)
 
 
-async def write_many(database: Database, records: Sequence[Record]) -> None:
+async def append_records(database: Database, records: Sequence[AuditRecord]) -> None:
     """Append records to the audit in one statement."""
     async with database.write() as transaction:
-        seq, sealed = (await transaction.execute(select(tables.chain_head.c.seq, tables.chain_head.c.hash))).one()
+        seq, chain_hash = (await transaction.execute(select(tables.chain_head.c.seq, tables.chain_head.c.hash))).one()
         rows = []
         for record in records:
             seq += 1
-            sealed = link(sealed, seq, record)
-            rows.append({"seq": seq, "content": dumps(record), "hash": sealed, **_columns(record)})
+            chain_hash = compute_record_hash(chain_hash, seq, record)
+            rows.append({"seq": seq, "content": dumps(record), "hash": chain_hash, **_build_search_columns(record)})
         await transaction.execute(insert(tables.audit), rows)
-        await transaction.execute(update(tables.chain_head).values(seq=seq, hash=sealed))
+        await transaction.execute(update(tables.chain_head).values(seq=seq, hash=chain_hash))

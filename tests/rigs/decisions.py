@@ -9,10 +9,10 @@ from bot.core.policy.engine import Policy
 from bot.core.policy.rules import ClusterRule, Environment, Gate, Grant, Mode, Person, Role
 
 NAMES = ("ann", "ben", "cat", "dan", "eva", "fay")
-SPACES = ("shop", "payments", "data", "ops")
+NAMESPACES = ("shop", "payments", "data", "ops")
 _PEOPLE = tuple(Person(name, name, f"{name}@example.com") for name in NAMES)
 
-MANY_SHAPES = Policy(
+VARIED_POLICY = Policy(
     name="of many shapes",
     clusters=(ClusterRule("dev", Environment.DEVELOPMENT), ClusterRule("prod", environment=Environment.PRODUCTION)),
     people=_PEOPLE,
@@ -36,41 +36,43 @@ MANY_SHAPES = Policy(
 )
 
 
-def random_policy(chance: Random, mark: str, cluster: str, registry: CommandRegistry, mode: Mode) -> Policy:
-    """Another one at each call. Its roles end in `mark`, its namespaces begin with it: no other test has them."""
+def make_random_policy(rng: Random, suffix: str, cluster: str, registry: CommandRegistry, mode: Mode) -> Policy:
+    """Another one at each call. Its roles end in `suffix`, its namespaces begin with it: no other test has them."""
     names = [command.name for command in registry]
     roles = tuple(
         # Everybody may ask: what is tried are the answers.
-        Role(f"role{n}-{mark}", ("can", *_patterns(chance, names)), reads=chance.random() < 0.4)
+        Role(f"role{n}-{suffix}", ("can", *_pick_patterns(rng, names)), reads=rng.random() < 0.4)
         for n in range(5)
     )
-    spaces = [f"{mark}-{space}" for space in SPACES]
+    spaces = [f"{suffix}-{space}" for space in NAMESPACES]
     grants = tuple(
         Grant(
-            tuple(chance.sample(NAMES, chance.randint(1, 2))),
-            chance.choice(roles).name,
+            tuple(rng.sample(NAMES, rng.randint(1, 2))),
+            rng.choice(roles).name,
             (cluster,),
-            tuple(chance.sample([*spaces, *spaces, "*", f"{mark}-*a*"], chance.randint(1, 2))),
+            tuple(rng.sample([*spaces, *spaces, "*", f"{suffix}-*a*"], rng.randint(1, 2))),
         )
         for _ in range(8)
     )
-    people = tuple(replace(person, user=f"{person.name}-{mark}@example.com") for person in _PEOPLE)
-    return Policy(f"random {mark}", (ClusterRule(cluster, Environment.DEVELOPMENT),), people, roles, grants, mode=mode)
+    people = tuple(replace(person, user=f"{person.name}-{suffix}@example.com") for person in _PEOPLE)
+    return Policy(
+        f"random {suffix}", (ClusterRule(cluster, Environment.DEVELOPMENT),), people, roles, grants, mode=mode
+    )
 
 
-def granted(policy: Policy, person: str, command: Command, place: Place) -> bool:
-    if command.name == "autoscale" and not granted(policy, person, replace(command, name="scale"), place):
+def is_granted(policy: Policy, person: str, command: Command, place: Place) -> bool:
+    if command.name == "autoscale" and not is_granted(policy, person, replace(command, name="scale"), place):
         return False
     for grant in policy.grants:
         role = next(role for role in policy.roles if role.name == grant.role)
-        listed = any(_like(command.name, pattern) for pattern in role.commands)
-        spaces = any(_like(place.namespace, space) for space in grant.namespaces)
+        is_listed = any(_matches_pattern(command.name, pattern) for pattern in role.commands)
+        spaces = any(_matches_pattern(place.namespace, space) for space in grant.namespaces)
         clusters = "*" in grant.clusters or place.cluster in grant.clusters
         reading = role.reads and isinstance(command, Query)
         if command.name.startswith("secret "):
-            listed, reading = command.name in role.commands, False
+            is_listed, reading = command.name in role.commands, False
         whole = "*" in grant.namespaces or not _changes_nodes(command)
-        if person in grant.people and clusters and spaces and whole and (listed or reading):
+        if person in grant.people and clusters and spaces and whole and (is_listed or reading):
             return True
     return False
 
@@ -79,12 +81,12 @@ def _changes_nodes(command: Command) -> bool:
     return any(right.resource == "nodes" and right.verb not in ("get", "list", "watch") for right in command.needs)
 
 
-def _patterns(chance: Random, names: list[str]) -> tuple[str, ...]:
-    patterns = chance.sample(names, chance.randint(1, len(names) // 3))
-    return (*patterns, *chance.sample(["rollout *", "un*", "*"], chance.choice((0, 0, 1))))
+def _pick_patterns(rng: Random, names: list[str]) -> tuple[str, ...]:
+    patterns = rng.sample(names, rng.randint(1, len(names) // 3))
+    return (*patterns, *rng.sample(["rollout *", "un*", "*"], rng.choice((0, 0, 1))))
 
 
-def _like(name: str, pattern: str) -> bool:
+def _matches_pattern(name: str, pattern: str) -> bool:
     """Whether a name fits a pattern of which every part stands in it, in order."""
     start, *rest = pattern.split("*")
     if not rest:

@@ -4,24 +4,24 @@ from pathlib import Path
 
 import commands
 from bot.core.command import CommandRegistry
-from bot.demo.policy import demo_policy
+from bot.demo.policy import build_demo_policy
 from bot.demo.seed_people import CLUSTERS
-from bot.rbac.manifests import manifests
-from bot.rbac.text import text
+from bot.rbac.manifests import build_manifests
+from bot.rbac.text import render_manifests
 
 SEEDS = Path(__file__).parents[2] / "bot/demo/seeds"
 
 
-def demo_rights(cluster: str) -> str:
-    policy = demo_policy()
+def render_demo_rights(cluster: str) -> str:
+    policy = build_demo_policy()
     title = f"Rights on {cluster} for {policy.name}, as tests/rigs/demo_rights.py writes them."
-    return text(manifests(policy, CommandRegistry.of(commands), cluster), title)
+    return render_manifests(build_manifests(policy, CommandRegistry.of(commands), cluster), title)
 
 
-def seed(cluster: str) -> Path:
+def get_seed_path(cluster: str) -> Path:
     return SEEDS / f"rights-{cluster}.yaml"
 
 
 if __name__ == "__main__":
     for cluster in CLUSTERS:
-        seed(cluster).write_text(demo_rights(cluster))
+        get_seed_path(cluster).write_text(render_demo_rights(cluster))

@@ -6,194 +6,216 @@ from datetime import datetime
 from typing import Final
 from zoneinfo import ZoneInfo
 
-from rigs.assessed_health import HOUR, MINUTE, Objects, app, condition, lose, objects, snapshot, stamp
-from rigs.virtual_cluster import DEPLOYMENTS, SPACE, Lab
+from rigs.assessed_health import (
+    HOUR,
+    MINUTE,
+    Objects,
+    build_snapshot,
+    copy_objects,
+    create_app,
+    format_time,
+    lose_node,
+    make_condition,
+)
+from rigs.virtual_cluster import DEPLOYMENTS, NAMESPACE, VirtualCluster
 
-from bot.core.health.digest.findings import findings
-from bot.core.health.digest.message import Digest, digest_message
-from bot.core.health.digest.report import DAY, Change, Deploys, Report, health_of
-from bot.core.health.digest.trends import trends
+from bot.core.health.digest.findings import summarize_report
+from bot.core.health.digest.message import Digest, render_digest
+from bot.core.health.digest.report import DAY, DeployCounts, DigestReport, ReportedChange, compute_health
+from bot.core.health.digest.trends import compute_trends
 from bot.core.plan import Place
 from bot.core.reply import Reply
-from bot.core.samples import Counts, SampledHour, SeenProblem, hour_of
+from bot.core.samples import Counts, SampledHour, SampledProblem, floor_to_hour
 from bot.demo.objects import Json
 
 BERLIN: Final = ZoneInfo("Europe/Berlin")
-SHOP: Final = Place("lab", SPACE)
+SHOP: Final = Place("lab", NAMESPACE)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Recorded(Report):
+class RecordedReport(DigestReport):
     """A report with what it was made from: the objects as kubectl prints them, and the samples."""
 
     objects: Objects = field(default_factory=dict)
     samples: Sequence[SampledHour] = ()
 
 
-def running(*names: str, nodes: int = 3) -> Lab:
+def make_healthy_cluster(*names: str, nodes: int = 3) -> VirtualCluster:
     """Return a cluster in which these apps have run well for an hour."""
-    lab = Lab(nodes=nodes)
+    cluster = VirtualCluster(nodes=nodes)
     for name in names or ("api", "cart", "web"):
-        app(lab, name, f"{name}:v1")
-    lab.wait(3600)
-    return lab
+        create_app(cluster, name, f"{name}:v1")
+    cluster.wait(3600)
+    return cluster
 
 
-def report(lab: Lab, found: Objects | None = None, **more: object) -> Recorded:
+def build_report(cluster: VirtualCluster, objects: Objects | None = None, **more: object) -> RecordedReport:
     """Return the report of `shop`, of a day in which nothing was kept unless a test says what."""
-    found = found or objects(lab.store)
-    health = health_of(snapshot(found), lab.now, {SPACE})
-    plain = Recorded(place=SHOP, now=lab.now, since=lab.now - DAY, health=health, objects=found)
+    objects = objects or copy_objects(cluster.store)
+    health = compute_health(build_snapshot(objects), cluster.now, {NAMESPACE})
+    plain = RecordedReport(place=SHOP, now=cluster.now, since=cluster.now - DAY, health=health, objects=objects)
     return replace(plain, **more)
 
 
-def hours(now: datetime, days: int = 2, **today: object) -> Sequence[SampledHour]:
+def make_samples(now: datetime, days: int = 2, **today: object) -> Sequence[SampledHour]:
     """Return complete samples of so many days in which nothing happened, but for the newest hour."""
-    calm = {SPACE: Counts(wanted=108, ready=108)}
-    first = hour_of(now) - days * DAY
-    made = [SampledHour("lab", at, at + 55 * MINUTE, 12, calm) for at in (first + n * HOUR for n in range(24 * days))]
-    return [*made[:-1], replace(made[-1], **today)]
+    counts = {NAMESPACE: Counts(desired=108, ready=108)}
+    first = floor_to_hour(now) - days * DAY
+    samples = [
+        SampledHour("lab", at, at + 55 * MINUTE, 12, counts) for at in (first + n * HOUR for n in range(24 * days))
+    ]
+    return [*samples[:-1], replace(samples[-1], **today)]
 
 
-def with_history(lab: Lab, known: Recorded, **today: object) -> Recorded:
-    kept = hours(lab.now, **today)
-    found = trends(kept, known.since, lab.now, lambda namespace, _: namespace in (SPACE, ""))
-    return replace(known, trends=found, begun=kept[0].hour, samples=kept)
+def with_history(cluster: VirtualCluster, report: RecordedReport, **today: object) -> RecordedReport:
+    samples = make_samples(cluster.now, **today)
+    history_trends = compute_trends(
+        samples, report.since, cluster.now, lambda namespace, _: namespace in (NAMESPACE, "")
+    )
+    return replace(report, trends=history_trends, history_start=samples[0].hour, samples=samples)
 
 
-def green() -> Recorded:
-    lab = running()
-    return with_history(lab, report(lab))
+def build_green_report() -> RecordedReport:
+    cluster = make_healthy_cluster()
+    return with_history(cluster, build_report(cluster))
 
 
-def busy_and_green() -> Recorded:
-    lab = running()
-    changes = [Change(lab.now - n * HOUR, "@alice", f"Deploy api v{9 - n}") for n in (5, 2)]
-    return with_history(lab, report(lab, changes=changes))
+def build_busy_report() -> RecordedReport:
+    cluster = make_healthy_cluster()
+    changes = [ReportedChange(cluster.now - n * HOUR, "@alice", f"Deploy api v{9 - n}") for n in (5, 2)]
+    return with_history(cluster, build_report(cluster, changes=changes))
 
 
-def one_app_down() -> Recorded:
-    lab = running()
-    app(lab, "payments", "payments:v-bad")
-    lab.image(DEPLOYMENTS, "cart", "cart:v-bad")
-    lab.wait(3 * 3600)
-    changes = [Change(lab.now - 3 * HOUR, "@alice", "Deploy cart v-bad", failed=True)]
-    night = lab.now - 6 * HOUR
-    over = SeenProblem(SPACE, "deploy/web", "crash-loop", "crashes again and again", 3, night, night + HOUR, 7)
-    restarted = {f"{SPACE}/deploy/api": Counts(36, 35, restarts=31, killed=2)}
-    return with_history(lab, report(lab, changes=changes), problems=(over,), workloads=restarted)
+def build_app_down_report() -> RecordedReport:
+    cluster = make_healthy_cluster()
+    create_app(cluster, "payments", "payments:v-bad")
+    cluster.image(DEPLOYMENTS, "cart", "cart:v-bad")
+    cluster.wait(3 * 3600)
+    changes = [ReportedChange(cluster.now - 3 * HOUR, "@alice", "Deploy cart v-bad", failed=True)]
+    night = cluster.now - 6 * HOUR
+    over = SampledProblem(NAMESPACE, "deploy/web", "crash-loop", "crashes again and again", 3, night, night + HOUR, 7)
+    restarted = {f"{NAMESPACE}/deploy/api": Counts(36, 35, restarts=31, oom_kills=2)}
+    return with_history(cluster, build_report(cluster, changes=changes), problems=(over,), workloads=restarted)
 
 
-def node_lost() -> Recorded:
-    lab = running("api", "cart", "mailer", "search", "web")
-    found = objects(lab.store)
-    lose(found, found["nodes"][0]["metadata"]["name"], lab.now)
-    lab.now += 20 * MINUTE
-    return with_history(lab, report(lab, found))
+def build_node_lost_report() -> RecordedReport:
+    cluster = make_healthy_cluster("api", "cart", "mailer", "search", "web")
+    objects = copy_objects(cluster.store)
+    lose_node(objects, objects["nodes"][0]["metadata"]["name"], cluster.now)
+    cluster.now += 20 * MINUTE
+    return with_history(cluster, build_report(cluster, objects))
 
 
-def quota_full() -> Recorded:
-    lab = running()
-    found = objects(lab.store)
+def build_quota_full_report() -> RecordedReport:
+    cluster = make_healthy_cluster()
+    objects = copy_objects(cluster.store)
     hard, used = {"pods": "10", "limits.memory": "20Gi"}, {"pods": "9", "limits.memory": "6Gi"}
-    meta = {"name": "team", "namespace": SPACE, "creationTimestamp": stamp(lab.now)}
-    found["resourcequotas"] = [{"metadata": meta, "status": {"hard": hard, "used": used}}]
-    ready = condition("Ready", "True", stamp(lab.now))
-    expires = stamp(lab.now + 6 * DAY)
-    status = {"notAfter": expires, "renewalTime": stamp(lab.now - DAY), "conditions": [ready]}
-    found["certificates"] = [
+    meta = {"name": "team", "namespace": NAMESPACE, "creationTimestamp": format_time(cluster.now)}
+    objects["resourcequotas"] = [{"metadata": meta, "status": {"hard": hard, "used": used}}]
+    ready = make_condition("Ready", "True", format_time(cluster.now))
+    expires = format_time(cluster.now + 6 * DAY)
+    status = {"notAfter": expires, "renewalTime": format_time(cluster.now - DAY), "conditions": [ready]}
+    objects["certificates"] = [
         {"metadata": {**meta, "name": "shop-tls"}, "spec": {"dnsNames": ["shop.example.com"]}, "status": status}
     ]
-    return with_history(lab, report(lab, found))
+    return with_history(cluster, build_report(cluster, objects))
 
 
-def week() -> Recorded:
+def build_week_report() -> RecordedReport:
     """Return a week in which one workload restarted each night, and more often than in the week before."""
-    lab = running()
-    names = [f"{SPACE}/deploy/{name}" for name in ("api", "web")]
-    kept = [_restarting(one, names, (one.hour - lab.now).days + 9) for one in hours(lab.now, 14)]
-    night = kept[-7].hour
-    seen = SeenProblem(SPACE, "deploy/api", "crash-loop", "crashes again and again", 3, night, night + HOUR, 30)
-    kept[-7] = replace(kept[-7], problems=(seen,))
-    known = report(lab, since=lab.now - 7 * DAY, deploys={"api": Deploys(5, 2), "web": Deploys(3)})
-    found = trends(kept, known.since, lab.now, lambda namespace, _: namespace in (SPACE, ""))
-    return replace(known, trends=found, begun=kept[0].hour)
+    cluster = make_healthy_cluster()
+    names = [f"{NAMESPACE}/deploy/{name}" for name in ("api", "web")]
+    samples = [
+        _add_restarts(sample, names, (sample.hour - cluster.now).days + 9) for sample in make_samples(cluster.now, 14)
+    ]
+    night = samples[-7].hour
+    seen = SampledProblem(NAMESPACE, "deploy/api", "crash-loop", "crashes again and again", 3, night, night + HOUR, 30)
+    samples[-7] = replace(samples[-7], problems=(seen,))
+    report = build_report(
+        cluster, since=cluster.now - 7 * DAY, deploys={"api": DeployCounts(5, 2), "web": DeployCounts(3)}
+    )
+    week_trends = compute_trends(samples, report.since, cluster.now, lambda namespace, _: namespace in (NAMESPACE, ""))
+    return replace(report, trends=week_trends, history_start=samples[0].hour)
 
 
-def _restarting(one: SampledHour, names: Sequence[str], restarts: int) -> SampledHour:
+def _add_restarts(sample: SampledHour, names: Sequence[str], restarts: int) -> SampledHour:
     """Return an hour, at three at night with so many restarts of the first workload and one of the second."""
-    if one.hour.hour != 3 or restarts <= 0:
-        return one
-    some = {names[0]: Counts(12, 11, restarts, killed=restarts // 6), names[1]: Counts(12, 12, restarts=1)}
-    return replace(one, workloads=some, namespaces={SPACE: Counts(108, 107, restarts + 1, restarts // 6)})
+    if sample.hour.hour != 3 or restarts <= 0:
+        return sample
+    workloads = {names[0]: Counts(12, 11, restarts, oom_kills=restarts // 6), names[1]: Counts(12, 12, restarts=1)}
+    return replace(sample, workloads=workloads, namespaces={NAMESPACE: Counts(108, 107, restarts + 1, restarts // 6)})
 
 
-def unreachable() -> Recorded:
-    lab = Lab()
-    why = "lab cannot be reached: the connection was refused."
-    return Recorded(place=SHOP, now=lab.now, since=lab.now - DAY, health=None, unread=why)
+def build_unreachable_report() -> RecordedReport:
+    cluster = VirtualCluster()
+    reason = "lab cannot be reached: the connection was refused."
+    return RecordedReport(place=SHOP, now=cluster.now, since=cluster.now - DAY, health=None, read_error=reason)
 
 
-def first_day() -> Recorded:
-    lab = running()
-    app(lab, "payments", "payments:v-bad")
-    lab.wait(600)
-    return report(lab)
+def build_first_day_report() -> RecordedReport:
+    cluster = make_healthy_cluster()
+    create_app(cluster, "payments", "payments:v-bad")
+    cluster.wait(600)
+    return build_report(cluster)
 
 
-def large() -> Recorded:
+def build_large_report() -> RecordedReport:
     """Return a cluster with 500 workloads in 20 namespaces, with one problem in each."""
-    lab = Lab(nodes=3)
-    app(lab, "web", "web:v1", replicas=2)
-    app(lab, "api", "api:v-bad", replicas=2)
-    lab.wait(1800)
-    found = objects(lab.store)
+    cluster = VirtualCluster(nodes=3)
+    create_app(cluster, "web", "web:v1", replicas=2)
+    create_app(cluster, "api", "api:v-bad", replicas=2)
+    cluster.wait(1800)
+    objects = copy_objects(cluster.store)
     copies = {
         kind: [
-            _moved(one, f"team{copy % 20:02}", copy // 20)
+            _move_object(obj, f"team{copy % 20:02}", copy // 20)
             for copy in range(500)
-            for one in found[kind]
-            if one["metadata"]["name"].startswith("api" if copy < 20 else "web")
+            for obj in objects[kind]
+            if obj["metadata"]["name"].startswith("api" if copy < 20 else "web")
         ]
         for kind in ("deployments", "pods", "events")
     }
-    found |= copies
-    health = health_of(snapshot(found), lab.now, {f"team{number:02}" for number in range(20)})
-    return Recorded(place=Place("lab", ""), now=lab.now, since=lab.now - DAY, health=health, objects=found)
+    objects |= copies
+    health = compute_health(build_snapshot(objects), cluster.now, {f"team{number:02}" for number in range(20)})
+    return RecordedReport(
+        place=Place("lab", ""), now=cluster.now, since=cluster.now - DAY, health=health, objects=objects
+    )
 
 
-def _moved(one: Json, namespace: str, number: int) -> Json:
+def _move_object(obj: Json, namespace: str, number: int) -> Json:
     """Return an object in another namespace, under a name that ends in another number."""
-    named = {**one["metadata"], "namespace": namespace, "name": f"{one['metadata']['name']}-{number}"}
-    moved = {**one, "metadata": named}
-    if "involvedObject" in one:
-        about = one["involvedObject"]
-        moved["involvedObject"] = {**about, "namespace": namespace, "name": f"{about['name']}-{number}"}
-    if owners := named.get("ownerReferences"):
-        hashed = one["metadata"]["labels"]["pod-template-hash"]
+    metadata = {**obj["metadata"], "namespace": namespace, "name": f"{obj['metadata']['name']}-{number}"}
+    moved = {**obj, "metadata": metadata}
+    if "involvedObject" in obj:
+        involved = obj["involvedObject"]
+        moved["involvedObject"] = {**involved, "namespace": namespace, "name": f"{involved['name']}-{number}"}
+    if owners := metadata.get("ownerReferences"):
+        hashed = obj["metadata"]["labels"]["pod-template-hash"]
         app_name = owners[0]["name"].removesuffix(f"-{hashed}")
-        named["ownerReferences"] = [{**owners[0], "name": f"{app_name}-{number}-{hashed}"}]
+        metadata["ownerReferences"] = [{**owners[0], "name": f"{app_name}-{number}-{hashed}"}]
     return moved
 
 
 SITUATIONS: Final = {
-    "green": green,
-    "busy and green": busy_and_green,
-    "one app down": one_app_down,
-    "node lost": node_lost,
-    "quota full": quota_full,
-    "week": week,
-    "unreachable": unreachable,
-    "first day": first_day,
-    "large": large,
+    "green": build_green_report,
+    "busy and green": build_busy_report,
+    "one app down": build_app_down_report,
+    "node lost": build_node_lost_report,
+    "quota full": build_quota_full_report,
+    "week": build_week_report,
+    "unreachable": build_unreachable_report,
+    "first day": build_first_day_report,
+    "large": build_large_report,
 }
 
 
-def shown(known: Report) -> Reply:
+def render_digest_text(report: DigestReport) -> Reply:
     """Return a digest as it stands in a channel, its buttons stored."""
-    main = replace(digest(known).main, place="prod/shop")
+    main = replace(build_digest(report).main, place="prod/shop")
     return main.with_buttons(lambda button: replace(button, id=f"b-{button.label}"))
 
 
-def digest(*known: Report) -> Digest:
-    return digest_message([findings(one, BERLIN, "`steersman rbac --cluster lab` prints them.") for one in known])
+def build_digest(*reports: DigestReport) -> Digest:
+    return render_digest(
+        [summarize_report(report, BERLIN, "`steersman rbac --cluster lab` prints them.") for report in reports]
+    )

@@ -16,22 +16,22 @@ from aiohttp import web
 from multidict import CIMultiDict
 from yarl import URL
 
-from bot.demo.certificates import issue
+from bot.demo.certificates import issue_authority
 from bot.demo.listening import Listener
 from bot.demo.objects import Json
 from bot.demo.server import EmbeddedCluster
 
-_OF_ONE_LINK = frozenset({"connection", "content-length", "date", "host", "server", "transfer-encoding"})
+_HOP_HEADERS = frozenset({"connection", "content-length", "date", "host", "server", "transfer-encoding"})
 
 
 @lru_cache(maxsize=4)
-def _trusting(authority: str) -> ssl.SSLContext:
+def _make_tls_context(authority: str) -> ssl.SSLContext:
     """One context for all calls: with a new one, aiohttp opens a new connection."""
     return ssl.create_default_context(cadata=authority)
 
 
 @dataclass(frozen=True)
-class Call:
+class ProxiedCall:
     """One request as it passes by."""
 
     method: str
@@ -42,25 +42,25 @@ class Call:
 
     @property
     def json(self) -> Json:
-        found: Json = json.loads(self.body)
-        return found
+        body: Json = json.loads(self.body)
+        return body
 
 
 @dataclass(frozen=True)
-class Passage:
+class InterceptedCall:
     """A call on its way, in the hands of a fault."""
 
     request: web.Request
-    call: Call
+    call: ProxiedCall
     cluster: EmbeddedCluster
-    behind: aiohttp.ClientSession
+    upstream: aiohttp.ClientSession
 
-    async def onward(self) -> web.StreamResponse:
+    async def forward(self) -> web.StreamResponse:
         """Let it be carried out and answered."""
-        async with self.sent() as answer:
+        async with self.send_upstream() as answer:
             response = web.StreamResponse(status=answer.status)
             for name, value in answer.headers.items():
-                if name.lower() not in _OF_ONE_LINK:
+                if name.lower() not in _HOP_HEADERS:
                     response.headers.add(name, value)
             await response.prepare(self.request)
             async for chunk in answer.content.iter_any():
@@ -68,9 +68,9 @@ class Passage:
             await response.write_eof()
             return response
 
-    async def unheard(self) -> None:
+    async def forward_and_drop_response(self) -> None:
         """Let it be carried out, and lose the answer."""
-        async with self.sent() as answer:
+        async with self.send_upstream() as answer:
             await answer.read()
 
     def cut(self) -> web.StreamResponse:
@@ -78,53 +78,53 @@ class Passage:
             self.request.transport.abort()
         return web.Response()
 
-    def sent(self) -> "aiohttp.client._RequestContextManager":
+    def send_upstream(self) -> "aiohttp.client._RequestContextManager":
         headers = CIMultiDict(
-            (name, value) for name, value in self.request.headers.items() if name.lower() not in _OF_ONE_LINK
+            (name, value) for name, value in self.request.headers.items() if name.lower() not in _HOP_HEADERS
         )
-        tls = _trusting(self.cluster.ca_pem)
+        tls = _make_tls_context(self.cluster.ca_pem)
         url = URL(self.cluster.url + self.request.path_qs, encoded=True)
-        return self.behind.request(self.call.method, url, headers=headers, data=self.call.body, ssl=tls)
+        return self.upstream.request(self.call.method, url, headers=headers, data=self.call.body, ssl=tls)
 
 
-When: TypeAlias = Callable[[Call], bool]
-Fault: TypeAlias = Callable[[Passage], Awaitable[web.StreamResponse]]
+CallFilter: TypeAlias = Callable[[ProxiedCall], bool]
+Fault: TypeAlias = Callable[[InterceptedCall], Awaitable[web.StreamResponse]]
 
 
 @dataclass
-class _Strike:
-    when: When
+class _Injection:
+    when: CallFilter
     fault: Fault
     left: int | None
 
 
 @dataclass
-class Weather:
+class FaultyProxy:
     """An async context manager: it serves from enter to exit. `calls` are those that came by, `url` where it is."""
 
     cluster: EmbeddedCluster
     url: str = ""
     ca_pem: str = ""
-    calls: list[Call] = field(default_factory=list)
-    _strikes: list[_Strike] = field(default_factory=list)
+    calls: list[ProxiedCall] = field(default_factory=list)
+    _injections: list[_Injection] = field(default_factory=list)
     _listener: Listener | None = None
     _port: int = 0
 
     async def __aenter__(self) -> Self:
-        authority = issue("weather", self.cluster.store.now)
+        authority = issue_authority("weather", self.cluster.store.now)
         self._tls, self.ca_pem = authority.context, authority.ca_pem
-        self._behind = aiohttp.ClientSession(auto_decompress=False)
+        self._upstream = aiohttp.ClientSession(auto_decompress=False)
         await self.up()
         return self
 
     async def __aexit__(self, *_: object) -> None:
         await self.down()
-        await self._behind.close()
+        await self._upstream.close()
 
     async def up(self) -> None:
         """Listen, on the same port as before."""
         application = web.Application(client_max_size=4 * 1024 * 1024)
-        application.router.add_route("*", "/{path:.*}", self._pass)
+        application.router.add_route("*", "/{path:.*}", self._handle)
         runner = web.AppRunner(application, access_log=None, handler_cancellation=True, shutdown_timeout=0.01)
         await runner.setup()
         self._listener = Listener(runner, port=self._port, tls=self._tls)
@@ -142,100 +142,104 @@ class Weather:
         await self.cluster.__aexit__(None, None, None)
         await self.cluster.__aenter__()
 
-    def strike(self, when: When, fault: Fault, *, times: int | None = 1) -> None:
+    def inject(self, when: CallFilter, fault: Fault, *, times: int | None = 1) -> None:
         """Let the next calls that match meet this fault; the strike that was made first comes first."""
-        self._strikes.append(_Strike(when, fault, times))
+        self._injections.append(_Injection(when, fault, times))
 
     def clear(self) -> None:
-        self._strikes.clear()
+        self._injections.clear()
 
-    def count(self, when: When) -> int:
+    def count(self, when: CallFilter) -> int:
         """How many calls like this came by."""
-        return sum(when(call) for call in self.calls)
+        return sum(when(proxied_call) for proxied_call in self.calls)
 
-    async def _pass(self, request: web.Request) -> web.StreamResponse:
-        call = Call(request.method, request.path, dict(request.query), request.headers, await request.read())
-        self.calls.append(call)
-        passage = Passage(request, call, self.cluster, self._behind)
-        strike = next((strike for strike in self._strikes if strike.left != 0 and strike.when(call)), None)
+    async def _handle(self, request: web.Request) -> web.StreamResponse:
+        proxied_call = ProxiedCall(
+            request.method, request.path, dict(request.query), request.headers, await request.read()
+        )
+        self.calls.append(proxied_call)
+        intercepted = InterceptedCall(request, proxied_call, self.cluster, self._upstream)
+        injection = next(
+            (injection for injection in self._injections if injection.left != 0 and injection.when(proxied_call)), None
+        )
         try:
-            if strike is None:
-                return await passage.onward()
-            if strike.left is not None:
-                strike.left -= 1
-            return await strike.fault(passage)
+            if injection is None:
+                return await intercepted.forward()
+            if injection.left is not None:
+                injection.left -= 1
+            return await injection.fault(intercepted)
         except aiohttp.ClientConnectorError:
             return web.Response(status=503, text="no API server behind this balancer")
         except (aiohttp.ClientError, ConnectionError):
-            return passage.cut()
+            return intercepted.cut()
 
 
 # -- what may happen to a call -----------------------------------------------------------------------------------------
 
 
-async def cut(passage: Passage) -> web.StreamResponse:
+async def cut(intercepted: InterceptedCall) -> web.StreamResponse:
     """The connection breaks before anything happened."""
-    return passage.cut()
+    return intercepted.cut()
 
 
-async def cut_after(passage: Passage) -> web.StreamResponse:
+async def cut_after(intercepted: InterceptedCall) -> web.StreamResponse:
     """It happened, and the connection broke before the answer."""
-    await passage.unheard()
-    return passage.cut()
+    await intercepted.forward_and_drop_response()
+    return intercepted.cut()
 
 
-async def hang(passage: Passage) -> web.StreamResponse:
+async def hang(intercepted: InterceptedCall) -> web.StreamResponse:
     """Nothing happens, and nobody answers."""
     await asyncio.Event().wait()
     raise AssertionError("an event that nobody sets")
 
 
-async def hang_after(passage: Passage) -> web.StreamResponse:
+async def hang_after(intercepted: InterceptedCall) -> web.StreamResponse:
     """It happened, and nobody answers."""
-    await passage.unheard()
-    return await hang(passage)
+    await intercepted.forward_and_drop_response()
+    return await hang(intercepted)
 
 
-def answering(status: int, text: str = "", **headers: str) -> Fault:
+def answer_with(status: int, text: str = "", **headers: str) -> Fault:
     """Something else answers, and nothing happens. The headers' dashes are written as underscores."""
 
-    async def answer(passage: Passage) -> web.StreamResponse:
-        named = {name.replace("_", "-"): value for name, value in headers.items()}
-        return web.Response(status=status, text=text, headers=named)
+    async def answer(intercepted: InterceptedCall) -> web.StreamResponse:
+        header_values = {name.replace("_", "-"): value for name, value in headers.items()}
+        return web.Response(status=status, text=text, headers=header_values)
 
     return answer
 
 
-def answering_after(status: int, text: str = "") -> Fault:
+def answer_after_forwarding(status: int, text: str = "") -> Fault:
     """It happened, and something says that it failed."""
 
-    async def answer(passage: Passage) -> web.StreamResponse:
-        await passage.unheard()
+    async def answer(intercepted: InterceptedCall) -> web.StreamResponse:
+        await intercepted.forward_and_drop_response()
         return web.Response(status=status, text=text)
 
     return answer
 
 
-def refusing(code: int, reason: str, message: str) -> Fault:
+def refuse_with(code: int, reason: str, message: str) -> Fault:
     """The API server's own refusal: a metav1.Status."""
     status = {"kind": "Status", "apiVersion": "v1", "status": "Failure", "code": code, "reason": reason}
-    return answering(code, json.dumps({**status, "message": message}), Content_Type="application/json")
+    return answer_with(code, json.dumps({**status, "message": message}), Content_Type="application/json")
 
 
-def late(seconds: float) -> Fault:
-    async def fault(passage: Passage) -> web.StreamResponse:
+def delay_by(seconds: float) -> Fault:
+    async def fault(intercepted: InterceptedCall) -> web.StreamResponse:
         await asyncio.sleep(seconds)
-        return await passage.onward()
+        return await intercepted.forward()
 
     return fault
 
 
-def overtaken(do: Callable[[], object]) -> Fault:
-    """Somebody else is quicker: `do` happens just before the call is carried out."""
+def run_before(callback: Callable[[], object]) -> Fault:
+    """Somebody else is quicker: `callback` happens just before the call is carried out."""
 
-    async def fault(passage: Passage) -> web.StreamResponse:
-        do()
-        return await passage.onward()
+    async def fault(intercepted: InterceptedCall) -> web.StreamResponse:
+        callback()
+        return await intercepted.forward()
 
     return fault
 
@@ -243,12 +247,12 @@ def overtaken(do: Callable[[], object]) -> Fault:
 def cut_within(seconds: float) -> Fault:
     """A stream begins, and is cut."""
 
-    async def fault(passage: Passage) -> web.StreamResponse:
+    async def fault(intercepted: InterceptedCall) -> web.StreamResponse:
         try:
             async with asyncio.timeout(seconds):
-                return await passage.onward()
+                return await intercepted.forward()
         except TimeoutError:
-            return passage.cut()
+            return intercepted.cut()
 
     return fault
 
@@ -256,22 +260,26 @@ def cut_within(seconds: float) -> Fault:
 # -- which calls -------------------------------------------------------------------------------------------------------
 
 
-def anything(call: Call) -> bool:
+def is_any_call(call: ProxiedCall) -> bool:
     return True
 
 
-def changing(call: Call) -> bool:
+def is_mutating(proxied_call: ProxiedCall) -> bool:
     """Would change something if it were carried out."""
-    return call.method in {"POST", "PUT", "PATCH", "DELETE"} and not previewing(call) and "access" not in call.path
+    return (
+        proxied_call.method in {"POST", "PUT", "PATCH", "DELETE"}
+        and not is_dry_run(proxied_call)
+        and "access" not in proxied_call.path
+    )
 
 
-def previewing(call: Call) -> bool:
-    return "dryRun" in call.query
+def is_dry_run(proxied_call: ProxiedCall) -> bool:
+    return "dryRun" in proxied_call.query
 
 
-def watching(call: Call) -> bool:
-    return "watch" in call.query
+def is_watch(proxied_call: ProxiedCall) -> bool:
+    return "watch" in proxied_call.query
 
 
-def reading(call: Call) -> bool:
-    return call.method == "GET" and not watching(call)
+def is_read(proxied_call: ProxiedCall) -> bool:
+    return proxied_call.method == "GET" and not is_watch(proxied_call)

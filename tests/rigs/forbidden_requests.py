@@ -17,7 +17,7 @@ from bot.demo.status import Forbidden
 from bot.kube import errors
 
 _REFUSAL: Final = re.compile(r'User "[^"]*" cannot (?P<verb>\S+) (?:resource|path) "(?P<resource>[^"]*)".*')
-_BELOW_THE_BOT: Final = ("demo", "kube")  # these folders test the API server and the client, with rights of their own
+_EXEMPT_FOLDERS: Final = ("demo", "kube")  # these folders test the API server and the client, with rights of their own
 _refusals: list[str] = []
 
 
@@ -35,7 +35,7 @@ def pytest_configure(config: pytest.Config) -> None:
     config.addinivalue_line("markers", "forbidden(*rights): RBAC may refuse the bot these rights; all if none is named")
     patch = pytest.MonkeyPatch()
     config.add_cleanup(patch.undo)
-    answer = EmbeddedCluster._answer
+    answer = EmbeddedCluster._dispatch
 
     async def record_refusal(cluster, exchange):
         """At the server, so that a bot in a process of its own is seen too."""
@@ -47,23 +47,23 @@ def pytest_configure(config: pytest.Config) -> None:
                 _refusals.append(refusal.as_status()["message"])
             raise
 
-    patch.setattr(EmbeddedCluster, "_answer", record_refusal)
+    patch.setattr(EmbeddedCluster, "_dispatch", record_refusal)
 
 
 @pytest.fixture(autouse=True)
 def _record_real_refusals(request: pytest.FixtureRequest) -> Generator[None, None, None]:
     """The real API server is shared by all tests, so its refusals are recorded in the bot's client."""
-    translate = errors._forbidden
+    translate = errors._translate_forbidden
 
-    def record_refusal(status, asked, identity, *more):
+    def record_refusal(status, request_info, identity, *more):
         if isinstance(identity, Impersonated):
             _refusals.append(status.message or "")
-        return translate(status, asked, identity, *more)
+        return translate(status, request_info, identity, *more)
 
     with pytest.MonkeyPatch.context() as patch:
         # Tests on `lone` restart its API server, which refuses everything until it has read its roles.
         if request.node.get_closest_marker("real") and "lone" not in request.fixturenames:
-            patch.setattr(errors, "_forbidden", record_refusal)
+            patch.setattr(errors, "_translate_forbidden", record_refusal)
         yield
 
 
@@ -76,6 +76,6 @@ def pytest_runtest_setup() -> None:
 def pytest_runtest_call(item: pytest.Item) -> Generator[None, None, None]:
     yield
     expected = [pattern for mark in item.iter_markers("forbidden") for pattern in mark.args or ("*",)]
-    if item.path.parent.name not in _BELOW_THE_BOT and (unexpected := find_unexpected(_refusals, expected)):
-        cure = 'Declare the right in `needs`, or expect this with `@pytest.mark.forbidden("verb resource")`.'
-        pytest.fail("\n".join(["The cluster answered the bot with 403:", *unexpected, cure]), pytrace=False)
+    if item.path.parent.name not in _EXEMPT_FOLDERS and (unexpected := find_unexpected(_refusals, expected)):
+        hint = 'Declare the right in `needs`, or expect this with `@pytest.mark.forbidden("verb resource")`.'
+        pytest.fail("\n".join(["The cluster answered the bot with 403:", *unexpected, hint]), pytrace=False)

@@ -80,20 +80,20 @@ class HelpArgs(Args):
     command: Annotated[tuple[str, ...], Arg(help="which command")] = ()
 
 
-async def _reply(_ctx: Context, _args: Args) -> Reply:
+async def _run_query(_ctx: Context, _args: Args) -> Reply:
     return Reply("done")
 
 
-async def _plan(_ctx: Context, _args: Args) -> Plan:
+async def _plan_action(_ctx: Context, _args: Args) -> Plan:
     return Plan("do nothing", (), Risk.LOW)
 
 
-def sample_registry() -> CommandRegistry:
+def make_sample_registry() -> CommandRegistry:
     def query(name: str, args: type[Args], *aliases: str) -> Query:
-        return Query(name, args, (), (f"{name} myapp",), aliases, _reply)
+        return Query(name, args, (), (f"{name} myapp",), aliases, _run_query)
 
     def action(name: str, args: type[Args], *aliases: str) -> Action:
-        return Action(name, args, (), (f"{name} myapp",), aliases, Risk.CHANGE, _plan)
+        return Action(name, args, (), (f"{name} myapp",), aliases, Risk.CHANGE, _plan_action)
 
     commands: tuple[Command, ...] = (
         query("app", AppCardArgs),

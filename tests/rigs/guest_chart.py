@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 from rigs.chat import as_yaml
-from rigs.oracle_manifests import workload
+from rigs.oracle_manifests import make_workload
 
 
 def make_objects(*, tag="v1", replicas=2, level="info", color="red", cpu="100m") -> list[dict]:
@@ -25,7 +25,7 @@ def make_objects(*, tag="v1", replicas=2, level="info", color="red", cpu="100m")
     service = {"selector": {"app": "web"}, "ports": [{"port": 80}]}
     return [
         {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "web"}, "data": {"LEVEL": level}},
-        workload("deploy", container, replicas=replicas, paused=False),
+        make_workload("deploy", container, replicas=replicas, paused=False),
         {"apiVersion": "batch/v1", "kind": "CronJob", "metadata": {"name": "tidy"}, "spec": cron},
         {"apiVersion": "v1", "kind": "Service", "metadata": {"name": "web"}, "spec": service},
     ]

@@ -26,13 +26,13 @@ needs_helm = pytest.mark.skipif(
 )
 
 
-def helm(*words: str) -> subprocess.CompletedProcess[str]:
+def run_helm(*words: str) -> subprocess.CompletedProcess[str]:
     """Run a line of Helm in the repository's root."""
     return subprocess.run([_HELM or "helm", *words], cwd=REPOSITORY, capture_output=True, text=True, check=False)
 
 
-def rendered(*values: str, namespace: str = "steersman", release: str = "steersman") -> Sequence[dict[str, Any]]:
+def render_chart(*values: str, namespace: str = "steersman", release: str = "steersman") -> Sequence[dict[str, Any]]:
     """The chart's objects with these values besides the required ones."""
-    ran = helm("template", release, CHART, "--namespace", namespace, *REQUIRED, *values)
-    assert ran.returncode == 0, ran.stderr
-    return [one for one in yaml.safe_load_all(ran.stdout) if one]
+    result = run_helm("template", release, CHART, "--namespace", namespace, *REQUIRED, *values)
+    assert result.returncode == 0, result.stderr
+    return [document for document in yaml.safe_load_all(result.stdout) if document]

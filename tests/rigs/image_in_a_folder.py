@@ -21,7 +21,7 @@ from typing import Final
 REPOSITORY: Final = Path(__file__).parents[2]
 DOCKERFILE: Final = REPOSITORY / "deploy" / "Dockerfile"
 _NOTES: Final = "image.json"
-_APART: Final = ("unshare", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc")
+_UNSHARE: Final = ("unshare", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc")
 """Whatever mounts the machine's folders runs in namespaces of its own. Its mounts end with it, even if it is killed,
 and are never seen from outside: deleting the folder deletes nothing of the machine."""
 
@@ -40,7 +40,7 @@ class Stage:
     command: list[str] = field(default_factory=list)
 
 
-def instructions(dockerfile: str) -> Iterator[tuple[str, str]]:
+def parse_instructions(dockerfile: str) -> Iterator[tuple[str, str]]:
     """Each instruction's word and its arguments, long lines joined."""
     lines = [line for line in dockerfile.splitlines() if not line.lstrip().startswith("#")]
     for line in "\n".join(lines).replace("\\\n", "").splitlines():
@@ -54,7 +54,7 @@ def build(folder: Path) -> Stage:
     folder.mkdir(parents=True)
     stages: dict[str, Stage] = {}
     stage = Stage(folder)
-    for word, rest in instructions(DOCKERFILE.read_text()):
+    for word, rest in parse_instructions(DOCKERFILE.read_text()):
         sys.stdout.write(f"{word} {rest}\n")
         sys.stdout.flush()
         match word:
@@ -64,15 +64,15 @@ def build(folder: Path) -> Stage:
                 if base in stages:
                     subprocess.run(["cp", "--archive", stages[base].root, stage.root], check=True)
                 else:
-                    _fresh_debian(base, stage.root)
+                    _bootstrap_debian(base, stage.root)
                 stages[name or "image"] = stage
             case "RUN":
-                _step(stage, rest)
+                _run_step(stage, rest)
             case "COPY":
                 _copy(stage, stages, shlex.split(rest))
             case "WORKDIR":
                 stage.folder = rest
-                _path(stage, rest).mkdir(parents=True, exist_ok=True)
+                _resolve_path(stage, rest).mkdir(parents=True, exist_ok=True)
             case "ENV":
                 for name, value in (pair.split("=", 1) for pair in shlex.split(rest)):
                     stage.environment[name] = value.replace("$PATH", stage.environment["PATH"])
@@ -87,12 +87,12 @@ def build(folder: Path) -> Stage:
     return stage
 
 
-def _fresh_debian(image: str, root: Path) -> None:
+def _bootstrap_debian(image: str, root: Path) -> None:
     """The base image `debian:SUITE-slim`, from where this machine takes its own Debian packages."""
     suite = image.removeprefix("debian:").removesuffix("-slim")
-    asked = ["apt-get", "indextargets", "--format", "$(SITE)", "Created-By: Packages", "Component: main"]
-    mirror = subprocess.run(asked, check=True, capture_output=True, text=True).stdout.split()[0]
-    subprocess.run([*_APART, "mmdebstrap", "--quiet", "--variant=minbase", suite, root, mirror], check=True)
+    query = ["apt-get", "indextargets", "--format", "$(SITE)", "Created-By: Packages", "Component: main"]
+    mirror = subprocess.run(query, check=True, capture_output=True, text=True).stdout.split()[0]
+    subprocess.run([*_UNSHARE, "mmdebstrap", "--quiet", "--variant=minbase", suite, root, mirror], check=True)
 
 
 def _copy(stage: Stage, stages: dict[str, Stage], words: Sequence[str]) -> None:
@@ -102,19 +102,19 @@ def _copy(stage: Stage, stages: dict[str, Stage], words: Sequence[str]) -> None:
         source, words = stages[words[0].removeprefix("--from=")].root, words[1:]
     *names, target = words
     for name in names:
-        found, to = source / name.lstrip("/"), _path(stage, target)
-        if found.is_dir():
+        source_path, to = source / name.lstrip("/"), _resolve_path(stage, target)
+        if source_path.is_dir():
             ignored = shutil.ignore_patterns("__pycache__") if source == REPOSITORY else None
-            shutil.copytree(found, to, symlinks=True, dirs_exist_ok=True, ignore=ignored)
+            shutil.copytree(source_path, to, symlinks=True, dirs_exist_ok=True, ignore=ignored)
         else:
-            shutil.copy2(found, to)
+            shutil.copy2(source_path, to)
 
 
-def _path(stage: Stage, path: str) -> Path:
+def _resolve_path(stage: Stage, path: str) -> Path:
     return stage.root / (Path(stage.folder) / path).relative_to("/")
 
 
-def _step(stage: Stage, line: str) -> None:
+def _run_step(stage: Stage, line: str) -> None:
     """Carry out a RUN line as root, with this machine's settings for apt and pip."""
     root, settings = shlex.quote(str(stage.root)), "/run/settings"
     variables = {"APT_CONFIG": f"{settings}/apt.conf", "DEBIAN_FRONTEND": "noninteractive"}
@@ -127,7 +127,7 @@ def _step(stage: Stage, line: str) -> None:
     if certificates := os.environ.get("PIP_CERT"):
         mounts.append(f"cp {certificates} {root}{settings}/certificates")
         variables["PIP_CERT"] = f"{settings}/certificates"
-    code = _inside(stage, mounts, "0:0", variables, ["/bin/sh", "-c", line])
+    code = _run_in_stage(stage, mounts, "0:0", variables, ["/bin/sh", "-c", line])
     if code:
         raise SystemExit(f"the step ended with {code}")
 
@@ -141,10 +141,10 @@ def start(image: Stage, arguments: Sequence[str]) -> int:
         f"mount --bind {state} {state}",
         f"mount -o remount,bind,ro {root}",
     ]
-    return _inside(image, mounts, image.user, {}, [*image.entrypoint, *(arguments or image.command)])
+    return _run_in_stage(image, mounts, image.user, {}, [*image.entrypoint, *(arguments or image.command)])
 
 
-def _inside(
+def _run_in_stage(
     stage: Stage, mounts: Sequence[str], user: str, variables: Mapping[str, str], command: Sequence[str]
 ) -> int:
     """Run a command that sees the stage as its whole file system; its mounts end with it."""
@@ -153,12 +153,12 @@ def _inside(
     pairs = [f"{name}={value}" for name, value in {**stage.environment, **variables}.items()]
     enter = ["chroot", f"--userspec={user}", str(stage.root), "env", "--ignore-environment", "-C", stage.folder, *pairs]
     script = " && ".join([*first, *mounts, f"exec {shlex.join([*enter, *command])}"])
-    return subprocess.run([*_APART, "/bin/sh", "-c", script], check=False).returncode
+    return subprocess.run([*_UNSHARE, "/bin/sh", "-c", script], check=False).returncode
 
 
-def main(what: str, where: str, *arguments: str) -> int:
-    folder = Path(where).absolute()
-    if what == "build":
+def main(operation: str, directory: str, *arguments: str) -> int:
+    folder = Path(directory).absolute()
+    if operation == "build":
         image = build(folder)
         notes = {name: value for name, value in vars(image).items() if name != "root"}
         (folder / _NOTES).write_text(json.dumps(notes))

@@ -11,48 +11,48 @@ from bot.core.request import Request
 from bot.core.requests.last_apps import LastApps
 
 
-def rows(name: str) -> Iterator[tuple[str, str]]:
+def read_rows(name: str) -> Iterator[tuple[str, str]]:
     """The lines of a data file beside this one: what is typed, and what it means."""
     for line in (Path(__file__).parent / name).read_text().splitlines():
         if line and not line.startswith("#"):
-            typed, _, means = line.partition("\t")
-            yield typed, means
+            typed, _, expected = line.partition("\t")
+            yield typed, expected
 
 
-async def understood(bot: Bot, line: str, *, by: str = "alice", button: str = "") -> str:
+async def interpret_line(bot: Bot, line: str, *, by: str = "alice", button: str = "") -> str:
     """`undo myapp --cluster dev -n shop`; `ASK line | line` for a question with buttons; `SAY …` for a sentence."""
-    reader, request = bot.pipeline._understanding, Request("typed", by, bot.channel, line, button)
-    reader._last_apps = LastApps()  # each line stands for itself
+    interpreter, request = bot.pipeline._interpreter, Request("typed", by, bot.channel, line, button)
+    interpreter._last_apps = LastApps()  # each line stands for itself
     try:
-        actor = await bot.pipeline._directory.person(by)
-        line = line if button else (await reader.said(request)).line
-        parsed = await reader.parsed(line, actor, request, None)
+        actor = await bot.pipeline._directory.get_person(by)
+        line = line if button else (await interpreter.resolve_button(request)).line
+        parsed = await interpreter.parse_line(line, actor, request, None)
         if isinstance(parsed.command, Decision):
             return parsed.line
-        parsed, context = await reader.resolve(parsed, actor, request, line, None)
-    except HelpWanted as wanted:
-        return f"help {wanted.command}"
+        parsed, context = await interpreter.resolve(parsed, actor, request, line, None)
+    except HelpWanted as help_request:
+        return f"help {help_request.command}"
     except SteersmanError as error:
         if error.choices:
             return f"ASK {' | '.join(choice.line for choice in error.choices)}"
         return f"SAY {error.message} {error.hint}".strip()
-    return parsed.line_at(context.place.cluster, context.place.namespace)
+    return parsed.format_line_at(context.place.cluster, context.place.namespace)
 
 
-async def misunderstood(bot: Bot, name: str) -> list[str]:
+async def find_misread_lines(bot: Bot, name: str) -> list[str]:
     """The lines of a data file that mean something else to the bot than what stands beside them."""
     wrong, in_full = [], {}
-    for typed, means in rows(name):
-        got = await understood(bot, typed)
-        if means.startswith("ASK "):
-            right = got.startswith("ASK ") and set(means[4:].split(" | ")) <= set(got[4:].split(" | "))
-        elif means.startswith("MISS "):  # a word is not understood, so what was meant is not offered
-            right = got.startswith(("ASK ", "SAY ")) and means[5:] not in got
-        elif means.startswith("SAY "):
-            right = got.startswith("SAY ") and means[4:] in got
+    for typed, expected in read_rows(name):
+        actual = await interpret_line(bot, typed)
+        if expected.startswith("ASK "):
+            is_correct = actual.startswith("ASK ") and set(expected[4:].split(" | ")) <= set(actual[4:].split(" | "))
+        elif expected.startswith("MISS "):  # a word is not understood, so what was meant is not offered
+            is_correct = actual.startswith(("ASK ", "SAY ")) and expected[5:] not in actual
+        elif expected.startswith("SAY "):
+            is_correct = actual.startswith("SAY ") and expected[4:] in actual
         else:
-            in_full[means] = in_full.get(means) or await understood(bot, means)
-            right = got == (means := in_full[means])
-        if not right:
-            wrong.append(f"{typed}: {got}, not {means}")
+            in_full[expected] = in_full.get(expected) or await interpret_line(bot, expected)
+            is_correct = actual == (expected := in_full[expected])
+        if not is_correct:
+            wrong.append(f"{typed}: {actual}, not {expected}")
     return wrong

@@ -7,14 +7,14 @@ from datetime import datetime, timedelta
 
 from rigs.chat import Answer, Bot
 from rigs.memory_alerts import MemoryAlerts
-from rigs.memory_holds import MemoryHolds
+from rigs.memory_holds import MemoryLockStore
 from rigs.pipelines import build_pipeline, build_services
 from rigs.planning import NOW
-from rigs.process_ledger import MemoryLedger
-from rigs.reading import Shelf, Shelves, app_workload
+from rigs.process_ledger import ProcessLedger
+from rigs.reading import FakeCluster, FakeClusters, make_app_workload
 
 from bot.core.ledger import Ledger
-from bot.core.locks import ChangeLock, Holds
+from bot.core.locks import ChangeLock, LockStore
 from bot.core.plan import Place, Risk
 from bot.core.policy.directory import PolicyDirectory
 from bot.core.policy.engine import Policy
@@ -51,35 +51,37 @@ class Hour:
         await asyncio.sleep(0)
 
 
-class TimedLedger(MemoryLedger):
+class TimedLedger(ProcessLedger):
     """Its database shows the test's hour."""
 
-    def __init__(self, hour: Hour) -> None:
+    def __init__(self, clock: Hour) -> None:
         super().__init__()
-        self._hour = hour
+        self._clock = clock
 
     async def now(self) -> datetime:
-        return self._hour.now()
+        return self._clock.now()
 
 
-class Holding:
+class LockRig:
     """The chat, and what stands behind it. A bug fails the test.
 
     Where they are not given, the ledger and the holds are in memory and go by the test's hour.
     """
 
     def __init__(
-        self, holds: Holds | None = None, ledger: Ledger | None = None, gates: Sequence[Gate] = POLICY.gates
+        self, locks: LockStore | None = None, ledger: Ledger | None = None, gates: Sequence[Gate] = POLICY.gates
     ) -> None:
         people = PolicyDirectory(replace(POLICY, gates=tuple(gates)))
-        self.hour = Hour()
-        self.holds = holds or MemoryHolds(self.hour.now)
-        self.ledger = ledger or TimedLedger(self.hour)
+        self.clock = Hour()
+        self.locks = locks or MemoryLockStore(self.clock.now)
+        self.ledger = ledger or TimedLedger(self.clock)
         self.alerts = MemoryAlerts()
-        self.dev = Shelf("dev", [app_workload("myapp"), app_workload("cart-web"), app_workload("cart-worker")])
-        prod = Shelf("prod", [app_workload("myapp", place=Place("prod", "shop"))])
-        services = build_services(self.ledger, self.holds, self.alerts)
-        self.pipeline = build_pipeline(people, Shelves({"dev": self.dev, "prod": prod}), self.hour, services)
+        self.dev = FakeCluster(
+            "dev", [make_app_workload("myapp"), make_app_workload("cart-web"), make_app_workload("cart-worker")]
+        )
+        prod = FakeCluster("prod", [make_app_workload("myapp", place=Place("prod", "shop"))])
+        services = build_services(self.ledger, self.locks, self.alerts)
+        self.pipeline = build_pipeline(people, FakeClusters({"dev": self.dev, "prod": prod}), self.clock, services)
         self.bot = Bot(self.pipeline)
 
     async def says(self, text: str, by: str = "alice") -> str:
@@ -94,5 +96,5 @@ class Holding:
 
     async def only(self) -> ChangeLock:
         """The one hold that stands."""
-        [hold] = await self.holds.standing()
-        return hold
+        [lock] = await self.locks.list_active()
+        return lock

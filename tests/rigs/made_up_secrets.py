@@ -15,14 +15,14 @@ ALPHABETS = {
 }
 
 
-class MadeUpSecret(NamedTuple):
+class FakeSecret(NamedTuple):
     key: str
     text: str
     secret: str
 
-    def shows_in(self, shown):
+    def is_visible_in(self, text):
         """Whether the secret, or six characters of it in a row, are in a text."""
-        return any(self.secret[at : at + 6] in shown for at in range(max(1, len(self.secret) - 5)))
+        return any(self.secret[at : at + 6] in text for at in range(max(1, len(self.secret) - 5)))
 
 
 def read_secrets(seed=0):
@@ -31,9 +31,9 @@ def read_secrets(seed=0):
     def fill(template):
         text = template.replace("\\n", "\n").replace("{private}", "PRIVATE KEY")
         return re.sub(
-            r"\{([abdhu])(\d+)\}", lambda found: "".join(generator.choices(ALPHABETS[found[1]], k=int(found[2]))), text
+            r"\{([abdhu])(\d+)\}", lambda match: "".join(generator.choices(ALPHABETS[match[1]], k=int(match[2]))), text
         )
 
     lines = Path(__file__).with_suffix(".tsv").read_text(encoding="utf-8").splitlines()
     rows = [[fill(cell) for cell in line.split("\t")] for line in lines if not line.startswith("#")]
-    return [MadeUpSecret(key, text.replace("§", secret), secret) for key, text, secret in rows]
+    return [FakeSecret(key, text.replace("§", secret), secret) for key, text, secret in rows]

@@ -4,31 +4,33 @@ from collections.abc import Callable, Collection
 from dataclasses import replace
 from datetime import UTC, datetime
 
-from bot.core.locks import ChangeLock, Kept, after, id_of
+from bot.core.locks import ChangeLock, StoredLock, apply_write, get_lock_id
 from bot.core.plan import StateWrite
 
 
-class MemoryHolds:
+class MemoryLockStore:
     """One process holds them."""
 
     def __init__(self, now: Callable[[], datetime] = lambda: datetime.now(UTC)) -> None:
         self.now = now
-        self._kept: dict[str, Kept] = {}
-        self._written = 0
+        self._stored: dict[str, StoredLock] = {}
+        self._write_count = 0
 
-    async def standing(self, clusters: Collection[str] = ()) -> tuple[ChangeLock, ...]:
-        found = [stands for kept in self._kept.values() if kept.hold and (stands := kept.hold.at(self.now()))]
-        found = [hold for hold in found if not clusters or hold.place.cluster in clusters]
-        return tuple(sorted(found, key=lambda hold: (hold.place, hold.name, hold.since, hold.id)))
+    async def list_active(self, clusters: Collection[str] = ()) -> tuple[ChangeLock, ...]:
+        locks = [
+            current for stored in self._stored.values() if stored.lock and (current := stored.lock.as_of(self.now()))
+        ]
+        locks = [lock for lock in locks if not clusters or lock.place.cluster in clusters]
+        return tuple(sorted(locks, key=lambda lock: (lock.place, lock.name, lock.since, lock.id)))
 
-    async def kept(self, hold_id: str) -> Kept:
-        kept = self._kept.get(hold_id, Kept(None))
-        return replace(kept, hold=kept.hold and kept.hold.at(self.now()))
+    async def get(self, lock_id: str) -> StoredLock:
+        stored = self._stored.get(lock_id, StoredLock(None))
+        return replace(stored, lock=stored.lock and stored.lock.as_of(self.now()))
 
     async def apply(self, write: StateWrite, action_id: str) -> None:
-        stands = await self.kept(id_of(write))
-        if stands.action == action_id:
+        current = await self.get(get_lock_id(write))
+        if current.action == action_id:
             return
-        hold = after(write, stands.hold, self.now())
-        self._written += 1
-        self._kept[id_of(write)] = Kept(hold and replace(hold, version=self._written), action_id)
+        lock = apply_write(write, current.lock, self.now())
+        self._write_count += 1
+        self._stored[get_lock_id(write)] = StoredLock(lock and replace(lock, version=self._write_count), action_id)

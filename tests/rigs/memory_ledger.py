@@ -7,14 +7,14 @@ from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime, timedelta
 
-from rigs.process_ledger import MemoryLedger as ProcessLedger
+from rigs.process_ledger import ProcessLedger
 
-from bot.core.errors import Late, Stale, Superseded
-from bot.core.ledger import BEGINNINGS, TIMELY, ActionRecord, Record, State, leads
-from bot.core.message import Message, Outgoing
+from bot.core.errors import DeadlinePassed, Stale, Superseded
+from bot.core.ledger import INITIAL_STATES, STATES_BEFORE_EXPIRY, ActionRecord, ActionState, AuditRecord, can_transition
+from bot.core.message import Message, OutgoingMessage
 from bot.core.request import Request
 
-DAWN = datetime(2026, 1, 1, tzinfo=UTC)
+START_TIME = datetime(2026, 1, 1, tzinfo=UTC)
 """When the memory's clock is at 0."""
 
 LEASE = 1_000.0
@@ -28,7 +28,7 @@ class Lease:
 
 
 @dataclass(slots=True)
-class Mail:
+class OutboxRow:
     """A message on its way out. `position` is its place among those that wait, None when it is out."""
 
     message: Message
@@ -41,253 +41,255 @@ class Mail:
 
 
 @dataclass(slots=True)
-class Asked:
+class InboxRow:
     request: Request
     state: str = "waiting"
     lease: Lease = field(default_factory=Lease)
 
 
 @dataclass(slots=True)
-class Memory:
+class SharedMemory:
     """What all owners see. `now` in seconds, moved by the test."""
 
     now: float = 0.0
-    kept: ProcessLedger = field(default_factory=ProcessLedger)
+    ledger: ProcessLedger = field(default_factory=ProcessLedger)
     leases: dict[str, Lease] = field(default_factory=dict)
-    requests: dict[str, Asked] = field(default_factory=dict)
-    mail: dict[str, Mail] = field(default_factory=dict)
+    requests: dict[str, InboxRow] = field(default_factory=dict)
+    outbox: dict[str, OutboxRow] = field(default_factory=dict)
 
     def lease(self, owner: str) -> Lease:
         return Lease(owner, self.now + LEASE)
 
     def answer(self, owner: str, request_id: str) -> None:
         """An action takes a request over."""
-        asked = self.requests.get(request_id)
-        if asked is None:
+        row = self.requests.get(request_id)
+        if row is None:
             return
-        if asked.state != "working" or asked.lease.owner != owner:
+        if row.state != "working" or row.lease.owner != owner:
             raise Superseded("Another process has taken this request over.")
-        asked.state = "done"
+        row.state = "done"
 
     def put(self, messages: Iterable[Message]) -> None:
         for message in messages:
-            mail = self.mail.get(message.key)
-            if mail is None:
-                self.mail[message.key] = Mail(message, self.end())
-            elif mail.message != message:
-                mail.message = message
-                mail.version += 1
-                mail.position = mail.position or self.end()
+            row = self.outbox.get(message.key)
+            if row is None:
+                self.outbox[message.key] = OutboxRow(message, self.end())
+            elif row.message != message:
+                row.message = message
+                row.version += 1
+                row.position = row.position or self.end()
 
     def end(self) -> int:
         """The place behind all that wait."""
-        return max((mail.position or 0 for mail in self.mail.values()), default=0) + 1
+        return max((row.position or 0 for row in self.outbox.values()), default=0) + 1
 
 
 class MemoryLedger(ProcessLedger):
     """The ledger as one owner sees it."""
 
-    def __init__(self, memory: Memory | None = None, owner: str = "me") -> None:
-        self.memory = memory or Memory()
+    def __init__(self, memory: SharedMemory | None = None, owner: str = "me") -> None:
+        self.memory = memory or SharedMemory()
         self.owner = owner
-        kept = self.memory.kept
-        self._actions, self._records, self._fates = kept._actions, kept._records, kept._fates
-        self._buttons, self._button_ids = kept._buttons, kept._button_ids
+        ledger = self.memory.ledger
+        self._actions, self._records, self._outcomes = ledger._actions, ledger._records, ledger._outcomes
+        self._buttons, self._button_ids = ledger._buttons, ledger._button_ids
 
-    async def begin(
+    async def add_action(
         self,
         action: ActionRecord,
-        record: Record | None = None,
+        record: AuditRecord | None = None,
         messages: Sequence[Message] = (),
         *,
-        before: Record | None = None,
+        before: AuditRecord | None = None,
     ) -> ActionRecord:
-        if action.state not in BEGINNINGS:
+        if action.state not in INITIAL_STATES:
             raise ValueError(f"no action begins as {action.state.value}")
         self.memory.answer(self.owner, action.request)
         if before is not None:
-            await self.note(before)
-        return await self._written(action, record, messages)
+            await self.append_record(before)
+        return await self._store_action(action, record, messages)
 
-    async def advance(
+    async def advance_action(
         self,
         action: ActionRecord,
-        to: State,
-        record: Record | None = None,
+        to: ActionState,
+        record: AuditRecord | None = None,
         messages: Sequence[Message] = (),
         *,
-        before: Record | None = None,
+        before: AuditRecord | None = None,
     ) -> ActionRecord:
-        stored = await self.action(action.id)
-        if not leads(action.state, to):
+        stored = await self.get_action(action.id)
+        if not can_transition(action.state, to):
             raise Stale(f"This action is already {action.state.value}.")
-        if action.state is not stored.state and action.state.undecided:
+        if action.state is not stored.state and action.state.is_undecided:
             raise Stale(f"This action is already {stored.state.value}.")
         if action.epoch != stored.epoch:
-            if action.state.undecided:
+            if action.state.is_undecided:
                 raise Stale("Another person decided at the same moment.")
             raise Superseded("Another process has taken this action over.")
         if action.state is not stored.state:
             raise Stale(f"This action is already {stored.state.value}.")
-        if stored.expires and stored.expires <= await self.now() and to in TIMELY:
-            raise Late("This request has expired.")
+        if stored.expires and stored.expires <= await self.now() and to in STATES_BEFORE_EXPIRY:
+            raise DeadlinePassed("This request has expired.")
         if action.request != stored.request:
             self.memory.answer(self.owner, action.request)
-        moved = replace(action, state=to, epoch=action.epoch + (to is State.PENDING))
+        moved = replace(action, state=to, epoch=action.epoch + (to is ActionState.PENDING))
         if before is not None:
-            await self.note(before)
-        return await self._written(moved, record, messages)
+            await self.append_record(before)
+        return await self._store_action(moved, record, messages)
 
     async def now(self) -> datetime:
-        return DAWN + timedelta(seconds=self.memory.now)
+        return START_TIME + timedelta(seconds=self.memory.now)
 
-    async def review(self, action: ActionRecord, record: Record, messages: Sequence[Message] = ()) -> None:
-        await super().review(action, record)
+    async def record_review(self, action: ActionRecord, record: AuditRecord, messages: Sequence[Message] = ()) -> None:
+        await super().record_review(action, record)
         self.memory.put(messages)
 
-    async def _written(self, action: ActionRecord, record: Record | None, messages: Sequence[Message]) -> ActionRecord:
+    async def _store_action(
+        self, action: ActionRecord, record: AuditRecord | None, messages: Sequence[Message]
+    ) -> ActionRecord:
         if record is not None:
-            await self.note(record)
+            await self.append_record(record)
         self._actions[action.id] = action
         lease = self.memory.lease(self.owner)
-        self.memory.leases[action.id] = lease if action.state.held else Lease(self.owner)
+        self.memory.leases[action.id] = lease if action.state.is_running else Lease(self.owner)
         self.memory.put(messages)
         return action
 
-    async def note(self, record: Record, request: str = "", messages: Sequence[Message] = ()) -> None:
+    async def append_record(self, record: AuditRecord, request: str = "", messages: Sequence[Message] = ()) -> None:
         self.memory.answer(self.owner, request)
-        await super().note(record)
+        await super().append_record(record)
         self.memory.put(messages)
 
     async def confirm_lease(self, action: ActionRecord) -> None:
         stored = self._actions[action.id]
-        if not self._mine(action.id) or (stored.epoch, stored.state) != (action.epoch, action.state):
+        if not self._is_owned(action.id) or (stored.epoch, stored.state) != (action.epoch, action.state):
             raise Superseded("Another process has taken this action over.")
         self._actions[action.id] = action
         self.memory.leases[action.id] = self.memory.lease(self.owner)
 
-    async def renew(self, actions: Collection[str]) -> None:
-        for action_id in filter(self._mine, actions):
+    async def renew_leases(self, actions: Collection[str]) -> None:
+        for action_id in filter(self._is_owned, actions):
             self.memory.leases[action_id] = self.memory.lease(self.owner)
 
-    async def orphans(self, limit: int) -> tuple[ActionRecord, ...]:
-        left = [
+    async def claim_orphans(self, limit: int) -> tuple[ActionRecord, ...]:
+        orphans = [
             replace(action, epoch=action.epoch + 1)
             for action in self._actions.values()
-            if action.state.held and self.memory.leases[action.id].until <= self.memory.now
+            if action.state.is_running and self.memory.leases[action.id].until <= self.memory.now
         ][:limit]
-        for action in left:
+        for action in orphans:
             self._actions[action.id] = action
             self.memory.leases[action.id] = self.memory.lease(self.owner)
-        return tuple(left)
+        return tuple(orphans)
 
-    async def release(self, action: ActionRecord) -> bool:
-        if self._mine(action.id) and self._actions[action.id].epoch == action.epoch:
+    async def release_lease(self, action: ActionRecord) -> bool:
+        if self._is_owned(action.id) and self._actions[action.id].epoch == action.epoch:
             self.memory.leases[action.id] = Lease(self.owner)
         return True
 
-    def _mine(self, action_id: str) -> bool:
+    def _is_owned(self, action_id: str) -> bool:
         action = self._actions.get(action_id)
-        return action is not None and action.state.held and self.memory.leases[action_id].owner == self.owner
+        return action is not None and action.state.is_running and self.memory.leases[action_id].owner == self.owner
 
 
 class MemoryInbox:
     """The inbox as one owner sees it."""
 
-    def __init__(self, memory: Memory, owner: str) -> None:
+    def __init__(self, memory: SharedMemory, owner: str) -> None:
         self.memory = memory
         self.owner = owner
 
     async def accept(self, requests: Sequence[Request]) -> tuple[Request, ...]:
         new = {request.id: request for request in requests if request.id not in self.memory.requests}
-        self.memory.requests |= {request_id: Asked(request) for request_id, request in new.items()}
+        self.memory.requests |= {request_id: InboxRow(request) for request_id, request in new.items()}
         return tuple(new.values())
 
     async def claim(self, limit: int) -> tuple[Request, ...]:
-        free = [asked for asked in self.memory.requests.values() if self._free(asked)][:limit]
-        for asked in free:
-            asked.state, asked.lease = "working", self.memory.lease(self.owner)
-        return tuple(asked.request for asked in free)
+        free = [row for row in self.memory.requests.values() if self._is_claimable(row)][:limit]
+        for row in free:
+            row.state, row.lease = "working", self.memory.lease(self.owner)
+        return tuple(row.request for row in free)
 
-    def _free(self, asked: Asked) -> bool:
-        return asked.state == "waiting" or (asked.state == "working" and asked.lease.until <= self.memory.now)
+    def _is_claimable(self, row: InboxRow) -> bool:
+        return row.state == "waiting" or (row.state == "working" and row.lease.until <= self.memory.now)
 
     async def renew_leases(self, requests: Collection[str]) -> None:
-        for asked in map(self._mine, requests):
-            if asked is not None:
-                asked.lease = self.memory.lease(self.owner)
+        for row in map(self._find_owned, requests):
+            if row is not None:
+                row.lease = self.memory.lease(self.owner)
 
     async def finish(self, request_id: str) -> None:
-        if (asked := self._mine(request_id)) is not None:
-            asked.state, asked.lease = "done", Lease()
+        if (row := self._find_owned(request_id)) is not None:
+            row.state, row.lease = "done", Lease()
 
-    async def route(self, request_id: str) -> str:
-        asked = self.memory.requests.get(request_id)
-        return asked.request.route if asked else ""
+    async def get_route(self, request_id: str) -> str:
+        row = self.memory.requests.get(request_id)
+        return row.request.route if row else ""
 
-    async def give_back(self, *request_ids: str) -> None:
-        for asked in filter(None, map(self._mine, request_ids)):
-            asked.state, asked.lease = "waiting", Lease()
+    async def release(self, *request_ids: str) -> None:
+        for row in filter(None, map(self._find_owned, request_ids)):
+            row.state, row.lease = "waiting", Lease()
 
-    def _mine(self, request_id: str) -> Asked | None:
-        asked = self.memory.requests.get(request_id)
-        return asked if asked is not None and asked.state == "working" and asked.lease.owner == self.owner else None
+    def _find_owned(self, request_id: str) -> InboxRow | None:
+        row = self.memory.requests.get(request_id)
+        return row if row is not None and row.state == "working" and row.lease.owner == self.owner else None
 
 
 class MemoryOutbox:
     """The outbox as one owner sees it."""
 
-    def __init__(self, memory: Memory, owner: str) -> None:
+    def __init__(self, memory: SharedMemory, owner: str) -> None:
         self.memory = memory
         self.owner = owner
 
     async def post(self, message: Message) -> None:
-        if self._holder(message.key) not in (None, self.owner):
+        if self._find_owner(message.key) not in (None, self.owner):
             raise Superseded("Another process has taken over the work behind this message.")
         self.memory.put([message])
 
-    def _holder(self, key: str) -> str | None:
-        tells = [action.id for action in self.memory.kept._actions.values() if action.request == key]
-        if tells:
-            return self.memory.leases[tells[-1]].owner
-        asked = self.memory.requests.get(key)
-        return None if asked is None else asked.lease.owner
+    def _find_owner(self, key: str) -> str | None:
+        action_ids = [action.id for action in self.memory.ledger._actions.values() if action.request == key]
+        if action_ids:
+            return self.memory.leases[action_ids[-1]].owner
+        row = self.memory.requests.get(key)
+        return None if row is None else row.lease.owner
 
-    async def due(self, limit: int) -> tuple[Outgoing, ...]:
-        waiting = [(mail.position, mail) for mail in self.memory.mail.values() if mail.position is not None]
+    async def claim_due(self, limit: int) -> tuple[OutgoingMessage, ...]:
+        waiting = [(row.position, row) for row in self.memory.outbox.values() if row.position is not None]
         waiting.sort(key=lambda pair: pair[0])
-        first: dict[str, Mail] = {}
-        for _, mail in waiting:
-            if not mail.handle and not mail.message.private:
-                first.setdefault(mail.message.channel, mail)
-        free = {key for key, mail in self.memory.mail.items() if mail.handle or mail.message.private}
-        heads = [mail for _, mail in waiting if mail.message.key in free or first[mail.message.channel] is mail]
+        first: dict[str, OutboxRow] = {}
+        for _, row in waiting:
+            if not row.handle and not row.message.private:
+                first.setdefault(row.message.channel, row)
+        free = {key for key, row in self.memory.outbox.items() if row.handle or row.message.private}
+        heads = [row for _, row in waiting if row.message.key in free or first[row.message.channel] is row]
         now = self.memory.now
-        taken = [mail for mail in heads if mail.lease.until <= now and mail.due <= now][:limit]
-        for mail in taken:
-            mail.again, mail.lease = mail.again or mail.lease.until > 0, self.memory.lease(self.owner)
-        return tuple(Outgoing(mail.message, mail.version, mail.handle, mail.again) for mail in taken)
+        taken = [row for row in heads if row.lease.until <= now and row.due <= now][:limit]
+        for row in taken:
+            row.again, row.lease = row.again or row.lease.until > 0, self.memory.lease(self.owner)
+        return tuple(OutgoingMessage(row.message, row.version, row.handle, row.again) for row in taken)
 
-    async def posted(self, outgoing: Outgoing, handle: str) -> None:
-        mail = self.memory.mail[outgoing.message.key]
-        if mail.lease.owner == self.owner:
-            newer = mail.version != outgoing.version
-            mail.handle, mail.due, mail.lease, mail.again = handle, 0.0, Lease(self.owner), False
-            mail.position = self.memory.end() if newer else None
+    async def mark_posted(self, outgoing: OutgoingMessage, handle: str) -> None:
+        row = self.memory.outbox[outgoing.message.key]
+        if row.lease.owner == self.owner:
+            newer = row.version != outgoing.version
+            row.handle, row.due, row.lease, row.again = handle, 0.0, Lease(self.owner), False
+            row.position = self.memory.end() if newer else None
         else:
-            mail.version += 1
-            mail.position = mail.position or self.memory.end()
+            row.version += 1
+            row.position = row.position or self.memory.end()
 
-    async def handle(self, key: str) -> str:
-        mail = self.memory.mail.get(key)
-        return mail.handle if mail else ""
+    async def get_handle(self, key: str) -> str:
+        row = self.memory.outbox.get(key)
+        return row.handle if row else ""
 
-    async def key(self, channel: str, called: str) -> str:
-        here = (key for key, mail in self.memory.mail.items() if mail.message.channel == channel)
-        return next((key for key in here if self.memory.mail[key].handle.startswith(f"{called} ")), "")
+    async def find_key(self, channel: str, message_id: str) -> str:
+        here = (key for key, row in self.memory.outbox.items() if row.message.channel == channel)
+        return next((key for key in here if self.memory.outbox[key].handle.startswith(f"{message_id} ")), "")
 
-    async def failed(self, outgoing: Outgoing, retry_in: float) -> None:
-        mail = self.memory.mail[outgoing.message.key]
-        if mail.lease.owner == self.owner:
-            mail.handle, mail.again = outgoing.handle, outgoing.again
-            mail.due, mail.lease = self.memory.now + retry_in, Lease(self.owner)
+    async def mark_failed(self, outgoing: OutgoingMessage, retry_in: float) -> None:
+        row = self.memory.outbox[outgoing.message.key]
+        if row.lease.owner == self.owner:
+            row.handle, row.again = outgoing.handle, outgoing.may_have_arrived
+            row.due, row.lease = self.memory.now + retry_in, Lease(self.owner)

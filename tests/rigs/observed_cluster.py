@@ -5,105 +5,120 @@ from dataclasses import replace
 from datetime import timedelta
 from typing import Final
 
-from rigs.assessed_health import Objects, objects, snapshot
-from rigs.virtual_cluster import Lab
+from rigs.assessed_health import Objects, build_snapshot, copy_objects
+from rigs.virtual_cluster import VirtualCluster
 
-from bot.core.alerts.evaluate import evaluate
-from bot.core.alerts.incident import AlertState, Change, Incident, Look
-from bot.core.alerts.settings import Route, Setting, Silence
-from bot.core.alerts.telling import Card, Event, Line, Telling, tell
-from bot.core.alerts.timing import Timing
-from bot.core.health.alerting.looking import look_at
+from bot.core.alerts.evaluate import evaluate_incidents
+from bot.core.alerts.incident import AlertState, Incident, Observation, PrecedingChange
+from bot.core.alerts.settings import AlertRoute, Setting, Silence
+from bot.core.alerts.telling import IncidentCard, Notification, ThreadEvent, ThreadUpdate, plan_notifications
+from bot.core.alerts.timing import AlertTiming
+from bot.core.health.alerting.looking import observe
 from bot.core.health.snapshots.cluster import ClusterSnapshot
 from bot.core.people import Actor
 from bot.core.plan import Place
 from bot.core.severity import Severity
-from bot.demo.controllers.tempo import Tempo
-from bot.demo.kinds import stored
+from bot.demo.controllers.tempo import Delays
+from bot.demo.kinds import list_stored_kinds
 
 ALICE: Final = Actor("U1", "alice")
-USUAL: Final = Tempo(back_off=10, back_off_cap=300, node_grace=50, toleration=1)
+REAL_DELAYS: Final = Delays(back_off=10, back_off_cap=300, node_grace=50, toleration=1)
 """The waits of a real cluster."""
 MINUTE: Final = 60.0
 HOUR: Final = 3600.0
-_LIVELY: Final = timedelta(minutes=12)
+_FREQUENT_POLL_PERIOD: Final = timedelta(minutes=12)
 
 
-class Observed:
+class ObservedCluster:
     """A lab with alerts.
 
     `edit` may change what the API lists before each look; `change` is what was changed before each new incident.
     """
 
-    def __init__(self, *, nodes: int = 3, tempo: Tempo = USUAL) -> None:
-        self.lab = Lab(tempo, nodes=nodes)
+    def __init__(self, *, nodes: int = 3, delays: Delays = REAL_DELAYS) -> None:
+        self.cluster = VirtualCluster(delays, nodes=nodes)
         self.state = AlertState("lab")
         self.settings: list[Setting] = []
-        self.timing = Timing()
-        self.tellings: list[Telling] = []
+        self.timing = AlertTiming()
+        self.notifications: list[Notification] = []
         self.edit: Callable[[Objects], object] | None = None
-        self.change: Change | None = None
-        self.blind = ""
-        self._blind_since = self.lab.now
+        self.change: PrecedingChange | None = None
+        self.read_error = ""
+        self._unreadable_since = self.cluster.now
 
     def alerts(self, channel: str = "ops", namespace: str = "", least: Severity = Severity.WARNING) -> None:
         """Let a channel have the alerts of a place from now on."""
         name = f"{channel}-{namespace}"
-        self.settings.append(Route(name, Place("lab", namespace), ALICE, self.lab.now, channel, least))
+        self.settings.append(AlertRoute(name, Place("lab", namespace), ALICE, self.cluster.now, channel, least))
 
     def silence(self, label: str, seconds: float) -> None:
-        until = self.lab.now + timedelta(seconds=seconds)
+        until = self.cluster.now + timedelta(seconds=seconds)
         place = Place("lab", "shop")
-        self.settings.append(Silence(f"quiet-{label}", place, ALICE, self.lab.now, until, label))
+        self.settings.append(Silence(f"quiet-{label}", place, ALICE, self.cluster.now, until, label))
 
-    def live(self, seconds: float, every: float = 15.0) -> None:
+    def advance(self, seconds: float, every: float = 15.0) -> None:
         """Let time pass, and look again and again: less often once nothing has happened for a while."""
-        begun = self.lab.now
+        begun = self.cluster.now
         end = begun + timedelta(seconds=seconds)
-        while self.lab.now < end:
-            self.lab.wait(every if self.lab.now - begun < _LIVELY else max(every, 2 * MINUTE))
-            self.look()
+        while self.cluster.now < end:
+            self.cluster.wait(every if self.cluster.now - begun < _FREQUENT_POLL_PERIOD else max(every, 2 * MINUTE))
+            self.observe()
 
-    def look(self) -> None:
-        if not self.blind:
-            self._blind_since = self.lab.now
-            seen = look_at(self.snapshot(), self.lab.now)
+    def observe(self) -> None:
+        if not self.read_error:
+            self._unreadable_since = self.cluster.now
+            observation = observe(self.snapshot(), self.cluster.now)
         else:
-            seen = Look("lab", blind=self.blind, blind_since=self._blind_since)
-        state = evaluate(self.state, seen, self.lab.now, self.timing)
-        known = {one.id for one in self.state.incidents}
-        found = (one if one.id in known else replace(one, change=self.change) for one in state.incidents)
-        told = tell(replace(state, incidents=tuple(found)), self.settings, self.lab.now, self.timing)
-        self.state = told.state
-        self.tellings.extend(told.tellings)
+            observation = Observation("lab", read_error=self.read_error, unreadable_since=self._unreadable_since)
+        state = evaluate_incidents(self.state, observation, self.cluster.now, self.timing)
+        known_ids = {incident.id for incident in self.state.incidents}
+        incidents = (
+            incident if incident.id in known_ids else replace(incident, change=self.change)
+            for incident in state.incidents
+        )
+        planned = plan_notifications(
+            replace(state, incidents=tuple(incidents)), self.settings, self.cluster.now, self.timing
+        )
+        self.state = planned.state
+        self.notifications.extend(planned.notifications)
 
     def snapshot(self) -> ClusterSnapshot:
-        store = self.lab.store
+        store = self.cluster.store
         if self.edit is None:
-            return snapshot({"certificates": [], **{kind.plural: store.list(kind.resource) for kind in stored()}})
-        found = objects(store)
-        self.edit(found)
-        return snapshot(found)
+            return build_snapshot(
+                {"certificates": [], **{kind.plural: store.list(kind.resource) for kind in list_stored_kinds()}}
+            )
+        objects = copy_objects(store)
+        self.edit(objects)
+        return build_snapshot(objects)
 
     # -- what was said -------------------------------------------------------------------------------------------------
 
     @property
-    def messages(self) -> list[Card]:
+    def messages(self) -> list[IncidentCard]:
         """The messages of all channels, each as it was posted first."""
-        return [one for one in self.tellings if isinstance(one, Card) and one.new]
+        return [
+            notification
+            for notification in self.notifications
+            if isinstance(notification, IncidentCard) and notification.new
+        ]
 
     @property
-    def lines(self) -> list[Line]:
-        return [one for one in self.tellings if isinstance(one, Line)]
+    def lines(self) -> list[ThreadUpdate]:
+        return [notification for notification in self.notifications if isinstance(notification, ThreadUpdate)]
 
     @property
-    def events(self) -> list[Event]:
-        return [one.event for one in self.lines]
+    def events(self) -> list[ThreadEvent]:
+        return [line.event for line in self.lines]
 
-    def newest(self, key: str) -> Card:
+    def newest(self, key: str) -> IncidentCard:
         """Return how a message looks now."""
-        return [one for one in self.tellings if isinstance(one, Card) and one.key == key][-1]
+        return [
+            notification
+            for notification in self.notifications
+            if isinstance(notification, IncidentCard) and notification.key == key
+        ][-1]
 
     @property
     def open(self) -> list[Incident]:
-        return [one for one in self.state.incidents if one.resolved is None]
+        return [incident for incident in self.state.incidents if incident.resolved is None]

@@ -9,15 +9,24 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 from typing import Any, Protocol, TypeAlias
 
-from rigs.oracle_snapshot import DAEMONS, DEPLOYMENTS, RESOURCES, STATEFUL, Snapshot, at_rest, difference, snapshot
+from rigs.oracle_snapshot import (
+    DAEMONS,
+    DEPLOYMENTS,
+    RESOURCES,
+    STATEFUL,
+    Snapshot,
+    diff_snapshots,
+    is_settled,
+    take_snapshot,
+)
 
 Json: TypeAlias = dict[str, Any]
 
-_REST_WITHIN = 30.0
+_SETTLE_SECONDS = 30.0
 
 
 @dataclass(frozen=True)
-class Said:
+class CommandOutput:
     """What came back: all the words, and kubectl's exit code (the bot has none)."""
 
     text: str
@@ -25,10 +34,10 @@ class Said:
 
 
 class Side(Protocol):
-    """One of two equal clusters, and the one who acts on it; `look_every` is how often it is asked (seconds)."""
+    """One of two equal clusters, and the one who acts on it; `poll_seconds` is how often it is asked (seconds)."""
 
     @property
-    def look_every(self) -> float: ...
+    def poll_seconds(self) -> float: ...
 
     async def create(self, manifest: Json) -> None:
         """Create the object of a manifest that names its namespace."""
@@ -44,7 +53,7 @@ class Side(Protocol):
         """Delete a namespace and all that is in it; nobody waits for that."""
         ...
 
-    async def act(self, line: str, namespace: str) -> Said:
+    async def act(self, line: str, namespace: str) -> CommandOutput:
         """Say a line to the bot, or give it to kubectl, in a namespace. What asks to be confirmed is confirmed."""
         ...
 
@@ -63,7 +72,7 @@ class Twins(Protocol):
 
 
 @dataclass(frozen=True)
-class Past:
+class PriorStep:
     """One earlier step, done alike on both clusters: a strategic patch of an object.
 
     Without `settles` the action comes as soon as the controllers have seen it, before they are done.
@@ -76,7 +85,7 @@ class Past:
 
 
 @dataclass(frozen=True)
-class Case:
+class OracleCase:
     """`title` reads as a sentence; several lines of the bot, or of kubectl, are said one after the other.
 
     `says` are words that both must say; `bot_says` those of the bot alone. A `refused` case changes nothing and
@@ -87,7 +96,7 @@ class Case:
     manifests: tuple[Json, ...]
     bot: str | tuple[str, ...]
     kubectl: str | tuple[str, ...]
-    past: tuple[Past, ...] = ()
+    prior_steps: tuple[PriorStep, ...] = ()
     says: str = ""
     bot_says: str = ""
     refused: bool = False
@@ -95,33 +104,33 @@ class Case:
 
 
 @dataclass
-class Outcome:
+class SideOutcome:
     """What one side said, line by line, and how its namespace looked before and after."""
 
-    said: list[Said] = field(default_factory=list)
+    outputs: list[CommandOutput] = field(default_factory=list)
     before: Snapshot = field(default_factory=dict)
     after: Snapshot = field(default_factory=dict)
 
     @property
     def text(self) -> str:
-        return "\n".join(said.text for said in self.said)
+        return "\n".join(output.text for output in self.outputs)
 
     @property
     def ok(self) -> bool:
-        return all(said.code == 0 for said in self.said)
+        return all(output.code == 0 for output in self.outputs)
 
 
-async def compare(twins: Twins, case: Case) -> tuple[Outcome, Outcome]:
+async def compare(twins: Twins, case: OracleCase) -> tuple[SideOutcome, SideOutcome]:
     """Play a case on both clusters and hold the bot's against kubectl's; returns both for more questions."""
     namespace = twins.namespace()
     bot, kubectl = await asyncio.gather(
-        _play(twins.bot, case, case.bot, namespace), _play(twins.kubectl, case, case.kubectl, namespace)
+        _play_case(twins.bot, case, case.bot, namespace), _play_case(twins.kubectl, case, case.kubectl, namespace)
     )
-    if all(step.settles for step in case.past):  # in the middle of a rollout no two clusters are equal
+    if all(step.settles for step in case.prior_steps):  # in the middle of a rollout no two clusters are equal
         assert bot.before == kubectl.before, "the two clusters were not equal to begin with"
-    same_words(case, bot, kubectl)
+    assert_expected_texts(case, bot, kubectl)
     assert bot.after == kubectl.after, "\n".join(
-        ["the bot said:", bot.text, "kubectl said:", kubectl.text, *difference(kubectl.after, bot.after)]
+        ["the bot said:", bot.text, "kubectl said:", kubectl.text, *diff_snapshots(kubectl.after, bot.after)]
     )
     if case.refused or case.skipped:
         assert bot.after == bot.before, f"something changed: {bot.text}"
@@ -133,22 +142,22 @@ async def compare(twins: Twins, case: Case) -> tuple[Outcome, Outcome]:
     return bot, kubectl
 
 
-def same_words(case: Case, bot: Outcome, kubectl: Outcome) -> None:
+def assert_expected_texts(case: OracleCase, bot: SideOutcome, kubectl: SideOutcome) -> None:
     assert case.says in kubectl.text, kubectl.text
     assert case.says in bot.text, bot.text
     assert case.bot_says in bot.text, bot.text
 
 
-async def _play(side: Side, case: Case, lines: str | tuple[str, ...], namespace: str) -> Outcome:
+async def _play_case(side: Side, case: OracleCase, lines: str | tuple[str, ...], namespace: str) -> SideOutcome:
     try:
         await prepare(side, case.manifests, namespace)
-        for step in case.past:
+        for step in case.prior_steps:
             await side.patch(step.resource, namespace, step.name, step.body)
-            await (rest if step.settles else noticed)(side, namespace)
-        outcome = Outcome(before=await snapshot(side, namespace))
+            await (wait_until_settled if step.settles else wait_until_observed)(side, namespace)
+        outcome = SideOutcome(before=await take_snapshot(side, namespace))
         for line in (lines,) if isinstance(lines, str) else lines:
-            outcome.said.append(await side.act(line, namespace))
-            outcome.after = await rest(side, namespace)
+            outcome.outputs.append(await side.act(line, namespace))
+            outcome.after = await wait_until_settled(side, namespace)
         return outcome
     finally:
         await side.drop(namespace)
@@ -159,33 +168,33 @@ async def prepare(side: Side, manifests: Sequence[Json], namespace: str) -> None
     await side.create({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": namespace}})
     for manifest in manifests:
         await side.create({**manifest, "metadata": {**manifest["metadata"], "namespace": namespace}})
-    await rest(side, namespace)
+    await wait_until_settled(side, namespace)
 
 
-async def noticed(side: Side, namespace: str) -> None:
+async def wait_until_observed(side: Side, namespace: str) -> None:
     """Wait until the controllers have seen each workload as it is: only then has it a revision that can be undone."""
-    async with asyncio.timeout(_REST_WITHIN):
+    async with asyncio.timeout(_SETTLE_SECONDS):
         while True:
-            listed = await asyncio.gather(*(side.list(kind, namespace) for kind in (DEPLOYMENTS, STATEFUL, DAEMONS)))
-            if all(_is_seen(one) for workloads in listed for one in workloads):
+            lists = await asyncio.gather(*(side.list(kind, namespace) for kind in (DEPLOYMENTS, STATEFUL, DAEMONS)))
+            if all(_is_observed(workload) for workloads in lists for workload in workloads):
                 return
-            await asyncio.sleep(side.look_every)
+            await asyncio.sleep(side.poll_seconds)
 
 
-def _is_seen(workload: Json) -> bool:
+def _is_observed(workload: Json) -> bool:
     return bool((workload.get("status") or {}).get("observedGeneration") == workload["metadata"]["generation"])
 
 
-async def rest(side: Side, namespace: str) -> Snapshot:
+async def wait_until_settled(side: Side, namespace: str) -> Snapshot:
     """Wait until the controllers have done all that they will do in a namespace, and look at it."""
-    seen: dict[str, Sequence[Json]] = {}
+    objects: dict[str, Sequence[Json]] = {}
     try:
-        async with asyncio.timeout(_REST_WITHIN):
+        async with asyncio.timeout(_SETTLE_SECONDS):
             while True:
-                listed = await asyncio.gather(*(side.list(resource, namespace) for resource in RESOURCES))
-                seen = dict(zip(RESOURCES, listed, strict=True))
-                if at_rest(seen):
-                    return await snapshot(side, namespace)
-                await asyncio.sleep(side.look_every)
+                lists = await asyncio.gather(*(side.list(resource, namespace) for resource in RESOURCES))
+                objects = dict(zip(RESOURCES, lists, strict=True))
+                if is_settled(objects):
+                    return await take_snapshot(side, namespace)
+                await asyncio.sleep(side.poll_seconds)
     except TimeoutError:
-        raise AssertionError(f"{namespace} does not come to rest: {seen}") from None
+        raise AssertionError(f"{namespace} does not come to rest: {objects}") from None

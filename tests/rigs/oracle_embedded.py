@@ -17,10 +17,10 @@ from typing import Final
 
 import aiohttp
 from rigs.chat import Bot
-from rigs.oracle import Json, Said
+from rigs.oracle import CommandOutput, Json
 from rigs.oracle_kubectl import Kubectl
 
-from bot.cli.chat import demo_pipeline
+from bot.cli.chat import open_demo_pipeline
 from bot.demo.clusters import ADMIN, DemoClusters
 from bot.demo.controllers.tempo import FAST
 from bot.demo.server import EmbeddedCluster
@@ -33,24 +33,24 @@ _STRATEGIC: Final = "application/strategic-merge-patch+json"
 _MASTERS: Final = "system:masters"
 
 
-class Api:
+class EmbeddedSide:
     """The plain API of one cluster as its administrator, for what a test does and sees beside the two actors."""
 
-    look_every = 0.03
+    poll_seconds = 0.03
 
     def __init__(self, cluster: EmbeddedCluster, session: aiohttp.ClientSession) -> None:
         self._cluster = cluster
         self._session = session
         self._ssl = ssl.create_default_context(cadata=cluster.ca_pem)
-        self._token = cluster.token("oracle", (_MASTERS,))
+        self._token = cluster.issue_token("oracle", (_MASTERS,))
 
     async def create(self, manifest: Json) -> None:
         resource = _RESOURCES[manifest["kind"]]
         namespace = manifest["metadata"].get("namespace", "")
-        await self._ask("POST", _path(manifest["apiVersion"], resource, namespace), manifest)
+        await self._ask("POST", _build_path(manifest["apiVersion"], resource, namespace), manifest)
 
     async def patch(self, resource: str, namespace: str, name: str, body: Json) -> None:
-        path = f"{_path(_version(resource), resource, namespace)}/{name}"
+        path = f"{_build_path(_get_api_version(resource), resource, namespace)}/{name}"
         await self._ask("PATCH", path, body, _STRATEGIC)
 
     async def list(self, resource: str, namespace: str) -> Sequence[Json]:
@@ -58,44 +58,44 @@ class Api:
         return self._cluster.store.list(resource, namespace)
 
     async def drop(self, namespace: str) -> None:
-        await self._ask("DELETE", f"{_path('v1', 'namespaces', '')}/{namespace}")
+        await self._ask("DELETE", f"{_build_path('v1', 'namespaces', '')}/{namespace}")
 
     async def _ask(self, method: str, path: str, body: Json | None = None, media: str = "application/json") -> Json:
         headers = {"Authorization": f"Bearer {self._token}", "Content-Type": media}
         data = json.dumps(body) if body is not None else None
         url = f"{self._cluster.url}{path}"
         async with self._session.request(method, url, data=data, headers=headers, ssl=self._ssl) as answer:
-            found: Json = await answer.json()
-            assert answer.status < 300, found
-            return found
+            result: Json = await answer.json()
+            assert answer.status < 300, result
+            return result
 
 
-class BotSide(Api):
+class BotSide(EmbeddedSide):
     """The cluster on which the bot acts."""
 
     def __init__(self, cluster: EmbeddedCluster, session: aiohttp.ClientSession, bot: Bot) -> None:
         super().__init__(cluster, session)
         self._bot = bot
 
-    async def act(self, line: str, namespace: str) -> Said:
+    async def act(self, line: str, namespace: str) -> CommandOutput:
         answer = await self._bot.says(f"{line} -n {namespace} --cluster {CLUSTER}", by=PERSON)
-        words = answer.all_text
+        text = answer.all_text
         if any(button.label == "Confirm" for button in answer.reply.buttons()):
             answer = await self._bot.clicks("Confirm", by=PERSON)
-            words = f"{words}\n{answer.all_text}"
-        return Said(words)
+            text = f"{text}\n{answer.all_text}"
+        return CommandOutput(text)
 
 
-class KubectlSide(Api):
+class KubectlSide(EmbeddedSide):
     """The cluster on which kubectl acts."""
 
     def __init__(self, cluster: EmbeddedCluster, session: aiohttp.ClientSession, kubectl: Kubectl) -> None:
         super().__init__(cluster, session)
         self._kubectl = kubectl
 
-    async def act(self, line: str, namespace: str) -> Said:
+    async def act(self, line: str, namespace: str) -> CommandOutput:
         printed = await self._kubectl.run(f"{line} -n {namespace}", code=None)
-        return Said(printed.text, printed.code)
+        return CommandOutput(printed.text, printed.code)
 
 
 @dataclass(frozen=True)
@@ -112,11 +112,11 @@ class EmbeddedTwins:
 
 
 @asynccontextmanager
-async def embedded_twins(folder: Path) -> AsyncIterator[EmbeddedTwins]:
+async def run_embedded_twins(folder: Path) -> AsyncIterator[EmbeddedTwins]:
     """Run two worlds; kubectl keeps what it keeps in `folder`."""
-    other = DemoClusters(tempo=FAST, clock=lambda: datetime.now(UTC), new_uid=lambda: str(uuid.uuid4()))
+    other = DemoClusters(delays=FAST, clock=lambda: datetime.now(UTC), new_uid=lambda: str(uuid.uuid4()))
     async with (
-        demo_pipeline(Settings.model_construct(), FAST) as (pipeline, world),
+        open_demo_pipeline(Settings.model_construct(), FAST) as (pipeline, world),
         other,
         aiohttp.ClientSession() as session,
     ):
@@ -140,7 +140,7 @@ _RESOURCES: Final = {
 }
 
 
-def _version(resource: str) -> str:
+def _get_api_version(resource: str) -> str:
     match resource.partition(".")[2]:
         case "":
             return "v1"
@@ -150,7 +150,7 @@ def _version(resource: str) -> str:
             return f"{group}/v1"
 
 
-def _path(version: str, resource: str, namespace: str) -> str:
+def _build_path(version: str, resource: str, namespace: str) -> str:
     base = f"/apis/{version}" if "/" in version else f"/api/{version}"
     inside = f"/namespaces/{namespace}" if namespace else ""
     return f"{base}{inside}/{resource.partition('.')[0]}"

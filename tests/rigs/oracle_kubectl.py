@@ -13,20 +13,20 @@ from contextlib import asynccontextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
-from rigs.controlplane.programs import binaries
+from rigs.controlplane.programs import find_binaries
 from rigs.program_versions import require_version
 
-_BUILT = binaries()
+_BUILT = find_binaries()
 KUBECTL = shutil.which(os.environ.get("KUBECTL") or ("kubectl" if _BUILT is None else str(_BUILT / "kubectl")))
 
 # The oldest that all these tests are known to pass with. 1.27, for one, prints and writes several things otherwise.
 needs_kubectl = require_version(KUBECTL, "1.32", "A comparison with kubectl")
 
-_WITHIN = 30.0
+_TIMEOUT_SECONDS = 30.0
 
 
 @dataclass(frozen=True)
-class Printed:
+class KubectlOutput:
     """What kubectl wrote and how it ended."""
 
     code: int
@@ -52,35 +52,35 @@ class Kubectl:
             "KUBECTL_EXTERNAL_DIFF": "diff -u -N",
         }
 
-    async def run(self, line: str, *, text: str = "", code: int | None = 0) -> Printed:
+    async def run(self, line: str, *, text: str = "", code: int | None = 0) -> KubectlOutput:
         """Run a line as a shell would read it, with `text` on its standard input.
 
         Any exit code but `code` fails the test; None takes every one.
         """
-        async with self._started(line) as process, asyncio.timeout(_WITHIN):
+        async with self._start_process(line) as process, asyncio.timeout(_TIMEOUT_SECONDS):
             out, err = await process.communicate(text.encode())
-        printed = Printed(process.returncode or 0, out.decode(), err.decode())
+        printed = KubectlOutput(process.returncode or 0, out.decode(), err.decode())
         assert code is None or printed.code == code, f"kubectl {line}\n{printed.text}"
         return printed
 
     @asynccontextmanager
-    async def listening(self, line: str) -> AsyncIterator[Callable[[str], Awaitable[str]]]:
+    async def stream(self, line: str) -> AsyncIterator[Callable[[str], Awaitable[str]]]:
         """Run a line that does not end by itself; inside, wait until it prints a line that holds what is given."""
-        async with self._started(line) as process:
+        async with self._start_process(line) as process:
             if process.stdout is None:
                 raise RuntimeError("its output was asked for")
             out = process.stdout
 
-            async def until(wanted: str) -> str:
-                async with asyncio.timeout(_WITHIN):
-                    while wanted not in (printed := (await out.readline()).decode()):
-                        assert printed, f"kubectl {line} ended before it printed {wanted!r}"
+            async def until(expected: str) -> str:
+                async with asyncio.timeout(_TIMEOUT_SECONDS):
+                    while expected not in (printed := (await out.readline()).decode()):
+                        assert printed, f"kubectl {line} ended before it printed {expected!r}"
                 return printed
 
             yield until
 
     @asynccontextmanager
-    async def _started(self, line: str) -> AsyncIterator[asyncio.subprocess.Process]:
+    async def _start_process(self, line: str) -> AsyncIterator[asyncio.subprocess.Process]:
         process = await asyncio.create_subprocess_exec(
             *self._start,
             *shlex.split(line),

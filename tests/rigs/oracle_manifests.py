@@ -2,7 +2,7 @@
 
 from typing import Any, Final
 
-from rigs.oracle import Json, Past
+from rigs.oracle import Json, PriorStep
 
 LAST_APPLIED: Final = "kubectl.kubernetes.io/last-applied-configuration"
 CAUSE: Final = "kubernetes.io/change-cause"
@@ -17,11 +17,11 @@ _NAMES: Final = {
 }
 
 
-def container(image: str = "web:v1", name: str = "web") -> Json:
+def make_container(image: str = "web:v1", name: str = "web") -> Json:
     return {"name": name, "image": image}
 
 
-def workload(
+def make_workload(
     kind: str,
     *containers: Json,
     name: str = "web",
@@ -32,7 +32,7 @@ def workload(
 ) -> Json:
     """A Deployment, StatefulSet (of three replicas) or DaemonSet; without containers it has one, `web`."""
     own = {"app": name}
-    inside: Json = {"containers": list(containers) or [container()]}
+    inside: Json = {"containers": list(containers) or [make_container()]}
     if init:
         inside["initContainers"] = list(init)
     template = {"metadata": {"labels": own}, "spec": inside}
@@ -53,7 +53,7 @@ def workload(
     }
 
 
-def autoscaler(kind: str, minimum: int, maximum: int, name: str = "web") -> Json:
+def make_autoscaler(kind: str, minimum: int, maximum: int, name: str = "web") -> Json:
     target = {"apiVersion": "apps/v1", "kind": _NAMES[kind][0], "name": name}
     cpu = {"type": "Resource", "resource": {"name": "cpu", "target": {"type": "Utilization", "averageUtilization": 80}}}
     return {
@@ -64,25 +64,25 @@ def autoscaler(kind: str, minimum: int, maximum: int, name: str = "web") -> Json
     }
 
 
-def step(kind: str, body: Json, *, name: str = "web", settles: bool = True) -> Past:
-    return Past(_NAMES[kind][1], name, body, settles)
+def make_patch_step(kind: str, body: Json, *, name: str = "web", settles: bool = True) -> PriorStep:
+    return PriorStep(_NAMES[kind][1], name, body, settles)
 
 
-def image(kind: str, to: str, *, name: str = "web", inside: str = "web", settles: bool = True) -> Past:
+def make_image_step(kind: str, to: str, *, name: str = "web", inside: str = "web", settles: bool = True) -> PriorStep:
     """A new image of one container, as `set image` would have done it."""
-    body = {"spec": {"template": {"spec": {"containers": [container(to, inside)]}}}}
-    return step(kind, body, name=name, settles=settles)
+    body = {"spec": {"template": {"spec": {"containers": [make_container(to, inside)]}}}}
+    return make_patch_step(kind, body, name=name, settles=settles)
 
 
-def versions(kind: str, *tags: str, name: str = "web") -> tuple[Past, ...]:
+def make_version_steps(kind: str, *tags: str, name: str = "web") -> tuple[PriorStep, ...]:
     """One step for each tag of `web`."""
-    return tuple(image(kind, f"web:{tag}", name=name) for tag in tags)
+    return tuple(make_image_step(kind, f"web:{tag}", name=name) for tag in tags)
 
 
-def spec(kind: str, **fields: Any) -> Past:
-    return step(kind, {"spec": fields})
+def make_spec_step(kind: str, **fields: Any) -> PriorStep:
+    return make_patch_step(kind, {"spec": fields})
 
 
-def annotated(kind: str, notes: dict[str, str | None]) -> Past:
+def make_annotation_step(kind: str, notes: dict[str, str | None]) -> PriorStep:
     """Annotations of the workload itself; None takes one away."""
-    return step(kind, {"metadata": {"annotations": notes}})
+    return make_patch_step(kind, {"metadata": {"annotations": notes}})

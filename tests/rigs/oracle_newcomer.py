@@ -9,13 +9,13 @@ from dataclasses import dataclass, field
 from datetime import UTC, datetime
 from pathlib import Path
 
-from rigs.oracle_kubectl import Kubectl, Printed
+from rigs.oracle_kubectl import Kubectl, KubectlOutput
 
 from bot.demo.clusters import ADMIN, DemoClusters
 from bot.demo.controllers.tempo import FAST
 
-_SOON = 20.0
-_LOOK_EVERY = 0.1
+_TIMEOUT_SECONDS = 20.0
+_POLL_SECONDS = 0.1
 
 
 @dataclass(frozen=True)
@@ -35,18 +35,18 @@ class Newcomer:
         """Run a line that fails and return what it says of that."""
         return (await self.kubectl.run(line, text=text, code=1)).err
 
-    async def until(self, line: str, wanted: str) -> str:
+    async def until(self, line: str, expected: str) -> str:
         """Ask again until the answer holds what is wanted: the controllers take their time."""
-        printed = Printed(0, "", "")
+        printed = KubectlOutput(0, "", "")
         try:
-            async with asyncio.timeout(_SOON):
-                while wanted not in (printed := await self.kubectl.run(line, code=None)).text:  # noqa: ASYNC110 - another process tells no event
-                    await asyncio.sleep(_LOOK_EVERY)
+            async with asyncio.timeout(_TIMEOUT_SECONDS):
+                while expected not in (printed := await self.kubectl.run(line, code=None)).text:  # noqa: ASYNC110 - another process tells no event
+                    await asyncio.sleep(_POLL_SECONDS)
         except TimeoutError:
-            raise AssertionError(f"kubectl {line} never said {wanted!r}, but: {printed.text}") from None
+            raise AssertionError(f"kubectl {line} never said {expected!r}, but: {printed.text}") from None
         return printed.text
 
-    async def playground(self) -> str:
+    async def create_namespace(self) -> str:
         """Make a namespace of one's own and return its name."""
         name = f"play-{next(self._numbers)}"
         await self.says(f"create namespace {name}")
@@ -57,8 +57,8 @@ class Newcomer:
 
 
 @asynccontextmanager
-async def newcomer_at(folder: Path) -> AsyncIterator[Newcomer]:
-    async with DemoClusters(tempo=FAST, clock=lambda: datetime.now(UTC), new_uid=lambda: str(uuid.uuid4())) as world:
+async def run_newcomer(folder: Path) -> AsyncIterator[Newcomer]:
+    async with DemoClusters(delays=FAST, clock=lambda: datetime.now(UTC), new_uid=lambda: str(uuid.uuid4())) as world:
         yield Newcomer(world, folder, _login(world, folder, ADMIN))
 
 

@@ -12,67 +12,67 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from rigs.chat import Bot
-from rigs.controlplane.api import Api
-from rigs.oracle import Json, Said
+from rigs.controlplane.api import RealApiClient
+from rigs.oracle import CommandOutput, Json
 from rigs.oracle_embedded import PERSON
 from rigs.oracle_kubectl import Kubectl
-from rigs.real import DEV, bot_on, real_cluster
+from rigs.real import DEV, open_real_cluster, run_real_bot
 
 # Several workers share the cluster: each has names of its own.
 _WORKER = "PYTEST_XDIST_WORKER"
 
 
 class _Side:
-    look_every = 0.2
+    poll_seconds = 0.2
 
-    def __init__(self, api: Api, own: str) -> None:
+    def __init__(self, api: RealApiClient, prefix: str) -> None:
         self._api = api
-        self._own = own
+        self._prefix = prefix
 
     async def create(self, manifest: Json) -> None:
         meta = manifest["metadata"]
         key = "namespace" if "namespace" in meta else "name"
-        await self._api.create({**manifest, "metadata": {**meta, key: self._mine(meta[key])}})
+        await self._api.create({**manifest, "metadata": {**meta, key: self._prefix_namespace(meta[key])}})
 
     async def patch(self, resource: str, namespace: str, name: str, body: Json) -> None:
-        await self._api.patch(resource, self._mine(namespace), name, body)
+        await self._api.patch(resource, self._prefix_namespace(namespace), name, body)
 
     async def list(self, resource: str, namespace: str) -> Sequence[Json]:
-        found = await self._api.list(resource, self._mine(namespace))
-        return [{**obj, "metadata": {**obj["metadata"], "namespace": namespace}} for obj in found]
+        objects = await self._api.list(resource, self._prefix_namespace(namespace))
+        return [{**obj, "metadata": {**obj["metadata"], "namespace": namespace}} for obj in objects]
 
     async def drop(self, namespace: str) -> None:
-        await self._api.clear(self._mine(namespace))
+        await self._api.clear(self._prefix_namespace(namespace))
 
-    def _mine(self, namespace: str) -> str:
-        return f"{self._own}-{namespace}"
+    def _prefix_namespace(self, namespace: str) -> str:
+        return f"{self._prefix}-{namespace}"
 
 
 class RealBotSide(_Side):
-    def __init__(self, api: Api, bot: Bot) -> None:
+    def __init__(self, api: RealApiClient, bot: Bot) -> None:
         super().__init__(api, "bot")
         self._bot = bot
 
-    async def act(self, line: str, namespace: str) -> Said:
-        return await self._bot_says(f"{line} -n {self._mine(namespace)} --cluster {DEV}")
+    async def act(self, line: str, namespace: str) -> CommandOutput:
+        return await self._send_line(f"{line} -n {self._prefix_namespace(namespace)} --cluster {DEV}")
 
-    async def _bot_says(self, line: str) -> Said:
+    async def _send_line(self, line: str) -> CommandOutput:
         answer = await self._bot.says(line, by=PERSON)
-        words = answer.all_text
+        text = answer.all_text
         if any(button.label == "Confirm" for button in answer.reply.buttons()):
             answer = await self._bot.clicks("Confirm", by=PERSON)
-            words = f"{words}\n{answer.all_text}"
-        return Said(words)
+            text = f"{text}\n{answer.all_text}"
+        return CommandOutput(text)
 
 
 class RealKubectlSide(_Side):
-    def __init__(self, api: Api, kubectl: Kubectl) -> None:
+    def __init__(self, api: RealApiClient, kubectl: Kubectl) -> None:
         super().__init__(api, "kubectl")
         self._kubectl = kubectl
 
-    async def act(self, line: str, namespace: str) -> Said:
-        printed = await self._kubectl.run(f"{line} -n {self._mine(namespace)}", code=None)
-        return Said(printed.text, printed.code)
+    async def act(self, line: str, namespace: str) -> CommandOutput:
+        printed = await self._kubectl.run(f"{line} -n {self._prefix_namespace(namespace)}", code=None)
+        return CommandOutput(printed.text, printed.code)
 
 
 @dataclass(frozen=True)
@@ -86,7 +86,7 @@ class RealTwins:
 
 
 @asynccontextmanager
-async def real_twins(folder: Path) -> AsyncIterator[RealTwins]:
+async def run_real_twins(folder: Path) -> AsyncIterator[RealTwins]:
     """Two sides of the real `dev`; what the bot and kubectl keep goes into `folder`."""
-    async with real_cluster(DEV, folder) as cluster, bot_on((cluster,), folder) as bot:
+    async with open_real_cluster(DEV, folder) as cluster, run_real_bot((cluster,), folder) as bot:
         yield RealTwins(RealBotSide(cluster.api, bot), RealKubectlSide(cluster.api, cluster.kubectl()))

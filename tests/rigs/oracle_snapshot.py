@@ -16,7 +16,7 @@ from bot.core.objects.diff import ACTION_ANNOTATION
 
 Json: TypeAlias = dict[str, Any]
 Snapshot: TypeAlias = dict[str, Any]
-Seen: TypeAlias = Mapping[str, Sequence[Json]]
+ObjectsByResource: TypeAlias = Mapping[str, Sequence[Json]]
 
 DEPLOYMENTS: Final = "deployments.apps"
 SETS: Final = "replicasets.apps"
@@ -39,128 +39,136 @@ _COUNTERS: Final = ("replicas", "updatedReplicas", "observedGeneration", "update
 _FAULTS: Final = frozenset({"ErrImagePull", "ImagePullBackOff", "CreateContainerConfigError"})
 
 
-class Lists(Protocol):
+class Lister(Protocol):
     async def list(self, resource: str, namespace: str) -> Sequence[Json]: ...
 
 
-async def snapshot(side: Lists, namespace: str) -> Snapshot:
+async def take_snapshot(side: Lister, namespace: str) -> Snapshot:
     """Read a namespace and leave the noise out; equal namespaces give equal values."""
-    listed = await asyncio.gather(*(side.list(resource, namespace) for resource in RESOURCES))
-    seen: Seen = dict(zip(RESOURCES, listed, strict=True))
-    numbers = {_name(one): one["revision"] for one in seen[HISTORY]}
+    lists = await asyncio.gather(*(side.list(resource, namespace) for resource in RESOURCES))
+    objects: ObjectsByResource = dict(zip(RESOURCES, lists, strict=True))
+    numbers = {_get_name(item): item["revision"] for item in objects[HISTORY]}
     return {
         "workloads": {
-            f"{one['kind']}/{_name(one)}": _workload(one, numbers)
+            f"{item['kind']}/{_get_name(item)}": _normalize_workload(item, numbers)
             for kind in (DEPLOYMENTS, STATEFUL, DAEMONS)
-            for one in seen[kind]
+            for item in objects[kind]
         },
-        "replicasets": _sorted([_replica_set(one) for one in seen[SETS]]),
-        "revisions": _sorted([_revision(one) for one in seen[HISTORY]]),
-        "pods": _sorted([_pod(one, seen) for one in seen[PODS]]),
-        "autoscalers": _sorted([{"name": _name(one), "spec": one["spec"]} for one in seen[SCALERS]]),
+        "replicasets": _sort_by_json([_normalize_replica_set(item) for item in objects[SETS]]),
+        "revisions": _sort_by_json([_normalize_revision(item) for item in objects[HISTORY]]),
+        "pods": _sort_by_json([_normalize_pod(item, objects) for item in objects[PODS]]),
+        "autoscalers": _sort_by_json([{"name": _get_name(item), "spec": item["spec"]} for item in objects[SCALERS]]),
         # Every namespace of a real cluster has that cluster's own certificate.
-        "configmaps": {_name(one): one.get("data") for one in seen[CONFIG] if _name(one) != "kube-root-ca.crt"},
+        "configmaps": {
+            _get_name(item): item.get("data") for item in objects[CONFIG] if _get_name(item) != "kube-root-ca.crt"
+        },
     }
 
 
-def difference(expected: Snapshot, found: Snapshot) -> list[str]:
+def diff_snapshots(expected: Snapshot, actual: Snapshot) -> list[str]:
     """Two snapshots as the lines of a diff."""
-    left, right = (json.dumps(one, indent=1, sort_keys=True).splitlines() for one in (expected, found))
+    left, right = (json.dumps(item, indent=1, sort_keys=True).splitlines() for item in (expected, actual))
     return list(difflib.unified_diff(left, right, "kubectl", "bot", lineterm="", n=2))
 
 
-def at_rest(seen: Seen) -> bool:
+def is_settled(objects: ObjectsByResource) -> bool:
     """Whether every workload has rolled out, or is held, or cannot go on for the faults of its pods."""
-    if not all(one.get("status") for resource in _WITH_STATUS for one in seen[resource]):
+    if not all(item.get("status") for resource in _WITH_STATUS for item in objects[resource]):
         return False  # nobody has looked at it yet
-    scaled = all(_within(scaler, seen) for scaler in seen[SCALERS])
-    live = [pod for pod in seen[PODS] if not pod["metadata"].get("deletionTimestamp")]
+    scaled = all(_is_within_bounds(scaler, objects) for scaler in objects[SCALERS])
+    live = [pod for pod in objects[PODS] if not pod["metadata"].get("deletionTimestamp")]
     return (
         scaled
-        and len(live) == len(seen[PODS])
-        and all(ready(pod) or _faulty(pod) for pod in live)
-        and all(_deployment_rests(one, seen) for one in seen[DEPLOYMENTS])
-        and all(_set_rests(one, seen) for one in seen[STATEFUL])
-        and all(_daemon_rests(one, seen) for one in seen[DAEMONS])
+        and len(live) == len(objects[PODS])
+        and all(is_ready(pod) or _is_faulty(pod) for pod in live)
+        and all(_is_deployment_settled(item, objects) for item in objects[DEPLOYMENTS])
+        and all(_is_stateful_set_settled(item, objects) for item in objects[STATEFUL])
+        and all(_is_daemon_set_settled(item, objects) for item in objects[DAEMONS])
     )
 
 
-def ready(pod: Json) -> bool:
-    return any(one["type"] == "Ready" and one["status"] == "True" for one in pod["status"].get("conditions") or ())
+def is_ready(pod: Json) -> bool:
+    return any(item["type"] == "Ready" and item["status"] == "True" for item in pod["status"].get("conditions") or ())
 
 
-def owned(owner: Json, objects: Sequence[Json]) -> list[Json]:
+def list_owned(owner: Json, objects: Sequence[Json]) -> list[Json]:
     """Return the objects whose controller is `owner`."""
     uid = owner["metadata"]["uid"]
-    return [one for one in objects if (ref := _controller(one)) is not None and ref["uid"] == uid]
+    return [item for item in objects if (ref := _find_controller(item)) is not None and ref["uid"] == uid]
 
 
 # -- what is compared --------------------------------------------------------------------------------------------------
 
 
-def _workload(obj: Json, numbers: Mapping[str, int]) -> Json:
+def _normalize_workload(obj: Json, numbers: Mapping[str, int]) -> Json:
     status = obj.get("status") or {}
-    named = {field: numbers.get(status[field]) for field in ("currentRevision", "updateRevision") if field in status}
+    revision_numbers = {
+        field: numbers.get(status[field]) for field in ("currentRevision", "updateRevision") if field in status
+    }
     return {
-        "metadata": _metadata(obj),
-        "spec": _spec(obj),
-        "status": {field: status[field] for field in _COUNTERS if field in status} | named,
+        "metadata": _normalize_metadata(obj),
+        "spec": _normalize_spec(obj),
+        "status": {field: status[field] for field in _COUNTERS if field in status} | revision_numbers,
     }
 
 
-def _replica_set(obj: Json) -> Json:
+def _normalize_replica_set(obj: Json) -> Json:
     """A ReplicaSet by its Deployment and its template; its own generation tells how often it was scaled on the way."""
-    spec = _spec(obj)
+    spec = _normalize_spec(obj)
     spec["selector"] = _without_hash(spec["selector"].get("matchLabels") or {})
-    meta = {key: value for key, value in _metadata(obj).items() if key not in {"name", "generation"}}
+    meta = {key: value for key, value in _normalize_metadata(obj).items() if key not in {"name", "generation"}}
     return {"metadata": meta, "spec": spec}
 
 
-def _revision(obj: Json) -> Json:
-    meta = {key: value for key, value in _metadata(obj).items() if key != "name"}
+def _normalize_revision(obj: Json) -> Json:
+    meta = {key: value for key, value in _normalize_metadata(obj).items() if key != "name"}
     spec = obj["data"]["spec"]
-    return {"metadata": meta, "revision": obj["revision"], "data": {"spec": spec | {"template": _template(spec)}}}
-
-
-def _pod(obj: Json, seen: Seen) -> Json:
-    """A pod by the workload that it belongs to and what it runs."""
-    ref = _controller(obj)
-    if ref is not None and ref["kind"] == "ReplicaSet":
-        above = next((one for one in seen[SETS] if one["metadata"]["uid"] == ref["uid"]), None)
-        ref = _controller(above) if above is not None else ref
     return {
-        "owner": f"{ref['kind']}/{ref['name']}" if ref else _name(obj),
-        "labels": _without_place(_without_hash(obj["metadata"].get("labels") or {})),
-        "images": {one["name"]: one["image"] for one in _containers(obj["spec"])},
+        "metadata": meta,
+        "revision": obj["revision"],
+        "data": {"spec": spec | {"template": _normalize_template(spec)}},
     }
 
 
-def _metadata(obj: Json) -> Json:
+def _normalize_pod(obj: Json, objects: ObjectsByResource) -> Json:
+    """A pod by the workload that it belongs to and what it runs."""
+    ref = _find_controller(obj)
+    if ref is not None and ref["kind"] == "ReplicaSet":
+        above = next((item for item in objects[SETS] if item["metadata"]["uid"] == ref["uid"]), None)
+        ref = _find_controller(above) if above is not None else ref
+    return {
+        "owner": f"{ref['kind']}/{ref['name']}" if ref else _get_name(obj),
+        "labels": _without_topology(_without_hash(obj["metadata"].get("labels") or {})),
+        "images": {item["name"]: item["image"] for item in _list_containers(obj["spec"])},
+    }
+
+
+def _normalize_metadata(obj: Json) -> Json:
     meta = {key: value for key, value in obj["metadata"].items() if key not in _NOISE}
-    meta["annotations"] = _annotations(meta)
+    meta["annotations"] = _normalize_annotations(meta)
     meta["labels"] = _without_hash(meta.get("labels") or {})
-    meta["ownerReferences"] = [f"{one['kind']}/{one['name']}" for one in meta.get("ownerReferences") or ()]
+    meta["ownerReferences"] = [f"{item['kind']}/{item['name']}" for item in meta.get("ownerReferences") or ()]
     return meta
 
 
-def _spec(obj: Json) -> Json:
+def _normalize_spec(obj: Json) -> Json:
     spec: Json = obj["spec"]
-    return spec | {"template": _template(spec)}
+    return spec | {"template": _normalize_template(spec)}
 
 
-def _template(spec: Json) -> Json:
+def _normalize_template(spec: Json) -> Json:
     template: Json = dict(spec["template"])
     meta = template.get("metadata") or {}
-    labels, notes = _without_hash(meta.get("labels") or {}), _annotations(meta)
-    return template | {"metadata": {**_filled(meta), "labels": labels, "annotations": notes}}
+    labels, notes = _without_hash(meta.get("labels") or {}), _normalize_annotations(meta)
+    return template | {"metadata": {**_drop_nulls(meta), "labels": labels, "annotations": notes}}
 
 
-def _annotations(meta: Json) -> Json:
+def _normalize_annotations(meta: Json) -> Json:
     notes = {key: value for key, value in (meta.get("annotations") or {}).items() if key != ACTION_ANNOTATION}
     return notes | ({_RESTARTED: "a moment"} if _RESTARTED in notes else {})
 
 
-def _filled(meta: Json) -> Json:
+def _drop_nulls(meta: Json) -> Json:
     """A null and an absent field are the same to the API (`creationTimestamp: null`)."""
     return {key: value for key, value in meta.items() if value is not None}
 
@@ -169,24 +177,24 @@ def _without_hash(labels: Mapping[str, str]) -> Json:
     return {key: value for key, value in labels.items() if key not in _HASHES}
 
 
-def _without_place(labels: Mapping[str, str]) -> Json:
+def _without_topology(labels: Mapping[str, str]) -> Json:
     """Which node a pod comes to is chance, and since Kubernetes 1.35 its labels tell."""
     return {key: value for key, value in labels.items() if not key.startswith("topology.kubernetes.io/")}
 
 
-def _containers(spec: Json) -> list[Json]:
+def _list_containers(spec: Json) -> list[Json]:
     return [*(spec.get("initContainers") or ()), *spec["containers"]]
 
 
-def _sorted(values: Sequence[Json]) -> list[Json]:
+def _sort_by_json(values: Sequence[Json]) -> list[Json]:
     return sorted(values, key=lambda value: json.dumps(value, sort_keys=True))
 
 
-def _name(obj: Json) -> str:
+def _get_name(obj: Json) -> str:
     return str(obj["metadata"]["name"])
 
 
-def _controller(obj: Json) -> Json | None:
+def _find_controller(obj: Json) -> Json | None:
     refs: Sequence[Json] = obj["metadata"].get("ownerReferences") or ()
     return next((ref for ref in refs if ref.get("controller")), None)
 
@@ -194,47 +202,49 @@ def _controller(obj: Json) -> Json | None:
 # -- whether it is over ------------------------------------------------------------------------------------------------
 
 
-def _faulty(pod: Json) -> bool:
+def _is_faulty(pod: Json) -> bool:
     """Whether a container cannot start, for a reason that time does not heal."""
     status = pod["status"]
     states = [*(status.get("initContainerStatuses") or ()), *(status.get("containerStatuses") or ())]
-    return any((one.get("state", {}).get("waiting") or {}).get("reason") in _FAULTS for one in states)
+    return any((item.get("state", {}).get("waiting") or {}).get("reason") in _FAULTS for item in states)
 
 
-def _observed(obj: Json) -> bool:
+def _is_observed(obj: Json) -> bool:
     return bool(obj["status"].get("observedGeneration", 0) >= obj["metadata"]["generation"])
 
 
-def _deployment_rests(obj: Json, seen: Seen) -> bool:
-    sets = owned(obj, seen[SETS])
-    pods = {_name(one): owned(one, seen[PODS]) for one in sets}
-    if not _observed(obj) or any(
-        one["spec"]["replicas"] != one["status"]["replicas"] or one["spec"]["replicas"] != len(pods[_name(one)])
-        for one in sets
+def _is_deployment_settled(obj: Json, objects: ObjectsByResource) -> bool:
+    sets = list_owned(obj, objects[SETS])
+    pods = {_get_name(item): list_owned(item, objects[PODS]) for item in sets}
+    if not _is_observed(obj) or any(
+        item["spec"]["replicas"] != item["status"]["replicas"] or item["spec"]["replicas"] != len(pods[_get_name(item)])
+        for item in sets
     ):
         return False
-    if obj["status"].get("replicas", 0) != sum(one["spec"]["replicas"] for one in sets):
+    if obj["status"].get("replicas", 0) != sum(item["spec"]["replicas"] for item in sets):
         return False
     if obj["spec"].get("paused"):
         return True
-    wanted, revision = obj["spec"]["replicas"], (obj["metadata"].get("annotations") or {}).get(REVISION)
-    newest = next((one for one in sets if (one["metadata"].get("annotations") or {}).get(REVISION) == revision), None)
+    replicas, revision = obj["spec"]["replicas"], (obj["metadata"].get("annotations") or {}).get(REVISION)
+    newest = next(
+        (item for item in sets if (item["metadata"].get("annotations") or {}).get(REVISION) == revision), None
+    )
     if newest is None or obj["status"].get("updatedReplicas", 0) != newest["spec"]["replicas"]:
         return False
-    updated, total = newest["spec"]["replicas"], sum(one["spec"]["replicas"] for one in sets)
-    if updated == total == wanted:
+    updated, total = newest["spec"]["replicas"], sum(item["spec"]["replicas"] for item in sets)
+    if updated == total == replicas:
         return True
     # It cannot go on: as many new pods as may be, and as few old ones.
     rolling = obj["spec"]["strategy"].get("rollingUpdate") or {}
-    surge, missing = (_share(rolling.get(field, 0), wanted, up=up) for field, up in _BOUNDS)
-    broken = any(_faulty(pod) for pod in pods[_name(newest)])
-    return broken and total == wanted + surge and total - updated == wanted - missing
+    surge, missing = (_resolve_percent(rolling.get(field, 0), replicas, up=up) for field, up in _BOUNDS)
+    broken = any(_is_faulty(pod) for pod in pods[_get_name(newest)])
+    return broken and total == replicas + surge and total - updated == replicas - missing
 
 
 _BOUNDS: Final = (("maxSurge", True), ("maxUnavailable", False))
 
 
-def _share(value: int | str, total: int, *, up: bool) -> int:
+def _resolve_percent(value: int | str, total: int, *, up: bool) -> int:
     """A number of pods, also where it is given in percent."""
     if isinstance(value, int):
         return value
@@ -242,12 +252,12 @@ def _share(value: int | str, total: int, *, up: bool) -> int:
     return math.ceil(part) if up else math.floor(part)
 
 
-def _set_rests(obj: Json, seen: Seen) -> bool:
-    pods, spec, strategy = owned(obj, seen[PODS]), obj["spec"], obj["spec"].get("updateStrategy") or {}
+def _is_stateful_set_settled(obj: Json, objects: ObjectsByResource) -> bool:
+    pods, spec, strategy = list_owned(obj, objects[PODS]), obj["spec"], obj["spec"].get("updateStrategy") or {}
     update = obj["status"].get("updateRevision")
-    if not _observed(obj) or obj["status"].get("replicas", 0) != len(pods):
+    if not _is_observed(obj) or obj["status"].get("replicas", 0) != len(pods):
         return False
-    faulty = [pod for pod in pods if _faulty(pod)]
+    faulty = [pod for pod in pods if _is_faulty(pod)]
     if faulty and spec["podManagementPolicy"] == "OrderedReady":
         return True  # a broken pod stops everything, whatever revision it is of
     fresh = [pod for pod in pods if pod["metadata"]["labels"].get(_REVISION_HASH) == update]
@@ -255,28 +265,28 @@ def _set_rests(obj: Json, seen: Seen) -> bool:
         return False
     if strategy.get("type") == "OnDelete" or any(pod in fresh for pod in faulty):
         return True
-    held = (strategy.get("rollingUpdate") or {}).get("partition") or 0
-    upper = [pod for pod in pods if int(_name(pod).rpartition("-")[2]) >= held]
-    return all(pod in fresh for pod in upper) and (held > 0 or obj["status"].get("currentRevision") == update)
+    partition = (strategy.get("rollingUpdate") or {}).get("partition") or 0
+    upper = [pod for pod in pods if int(_get_name(pod).rpartition("-")[2]) >= partition]
+    return all(pod in fresh for pod in upper) and (partition > 0 or obj["status"].get("currentRevision") == update)
 
 
-def _daemon_rests(obj: Json, seen: Seen) -> bool:
-    pods, status = owned(obj, seen[PODS]), obj["status"]
-    if not _observed(obj) or len(pods) != status.get("desiredNumberScheduled", 0):
+def _is_daemon_set_settled(obj: Json, objects: ObjectsByResource) -> bool:
+    pods, status = list_owned(obj, objects[PODS]), obj["status"]
+    if not _is_observed(obj) or len(pods) != status.get("desiredNumberScheduled", 0):
         return False
     if obj["spec"]["updateStrategy"].get("type") == "OnDelete":
         return True
-    past = owned(obj, seen[HISTORY])
-    newest = max(past, key=lambda one: int(one["revision"]))["metadata"]["labels"][_REVISION_HASH]
+    revisions = list_owned(obj, objects[HISTORY])
+    newest = max(revisions, key=lambda item: int(item["revision"]))["metadata"]["labels"][_REVISION_HASH]
     fresh = [pod for pod in pods if pod["metadata"]["labels"][_REVISION_HASH] == newest]
     return status.get("updatedNumberScheduled", 0) == len(fresh) and (
-        len(fresh) == len(pods) or any(_faulty(pod) for pod in fresh)
+        len(fresh) == len(pods) or any(_is_faulty(pod) for pod in fresh)
     )
 
 
-def _within(scaler: Json, seen: Seen) -> bool:
+def _is_within_bounds(scaler: Json, objects: ObjectsByResource) -> bool:
     name, spec = scaler["spec"]["scaleTargetRef"]["name"], scaler["spec"]
-    target = next((one for one in (*seen[DEPLOYMENTS], *seen[STATEFUL]) if _name(one) == name), None)
+    target = next((item for item in (*objects[DEPLOYMENTS], *objects[STATEFUL]) if _get_name(item) == name), None)
     if target is None:
         return True
     now = target["spec"]["replicas"]

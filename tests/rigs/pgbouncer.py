@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from typing import Final
 
 import pytest
-from rigs.postgres import Server, free_port, unprivileged
+from rigs.postgres import PostgresServer, find_free_port, find_unprivileged_user
 from rigs.postgres_around_pytest import NO_PGBOUNCER, PGBOUNCER
 
 needs_pgbouncer: Final = pytest.mark.skipif(PGBOUNCER is None, reason=NO_PGBOUNCER)
@@ -35,7 +35,7 @@ logfile = log
 
 
 @dataclass(frozen=True, slots=True)
-class Pooler:
+class PgBouncer:
     """One PgBouncer on loopback."""
 
     port: int
@@ -46,16 +46,16 @@ class Pooler:
 
 
 @contextmanager
-def pooler(server: Server, **settings: object) -> Iterator[Pooler]:
+def run_pgbouncer(server: PostgresServer, **settings: object) -> Iterator[PgBouncer]:
     """Run a PgBouncer for a server, in transaction mode if the settings say nothing else."""
     assert PGBOUNCER is not None
-    port = free_port()
+    port = find_free_port()
     folder = server.folder / f"pgbouncer-{port}"
     folder.mkdir()
     lines = [f"{name} = {value}" for name, value in ({"pool_mode": "transaction"} | settings).items()]
     (folder / "settings.ini").write_text("\n".join([_SETTINGS.format(server=server.port, port=port), *lines]))
     (folder / "users").write_text(f'"steersman" "{server.password}"\n')
-    user, group = unprivileged()  # it refuses to be root, as PostgreSQL does
+    user, group = find_unprivileged_user()  # it refuses to be root, as PostgreSQL does
     if user is not None and group is not None:
         for path in (folder, folder / "users"):
             os.chown(path, user, group)
@@ -63,14 +63,14 @@ def pooler(server: Server, **settings: object) -> Iterator[Pooler]:
         [PGBOUNCER, "--quiet", "settings.ini"], cwd=folder, stdin=subprocess.DEVNULL, user=user, group=group
     )
     try:
-        _wait_for(port, process)
-        yield Pooler(port, server.password)
+        _wait_for_port(port, process)
+        yield PgBouncer(port, server.password)
     finally:
         process.kill()
         process.wait()
 
 
-def _wait_for(port: int, process: "subprocess.Popen[bytes]") -> None:
+def _wait_for_port(port: int, process: "subprocess.Popen[bytes]") -> None:
     while process.poll() is None:
         with socket.socket() as client:
             if client.connect_ex(("127.0.0.1", port)) == 0:

@@ -4,33 +4,34 @@ from collections.abc import AsyncIterator, Callable, Mapping
 from contextlib import asynccontextmanager
 from typing import Final
 
-from rigs.chat import counter
+from rigs.chat import make_id_counter
 from rigs.memory_alerts import MemoryAlerts
-from rigs.memory_holds import MemoryHolds
+from rigs.memory_holds import MemoryLockStore
 from rigs.memory_subscriptions import MemorySubscriptions
-from rigs.process_ledger import MemoryLedger
+from rigs.process_ledger import ProcessLedger
 
-from bot.app import clusters_on, load_registry, pipeline_with
-from bot.core.alerts.store import Alerts
+from bot.app import build_pipeline as pipeline_with
+from bot.app import connect_clusters, load_registry
+from bot.core.alerts.store import AlertStore
 from bot.core.clock import Clock
 from bot.core.cluster import Clusters
 from bot.core.command import CommandRegistry
 from bot.core.ledger import Ledger
-from bot.core.locks import Holds
+from bot.core.locks import LockStore
 from bot.core.policy.directory import PolicyDirectory
-from bot.core.requests.pipeline import Limits, Pipeline
+from bot.core.requests.pipeline import Pipeline, PipelineLimits
 from bot.core.services import WritableServices
-from bot.kube.credentials import Source
+from bot.kube.credentials import ClusterSource
 from bot.settings import Settings
 
 REGISTRY: Final = load_registry()
 
 
 def build_services(
-    ledger: Ledger | None = None, locks: Holds | None = None, alerts: Alerts | None = None
+    ledger: Ledger | None = None, locks: LockStore | None = None, alerts: AlertStore | None = None
 ) -> WritableServices:
     return WritableServices(
-        ledger or MemoryLedger(), locks or MemoryHolds(), MemorySubscriptions(), alerts or MemoryAlerts()
+        ledger or ProcessLedger(), locks or MemoryLockStore(), MemorySubscriptions(), alerts or MemoryAlerts()
     )
 
 
@@ -46,7 +47,7 @@ def build_pipeline(
     *,
     registry: CommandRegistry = REGISTRY,
     report: Callable[[str, Exception], None] = _raise_bug,
-    limits: Limits | None = None,
+    limits: PipelineLimits | None = None,
     id_prefix: str = "",
     new_audit_id: Callable[[], str] | None = None,
 ) -> Pipeline:
@@ -58,16 +59,16 @@ def build_pipeline(
         clusters=clusters,
         services=services,
         clock=clock,
-        new_id=counter(f"{id_prefix}a"),
-        new_audit_id=new_audit_id or counter(f"{id_prefix}u"),
+        new_id=make_id_counter(f"{id_prefix}a"),
+        new_audit_id=new_audit_id or make_id_counter(f"{id_prefix}u"),
         report=report,
-        limits=limits or Limits(),
+        limits=limits or PipelineLimits(),
     )
 
 
 @asynccontextmanager
 async def open_pipeline(
-    sources: Mapping[str, Source],
+    sources: Mapping[str, ClusterSource],
     directory: PolicyDirectory,
     services: WritableServices,
     *,
@@ -77,7 +78,7 @@ async def open_pipeline(
     """Open these clusters and yield a pipeline that is wired as the bot wires it, with the default settings."""
     settings = Settings.model_construct()
     async with (
-        clusters_on(settings, sources, directory.policy if guarded else None) as clusters,
+        connect_clusters(settings, sources, directory.policy if guarded else None) as clusters,
         pipeline_with(settings, registry, clusters, lambda: directory.policy, directory, services) as pipeline,
     ):
         yield pipeline

@@ -6,11 +6,11 @@ from datetime import UTC, datetime, timedelta
 from typing import cast
 
 from rigs.pipelines import build_services
-from rigs.process_ledger import MemoryLedger
+from rigs.process_ledger import ProcessLedger
 
 from bot.core.cluster import Gone, Reader
 from bot.core.command import Action, CommandRegistry, Context, Decision, Permissions, Query
-from bot.core.errors import Choice, Forbidden, Judge, NotFound, SteersmanError
+from bot.core.errors import Choice, Forbidden, NotFound, RefusedBy, SteersmanError
 from bot.core.json_values import Json, JsonValue
 from bot.core.parsing.command_parser import CommandParser
 from bot.core.people import Actor, Impersonated
@@ -21,19 +21,19 @@ from bot.core.workload import (
     App,
     Autoscaler,
     Container,
-    Kind,
     Owner,
     Revision,
-    Status,
     Strategy,
     Workload,
+    WorkloadKind,
+    WorkloadStatus,
 )
 from commands import deploy, history, rollout, scale, status, undo
 
 NOW = datetime(2026, 11, 23, 9, 0, tzinfo=UTC)
 DEV = Place("dev", "shop")
 ALICE = Actor("U1", "alice")
-GRAMMAR = CommandParser(
+PARSER = CommandParser(
     CommandRegistry(
         [
             deploy.deploy,
@@ -50,11 +50,11 @@ GRAMMAR = CommandParser(
 )
 
 
-def workload(
+def make_workload(
     name: str = "myapp",
     images: Mapping[str, str] | None = None,
     *,
-    kind: Kind = Kind.DEPLOYMENT,
+    kind: WorkloadKind = WorkloadKind.DEPLOYMENT,
     init: Mapping[str, str] | None = None,
     replicas: int = 3,
     place: Place = DEV,
@@ -65,12 +65,12 @@ def workload(
     template_annotations: Mapping[str, str] | None = None,
     observed: bool = True,
     unready: int = 0,
-    status: Status | None = None,
+    status: WorkloadStatus | None = None,
     spec: Json | None = None,
 ) -> Workload:
     """A workload that has rolled out; `images` are by container, the first named like the workload by default."""
     images = images or {name: "myapp:v1"}
-    template = pod_template(images, init or {}, template_annotations or {})
+    template = make_pod_template(images, init or {}, template_annotations or {})
     manifest: dict[str, JsonValue] = {
         "apiVersion": "apps/v1",
         "kind": kind.kind,
@@ -87,9 +87,10 @@ def workload(
         annotations=dict(annotations or {}),
         selector=f"app={name}",
         replicas=replicas,
-        containers=_containers(images, init or {}),
+        containers=_make_containers(images, init or {}),
         strategy=strategy or Strategy(),
-        status=status or Status(4 if observed else 3, replicas, replicas, replicas - unready, replicas - unready),
+        status=status
+        or WorkloadStatus(4 if observed else 3, replicas, replicas, replicas - unready, replicas - unready),
         paused=paused,
         owner=owner,
         edits=(),
@@ -98,7 +99,7 @@ def workload(
     )
 
 
-def revision(
+def make_revision(
     of: Workload,
     number: int,
     images: Mapping[str, str] | str,
@@ -110,10 +111,10 @@ def revision(
 ) -> Revision:
     """A revision of a workload, `days` old. An image alone is that of the container named like the workload."""
     images = {of.name: images} if isinstance(images, str) else images
-    template = pod_template(images, {}, template_annotations or {})
+    template = make_pod_template(images, {}, template_annotations or {})
     name = f"{of.name}-{number}"
     payload: Json = {"spec": {"template": {**template, "$patch": "replace"}}}
-    if of.kind is Kind.DEPLOYMENT:
+    if of.kind is WorkloadKind.DEPLOYMENT:
         metadata = template["metadata"]
         labels = {"app": "x", "pod-template-hash": name}
         payload = {**template, "metadata": {**(metadata if isinstance(metadata, Mapping) else {}), "labels": labels}}
@@ -122,14 +123,14 @@ def revision(
         name=name,
         uid=f"uid-{name}",
         created=NOW - timedelta(days=days),
-        containers=_containers(images, {}),
+        containers=_make_containers(images, {}),
         change_cause=cause,
         annotations=dict(annotations or {}),
         payload=payload,
     )
 
 
-def pod_template(images: Mapping[str, str], init: Mapping[str, str], annotations: Mapping[str, str]) -> Json:
+def make_pod_template(images: Mapping[str, str], init: Mapping[str, str], annotations: Mapping[str, str]) -> Json:
     return {
         "metadata": {"labels": {"app": "x"}, **({"annotations": dict(annotations)} if annotations else {})},
         "spec": {
@@ -139,17 +140,17 @@ def pod_template(images: Mapping[str, str], init: Mapping[str, str], annotations
     }
 
 
-def autoscaler(minimum: int, maximum: int) -> Autoscaler:
+def make_autoscaler(minimum: int, maximum: int) -> Autoscaler:
     return Autoscaler("myapp", minimum, maximum, minimum, minimum, "Deployment", "myapp")
 
 
 @dataclass
-class Held:
+class PlanningReader:
     """A Reader of one cluster that answers from what it was given. `fails` is raised by every list."""
 
     cluster: str = "dev"
-    there: Sequence[Workload] = ()
-    past: Mapping[str, Sequence[Revision]] = field(default_factory=dict)
+    all_workloads: Sequence[Workload] = ()
+    history: Mapping[str, Sequence[Revision]] = field(default_factory=dict)
     scaler: Autoscaler | None = None
     may_see_scalers: bool = True
     scale_replicas: int | None = None
@@ -159,43 +160,47 @@ class Held:
     may_see_pods: bool = True
 
     @property
-    def workloads(self) -> "Held":
+    def workloads(self) -> "PlanningReader":
         return self
 
     @property
-    def objects(self) -> "Held":
+    def objects(self) -> "PlanningReader":
         return self
 
     @property
-    def pods(self) -> "HeldPods":
-        return HeldPods(self)
+    def pods(self) -> "PlanningPods":
+        return PlanningPods(self)
 
     @property
-    def events(self) -> "HeldEvents":
-        return HeldEvents()
+    def events(self) -> "PlanningEvents":
+        return PlanningEvents()
 
     async def named(self, kind, namespace, name) -> tuple[Workload, ...]:
-        return tuple(one for one in await self.list(namespace) if (one.kind, one.name) == (kind, name))
+        return tuple(
+            workload for workload in await self.list(namespace) if (workload.kind, workload.name) == (kind, name)
+        )
 
     async def list(self, namespace: str | None, *, manifest_if=None, on_listed=None) -> tuple[Workload, ...]:
         if self.fails:
             raise self.fails
-        return tuple(one for one in self.there if namespace in (None, one.place.namespace))
+        return tuple(workload for workload in self.all_workloads if namespace in (None, workload.place.namespace))
 
     async def revisions(self, of: Workload) -> tuple[Revision, ...]:
-        return tuple(self.past.get(of.name, ()))
+        return tuple(self.history.get(of.name, ()))
 
     async def autoscaler(self, of: Workload) -> Autoscaler | None:
         if not self.may_see_scalers:
-            raise Forbidden("You may not list autoscalers.", judge=Judge.CLUSTER)
+            raise Forbidden("You may not list autoscalers.", refused_by=RefusedBy.CLUSTER)
         return self.scaler
 
     async def get(self, ref: ObjectRef) -> Json:
         """The Scale of a workload; like the API server it leaves out a 0."""
         if ref.subresource != "scale":
             raise NotFound(f"{ref} is not there.")
-        wanted = next(one.replicas for one in self.there if one.ref == replace(ref, subresource=""))
-        count = wanted if self.scale_replicas is None else self.scale_replicas
+        replicas = next(
+            workload.replicas for workload in self.all_workloads if workload.ref == replace(ref, subresource="")
+        )
+        count = replicas if self.scale_replicas is None else self.scale_replicas
         return {"kind": "Scale", "spec": {"replicas": count} if count else {}}
 
     async def watch(self, ref: ObjectRef) -> AsyncIterator[Workload | Gone]:
@@ -206,16 +211,16 @@ class Held:
 
 
 @dataclass
-class HeldPods:
-    of: Held
+class PlanningPods:
+    of: PlanningReader
 
     async def list(self, namespace: str, selector: str = "") -> tuple[Pod, ...]:
         if not self.of.may_see_pods:
-            raise Forbidden("You may not list pods.", judge=Judge.CLUSTER)
+            raise Forbidden("You may not list pods.", refused_by=RefusedBy.CLUSTER)
         return tuple(self.of.running)
 
 
-class HeldEvents:
+class PlanningEvents:
     async def list(
         self, namespace: str | None, about: Sequence[tuple[str, str]] = (), **_: object
     ) -> tuple[Event, ...]:
@@ -223,36 +228,36 @@ class HeldEvents:
 
 
 @dataclass
-class Desk:
+class Planner:
     """Where lines are planned: the workloads at dev/shop, what is known of them, and a ledger."""
 
-    reader: Held
-    others: Sequence[Held] = ()
-    ledger: MemoryLedger = field(default_factory=MemoryLedger)
+    reader: PlanningReader
+    others: Sequence[PlanningReader] = ()
+    ledger: ProcessLedger = field(default_factory=ProcessLedger)
 
     async def plans(self, line: str, app: str = "myapp") -> Plan:
         """The plan behind a line. The app is all workloads, or the one that a `deploy/web` names."""
-        answer = await self._runs(line, app)
+        answer = await self._run_line(line, app)
         assert isinstance(answer, Plan), answer
         return answer
 
     async def answers(self, line: str, app: str = "myapp") -> Reply:
-        answer = await self._runs(line, app)
+        answer = await self._run_line(line, app)
         assert isinstance(answer, Reply), answer
         return answer
 
-    async def _runs(self, line: str, app: str) -> Plan | Reply:
-        parsed = GRAMMAR.parse(line)
+    async def _run_line(self, line: str, app: str) -> Plan | Reply:
+        parsed = PARSER.parse(line)
         context = Context(
             actor=ALICE,
             identity=Impersonated("alice"),
             place=DEV,
-            target=App(app, DEV, tuple(self.reader.there)),
+            target=App(app, DEV, tuple(self.reader.all_workloads)),
             reader=cast(Reader, self.reader),
             everywhere=tuple(cast(Reader, reader) for reader in (self.reader, *self.others)),
             services=build_services(self.ledger),
             permissions=cast(Permissions, None),
-            registry=GRAMMAR.registry,
+            registry=PARSER.registry,
             now=NOW,
         )
         match parsed.command:
@@ -264,22 +269,22 @@ class Desk:
                 raise AssertionError("no command here decides")
 
 
-def desk(*there: Workload, revisions: Mapping[str, Sequence[Revision]] | None = None) -> Desk:
-    return Desk(Held(there=there, past=revisions or {}))
+def make_planner(*workloads: Workload, revisions: Mapping[str, Sequence[Revision]] | None = None) -> Planner:
+    return Planner(PlanningReader(all_workloads=workloads, history=revisions or {}))
 
 
-def notes(plan: Plan) -> str:
+def join_notes(plan: Plan) -> str:
     return "\n".join(note.text for note in plan.notes)
 
 
-def lines_of(choices: Sequence[Choice]) -> list[str]:
+def get_choice_lines(choices: Sequence[Choice]) -> list[str]:
     """The lines behind choices; each must be one that the grammar reads."""
     for choice in choices:
-        GRAMMAR.parse(choice.line)
+        PARSER.parse(choice.line)
     return [choice.line for choice in choices]
 
 
-def _containers(images: Mapping[str, str], init: Mapping[str, str]) -> tuple[Container, ...]:
+def _make_containers(images: Mapping[str, str], init: Mapping[str, str]) -> tuple[Container, ...]:
     return (
         *(Container(name, image) for name, image in images.items()),
         *(Container(name, image, init=True) for name, image in init.items()),

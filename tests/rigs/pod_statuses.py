@@ -10,11 +10,13 @@ DONE: Json = {"terminated": {"exitCode": 0, "reason": "Completed"}}
 FAILED: Json = {"terminated": {"exitCode": 1, "reason": "Error"}}
 
 
-def waits(reason: str) -> Json:
+def make_waiting_state(reason: str) -> Json:
     return {"waiting": {"reason": reason}}
 
 
-def status(name: str, state: Json, *, ready: bool = False, started: bool | None = None, restarts: int = 0) -> Json:
+def make_container_status(
+    name: str, state: Json, *, ready: bool = False, started: bool | None = None, restarts: int = 0
+) -> Json:
     """A container's status; `started` is said of those that run."""
     return {
         "name": name,
@@ -28,7 +30,7 @@ def status(name: str, state: Json, *, ready: bool = False, started: bool | None 
 
 
 @dataclass(frozen=True)
-class Shown:
+class PodCase:
     """A pod: the names of its `sidecars`, init containers and containers, its status, and its cells."""
 
     title: str
@@ -39,18 +41,19 @@ class Shown:
     sidecars: tuple[str, ...] = ()
     phase: str = "Running"
     reason: str = ""
-    true: tuple[str, ...] = ()
+    true_conditions: tuple[str, ...] = ()
     gated: bool = False
 
     def manifest(self, name: str, namespace: str) -> Json:
         """The pod as it is created. No scheduler looks after it."""
         spec: Json = {
             "schedulerName": "none-here",
-            "containers": [{"name": one["name"], "image": one["image"]} for one in self.main] or [_ONE],
+            "containers": [{"name": container["name"], "image": container["image"]} for container in self.main]
+            or [_DEFAULT_CONTAINER],
             "initContainers": [
-                {"name": one["name"], "image": one["image"]}
-                | ({"restartPolicy": "Always"} if one["name"] in self.sidecars else {})
-                for one in self.inits
+                {"name": container["name"], "image": container["image"]}
+                | ({"restartPolicy": "Always"} if container["name"] in self.sidecars else {})
+                for container in self.inits
             ],
         }
         if self.gated:
@@ -60,7 +63,7 @@ class Shown:
 
     @property
     def status(self) -> Json:
-        conditions = [{"type": kind, "status": "True"} for kind in self.true]
+        conditions = [{"type": kind, "status": "True"} for kind in self.true_conditions]
         if self.gated:
             conditions.append({"type": "PodScheduled", "status": "False", "reason": "SchedulingGated"})
         return {
@@ -72,84 +75,93 @@ class Shown:
         }
 
 
-_ONE: Json = {"name": "app", "image": "app:1"}
-_WAITING = status("app", waits("PodInitializing"))
-_UP = status("app", RUNNING, ready=True)
+_DEFAULT_CONTAINER: Json = {"name": "app", "image": "app:1"}
+_WAITING = make_container_status("app", make_waiting_state("PodInitializing"))
+_UP = make_container_status("app", RUNNING, ready=True)
 _INITIALIZED = ("Initialized", "Ready")
 
 PODS = (
-    Shown(
+    PodCase(
         "a healthy sidecar counts as a container",
         ("2/2", "Running", "0"),
         main=(_UP,),
-        inits=(status("proxy", RUNNING, ready=True),),
+        inits=(make_container_status("proxy", RUNNING, ready=True),),
         sidecars=("proxy",),
-        true=_INITIALIZED,
+        true_conditions=_INITIALIZED,
     ),
-    Shown(
+    PodCase(
         "restarts of a sidecar count, those of an init container that is done do not",
         ("2/2", "Running", "5"),
-        main=(status("app", RUNNING, ready=True, restarts=2),),
-        inits=(status("setup", DONE, ready=True, restarts=7), status("proxy", RUNNING, ready=True, restarts=3)),
+        main=(make_container_status("app", RUNNING, ready=True, restarts=2),),
+        inits=(
+            make_container_status("setup", DONE, ready=True, restarts=7),
+            make_container_status("proxy", RUNNING, ready=True, restarts=3),
+        ),
         sidecars=("proxy",),
-        true=_INITIALIZED,
+        true_conditions=_INITIALIZED,
     ),
-    Shown(
+    PodCase(
         "a sidecar that is not ready",
         ("1/2", "Running", "0"),
         main=(_UP,),
-        inits=(status("proxy", RUNNING),),
+        inits=(make_container_status("proxy", RUNNING),),
         sidecars=("proxy",),
-        true=("Initialized",),
+        true_conditions=("Initialized",),
     ),
-    Shown(
+    PodCase(
         "a sidecar that has not passed its startup probe keeps the others waiting",
         ("0/2", "Init:0/1", "0"),
         main=(_WAITING,),
-        inits=(status("proxy", RUNNING, started=False),),
+        inits=(make_container_status("proxy", RUNNING, started=False),),
         sidecars=("proxy",),
         phase="Pending",
     ),
-    Shown(
+    PodCase(
         "an init container that fails behind a healthy sidecar",
         ("1/2", "Init:CrashLoopBackOff", "4"),
         main=(_WAITING,),
-        inits=(status("proxy", RUNNING, ready=True), status("migrate", waits("CrashLoopBackOff"), restarts=4)),
+        inits=(
+            make_container_status("proxy", RUNNING, ready=True),
+            make_container_status("migrate", make_waiting_state("CrashLoopBackOff"), restarts=4),
+        ),
         sidecars=("proxy",),
         phase="Pending",
     ),
-    Shown(
+    PodCase(
         "a sidecar that crashes while the app runs",
         ("1/2", "Init:CrashLoopBackOff", "6"),
         main=(_UP,),
-        inits=(status("proxy", waits("CrashLoopBackOff"), restarts=6),),
+        inits=(make_container_status("proxy", make_waiting_state("CrashLoopBackOff"), restarts=6),),
         sidecars=("proxy",),
-        true=("Initialized",),
+        true_conditions=("Initialized",),
     ),
-    Shown(
+    PodCase(
         "an init container at work",
         ("0/1", "Init:1/2", "0"),
         main=(_WAITING,),
-        inits=(status("setup", DONE, ready=True), status("migrate", RUNNING)),
+        inits=(make_container_status("setup", DONE, ready=True), make_container_status("migrate", RUNNING)),
         phase="Pending",
     ),
-    Shown("a pod behind a scheduling gate", ("0/1", "SchedulingGated", "0"), phase="Pending", gated=True),
-    Shown("an evicted pod", ("0/1", "Evicted", "0"), phase="Failed", reason="Evicted"),
-    Shown(
+    PodCase("a pod behind a scheduling gate", ("0/1", "SchedulingGated", "0"), phase="Pending", gated=True),
+    PodCase("an evicted pod", ("0/1", "Evicted", "0"), phase="Failed", reason="Evicted"),
+    PodCase(
         "the container that failed is told, not the one that completed",
         ("0/2", "Error", "0"),
-        main=(status("app", DONE), status("helper", FAILED)),
+        main=(make_container_status("app", DONE), make_container_status("helper", FAILED)),
         phase="Failed",
     ),
-    Shown(
+    PodCase(
         "one container has completed, the other runs",
         ("1/2", "NotReady", "0"),
-        main=(status("app", DONE), status("helper", RUNNING, ready=True)),
+        main=(make_container_status("app", DONE), make_container_status("helper", RUNNING, ready=True)),
     ),
-    Shown(
+    PodCase(
         "the first container in trouble is told",
         ("0/2", "ErrImagePull", "0"),
-        main=(status("app", waits("ErrImagePull")), status("helper", waits("CrashLoopBackOff"))),
+        main=(
+            make_container_status("app", make_waiting_state("ErrImagePull")),
+            make_container_status("helper", make_waiting_state("CrashLoopBackOff")),
+        ),
         phase="Pending",
     ),
 )

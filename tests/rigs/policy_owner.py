@@ -9,19 +9,19 @@ from bot.__main__ import cli
 EXAMPLE = str(Path(__file__).parents[2] / "deploy/policy.yaml")
 
 
-def steersman(*words: str, **more: str) -> Result:
+def run_cli(*words: str, **more: str) -> Result:
     return CliRunner().invoke(cli, words, **more)
 
 
-def unfolded(text: str) -> str:
+def join_lines(text: str) -> str:
     """What was printed, without the line breaks of a narrow terminal."""
     return " ".join(text.split())
 
 
-def edited(folder: Path, there: str, instead: str) -> str:
+def write_edited_policy(folder: Path, old: str, new: str) -> str:
     """The example with something else in it."""
     file = folder / "p.yaml"
     text = Path(EXAMPLE).read_text()
-    assert text.count(there) == 1
-    file.write_text(text.replace(there, instead))
+    assert text.count(old) == 1
+    file.write_text(text.replace(old, new))
     return str(file)

@@ -24,17 +24,17 @@ from uuid import uuid4
 
 import psutil
 import psycopg
-from rigs.postgres_around_pytest import FOLDER, programs
+from rigs.postgres_around_pytest import FOLDER, find_programs
 
 from bot.app import SystemClock
 from bot.store.engine import open_store
 
 _TEMPLATE: Final = "migrated"
-_WITHIN: Final = 60.0
+_TIMEOUT_SECONDS: Final = 60.0
 
 
 @dataclass(frozen=True, slots=True)
-class Server:
+class PostgresServer:
     """One PostgreSQL on loopback, with a password."""
 
     folder: Path
@@ -60,7 +60,7 @@ class Server:
         for process in processes:
             with suppress(psutil.NoSuchProcess):
                 process.send_signal(signal.SIGKILL)
-        psutil.wait_procs(processes, timeout=_WITHIN)
+        psutil.wait_procs(processes, timeout=_TIMEOUT_SECONDS)
 
     async def sql(self, statement: str, database: str = "postgres") -> list[tuple[object, ...]]:
         async with await psycopg.AsyncConnection.connect(self.url(database), autocommit=True) as connection:
@@ -84,31 +84,31 @@ class Server:
             await self.sql(f"DROP DATABASE IF EXISTS {name} WITH (FORCE)")
 
     def run(self, program: str, *arguments: str) -> None:
-        folder = programs()
+        folder = find_programs()
         assert folder is not None, "PostgreSQL is not installed"
-        user, group = unprivileged()
+        user, group = find_unprivileged_user()
         # The server inherits what it is started with, so no pipe: it would never end.
-        with (self.folder / "said").open("ab") as said:
+        with (self.folder / "said").open("ab") as output:
             done = subprocess.run(
                 [folder / program, *arguments],
                 cwd=self.folder,
                 stdin=subprocess.DEVNULL,
-                stdout=said,
-                stderr=said,
-                timeout=_WITHIN,
+                stdout=output,
+                stderr=output,
+                timeout=_TIMEOUT_SECONDS,
                 check=False,
                 env={"PATH": os.environ["PATH"], "LC_ALL": "C"},
                 user=user,
                 group=group,
             )
-        assert done.returncode == 0, (self.folder / "said").read_text() + _end_of(self.folder / "log")
+        assert done.returncode == 0, (self.folder / "said").read_text() + _read_tail(self.folder / "log")
 
 
-def _end_of(log: Path) -> str:
+def _read_tail(log: Path) -> str:
     return log.read_text()[-2000:] if log.exists() else ""
 
 
-def unprivileged() -> tuple[int | None, int | None]:
+def find_unprivileged_user() -> tuple[int | None, int | None]:
     """As which user and group it runs: PostgreSQL refuses to be root."""
     if os.geteuid() != 0:
         return None, None
@@ -117,19 +117,19 @@ def unprivileged() -> tuple[int | None, int | None]:
     return user.pw_uid, user.pw_gid
 
 
-def free_port() -> int:
+def find_free_port() -> int:
     with socket.socket() as free:
         free.bind(("127.0.0.1", 0))
         port: int = free.getsockname()[1]
         return port
 
 
-def _new_server(folder: Path, *, durable: bool) -> Server:
+def _create_server(folder: Path, *, durable: bool) -> PostgresServer:
     folder.mkdir(mode=0o700)
-    server = Server(folder, free_port(), secrets.token_hex(16))
+    server = PostgresServer(folder, find_free_port(), secrets.token_hex(16))
     password = folder / "password"
     password.write_text(server.password)
-    user, group = unprivileged()
+    user, group = find_unprivileged_user()
     if user is not None and group is not None:
         for path in (folder, password):
             os.chown(path, user, group)
@@ -151,12 +151,12 @@ def _new_server(folder: Path, *, durable: bool) -> Server:
 
 
 @contextmanager
-def own_server(folder: Path | None = None) -> Iterator[Server]:
+def run_own_server(folder: Path | None = None) -> Iterator[PostgresServer]:
     """A server for one test alone, that writes through to the disk: it may be stopped, killed and started again.
 
     `folder` is for who has no rig around: anybody must be able to enter it.
     """
-    server = _new_server((folder or Path(os.environ[FOLDER])) / f"own-{uuid4().hex[:8]}", durable=True)
+    server = _create_server((folder or Path(os.environ[FOLDER])) / f"own-{uuid4().hex[:8]}", durable=True)
     try:
         yield server
     finally:
@@ -166,14 +166,14 @@ def own_server(folder: Path | None = None) -> Iterator[Server]:
 
 
 @contextmanager
-def standby_of(primary: Server) -> Iterator[Server]:
-    """A second server that follows one of `own_server`, until it is promoted."""
+def run_standby(primary: PostgresServer) -> Iterator[PostgresServer]:
+    """A second server that follows one of `run_own_server`, until it is promoted."""
     folder = primary.folder / "standby"
     folder.mkdir(mode=0o700)
-    user, group = unprivileged()
+    user, group = find_unprivileged_user()
     if user is not None and group is not None:
         os.chown(folder, user, group)
-    standby = Server(folder, free_port(), primary.password)
+    standby = PostgresServer(folder, find_free_port(), primary.password)
     standby.run(
         "pg_basebackup",
         f"--dbname={primary.url()}",
@@ -189,19 +189,19 @@ def standby_of(primary: Server) -> Iterator[Server]:
         standby.stop()
 
 
-async def shared_server() -> Server:
+async def get_shared_server() -> PostgresServer:
     """The server of this run, with the template of a migrated database."""
     folder = Path(os.environ[FOLDER])
-    known = folder / "shared.json"
+    state_file = folder / "shared.json"
     with (folder / "lock").open("a") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
-        if not known.exists():
-            server = _new_server(folder / "shared", durable=False)
+        if not state_file.exists():
+            server = _create_server(folder / "shared", durable=False)
             await server.sql(f"CREATE DATABASE {_TEMPLATE} TEMPLATE template0")
             await migrate(server.url(_TEMPLATE))
-            known.write_text(json.dumps([server.port, server.password]))
-        port, password = json.loads(known.read_text())
-    return Server(folder / "shared", port, password)
+            state_file.write_text(json.dumps([server.port, server.password]))
+        port, password = json.loads(state_file.read_text())
+    return PostgresServer(folder / "shared", port, password)
 
 
 async def migrate(url: str) -> None:

@@ -25,12 +25,12 @@ NO_PGBOUNCER: Final = "PgBouncer is not installed (Debian: apt install pgbouncer
 _STOPS_WITHIN: Final = 60.0
 
 
-def programs() -> Path | None:
+def find_programs() -> Path | None:
     """Where initdb and postgres are; Debian keeps them out of PATH. `DROP DATABASE … WITH (FORCE)` came with 13."""
-    found = shutil.which("initdb")
-    places = [Path(found).resolve().parent] if found else []
-    places += sorted(Path("/usr/lib/postgresql").glob("*/bin"), key=lambda path: float(path.parent.name), reverse=True)
-    return next((path for path in places if (path / "initdb").exists() and has_version(path / "postgres", "13")), None)
+    initdb = shutil.which("initdb")
+    folders = [Path(initdb).resolve().parent] if initdb else []
+    folders += sorted(Path("/usr/lib/postgresql").glob("*/bin"), key=lambda path: float(path.parent.name), reverse=True)
+    return next((path for path in folders if (path / "initdb").exists() and has_version(path / "postgres", "13")), None)
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -46,32 +46,34 @@ def pytest_configure(config: pytest.Config) -> None:
     if hasattr(config, "workerinput") or config.option.collectonly:
         return
     os.environ.pop(FOLDER, None)
-    wish = config.getoption("--postgres")
-    why_not = "left out by --postgres=never" if wish == "never" else _NOT_INSTALLED if programs() is None else ""
-    if why_not and wish == "required":
-        raise pytest.UsageError(why_not)
-    if PGBOUNCER is None and wish == "required":
+    mode = config.getoption("--postgres")
+    skip_reason = (
+        "left out by --postgres=never" if mode == "never" else _NOT_INSTALLED if find_programs() is None else ""
+    )
+    if skip_reason and mode == "required":
+        raise pytest.UsageError(skip_reason)
+    if PGBOUNCER is None and mode == "required":
         raise pytest.UsageError(NO_PGBOUNCER)
-    config.pluginmanager.register(_Around(why_not, required=wish == "required"))
+    config.pluginmanager.register(_PostgresPlugin(skip_reason, required=mode == "required"))
 
 
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
     if FOLDER in os.environ or config.option.collectonly:
         return
-    left_out = [item for item in items if item.get_closest_marker("postgres")]
-    if left_out:
+    deselected = [item for item in items if item.get_closest_marker("postgres")]
+    if deselected:
         items[:] = [item for item in items if not item.get_closest_marker("postgres")]
-        config.hook.pytest_deselected(items=left_out)
+        config.hook.pytest_deselected(items=deselected)
 
 
-class _Around:
-    """What the called process does and counts; `why_not` tells why there is no PostgreSQL in this run."""
+class _PostgresPlugin:
+    """What the called process does and counts; `skip_reason` tells why there is no PostgreSQL in this run."""
 
-    def __init__(self, why_not: str, *, required: bool) -> None:
-        self._why_not = why_not
+    def __init__(self, skip_reason: str, *, required: bool) -> None:
+        self._skip_reason = skip_reason
         self._required = required
         self._passed = 0
-        self._watchman = None if why_not else self._begin()
+        self._cleaner = None if skip_reason else self._begin()
 
     def _begin(self) -> "subprocess.Popen[bytes]":
         folder = Path(tempfile.mkdtemp(prefix="postgres-rig-"))
@@ -93,9 +95,9 @@ class _Around:
             session.exitstatus = pytest.ExitCode.TESTS_FAILED
 
     def pytest_terminal_summary(self, terminalreporter: pytest.TerminalReporter) -> None:
-        terminalreporter.write_line(f"PostgreSQL: {self._why_not or f'{self._passed} passed'}")
+        terminalreporter.write_line(f"PostgreSQL: {self._skip_reason or f'{self._passed} passed'}")
 
     def pytest_unconfigure(self) -> None:
-        if self._watchman is not None and self._watchman.stdin is not None:
-            self._watchman.stdin.close()
-            self._watchman.wait(_STOPS_WITHIN)
+        if self._cleaner is not None and self._cleaner.stdin is not None:
+            self._cleaner.stdin.close()
+            self._cleaner.wait(_STOPS_WITHIN)

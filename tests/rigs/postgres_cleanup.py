@@ -13,11 +13,11 @@ import psutil
 
 def main(folder: Path) -> None:
     sys.stdin.buffer.read()
-    psutil.wait_procs([process for process in psutil.process_iter() if _ended(process, folder)], timeout=30)
+    psutil.wait_procs([process for process in psutil.process_iter() if _kill_if_inside(process, folder)], timeout=30)
     shutil.rmtree(folder, ignore_errors=True)
 
 
-def _ended(process: psutil.Process, folder: Path) -> bool:
+def _kill_if_inside(process: psutil.Process, folder: Path) -> bool:
     # A server and all its children work in their data folder.
     with suppress(psutil.Error):
         if Path(process.cwd()).is_relative_to(folder):

@@ -9,7 +9,11 @@ from pathlib import Path
 import pytest
 from packaging.version import Version
 
-_QUESTIONS = {"kubectl": ("version", "--client"), "helm": ("version", "--short"), "helm3": ("version", "--short")}
+_VERSION_ARGUMENTS = {
+    "kubectl": ("version", "--client"),
+    "helm": ("version", "--short"),
+    "helm3": ("version", "--short"),
+}
 
 
 @cache
@@ -17,21 +21,21 @@ def read_version(program: str | Path | None) -> Version | None:
     """Ask a program for its version. Return None if it is missing or names none."""
     if program is None:
         return None
-    question = _QUESTIONS.get(Path(program).name.partition(".")[0], ("--version",))
+    arguments = _VERSION_ARGUMENTS.get(Path(program).name.partition(".")[0], ("--version",))
     # Some distributions' kubectl asks the current cluster which version to be.
     environment = os.environ | {"KUBECONFIG": os.devnull}
     try:
-        ran = subprocess.run([program, *question], env=environment, capture_output=True, text=True, check=False)
+        result = subprocess.run([program, *arguments], env=environment, capture_output=True, text=True, check=False)
     except OSError:
         return None
-    number = re.search(r"\d+(\.\d+)+", ran.stdout) or re.search(r"\d+", ran.stdout)
+    number = re.search(r"\d+(\.\d+)+", result.stdout) or re.search(r"\d+", result.stdout)
     return Version(number[0]) if number else None
 
 
 def has_version(program: str | Path | None, oldest: str) -> bool:
     """Return whether a program is there, in this version or a newer one."""
-    found = read_version(program)
-    return found is not None and found >= Version(oldest)
+    version = read_version(program)
+    return version is not None and version >= Version(oldest)
 
 
 def require_version(program: str | Path | None, oldest: str, feature: str) -> pytest.MarkDecorator:

@@ -9,25 +9,25 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from urllib.parse import urlsplit
 
-from rigs.controlplane.credentials import Papers, issue
+from rigs.controlplane.credentials import PlaneCredentials, issue_credentials
 
 
 @dataclass
-class Proxy:
-    """Leads every connection to `server`, whatever name was asked for. `asked` are those names with their ports."""
+class ForwardProxy:
+    """Leads every connection to `server`, whatever name was asked for. `targets` are those names with their ports."""
 
     server: str
     login: str = ""
     """`user:password` that it demands, "" for none."""
     refuses: int = 0
     """The HTTP status or SOCKS reply that it answers with instead."""
-    asked: list[str] = field(default_factory=list)
+    targets: list[str] = field(default_factory=list)
     seen: bytearray = field(default_factory=bytearray)
     """All that went through towards the server."""
     address: str = ""
 
     @asynccontextmanager
-    async def serving(self, *, tls: ssl.SSLContext | None = None) -> AsyncIterator["Proxy"]:
+    async def serve(self, *, tls: ssl.SSLContext | None = None) -> AsyncIterator["ForwardProxy"]:
         async with await asyncio.start_server(self._serve, "127.0.0.1", 0, ssl=tls) as listening:
             self.address = f"127.0.0.1:{listening.sockets[0].getsockname()[1]}"
             yield self
@@ -35,25 +35,25 @@ class Proxy:
     async def _serve(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         with suppress(ConnectionError, asyncio.IncompleteReadError):
             first = await reader.readexactly(1)
-            let_in = await (self._socks if first == b"\x05" else self._connect)(reader, writer)
-            if let_in:
+            accepted = await (self._handshake_socks if first == b"\x05" else self._handshake_connect)(reader, writer)
+            if accepted:
                 port = urlsplit(self.server).port
                 onward, back = await asyncio.open_connection("127.0.0.1", port)
                 await asyncio.gather(_copy(reader, back, self.seen), _copy(onward, writer, bytearray()))
         writer.close()
 
-    async def _connect(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> bool:
+    async def _handshake_connect(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> bool:
         head = (await reader.readuntil(b"\r\n\r\n")).decode()
-        self.asked.append(head.split()[1])
+        self.targets.append(head.split()[1])
         right = base64.b64encode(self.login.encode()).decode()
         status = self.refuses or (407 if self.login and f"Basic {right}" not in head else 200)
         writer.write(f"HTTP/1.1 {status} so\r\n\r\n".encode())
         return status == 200
 
-    async def _socks(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> bool:
+    async def _handshake_socks(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> bool:
         methods = await reader.readexactly((await reader.readexactly(1))[0])
-        wanted = b"\x02" if self.login else b"\x00"
-        writer.write(b"\x05" + (wanted if wanted in methods else b"\xff"))
+        method = b"\x02" if self.login else b"\x00"
+        writer.write(b"\x05" + (method if method in methods else b"\xff"))
         if self.login and b"\x02" in methods:
             await reader.readexactly(1)
             user, password = [await reader.readexactly((await reader.readexactly(1))[0]) for _ in range(2)]
@@ -64,7 +64,7 @@ class Proxy:
         host = await reader.readexactly(length)
         port = int.from_bytes(await reader.readexactly(2), "big")
         name = host.decode() if kind == 3 else ".".join(map(str, host))
-        self.asked.append(f"{name}:{port}")
+        self.targets.append(f"{name}:{port}")
         writer.write(bytes((5, self.refuses, 0, 1, 0, 0, 0, 0, 0, 0)))
         return not self.refuses
 
@@ -78,13 +78,13 @@ async def _copy(reader: asyncio.StreamReader, writer: asyncio.StreamWriter, seen
     writer.close()
 
 
-def papers(folder: Path, name: str) -> Papers:
+def make_credentials(folder: Path, name: str) -> PlaneCredentials:
     """Make an authority with a serving certificate for localhost and a client certificate."""
     folder.mkdir()
-    return issue(folder, name)
+    return issue_credentials(folder, name)
 
 
-def serving_tls(server: Papers, *clients: Papers) -> ssl.SSLContext:
+def make_server_tls(server: PlaneCredentials, *clients: PlaneCredentials) -> ssl.SSLContext:
     """Return the context of a server, which demands a certificate of one of these authorities where there are any."""
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.load_cert_chain(server.certificate, server.key)

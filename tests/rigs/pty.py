@@ -16,8 +16,8 @@ from dataclasses import dataclass, field
 from typing import Final
 
 _ESCAPES: Final = re.compile(r"\x1b\[[0-?]*[ -/]*[@-~]|\x1b[\]P][^\x07\x1b]*(?:\x07|\x1b\\)?|\x1b[ -/]*[0-~]")
-_WHERE_IS_THE_CURSOR: Final = b"\x1b[6n"
-_HERE: Final = b"\x1b[1;1R"
+_CURSOR_QUERY: Final = b"\x1b[6n"
+_CURSOR_REPORT: Final = b"\x1b[1;1R"
 
 
 @dataclass
@@ -33,13 +33,13 @@ class Terminal:
     def types(self, keys: str) -> None:
         os.write(self.master, keys.encode())
 
-    def sees(self, wanted: str, within: float = 30) -> str:
+    def sees(self, expected: str, within: float = 30) -> str:
         """Read on until the text is there; what was read is returned. Raises AssertionError after `within` seconds."""
         deadline = time.monotonic() + within
-        while (at := self.text.find(wanted, self._read_to)) < 0:
+        while (at := self.text.find(expected, self._read_to)) < 0:
             if not self._read(deadline):
-                raise AssertionError(f"{wanted!r} was not seen; seen since the last: {self.text[self._read_to :]!r}")
-        start, self._read_to = self._read_to, at + len(wanted)
+                raise AssertionError(f"{expected!r} was not seen; seen since the last: {self.text[self._read_to :]!r}")
+        start, self._read_to = self._read_to, at + len(expected)
         return self.text[start : self._read_to]
 
     def ends(self, within: float = 30) -> int:
@@ -64,15 +64,15 @@ class Terminal:
             if error.errno != errno.EIO:  # Linux says so when the other side is closed
                 raise
             return False
-        for _ in range(data.count(_WHERE_IS_THE_CURSOR)):
-            os.write(self.master, _HERE)
+        for _ in range(data.count(_CURSOR_QUERY)):
+            os.write(self.master, _CURSOR_REPORT)
         self._raw += data
         self.text = _ESCAPES.sub("", self._raw.decode(errors="ignore")).replace("\r", "")
         return bool(data)
 
 
 @contextlib.contextmanager
-def terminal(
+def open_terminal(
     command: Sequence[str], environ: Mapping[str, str], *, columns: int = 100, rows: int = 45
 ) -> Iterator[Terminal]:
     """Run a program on a terminal of its own; it is killed if it is still there at the end."""

@@ -9,44 +9,44 @@ from typing import Final
 
 APPS: Final = tuple(f"app{number}" for number in range(10))
 
-_GUEST: Final = 0.05  # of all; eve may nothing
+_GUEST_SHARE: Final = 0.05  # of all; eve may nothing
 
 
-def wishes(chance: Random, apps: Sequence[str]) -> Iterator[tuple[str, str]]:
+def generate_commands(rng: Random, apps: Sequence[str]) -> Iterator[tuple[str, str]]:
     """Without end: a line, and who asks. A version is never asked for twice, unless it is bad or slow."""
     version = 100
     while True:
         version += 1
-        app = chance.choice(apps)
-        if chance.random() < _GUEST:
+        app = rng.choice(apps)
+        if rng.random() < _GUEST_SHARE:
             yield f"deploy {app} v{version}", "eve"
             continue
         lines = {
             f"deploy {app} v{version}": 6,
             f"deploy {app} v-slow": 1,
             f"deploy {app} v-bad": 1,
-            f"scale {app} {chance.randint(1, 4)}": 4,
+            f"scale {app} {rng.randint(1, 4)}": 4,
             f"scale {app} 0": 2,
             f"undo {app}": 3,
             f"restart {app}": 2,
             f"status {app}": 2,
             f"pods {app}": 2,
         }
-        (line,) = chance.choices(list(lines), list(lines.values()))
-        yield line, chance.choice(("alice", "bob"))
+        (line,) = rng.choices(list(lines), list(lines.values()))
+        yield line, rng.choice(("alice", "bob"))
 
 
-def gated_wishes(chance: Random, apps: Sequence[str]) -> Iterator[tuple[str, str]]:
+def generate_gated_commands(rng: Random, apps: Sequence[str]) -> Iterator[tuple[str, str]]:
     """Without end, as `wishes`: most wait for somebody, some break the glass, a few ask what waits."""
     version = 100
     while True:
         version += 1
-        app = chance.choice(apps)
+        app = rng.choice(apps)
         lines = {
             f"deploy {app} v{version}": 8,
             f"deploy {app} v-bad": 1,
             f"deploy {app} v-slow": 1,
-            f"scale {app} {chance.randint(1, 4)}": 2,
+            f"scale {app} {rng.randint(1, 4)}": 2,
             f"scale {app} 0": 2,
             f"undo {app}": 2,
             f"restart {app}": 1,
@@ -54,5 +54,5 @@ def gated_wishes(chance: Random, apps: Sequence[str]) -> Iterator[tuple[str, str
             "approvals": 1,
             "approvals --review": 2,
         }
-        (line,) = chance.choices(list(lines), list(lines.values()))
-        yield line, "bob" if line.startswith("approvals") else chance.choice(("alice", "alice", "dora", "bob"))
+        (line,) = rng.choices(list(lines), list(lines.values()))
+        yield line, "bob" if line.startswith("approvals") else rng.choice(("alice", "alice", "dora", "bob"))

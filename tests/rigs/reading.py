@@ -7,20 +7,20 @@ from datetime import datetime, timedelta
 
 from rigs.chat import Bot
 from rigs.pipelines import build_pipeline, build_services
-from rigs.planning import NOW, workload
-from rigs.process_ledger import MemoryLedger
+from rigs.planning import NOW, make_workload
+from rigs.process_ledger import ProcessLedger
 
-from bot.core.cluster import Access, Gone, Reach, Right, ServedKind, ServerTable, TableColumn, Writer
+from bot.core.cluster import Access, Gone, NamespaceScope, Right, ServedKind, ServerTable, TableColumn, Writer
 from bot.core.errors import NotFound, SteersmanError
 from bot.core.json_values import Json
-from bot.core.listing import NODES, PODS, SLICES, spoken
+from bot.core.listing import NODES, PODS, SLICES, qualified_name
 from bot.core.people import Identity
 from bot.core.plan import ClusterWrite, ObjectRef, Place
 from bot.core.pod import ContainerState, Event, LogRequest, Pod, Terminated, Usage, Waiting
 from bot.core.policy.directory import PolicyDirectory
 from bot.core.policy.engine import Policy
 from bot.core.policy.rules import ChannelRule, ClusterRule, Environment, Grant, Person, Role
-from bot.core.workload import Autoscaler, Kind, Revision, Status, Workload
+from bot.core.workload import Autoscaler, Revision, Workload, WorkloadKind, WorkloadStatus
 
 KINDS = (
     PODS,
@@ -35,28 +35,28 @@ LABELS = {"myapp": {"app": "myapp"}, "cart-web": {"app": "cart"}, "cart-worker":
 
 
 @dataclass
-class Shelf:
+class FakeCluster:
     """A cluster that answers reads from what it was given. `fails` is raised by everything, `denied` by its nouns."""
 
     name: str = "dev"
-    there: Sequence[Workload] = ()
-    spaces: Sequence[str] = ("shop", "data")
-    some_pods: Sequence[Pod] = ()
+    all_workloads: Sequence[Workload] = ()
+    namespaces: Sequence[str] = ("shop", "data")
+    all_pods: Sequence[Pod] = ()
     tables: Mapping[tuple[str, str], Sequence[tuple[str, ...]]] = field(default_factory=dict)
     columns: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
     manifests: Mapping[str, Json] = field(default_factory=dict)
-    happened: Sequence[Event] = ()
+    all_events: Sequence[Event] = ()
     used: Sequence[Usage] = ()
     log: str = ""
     log_error: SteersmanError | None = None
     scaler: Autoscaler | None = None
-    past: Sequence[Revision] = ()
+    history: Sequence[Revision] = ()
     fails: SteersmanError | None = None
     denied: Mapping[str, SteersmanError] = field(default_factory=dict)
     slow: bool = False
-    asked_logs: list[LogRequest] = field(default_factory=list)
+    log_requests: list[LogRequest] = field(default_factory=list)
 
-    async def answering(self, noun: str = "") -> None:
+    async def raise_or_hang(self, noun: str = "") -> None:
         if self.slow:
             await asyncio.Event().wait()
         if error := self.fails or self.denied.get(noun):
@@ -64,177 +64,189 @@ class Shelf:
 
 
 @dataclass
-class ShelfWorkloads:
-    shelf: Shelf
+class FakeWorkloads:
+    fake: FakeCluster
 
-    async def get(self, kind: Kind, namespace: str, name: str) -> Workload:
-        return next(one for one in self.shelf.there if (one.kind, one.name) == (kind, name))
+    async def get(self, kind: WorkloadKind, namespace: str, name: str) -> Workload:
+        return next(workload for workload in self.fake.all_workloads if (workload.kind, workload.name) == (kind, name))
 
-    async def named(self, kind, namespace, name) -> tuple[Workload, ...]:
-        return tuple(one for one in await self.list(namespace) if (one.kind, one.name) == (kind, name))
+    async def list_by_name(self, kind, namespace, name) -> tuple[Workload, ...]:
+        return tuple(
+            workload for workload in await self.list(namespace) if (workload.kind, workload.name) == (kind, name)
+        )
 
     async def list(self, namespace: str | None, *, manifest_if=None, on_listed=None) -> tuple[Workload, ...]:
-        await self.shelf.answering("workloads")
-        return tuple(one for one in self.shelf.there if namespace in (None, one.place.namespace))
+        await self.fake.raise_or_hang("workloads")
+        return tuple(workload for workload in self.fake.all_workloads if namespace in (None, workload.place.namespace))
 
-    async def revisions(self, workload: Workload) -> tuple[Revision, ...]:
-        return tuple(self.shelf.past)
+    async def list_revisions(self, workload: Workload) -> tuple[Revision, ...]:
+        return tuple(self.fake.history)
 
-    async def autoscaler(self, workload: Workload) -> Autoscaler | None:
-        await self.shelf.answering("autoscalers")
-        return self.shelf.scaler
+    async def find_autoscaler(self, workload: Workload) -> Autoscaler | None:
+        await self.fake.raise_or_hang("autoscalers")
+        return self.fake.scaler
 
     async def watch(self, ref: ObjectRef) -> AsyncIterator[Workload | Gone]:
         yield Gone()
 
 
 @dataclass
-class ShelfPods:
-    shelf: Shelf
+class FakePods:
+    fake: FakeCluster
 
     async def list(self, namespace: str, selector: str = "") -> tuple[Pod, ...]:
-        await self.shelf.answering("pods")
+        await self.fake.raise_or_hang("pods")
         app = selector.removeprefix("app=")
-        return tuple(pod for pod in self.shelf.some_pods if not selector or pod.labels.get("app") == app)
+        return tuple(pod for pod in self.fake.all_pods if not selector or pod.labels.get("app") == app)
 
     async def get(self, namespace: str, name: str) -> Pod:
-        found = [pod for pod in self.shelf.some_pods if pod.name == name]
-        if not found:
+        pods = [pod for pod in self.fake.all_pods if pod.name == name]
+        if not pods:
             raise NotFound(f"There is no pod {name}.")
-        return found[0]
+        return pods[0]
 
-    async def logs(self, namespace: str, request: LogRequest) -> str:
-        self.shelf.asked_logs.append(request)
-        if self.shelf.log_error:
-            raise self.shelf.log_error
-        return self.shelf.log
+    async def read_logs(self, namespace: str, request: LogRequest) -> str:
+        self.fake.log_requests.append(request)
+        if self.fake.log_error:
+            raise self.fake.log_error
+        return self.fake.log
 
 
 @dataclass
-class ShelfObjects:
-    shelf: Shelf
+class FakeObjects:
+    fake: FakeCluster
 
-    async def kinds(self) -> tuple[ServedKind, ...]:
+    async def list_kinds(self) -> tuple[ServedKind, ...]:
         return KINDS
 
     async def find_kind(self, word: str) -> ServedKind:
         for kind in KINDS:
-            if word.lower() in (kind.resource, spoken(kind), kind.singular, kind.kind.lower(), *kind.short_names):
+            if word.lower() in (
+                kind.resource,
+                qualified_name(kind),
+                kind.singular,
+                kind.kind.lower(),
+                *kind.short_names,
+            ):
                 return kind
-        raise NotFound(f"{self.shelf.name} serves no kind {word!r}.")
+        raise NotFound(f"{self.fake.name} serves no kind {word!r}.")
 
-    async def table(
+    async def fetch_table(
         self, kind: ServedKind, namespace: str | None, *, name: str = "", selector: str = "", fields: str = ""
     ) -> ServerTable:
-        await self.shelf.answering(kind.resource)
-        titles = self.shelf.columns.get(kind.resource, ("Name", "Age"))
+        await self.fake.raise_or_hang(kind.resource)
+        titles = self.fake.columns.get(kind.resource, ("Name", "Age"))
         columns = tuple(TableColumn(title.strip("*"), title.startswith("*")) for title in titles)
         if namespace is None and kind.namespaced:
             rows = [
                 (space, *row)
-                for (resource, space), some in self.shelf.tables.items()
-                for row in some
+                for (resource, space), table_rows in self.fake.tables.items()
+                for row in table_rows
                 if resource == kind.resource
             ]
             return ServerTable((TableColumn("Namespace", False), *columns), tuple(rows))
-        found = self.shelf.tables.get((kind.resource, namespace or ""), ())
-        rows = [row for row in found if not name or row[0] == name]
+        all_rows = self.fake.tables.get((kind.resource, namespace or ""), ())
+        rows = [row for row in all_rows if not name or row[0] == name]
         if name and not rows:
             raise NotFound(f"There is no {kind.resource}/{name}.")
         return ServerTable(columns, tuple(rows))
 
-    async def names(self, kind: ServedKind, namespace: str) -> tuple[str, ...]:
-        return tuple(row[0] for row in self.shelf.tables.get((kind.resource, namespace), ()))
+    async def list_names(self, kind: ServedKind, namespace: str) -> tuple[str, ...]:
+        return tuple(row[0] for row in self.fake.tables.get((kind.resource, namespace), ()))
 
     async def get(self, ref: ObjectRef) -> Json:
-        await self.shelf.answering(ref.resource)
+        await self.fake.raise_or_hang(ref.resource)
         try:
-            return self.shelf.manifests[f"{ref.resource}/{ref.name}"]
+            return self.fake.manifests[f"{ref.resource}/{ref.name}"]
         except KeyError:
             raise NotFound(f"There is no {ref}.") from None
 
 
 @dataclass
-class ShelfEvents:
-    shelf: Shelf
+class FakeEvents:
+    fake: FakeCluster
 
     async def list(
         self,
         namespace: str | None,
-        about: Sequence[tuple[str, str]] = (),
+        subjects: Sequence[tuple[str, str]] = (),
         *,
-        without: Sequence[str] = (),
+        skip_reasons: Sequence[str] = (),
         warnings: bool = False,
         skip=None,
     ) -> tuple[Event, ...]:
-        await self.shelf.answering("events")
-        chosen = (one for one in self.shelf.happened if one.reason not in without and (one.warning or not warnings))
-        return tuple(event for event in chosen if not about or (event.kind, event.name) in about)
+        await self.fake.raise_or_hang("events")
+        chosen = (
+            event
+            for event in self.fake.all_events
+            if event.reason not in skip_reasons and (event.is_warning or not warnings)
+        )
+        return tuple(event for event in chosen if not subjects or (event.kind, event.name) in subjects)
 
 
 @dataclass
-class ShelfMetrics:
-    shelf: Shelf
+class FakeMetrics:
+    fake: FakeCluster
 
-    async def pods(self, namespace: str | None, selector: str = "") -> tuple[Usage, ...]:
-        await self.shelf.answering("metrics")
-        return tuple(self.shelf.used)
+    async def list_pod_usage(self, namespace: str | None, selector: str = "") -> tuple[Usage, ...]:
+        await self.fake.raise_or_hang("metrics")
+        return tuple(self.fake.used)
 
-    async def nodes(self) -> tuple[Usage, ...]:
-        await self.shelf.answering("metrics")
-        return tuple(self.shelf.used)
+    async def list_node_usage(self) -> tuple[Usage, ...]:
+        await self.fake.raise_or_hang("metrics")
+        return tuple(self.fake.used)
 
 
 @dataclass
-class ShelfReader:
-    shelf: Shelf
+class FakeReader:
+    fake: FakeCluster
 
     @property
     def cluster(self) -> str:
-        return self.shelf.name
+        return self.fake.name
 
     @property
-    def workloads(self) -> ShelfWorkloads:
-        return ShelfWorkloads(self.shelf)
+    def workloads(self) -> FakeWorkloads:
+        return FakeWorkloads(self.fake)
 
     @property
-    def pods(self) -> ShelfPods:
-        return ShelfPods(self.shelf)
+    def pods(self) -> FakePods:
+        return FakePods(self.fake)
 
     @property
-    def objects(self) -> ShelfObjects:
-        return ShelfObjects(self.shelf)
+    def objects(self) -> FakeObjects:
+        return FakeObjects(self.fake)
 
     @property
-    def events(self) -> ShelfEvents:
-        return ShelfEvents(self.shelf)
+    def events(self) -> FakeEvents:
+        return FakeEvents(self.fake)
 
     @property
-    def metrics(self) -> ShelfMetrics:
-        return ShelfMetrics(self.shelf)
+    def metrics(self) -> FakeMetrics:
+        return FakeMetrics(self.fake)
 
-    async def namespaces(self) -> tuple[str, ...]:
-        await self.shelf.answering()
-        return tuple(self.shelf.spaces)
+    async def list_namespaces(self) -> tuple[str, ...]:
+        await self.fake.raise_or_hang()
+        return tuple(self.fake.namespaces)
 
-    async def can(self, right: Right, namespace: str, name: str = "") -> Access:
+    async def review_access(self, right: Right, namespace: str, name: str = "") -> Access:
         return Access(True, "")
 
 
 @dataclass
-class Shelves:
+class FakeClusters:
     """`bot.core.cluster.Clusters` over shelves. Nobody may write."""
 
-    shelves: Mapping[str, Shelf]
+    fakes: Mapping[str, FakeCluster]
 
     @property
     def names(self) -> tuple[str, ...]:
-        return tuple(self.shelves)
+        return tuple(self.fakes)
 
-    def reader(self, cluster: str, identity: Identity, reach: Reach) -> ShelfReader:
-        return ShelfReader(self.shelves[cluster])
+    def get_reader(self, cluster: str, identity: Identity, visible_namespaces: NamespaceScope) -> FakeReader:
+        return FakeReader(self.fakes[cluster])
 
-    def writer(self, cluster: str, identity: Identity) -> Writer:
+    def get_writer(self, cluster: str, identity: Identity) -> Writer:
         raise AssertionError(f"a reading command asked to write to {cluster}: {ClusterWrite}")
 
 
@@ -248,9 +260,9 @@ class StillClock:
         await asyncio.sleep(0)
 
 
-def reading_bot(*shelves: Shelf, ledger: MemoryLedger | None = None) -> Bot:
+def make_reading_bot(*shelves: FakeCluster, ledger: ProcessLedger | None = None) -> Bot:
     """A chat over these clusters; alice may do everything, the channel speaks of the first cluster's `shop`."""
-    names = tuple(shelf.name for shelf in shelves)
+    names = tuple(cluster.name for cluster in shelves)
     policy = Policy(
         "the test's",
         clusters=tuple(ClusterRule(name, Environment.DEVELOPMENT) for name in names),
@@ -259,17 +271,17 @@ def reading_bot(*shelves: Shelf, ledger: MemoryLedger | None = None) -> Bot:
         grants=(Grant(("alice",), "keeper"),),
         channels=(ChannelRule("shop", Place(names[0], "shop")),),
     )
-    clusters = Shelves({shelf.name: shelf for shelf in shelves})
+    clusters = FakeClusters({cluster.name: cluster for cluster in shelves})
     return Bot(build_pipeline(PolicyDirectory(policy), clusters, StillClock(), build_services(ledger)))
 
 
-def app_workload(name: str = "myapp", *, status: Status | None = None, **more: object) -> Workload:
+def make_app_workload(name: str = "myapp", *, status: WorkloadStatus | None = None, **more: object) -> Workload:
     """A workload with the labels of its app, rolled out unless `status` says otherwise."""
-    made = replace(workload(name, **more), labels=LABELS.get(name, {"app": name}))
-    return replace(made, status=status) if status else made
+    workload = replace(make_workload(name, **more), labels=LABELS.get(name, {"app": name}))
+    return replace(workload, status=status) if status else workload
 
 
-def pod(
+def make_pod(
     name: str = "myapp-1",
     *states: ContainerState,
     app: str = "myapp",
@@ -292,7 +304,7 @@ def pod(
         node=node,
         owner="myapp-rs",
         labels={"app": app},
-        containers=states or (container(app, ready=ready),),
+        containers=states or (make_container(app, ready=ready),),
         ready=ready,
         deleting=deleting,
         unschedulable=unschedulable,
@@ -301,7 +313,7 @@ def pod(
     )
 
 
-def container(
+def make_container(
     name: str = "myapp",
     *,
     ready: bool = True,
@@ -323,7 +335,7 @@ def container(
         restarts=restarts,
         waiting=Waiting(waiting, message) if waiting else None,
         terminated=Terminated("Completed", exit_code, "", NOW) if exit_code is not None else None,
-        last=ended if restarts else None,
+        last_termination=ended if restarts else None,
         init=init or sidecar,
         image_id=image_id,
         sidecar=sidecar,
@@ -331,6 +343,8 @@ def container(
     )
 
 
-def event(reason: str, name: str = "myapp-1", *, kind: str = "Pod", minutes: float = 5, warning: bool = False) -> Event:
+def make_event(
+    reason: str, name: str = "myapp-1", *, kind: str = "Pod", minutes: float = 5, warning: bool = False
+) -> Event:
     at = NOW - timedelta(minutes=minutes)
     return Event(kind, name, "Warning" if warning else "Normal", reason, f"{reason} happened", at, at, 1, "", "shop")

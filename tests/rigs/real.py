@@ -19,23 +19,23 @@ from uuid import uuid4
 import aiohttp
 import yaml
 from rigs.chat import Bot
-from rigs.controlplane.api import MERGE, Api, Json, Refusal, login, path, path_of
+from rigs.controlplane.api import MERGE, ApiRefusal, Json, RealApiClient, build_manifest_path, build_path, login
 from rigs.controlplane.credentials import ADMIN
-from rigs.controlplane.location import SOCKET, Location, ask, locate
+from rigs.controlplane.location import SOCKET, Location, ask_rig, locate_cluster
 from rigs.oracle_kubectl import Kubectl
 from rigs.pipelines import build_services, open_pipeline
-from rigs.process_ledger import MemoryLedger
-from rigs.tcp_proxy import Line
+from rigs.process_ledger import ProcessLedger
+from rigs.tcp_proxy import TcpProxy
 
 from bot.app import SystemClock
 from bot.core.policy.directory import PolicyDirectory
 from bot.core.policy.engine import Policy
 from bot.core.policy.rules import Gate
-from bot.demo.kubeconfig import Entry, write_kubeconfig
-from bot.demo.policy import demo_policy
+from bot.demo.kubeconfig import KubeconfigEntry, write_kubeconfig
+from bot.demo.policy import build_demo_policy
 from bot.demo.seed import APPS, KUBECTL
 from bot.demo.seed_people import BOT
-from bot.kube.clusters import KubeClusters, Options, connect
+from bot.kube.clusters import ConnectionOptions, KubeClusters, connect
 from bot.kube.credentials import Kubeconfig
 
 DEV: Final = "dev"
@@ -45,11 +45,11 @@ LONE: Final = "lone"
 
 
 @dataclass(frozen=True)
-class Real:
+class RealCluster:
     """One real cluster; `folder` keeps what kubectl and the bot keep."""
 
     at: Location
-    api: Api
+    api: RealApiClient
     folder: Path
 
     def kubeconfig(self, user: str, namespace: str = "default") -> Path:
@@ -70,50 +70,50 @@ class Real:
         """Create workloads in a namespace and wait until each has all its replicas ready."""
         for manifest in manifests:
             await self.api.create({**manifest, "metadata": {**manifest["metadata"], "namespace": namespace}})
-        await eventually(lambda: self._all_ready(namespace))
+        await eventually(lambda: self._are_all_ready(namespace))
 
-    async def seeded(self, *, anew: bool = False) -> None:
+    async def seed_myapp(self, *, anew: bool = False) -> None:
         """Let the demo's `myapp:v1` stand in its namespace, `shop`; `anew` without whatever was done to it before."""
         if anew:
             gone = {"propagationPolicy": "Foreground"}
-            with suppress(Refusal):
-                await self.api.ask("DELETE", f"{path('deployments.apps', 'shop')}/myapp", gone)
-            await eventually(self._myapp_is_gone)
+            with suppress(ApiRefusal):
+                await self.api.ask("DELETE", f"{build_path('deployments.apps', 'shop')}/myapp", gone)
+            await eventually(self._is_myapp_gone)
         await self._apply("myapp", "v1", KUBECTL)
-        await eventually(lambda: self._all_ready("shop"))
+        await eventually(lambda: self._are_all_ready("shop"))
 
-    async def inhabited(self) -> None:
+    async def seed_all_apps(self) -> None:
         """Let all of the demo's apps stand there, each at its newest release, applied by whom it is in the demo."""
-        await self.seeded(anew=True)
+        await self.seed_myapp(anew=True)
         for app in APPS:
             if self.at.cluster in app.clusters:
                 await self._apply(app.file, app.releases[-1].version, app.manager)
         for namespace in ("shop", "payments", "data", "ops"):
-            await eventually(partial(self._all_ready, namespace))
+            await eventually(partial(self._are_all_ready, namespace))
 
     async def _apply(self, seed: str, version: str, manager: str) -> None:
         text = (resources.files("bot.demo") / "seeds" / f"{seed}.yaml").read_text()
         for manifest in yaml.safe_load_all(Template(text).safe_substitute(version=version)):
             try:
                 await self.api.create(manifest, manager)
-            except Refusal as no:
-                if no.code != 409:
+            except ApiRefusal as refusal:
+                if refusal.code != 409:
                     raise
-                at = f"{path_of(manifest)}/{manifest['metadata']['name']}?fieldManager={manager}"
+                at = f"{build_manifest_path(manifest)}/{manifest['metadata']['name']}?fieldManager={manager}"
                 await self.api.ask("PATCH", at, manifest, media=MERGE)
 
-    async def _myapp_is_gone(self) -> bool:
-        there = [*await self.api.list("deployments.apps", "shop"), *await self.api.list("pods", "shop")]
-        return not any(one["metadata"].get("labels", {}).get("app") == "myapp" for one in there)
+    async def _is_myapp_gone(self) -> bool:
+        objects = [*await self.api.list("deployments.apps", "shop"), *await self.api.list("pods", "shop")]
+        return not any(one["metadata"].get("labels", {}).get("app") == "myapp" for one in objects)
 
-    async def _all_ready(self, namespace: str) -> bool:
-        found = [
+    async def _are_all_ready(self, namespace: str) -> bool:
+        workloads = [
             *await self.api.list("deployments.apps", namespace),
             *await self.api.list("statefulsets.apps", namespace),
         ]
-        return all(one["status"].get("readyReplicas", 0) == one["spec"]["replicas"] for one in found)
+        return all(workload["status"].get("readyReplicas", 0) == workload["spec"]["replicas"] for workload in workloads)
 
-    async def forget_the_past(self) -> None:
+    async def compact_etcd(self) -> None:
         """Let etcd drop every version but the present, as the API server asks of it every five minutes."""
         async with aiohttp.ClientSession(trust_env=False) as session:
             async with session.post(f"{self.at.etcd}/v3/kv/range", json={"key": "AA=="}) as answer:
@@ -121,23 +121,23 @@ class Real:
             async with session.post(f"{self.at.etcd}/v3/kv/compaction", json={"revision": now}) as answer:
                 assert answer.status == 200, await answer.text()
 
-    async def forget_everything(self, namespace: str) -> None:
+    async def compact_and_restart(self, namespace: str) -> None:
         """Let nobody remember a version from before: neither etcd nor the API server, which starts anew."""
         meta = {"name": f"later-{uuid4()}", "namespace": namespace}
         await self.api.create({"apiVersion": "v1", "kind": "ConfigMap", "metadata": meta})
         await self.kill_apiserver()
-        await self.forget_the_past()
+        await self.compact_etcd()
         await self.revive_apiserver()
 
-    def over(self, line: Line) -> "Real":
+    def over(self, proxy: TcpProxy) -> "RealCluster":
         """The same cluster, for whoever shall reach it over this line; `api` goes the direct way."""
-        return replace(self, at=replace(self.at, url=line.url))
+        return replace(self, at=replace(self.at, url=proxy.url))
 
     async def kill_apiserver(self) -> None:
-        await ask(os.environ[SOCKET], "kill", self.at.cluster)
+        await ask_rig(os.environ[SOCKET], "kill", self.at.cluster)
 
     async def revive_apiserver(self) -> None:
-        await ask(os.environ[SOCKET], "revive", self.at.cluster)
+        await ask_rig(os.environ[SOCKET], "revive", self.at.cluster)
 
     def audit(self) -> list[Json]:
         """Every line of the audit log, oldest first."""
@@ -145,27 +145,27 @@ class Real:
 
 
 @asynccontextmanager
-async def real_cluster(name: str, folder: Path) -> AsyncIterator[Real]:
+async def open_real_cluster(name: str, folder: Path) -> AsyncIterator[RealCluster]:
     """The real cluster of this name; the rig starts it when nobody has asked for it before."""
-    at = await locate(os.environ[SOCKET], name)
+    at = await locate_cluster(os.environ[SOCKET], name)
     async with login(at.url, at.ca_pem, at.tokens[ADMIN]) as api:
-        yield Real(at, api, folder)
+        yield RealCluster(at, api, folder)
 
 
 @asynccontextmanager
-async def bot_on(
-    clusters: Iterable[Real],
+async def run_real_bot(
+    clusters: Iterable[RealCluster],
     folder: Path,
     *,
     policy: Policy | None = None,
     kubeconfig: Path | None = None,
-    ledger: MemoryLedger | None = None,
+    ledger: ProcessLedger | None = None,
 ) -> AsyncIterator[Bot]:
     """The bot on real clusters, with the demo's policy and its own token unless told otherwise."""
-    places = [cluster.at for cluster in clusters]
-    file = kubeconfig or write_login(folder / f"{uuid4()}.kubeconfig", places, BOT, "default")
-    names = {place.cluster for place in places}
-    rules = policy or demo_policy()
+    locations = [cluster.at for cluster in clusters]
+    file = kubeconfig or write_login(folder / f"{uuid4()}.kubeconfig", locations, BOT, "default")
+    names = {location.cluster for location in locations}
+    rules = policy or build_demo_policy()
     rules = replace(rules, clusters=tuple(rule for rule in rules.clusters if rule.name in names))
     sources = {name: Kubeconfig(str(file), name) for name in names}
     async with open_pipeline(sources, PolicyDirectory(rules), build_services(ledger)) as pipeline:
@@ -173,33 +173,35 @@ async def bot_on(
 
 
 @asynccontextmanager
-async def door_to(cluster: Real, user: str = ADMIN) -> AsyncIterator[KubeClusters]:
+async def connect_to(cluster: RealCluster, user: str = ADMIN) -> AsyncIterator[KubeClusters]:
     """The Kubernetes door alone, as the kubeconfig's own user."""
     name = cluster.at.cluster
-    options = Options(clock=SystemClock(), random=lambda: 0.0, agent="steersman/test")
-    doors = await connect({name: Kubeconfig(str(cluster.kubeconfig(user)), name)}, options)
+    options = ConnectionOptions(clock=SystemClock(), random=lambda: 0.0, agent="steersman/test")
+    clusters = await connect({name: Kubeconfig(str(cluster.kubeconfig(user)), name)}, options)
     try:
-        yield doors
+        yield clusters
     finally:
-        await doors.close()
+        await clusters.close()
 
 
-def looked_at(policy: Policy) -> Policy:
+def with_confirmation(policy: Policy) -> Policy:
     """The same policy, but that every write waits for its requester."""
     return replace(policy, gates=(Gate(reason="Look first."),))
 
 
-async def eventually(holds: Callable[[], Awaitable[bool]], within: float = 15.0) -> None:
+async def eventually(condition: Callable[[], Awaitable[bool]], within: float = 15.0) -> None:
     """Wait until a condition of the cluster holds; fails after a deadline (seconds)."""
     async with asyncio.timeout(within):
-        while not await holds():  # noqa: ASYNC110  # a cluster has no event for an arbitrary condition
+        while not await condition():  # noqa: ASYNC110  # a cluster has no event for an arbitrary condition
             await asyncio.sleep(0.05)
 
 
-def write_login(file: Path, places: Sequence[Location], user: str, namespace: str) -> Path:
+def write_login(file: Path, locations: Sequence[Location], user: str, namespace: str) -> Path:
     entries = [
-        Entry(place.cluster, place.url, place.ca_pem, place.tokens[user], user.rpartition(":")[2], namespace)
-        for place in places
+        KubeconfigEntry(
+            location.cluster, location.url, location.ca_pem, location.tokens[user], user.rpartition(":")[2], namespace
+        )
+        for location in locations
     ]
     write_kubeconfig(file, entries)
     return file

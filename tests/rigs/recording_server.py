@@ -14,18 +14,18 @@ import yaml
 from aiohttp import web
 from multidict import CIMultiDictProxy
 
-from bot.core.cluster import Reach
+from bot.core.cluster import NamespaceScope
 from bot.core.people import Identity, KubeconfigUser
 from bot.demo.listening import Listener
-from bot.kube.clusters import KubeClusters, Options, connect
+from bot.kube.clusters import ConnectionOptions, KubeClusters, connect
 from bot.kube.credentials import Kubeconfig
 from bot.kube.reader import ClusterReader
 
-Answer = Callable[[web.BaseRequest], Awaitable[web.StreamResponse]]
+Handler = Callable[[web.BaseRequest], Awaitable[web.StreamResponse]]
 
 
 @dataclass(frozen=True)
-class Heard:
+class RecordedRequest:
     """One request as it came over the wire."""
 
     method: str
@@ -55,13 +55,13 @@ class Standstill:
         await asyncio.sleep(0)
 
 
-def status(code: int, reason: str = "", message: str = "", **details: Any) -> web.Response:
+def make_status(code: int, reason: str = "", message: str = "", **details: Any) -> web.Response:
     """A metav1.Status as the API server sends it."""
     body = {"kind": "Status", "status": "Failure", "code": code, "reason": reason, "message": message}
     return web.json_response({**body, "details": details} if details else body, status=code)
 
 
-def streaming(*lines: bytes, then: Callable[[web.BaseRequest], Awaitable[None]] | None = None) -> Answer:
+def stream_lines(*lines: bytes, then: Callable[[web.BaseRequest], Awaitable[None]] | None = None) -> Handler:
     """A stream of these lines, which ends after `then`."""
 
     async def answer(request: web.BaseRequest) -> web.StreamResponse:
@@ -76,29 +76,29 @@ def streaming(*lines: bytes, then: Callable[[web.BaseRequest], Awaitable[None]] 
     return answer
 
 
-async def reset(request: web.BaseRequest) -> None:
+async def reset_connection(request: web.BaseRequest) -> None:
     """Break the connection."""
     await asyncio.sleep(0.02)  # lets the lines before it out of the buffers
     assert request.transport is not None
     request.transport.abort()
 
 
-async def silence(_: web.BaseRequest) -> None:
+async def stay_silent(_: web.BaseRequest) -> None:
     """Leave the line open and say nothing, for longer than any test waits."""
     await asyncio.sleep(5)
 
 
 @dataclass
-class Wire:
+class RecordingServer:
     """The server. `answer` is called for each request that has no entry in `routes` (path → answer)."""
 
     clock: Standstill = field(default_factory=Standstill)
-    heard: list[Heard] = field(default_factory=list)
-    routes: dict[str, Answer] = field(default_factory=dict)
+    received: list[RecordedRequest] = field(default_factory=list)
+    routes: dict[str, Handler] = field(default_factory=dict)
     url: str = ""
 
     async def answer(self, request: web.BaseRequest) -> web.StreamResponse:
-        return status(404, "", "404 page not found")
+        return make_status(404, "", "404 page not found")
 
     def serve(self, path: str, body: Any, code: int = 200) -> None:
         """Answer a path with JSON, always."""
@@ -112,11 +112,11 @@ class Wire:
         """Answer a path with a Status, always."""
 
         async def fixed(_: web.BaseRequest) -> web.StreamResponse:
-            return status(code, reason, message, **details)
+            return make_status(code, reason, message, **details)
 
         self.routes[path] = fixed
 
-    def script(self, path: str, *answers: Answer) -> None:
+    def script(self, path: str, *answers: Handler) -> None:
         """Answer a path with one after the other; the last again and again."""
         left = list(answers)
 
@@ -127,11 +127,13 @@ class Wire:
 
     async def handle(self, request: web.BaseRequest) -> web.StreamResponse:
         body = await request.read()
-        self.heard.append(Heard(request.method, request.rel_url.raw_path, dict(request.query), request.headers, body))
+        self.received.append(
+            RecordedRequest(request.method, request.rel_url.raw_path, dict(request.query), request.headers, body)
+        )
         return await self.routes.get(request.path, self.answer)(request)
 
     @asynccontextmanager
-    async def serving(self, *, tls: ssl.SSLContext | None = None, port: int = 0) -> AsyncIterator["Wire"]:
+    async def listen(self, *, tls: ssl.SSLContext | None = None, port: int = 0) -> AsyncIterator["RecordingServer"]:
         runner = web.ServerRunner(web.Server(self.handle), shutdown_timeout=0.1)
         await runner.setup()
         listener = Listener(runner, port=port, tls=tls)
@@ -143,16 +145,20 @@ class Wire:
             await listener.stop()
 
     @asynccontextmanager
-    async def connected(self, folder: Path, *, deadline: float = 5.0) -> AsyncIterator[KubeClusters]:
+    async def connect(self, folder: Path, *, deadline: float = 5.0) -> AsyncIterator[KubeClusters]:
         """Our door to this server, as the cluster `prod`."""
-        async with connected_by(kubeconfig(folder / "config", self.url), self.clock, deadline=deadline) as clusters:
+        async with connect_by_kubeconfig(
+            write_config(folder / "config", self.url), self.clock, deadline=deadline
+        ) as clusters:
             yield clusters
 
 
 @asynccontextmanager
-async def connected_by(config: Path, clock: Standstill, *, deadline: float = 5.0) -> AsyncIterator[KubeClusters]:
+async def connect_by_kubeconfig(
+    config: Path, clock: Standstill, *, deadline: float = 5.0
+) -> AsyncIterator[KubeClusters]:
     """Our connection by a kubeconfig's current context, as the cluster `prod`."""
-    options = Options(clock, lambda: 0.0, agent="steersman/test", deadline=deadline)
+    options = ConnectionOptions(clock, lambda: 0.0, agent="steersman/test", deadline=deadline)
     clusters = await connect({"prod": Kubeconfig(str(config))}, options)
     try:
         yield clusters
@@ -160,7 +166,7 @@ async def connected_by(config: Path, clock: Standstill, *, deadline: float = 5.0
         await clusters.close()
 
 
-def kubeconfig(
+def write_config(
     path: Path,
     server: str,
     *,
@@ -184,6 +190,6 @@ def kubeconfig(
     return path
 
 
-def reading(clusters: KubeClusters, identity: Identity | None = None, *patterns: str) -> ClusterReader:
+def make_reader(clusters: KubeClusters, identity: Identity | None = None, *patterns: str) -> ClusterReader:
     """A reader of `prod`, by default as the kubeconfig's user who may see all."""
-    return clusters.reader("prod", identity or KubeconfigUser(), Reach(patterns or ("*",)))
+    return clusters.get_reader("prod", identity or KubeconfigUser(), NamespaceScope(patterns or ("*",)))

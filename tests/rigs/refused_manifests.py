@@ -15,7 +15,7 @@ Json: TypeAlias = dict[str, Any]
 
 
 @dataclass(frozen=True)
-class Refused:
+class RefusedManifest:
     """A manifest that no server takes; ``why`` is how its refusal ends."""
 
     title: str
@@ -23,28 +23,28 @@ class Refused:
     why: str
 
 
-def parts(namespace: str) -> dict[str, Json]:
+def load_parts(namespace: str) -> dict[str, Json]:
     """Return the manifests of `myapp` by kind, under names that nobody has taken."""
     text = (resources.files("bot.demo") / "seeds" / "myapp.yaml").read_text()
-    found: dict[str, Json] = {}
+    manifests: dict[str, Json] = {}
     for manifest in yaml.safe_load_all(Template(text).safe_substitute(version="v1")):
         manifest["metadata"]["name"] = "new"
         if "namespace" in manifest["metadata"]:
             manifest["metadata"]["namespace"] = namespace
-        found[manifest["kind"]] = manifest
-    return found
+        manifests[manifest["kind"]] = manifest
+    return manifests
 
 
-def _refused(at: str, to: object, why: str) -> Refused:
+def _make_refused(at: str, to: object, why: str) -> RefusedManifest:
     kind, _, field = at.partition(" ")
-    *way, last = field.split(".")
+    *steps, last = field.split(".")
     manifest: Any = deepcopy(_PARTS[kind])
     place = manifest
-    for step in way:
+    for step in steps:
         place = place[int(step) if step.isdigit() else step]
     place[last] = to
-    return Refused(f"{at} = {to}", manifest, why)
+    return RefusedManifest(f"{at} = {to}", manifest, why)
 
 
-_PARTS: Final = parts("shop")
-REFUSED: Final = tuple(_refused(**one) for one in yaml.safe_load(Path(__file__).with_suffix(".yaml").read_text()))
+_PARTS: Final = load_parts("shop")
+REFUSED: Final = tuple(_make_refused(**one) for one in yaml.safe_load(Path(__file__).with_suffix(".yaml").read_text()))

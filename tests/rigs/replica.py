@@ -18,7 +18,7 @@ from pathlib import Path
 from typing import Final
 
 import psutil
-from rigs.replica_main import Config, Strike
+from rigs.replica_main import Crash, ReplicaConfig
 
 from bot.core.request import Request
 
@@ -36,21 +36,21 @@ class Replica:
     pid: int
     ready: asyncio.Event = field(default_factory=asyncio.Event)
     _answers: dict[str, asyncio.Future[bool]] = field(default_factory=dict)
-    _life: asyncio.Task[None] = field(init=False)
+    _reading: asyncio.Task[None] = field(init=False)
 
     @classmethod
-    async def born(cls, nursery: Path, config: Config) -> "Replica":
+    async def spawn(cls, fork_socket: Path, config: ReplicaConfig) -> "Replica":
         """Begin a process; it is not ready yet."""
-        await until(nursery.exists)
-        reader, writer = await asyncio.open_unix_connection(nursery)
+        await wait_until(fork_socket.exists)
+        reader, writer = await asyncio.open_unix_connection(fork_socket)
         writer.write(json.dumps(asdict(config)).encode() + b"\n")
         replica = cls(reader, writer, json.loads(await reader.readline())["born"])
-        replica._life = asyncio.create_task(replica._read(), name=f"life of {replica.pid}")
+        replica._reading = asyncio.create_task(replica._read(), name=f"life of {replica.pid}")
         return replica
 
     @property
     def alive(self) -> bool:
-        return not self._life.done()
+        return not self._reading.done()
 
     @property
     def frozen(self) -> bool:
@@ -61,14 +61,14 @@ class Replica:
 
     async def accepts(self, request: Request) -> bool:
         """Whether it acknowledged a request; not when it died, froze, or has no database."""
-        return await self._tell(request.id, request=asdict(request))
+        return await self._send(request.id, request=asdict(request))
 
-    async def arm(self, strike: Strike) -> None:
-        await self._tell(strike.point, strike=asdict(strike))
+    async def arm(self, crash: Crash) -> None:
+        await self._send(crash.point, strike=asdict(crash))
 
     async def ends(self, within: float = STARTS_WITHIN) -> None:
         """Wait for the end of the process. Raises TimeoutError."""
-        await asyncio.wait_for(asyncio.shield(self._life), within)
+        await asyncio.wait_for(asyncio.shield(self._reading), within)
 
     async def kill(self) -> None:
         self.signal(signal.SIGKILL)
@@ -84,11 +84,11 @@ class Replica:
             with suppress(ProcessLookupError):
                 os.kill(self.pid, number)
 
-    async def _tell(self, name: str, **words: object) -> bool:
+    async def _send(self, name: str, **fields: object) -> bool:
         if not self.alive:
             return False
         answer = self._answers.setdefault(name, asyncio.get_running_loop().create_future())
-        self._writer.write(json.dumps(words).encode() + b"\n")
+        self._writer.write(json.dumps(fields).encode() + b"\n")
         try:
             return await asyncio.wait_for(asyncio.shield(answer), _ACKNOWLEDGED_WITHIN)
         except TimeoutError:
@@ -116,7 +116,7 @@ class Replica:
 
 
 @contextmanager
-def replica_nursery() -> Iterator[Path]:
+def run_fork_server() -> Iterator[Path]:
     """The process that replicas are forked from; gives its socket. What it bore dies with it."""
     folder = Path(tempfile.mkdtemp(prefix="nursery-"))  # a socket's path must be short
     environment = {name: value for name, value in os.environ.items() if name != "PYTHONDONTWRITEBYTECODE"}
@@ -133,8 +133,8 @@ def replica_nursery() -> Iterator[Path]:
         shutil.rmtree(folder)
 
 
-async def until(holds: Callable[[], bool], seconds: float = 30.0) -> None:
+async def wait_until(condition: Callable[[], bool], seconds: float = 30.0) -> None:
     """Wait until something holds that is looked up in another process."""
     async with asyncio.timeout(seconds):
-        while not holds():  # noqa: ASYNC110 - no event comes from there
+        while not condition():  # noqa: ASYNC110 - no event comes from there
             await asyncio.sleep(0.05)

@@ -11,15 +11,15 @@ from pathlib import Path
 from random import Random
 from typing import Final
 
-from rigs.replica_records import books, quiet
+from rigs.replica_records import read_records, wait_until_quiet
 from rigs.replicas import Fleet, Post
 from sqlalchemy import make_url, select, update
 from sqlalchemy.ext.asyncio import AsyncConnection
 
 from bot.core.codec import dumps, loads
-from bot.core.ledger import ActionRecord, State
+from bot.core.ledger import ActionRecord, ActionState
 from bot.store import postgres, sqlite
-from bot.store.tables import actions, micros
+from bot.store.tables import actions, to_micros
 
 APPROVERS: Final = ("bob", "carol", "dave")
 QUORUM: Final = {**{f"app{number}": 1 for number in range(4)}, **{f"app{number}": 2 for number in range(4, 8)}}
@@ -55,7 +55,7 @@ channels:
   web: {cluster: dev, namespace: shop}
 """
 
-_DECIDED_WITHIN: Final = 6  # rounds: each has everybody press once, and waits
+_MAX_ROUNDS: Final = 6  # rounds: each has everybody press once, and waits
 
 
 @dataclass(frozen=True, slots=True)
@@ -69,11 +69,11 @@ class Press:
 
 
 @dataclass
-class Hands:
+class Approvers:
     """Those who decide. `presses` are by the ids of their requests, `lapsed` the cards whose time was let run out."""
 
     fleet: Fleet
-    chance: Random
+    rng: Random
     presses: dict[str, Press] = field(default_factory=dict)
     lapsed: set[str] = field(default_factory=set)
 
@@ -87,42 +87,44 @@ class Hands:
 
     async def decide(self, toward: str = "", *, first: int | None = None) -> None:
         """Do one thing to a card by chance; half of the time what leads `toward` a crash point."""
-        if self.chance.random() < 1 / 3 or toward == "ledger.review":
+        if self.rng.random() < 1 / 3 or toward == "ledger.review":
             self._review(first)
         cards = self.cards()
         if not cards:
             return
-        card = self.chance.choice(cards)
-        ways = list(self._ways(card))
-        hoped = [press for press in ways if toward in _LEADS.get(press.label, ())]
-        press = self.chance.choice(hoped if hoped and self.chance.random() < 1 / 2 else ways)
+        card = self.rng.choice(cards)
+        presses = list(self._list_presses(card))
+        preferred = [press for press in presses if toward in _CRASH_POINTS_BY_LABEL.get(press.label, ())]
+        press = self.rng.choice(preferred if preferred and self.rng.random() < 1 / 2 else presses)
         if press.label == _LAPSE:
-            await self._lapse(card["key"])
+            await self._expire_card(card["key"])
         else:
             self._press(card, press, first)
 
     async def decide_all(self) -> None:
         """Agree to all that waits, each as somebody who may, until nothing waits any more."""
         waiting: dict[str, ActionRecord] = {}
-        for _ in range(_DECIDED_WITHIN):
-            found = await books(self.fleet.config.database)
-            waiting = {one.card: one for one in found.actions if one.state.undecided}
+        for _ in range(_MAX_ROUNDS):
+            records = await read_records(self.fleet.config.database)
+            waiting = {action.card: action for action in records.actions if action.state.is_undecided}
             if not waiting:
                 return
             for card in self.cards():
                 if (action := waiting.get(card["key"])) is None:
                     continue
-                if action.state is State.WAITING:
+                if action.state is ActionState.WAITING:
                     self._press(card, Press(card["key"], "Confirm", card["actor"]), None)
                     continue
                 voted = {vote.actor.id for vote in action.votes}
                 for by in APPROVERS:
                     if by != action.actor.id and by not in voted:
                         self._press(card, Press(card["key"], "Approve", by), None)
-            await quiet(self.fleet, undecided=True)
-        raise AssertionError(f"nobody could decide on {[one.line for one in waiting.values()]}\n{self.fleet.logs}")
+            await wait_until_quiet(self.fleet, undecided=True)
+        raise AssertionError(
+            f"nobody could decide on {[action_record.line for action_record in waiting.values()]}\n{self.fleet.logs}"
+        )
 
-    def _ways(self, card: Post) -> Iterator[Press]:
+    def _list_presses(self, card: Post) -> Iterator[Press]:
         """What may be done to a card, the usual more often; what may not be done, once for each and each of them."""
         key, requester = card["key"], card["actor"]
         others = [by for by in APPROVERS if by != requester]
@@ -140,16 +142,20 @@ class Hands:
         yield Press(key, _LAPSE, "")
         done = set(self.presses.values())
         if untried := [press for press in wrong if press not in done]:
-            yield self.chance.choice(untried)
+            yield self.rng.choice(untried)
 
     def _review(self, first: int | None) -> None:
         """Whoever asked what is to be reviewed says that one of it is."""
         newest = {post["key"]: post for post in self.fleet.posts}
-        shown = [(post, label) for post in newest.values() for label in post["buttons"] if label.startswith("Reviewed")]
+        review_buttons = [
+            (post, label) for post in newest.values() for label in post["buttons"] if label.startswith("Reviewed")
+        ]
         done = set(self.presses.values())
-        left = [(post, press) for post, label in shown if (press := Press("", label, post["actor"])) not in done]
+        left = [
+            (post, press) for post, label in review_buttons if (press := Press("", label, post["actor"])) not in done
+        ]
         if left:
-            post, press = self.chance.choice(left)
+            post, press = self.rng.choice(left)
             self._press(post, press, first)
 
     def _press(self, post: Post, press: Press, first: int | None) -> None:
@@ -157,28 +163,28 @@ class Hands:
         self.presses[name] = press
         self.fleet.ask(press.text, by=press.by, button=post["buttons"][press.label], first=first, name=name)
 
-    async def _lapse(self, card: str) -> None:
+    async def _expire_card(self, card: str) -> None:
         """Let the time of a card be over, unless somebody decides at the same moment."""
-        async with _writing(self.fleet.config.database) as transaction:
-            stands = select(actions).where(actions.c.request == card, actions.c.expires > 0).with_for_update()
-            row = (await transaction.execute(stands)).first()
+        async with _open_transaction(self.fleet.config.database) as transaction:
+            query = select(actions).where(actions.c.request == card, actions.c.expires > 0).with_for_update()
+            row = (await transaction.execute(query)).first()
             action = loads(ActionRecord, row.content) if row is not None else None
-            if row is None or action is None or not action.state.undecided:
+            if row is None or action is None or not action.state.is_undecided:
                 return
-            over = replace(action, expires=action.created)
+            expired = replace(action, expires=action.created)
             late = update(actions).where(actions.c.seq == row.seq)
-            await transaction.execute(late.values(expires=micros(action.created), content=dumps(over)))
+            await transaction.execute(late.values(expires=to_micros(action.created), content=dumps(expired)))
         self.lapsed.add(card)
 
 
 @asynccontextmanager
-async def _writing(database: str) -> AsyncIterator[AsyncConnection]:
+async def _open_transaction(database: str) -> AsyncIterator[AsyncConnection]:
     """A transaction beside those of the replicas, also where a file is only one process's to open."""
     address = make_url(database)
     if address.get_backend_name() == "sqlite":
-        engine = sqlite.engine(Path(address.database or ""), readonly=False)
+        engine = sqlite.create_engine(Path(address.database or ""), readonly=False)
     else:
-        engine = postgres.engine(address, readonly=False, within=timedelta(seconds=10))
+        engine = postgres.create_engine(address, readonly=False, timeout=timedelta(seconds=10))
     try:
         async with engine.begin() as transaction:
             yield transaction
@@ -187,7 +193,7 @@ async def _writing(database: str) -> AsyncIterator[AsyncConnection]:
 
 
 _LAPSE: Final = "lapse"
-_LEADS: Final = {
+_CRASH_POINTS_BY_LABEL: Final = {
     "Approve": ("ledger.advance pending", "ledger.advance executing", "ledger.advance following"),
     "Confirm": ("ledger.advance executing",),
     "Deny": ("ledger.advance denied",),

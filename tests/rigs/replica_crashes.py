@@ -6,52 +6,56 @@ from dataclasses import dataclass
 from random import Random
 from typing import Final
 
-from rigs.replica import until
-from rigs.replica_main import Strike
+from rigs.replica import wait_until
+from rigs.replica_main import Crash
 from rigs.replicas import Fleet
 
 _TRIES: Final = 40
-_BEHIND: Final = 10  # requests without an answer, above which no more are asked
+_MAX_BACKLOG: Final = 10  # requests without an answer, above which no more are asked
 
 
 @dataclass(frozen=True)
-class Case:
+class CrashCase:
     """One crash: at a point, or so many seconds after the next requests."""
 
-    strike: Strike | None
+    crash: Crash | None
     seconds: float = 0.0
 
 
-def cases(seed: int, points: Sequence[str], moments: int, latest: int = 1) -> tuple[list[Case], list[Case]]:
+def draw_cases(
+    seed: int, points: Sequence[str], moments: int, latest: int = 1
+) -> tuple[list[CrashCase], list[CrashCase]]:
     """Each point before and after, and so many moments, in the order of chance: half for PostgreSQL, half for SQLite.
 
     Even seeds swap the halves. A point is struck when it is reached, at first or by chance up to the `latest` time.
     """
-    chance = Random(seed)  # noqa: S311 - the same cases at every run
+    rng = Random(seed)  # noqa: S311 - the same cases at every run
     drawn = [
-        Case(Strike(point, after=after, nth=chance.randint(1, latest))) for point in points for after in (False, True)
+        CrashCase(Crash(point, after=after, nth=rng.randint(1, latest))) for point in points for after in (False, True)
     ]
-    drawn += [Case(None, chance.uniform(0.0, 1.0)) for _ in range(moments)]
-    chance.shuffle(drawn)
+    drawn += [CrashCase(None, rng.uniform(0.0, 1.0)) for _ in range(moments)]
+    rng.shuffle(drawn)
     halves = drawn[::2], drawn[1::2]
     return halves if seed % 2 else (halves[1], halves[0])
 
 
-async def suffer(fleet: Fleet, place: int, cases: Sequence[Case], load: Callable[[Case], Awaitable[None]]) -> None:
+async def inject_crashes(
+    fleet: Fleet, place: int, cases: Sequence[CrashCase], load: Callable[[CrashCase], Awaitable[None]]
+) -> None:
     """Let the replica of a place die once for each case, under load, and start it again."""
     for case in cases:
         replica = fleet.replicas[place]
-        if case.strike is not None:
-            await replica.arm(case.strike)
+        if case.crash is not None:
+            await replica.arm(case.crash)
         for _ in range(_TRIES):
             await load(case)
             try:
                 await replica.ends(case.seconds or 1.0)
             except TimeoutError:
-                if case.strike is None:
+                if case.crash is None:
                     await replica.kill()
             with suppress(TimeoutError):  # more load on a machine that is slow would only feed the backlog
-                await until(lambda: not replica.alive or fleet.behind <= _BEHIND)  # noqa: B023 - awaited here
+                await wait_until(lambda: not replica.alive or fleet.backlog <= _MAX_BACKLOG)  # noqa: B023 - awaited here
             if not replica.alive:
                 break
         assert not replica.alive, f"{case} was never reached"

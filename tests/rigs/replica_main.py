@@ -22,28 +22,28 @@ from typing import Any, Final
 
 from pydantic import SecretStr
 from rigs.slack.workspace import APP_TOKEN, BOT_TOKEN
-from rigs.slack_rates import unhurried
+from rigs.slack_rates import relax_rate_limits
 
 from bot.app import load_registry, log_to_stderr
-from bot.backend import Service, serving
-from bot.cli.run import running
+from bot.backend import Service, open_service
+from bot.cli.run import start_bot
 from bot.core.errors import StoreUnavailable
-from bot.core.ledger import ActionRecord, State
-from bot.core.message import Outgoing
+from bot.core.ledger import ActionRecord, ActionState
+from bot.core.message import OutgoingMessage
 from bot.core.request import Request
 from bot.kube.credentials import Kubeconfig
 from bot.kube.writer import ClusterWriter
 from bot.settings import LogLevel, Settings
 from bot.store.inbox import SqlInbox
 from bot.store.ledger import SqlLedger
-from bot.store.locks import SqlHolds
+from bot.store.locks import SqlLockStore
 from bot.store.outbox import SqlOutbox
 
 _DIE_WITH_PARENT: Final = 1  # PR_SET_PDEATHSIG: also a frozen one does not outlive the tests
 
 
 @dataclass(frozen=True)
-class Config:
+class ReplicaConfig:
     """What a replica is given. `posts` is the file that all append to, `log` its standard error; times in seconds.
 
     `slack` is the address of a Web API: with it the whole bot runs behind its door to Slack, and `posts` stays empty.
@@ -61,7 +61,7 @@ class Config:
 
 
 @dataclass(frozen=True)
-class Strike:
+class Crash:
     """SIGKILL (or another signal) before or after the n-th call of a method."""
 
     point: str
@@ -70,14 +70,14 @@ class Strike:
     signal: int = signal.SIGKILL
 
 
-class Paper:
+class FilePoster:
     """The door's way out: each post is a line that is on the disk before it counts."""
 
     def __init__(self, path: Path) -> None:
         self._file = os.open(path, os.O_WRONLY | os.O_APPEND | os.O_CREAT, 0o600)
         self._handles = 0
 
-    async def post(self, outgoing: Outgoing) -> str:
+    async def post(self, outgoing: OutgoingMessage) -> str:
         self._handles += 1
         handle = outgoing.handle or f"{os.getpid()}.{self._handles}"
         reply = outgoing.message.reply
@@ -109,30 +109,30 @@ POINTS: Final[Mapping[str, tuple[type, str]]] = {
     "ledger.advance": (SqlLedger, "advance"),
     "outbox.post": (SqlOutbox, "post"),
     "outbox.due": (SqlOutbox, "due"),
-    "poster.post": (Paper, "post"),
+    "poster.post": (FilePoster, "post"),
     "outbox.posted": (SqlOutbox, "posted"),
     "inbox.finish": (SqlInbox, "finish"),
 }
 """The named crash points, each before and after its call, in the order of the road."""
 
-LOCKING: Final[Mapping[str, tuple[type, str]]] = {"holds.apply": (SqlHolds, "apply")}
+LOCK_POINTS: Final[Mapping[str, tuple[type, str]]] = {"holds.apply": (SqlLockStore, "apply")}
 """A crash point that only locks and freezes come by."""
 
-REVIEWING: Final[Mapping[str, tuple[type, str]]] = {"ledger.review": (SqlLedger, "review")}
+REVIEW_POINTS: Final[Mapping[str, tuple[type, str]]] = {"ledger.review": (SqlLedger, "review")}
 """A crash point that only who looks after a broken glass comes by."""
 
-EDGES: Final[Mapping[str, tuple[type, str, State]]] = {
+TRANSITION_POINTS: Final[Mapping[str, tuple[type, str, ActionState]]] = {
     f"ledger.{step} {state.value}": (SqlLedger, step, state)
     for step, states in {
-        "begin": (State.PENDING, State.WAITING, State.EXECUTING),
+        "begin": (ActionState.PENDING, ActionState.WAITING, ActionState.EXECUTING),
         "advance": (
-            State.PENDING,
-            State.EXECUTING,
-            State.FOLLOWING,
-            State.DONE,
-            State.DENIED,
-            State.CANCELLED,
-            State.EXPIRED,
+            ActionState.PENDING,
+            ActionState.EXECUTING,
+            ActionState.FOLLOWING,
+            ActionState.DONE,
+            ActionState.DENIED,
+            ActionState.CANCELLED,
+            ActionState.EXPIRED,
         ),
     }.items()
     for state in states
@@ -140,71 +140,71 @@ EDGES: Final[Mapping[str, tuple[type, str, State]]] = {
 """The steps in an action's life by where they lead: a vote is `ledger.advance pending`, the last one `… executing`."""
 
 
-class Trap:
+class CrashInjector:
     """All points, and the strike that is armed."""
 
     def __init__(self) -> None:
-        self._strike: Strike | None = None
+        self._crash: Crash | None = None
         self._left = 0
-        for point, (owner, name) in {**POINTS, **LOCKING, **REVIEWING}.items():
-            setattr(owner, name, self._wound(point, getattr(owner, name)))
-        for point, (owner, name, state) in EDGES.items():
-            setattr(owner, name, self._wound(point, getattr(owner, name), state))
+        for point, (owner, name) in {**POINTS, **LOCK_POINTS, **REVIEW_POINTS}.items():
+            setattr(owner, name, self._wrap(point, getattr(owner, name)))
+        for point, (owner, name, state) in TRANSITION_POINTS.items():
+            setattr(owner, name, self._wrap(point, getattr(owner, name), state))
 
-    def arm(self, strike: Strike) -> None:
-        self._strike, self._left = strike, strike.nth
+    def arm(self, crash: Crash) -> None:
+        self._crash, self._left = crash, crash.nth
 
-    def _wound(
-        self, point: str, original: Callable[..., Awaitable[Any]], state: State | None = None
+    def _wrap(
+        self, point: str, original: Callable[..., Awaitable[Any]], state: ActionState | None = None
     ) -> Callable[..., Awaitable[Any]]:
-        async def wound(*args: Any, **kwargs: Any) -> Any:
-            counts = not kwargs.get("dry_run") and state in (None, _leads_to(args))
+        async def wrapper(*args: Any, **kwargs: Any) -> Any:
+            counts = not kwargs.get("dry_run") and state in (None, _find_target_state(args))
             if counts:
-                self._pass(point, after=False)
+                self._pass_point(point, after=False)
             result = await original(*args, **kwargs)
             # A look that found nothing is no moment of anything.
             if counts and result != ():
-                self._pass(point, after=True)
+                self._pass_point(point, after=True)
             return result
 
-        return wound
+        return wrapper
 
-    def _pass(self, point: str, *, after: bool) -> None:
-        strike = self._strike
-        if strike is None or (strike.point, strike.after) != (point, after):
+    def _pass_point(self, point: str, *, after: bool) -> None:
+        crash = self._crash
+        if crash is None or (crash.point, crash.after) != (point, after):
             return
         self._left -= 1
         if not self._left:
-            self._strike = None
-            os.kill(os.getpid(), strike.signal)
+            self._crash = None
+            os.kill(os.getpid(), crash.signal)
 
 
-def _leads_to(args: Sequence[Any]) -> State | None:
+def _find_target_state(args: Sequence[Any]) -> ActionState | None:
     """Into which state a step of the ledger brings an action: the one that is named, or the one it enters in."""
     named = (arg.state if isinstance(arg, ActionRecord) else arg for arg in reversed(args))
-    return next((state for state in named if isinstance(state, State)), None)
+    return next((state for state in named if isinstance(state, ActionState)), None)
 
 
-class Line:
+class ControlConnection:
     """The connection to the test: a wish a line, an answer a line."""
 
     def __init__(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         self._reader = reader
         self._writer = writer
 
-    def say(self, **words: object) -> None:
-        self._writer.write(json.dumps(words).encode() + b"\n")
+    def say(self, **fields: object) -> None:
+        self._writer.write(json.dumps(fields).encode() + b"\n")
 
-    async def obey(self, service: Service, trap: Trap) -> None:
+    async def serve_instructions(self, service: Service, injector: CrashInjector) -> None:
         """Do what is wished, until nobody is there any more."""
         async with asyncio.TaskGroup() as group:
             async for line in self._reader:
                 match json.loads(line):
                     case {"request": request}:
                         group.create_task(self._accept(service, Request(**request)))
-                    case {"strike": strike}:
-                        trap.arm(Strike(**strike))
-                        self.say(armed=strike["point"])
+                    case {"strike": crash}:
+                        injector.arm(Crash(**crash))
+                        self.say(armed=crash["point"])
 
     async def _accept(self, service: Service, request: Request) -> None:
         try:
@@ -216,19 +216,21 @@ class Line:
 
 
 @asynccontextmanager
-async def _service(config: Config, settings: Settings, paper: Paper) -> AsyncIterator[Service]:
+async def _run_service(config: ReplicaConfig, settings: Settings, poster: FilePoster) -> AsyncIterator[Service]:
     if config.slack:
-        with unhurried():
-            async with running(settings, Path(config.policy), print, print) as standing:
-                yield standing.service
+        with relax_rate_limits():
+            async with start_bot(settings, Path(config.policy), print, print) as running_bot:
+                yield running_bot.service
         return
     sources = {name: Kubeconfig(config.kubeconfig, name) for name in config.clusters}
     registry = load_registry()
-    async with serving(settings, registry, sources, Path(config.policy), lambda _store: paper, emit=print) as service:
+    async with open_service(
+        settings, registry, sources, Path(config.policy), lambda _store: poster, emit=print
+    ) as service:
         yield service
 
 
-def _in_slack(config: Config) -> Mapping[str, Any]:
+def _build_slack_settings(config: ReplicaConfig) -> Mapping[str, Any]:
     return {
         "kubeconfig": Path(config.kubeconfig),
         "slack_bot_token": SecretStr(BOT_TOKEN),
@@ -239,15 +241,15 @@ def _in_slack(config: Config) -> Mapping[str, Any]:
     }
 
 
-async def live(connection: socket.socket) -> None:
-    """One replica, from its first line (its `Config`) until the connection ends, or somebody ends it."""
+async def run_replica(connection: socket.socket) -> None:
+    """One replica, from its first line (its `ReplicaConfig`) until the connection ends, or somebody ends it."""
     reader, writer = await asyncio.open_unix_connection(sock=connection)
-    line = Line(reader, writer)
-    config = Config(**json.loads(await reader.readline()))
+    control = ControlConnection(reader, writer)
+    config = ReplicaConfig(**json.loads(await reader.readline()))
     log = os.open(config.log, os.O_WRONLY | os.O_APPEND | os.O_CREAT, 0o600)
     os.dup2(log, sys.stderr.fileno())
-    line.say(born=os.getpid())
-    trap, paper = Trap(), Paper(Path(config.posts))
+    control.say(born=os.getpid())
+    injector, poster = CrashInjector(), FilePoster(Path(config.posts))
     settings = Settings.model_construct(
         database_url=SecretStr(config.database),
         lease_seconds=config.lease,
@@ -255,17 +257,17 @@ async def live(connection: socket.socket) -> None:
         follow_limit_seconds=config.follow_limit,
         log_level=LogLevel.WARNING,
         commands_per_minute=1_000_000,  # tests type faster than people
-        **(_in_slack(config) if config.slack else {}),
+        **(_build_slack_settings(config) if config.slack else {}),
     )
     log_to_stderr(settings)
-    async with _service(config, settings, paper) as service:
-        obeying = asyncio.create_task(line.obey(service, trap), name="obey")
-        asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, obeying.cancel)
-        line.say(ready=True)
-        await asyncio.gather(obeying, return_exceptions=True)
+    async with _run_service(config, settings, poster) as service:
+        serving_task = asyncio.create_task(control.serve_instructions(service, injector), name="obey")
+        asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, serving_task.cancel)
+        control.say(ready=True)
+        await asyncio.gather(serving_task, return_exceptions=True)
 
 
-def bear(path: str) -> None:
+def serve_forks(path: str) -> None:
     """Fork a replica for each connection, until standard input ends; the long imports are done once, here."""
     signal.signal(signal.SIGCHLD, signal.SIG_IGN)
     with socket.socket(socket.AF_UNIX) as listening:
@@ -280,11 +282,11 @@ def bear(path: str) -> None:
             signal.signal(signal.SIGCHLD, signal.SIG_DFL)
             listening.close()
             try:
-                asyncio.run(live(connection))
+                asyncio.run(run_replica(connection))
             except BaseException:  # noqa: BLE001 - nothing of the parent's may run in the child
                 traceback.print_exc()
             os._exit(0)
 
 
 if __name__ == "__main__":
-    bear(sys.argv[1])
+    serve_forks(sys.argv[1])

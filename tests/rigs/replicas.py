@@ -17,9 +17,9 @@ from random import Random
 from typing import Any, Final, TypeAlias
 
 from rigs.apiserver import eventually
-from rigs.replica import STARTS_WITHIN, Replica, until
-from rigs.replica_main import Config
-from rigs.whole_bot import deployment, small_world
+from rigs.replica import STARTS_WITHIN, Replica, wait_until
+from rigs.replica_main import ReplicaConfig
+from rigs.whole_bot import make_deployment, run_small_world
 
 import commands
 from bot.core.command import CommandRegistry
@@ -27,14 +27,14 @@ from bot.core.request import Request
 from bot.demo import admission
 from bot.demo.clusters import DemoClusters
 from bot.demo.server import EmbeddedCluster
-from bot.demo.store import Store as ClusterStore
-from bot.policyfile.load import load
-from bot.rbac.manifests import manifests
+from bot.demo.store import ObjectStore as ClusterStore
+from bot.policyfile.load import load_policy
+from bot.rbac.manifests import build_manifests
 
 LEASE: Final = 2.0
 """Seconds: short, so that a test need not wait for long until a dead process is taken over."""
 _REPLICAS: Final = 2
-_FOLLOWED: Final = 15.0  # seconds; what is scaled up with a bad image has no deadline, and never ends by itself
+_FOLLOW_SECONDS: Final = 15.0  # seconds; what is scaled up with a bad image has no deadline, and never ends by itself
 _DEADLINE: Final = 4  # seconds until a rollout that cannot go on has failed
 
 POLICY: Final = """\
@@ -67,17 +67,17 @@ Post: TypeAlias = dict[str, Any]
 
 @dataclass
 class Fleet:
-    """Replicas by their places. `asked` are the requests that were acknowledged, `apps` what they may change."""
+    """Replicas by their places. `acknowledged` are the requests that were acknowledged, `apps` what they may change."""
 
-    nursery: Path
-    config: Config
+    fork_socket: Path
+    config: ReplicaConfig
     world: DemoClusters
     apps: Sequence[str]
     random: Random
     replicas: dict[int, Replica] = field(default_factory=dict)
-    asked: dict[str, Request] = field(default_factory=dict)
-    _born: list[Replica] = field(default_factory=list)
-    _asking: set[asyncio.Task[None]] = field(default_factory=set)
+    acknowledged: dict[str, Request] = field(default_factory=dict)
+    _spawned: list[Replica] = field(default_factory=list)
+    _deliveries: set[asyncio.Task[None]] = field(default_factory=set)
     _presses: dict[str, list[str]] = field(default_factory=dict)
     _ids: int = 0
     _posts: list[Post] = field(default_factory=list)
@@ -106,21 +106,21 @@ class Fleet:
         return file.read_text() if file.exists() else ""
 
     @property
-    def asking(self) -> int:
+    def unacknowledged(self) -> int:
         """How many requests nobody has acknowledged yet."""
-        return len(self._asking)
+        return len(self._deliveries)
 
     @property
-    def behind(self) -> int:
+    def backlog(self) -> int:
         """How many requests have no answer yet."""
-        return self.asking + len(set(self.asked) - {post["key"] for post in self.posts})
+        return self.unacknowledged + len(set(self.acknowledged) - {post["key"] for post in self.posts})
 
     async def start(self, place: int) -> Replica:
         """Start the replica of a place (again) and wait until it serves."""
-        replica = await Replica.born(self.nursery, self.config)
-        self._born.append(replica)
+        replica = await Replica.spawn(self.fork_socket, self.config)
+        self._spawned.append(replica)
         self.replicas[place] = replica
-        await until(lambda: replica.ready.is_set() or not replica.alive, STARTS_WITHIN)
+        await wait_until(lambda: replica.ready.is_set() or not replica.alive, STARTS_WITHIN)
         assert replica.ready.is_set(), f"replica {place} did not start:\n{self.logs[-3000:]}"
         return replica
 
@@ -131,15 +131,15 @@ class Fleet:
         self._ids += 1
         request = Request(name or f"r{self._ids}", by, self.random.choice(_CHANNELS), text, button)
         task = asyncio.create_task(self._deliver(request, first), name=f"deliver {request.id}")
-        self._asking.add(task)
-        task.add_done_callback(self._asking.discard)
+        self._deliveries.add(task)
+        task.add_done_callback(self._deliveries.discard)
         return request.id
 
     async def _deliver(self, request: Request, first: int | None) -> None:
         while True:
             place = self.random.choice(list(self.replicas)) if first is None else first
             if await self.replicas[place].accepts(request):
-                self.asked[request.id] = request
+                self.acknowledged[request.id] = request
                 return
             first = None
             await asyncio.sleep(0.05)
@@ -161,18 +161,18 @@ class Fleet:
         Path(self.config.policy).write_text(text)
 
     async def close(self) -> None:
-        for task in self._asking:
+        for task in self._deliveries:
             task.cancel()
-        for replica in self._born:
+        for replica in self._spawned:
             replica.signal(signal.SIGKILL)
             await replica.ends()
 
 
 @dataclass(frozen=True, slots=True)
-class Fleets:
-    """Makes fleets: `nursery` is the socket where replicas are born, `folder` where what they share is kept."""
+class FleetFactory:
+    """Makes fleets: `fork_socket` is the socket where replicas are born, `folder` where what they share is kept."""
 
-    nursery: Path
+    fork_socket: Path
     folder: Path
 
     @property
@@ -198,11 +198,11 @@ class Fleets:
         """
         folder = self.folder
         async with AsyncExitStack() as stack:
-            world = await stack.enter_async_context(small_world())
+            world = await stack.enter_async_context(run_small_world())
             await _prepare(world, apps, policy)
             (folder / "policy.yaml").write_text(policy)
             world.write_kubeconfig(folder / "kubeconfig")
-            config = Config(
+            config = ReplicaConfig(
                 database=database,
                 kubeconfig=str(folder / "kubeconfig"),
                 clusters=("dev",),
@@ -210,9 +210,9 @@ class Fleets:
                 posts=str(folder / "posts.jsonl"),
                 log=str(folder / "replicas.log"),
                 lease=lease,
-                follow_limit=_FOLLOWED,
+                follow_limit=_FOLLOW_SECONDS,
             )
-            fleet = Fleet(self.nursery, config, world, apps, Random(seed))  # noqa: S311 - the same case at every run
+            fleet = Fleet(self.fork_socket, config, world, apps, Random(seed))  # noqa: S311 - the same case at every run
             stack.push_async_callback(fleet.close)
             await asyncio.gather(*(fleet.start(place) for place in range(count)))
             if confirmed:
@@ -226,22 +226,28 @@ async def _prepare(world: DemoClusters, apps: Sequence[str], policy: str) -> Non
     """Let the apps run, give the cluster the policy's rights, and let its audit log forget nothing."""
     cluster = world.clusters["dev"]
     cluster.audit = deque(cluster.audit)
-    grant(world, policy)
+    grant_rights(world, policy)
     for app in apps:
-        body = deployment(app, _REPLICAS)
+        body = make_deployment(app, _REPLICAS)
         admission.create(
             cluster.store, "deployments.apps", {**body, "spec": {**body["spec"], "progressDeadlineSeconds": _DEADLINE}}
         )
     for app in apps:
-        await eventually(partial(_up, cluster.store, app))
+        await eventually(partial(_is_available, cluster.store, app))
 
 
-def grant(world: DemoClusters, policy: str) -> None:
+def grant_rights(world: DemoClusters, policy: str) -> None:
     """Give the cluster the rights that a policy needs, as `steersman rbac` makes them."""
     registry = CommandRegistry.of(commands)
-    world.grant("dev", [dict(one.body) for one in manifests(load(policy.encode(), registry), registry, "dev")])
+    world.grant(
+        "dev",
+        [
+            dict(rbac_manifest.body)
+            for rbac_manifest in build_manifests(load_policy(policy.encode(), registry), registry, "dev")
+        ],
+    )
 
 
-def _up(store: ClusterStore, app: str) -> bool:
+def _is_available(store: ClusterStore, app: str) -> bool:
     status = store.get("deployments.apps", "shop", app).get("status") or {}
     return bool(status.get("availableReplicas") == _REPLICAS)

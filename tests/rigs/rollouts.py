@@ -11,16 +11,16 @@ from typing import TypeVar, cast
 from bot.core.cluster import Gone, Reader
 from bot.core.errors import SteersmanError
 from bot.core.json_values import Json, JsonValue
-from bot.core.ledger import Fate
-from bot.core.plan import FieldChange, Followed, ObjectRef, Place
+from bot.core.ledger import RevisionOutcome
+from bot.core.plan import FieldChange, FollowTarget, ObjectRef, Place
 from bot.core.pod import ContainerState, Event, LogRequest, Pod, Terminated, Waiting
 from bot.core.rollouts.follow import RolloutFollower
 from bot.core.rollouts.follower import Follower, run_phases
-from bot.core.rollouts.progress import Ending, Update
-from bot.core.rollouts.status import template_digest
+from bot.core.rollouts.progress import FollowResult, ProgressUpdate
+from bot.core.rollouts.status import hash_template
 from bot.core.rollouts.tracked_write import TrackedWrite
-from bot.core.rollouts.watcher import Limits
-from bot.core.workload import Condition, Container, Edit, Kind, Revision, Status, Strategy, Workload
+from bot.core.rollouts.watcher import FollowLimits
+from bot.core.workload import Condition, Container, Edit, Revision, Strategy, Workload, WorkloadKind, WorkloadStatus
 
 T = TypeVar("T")
 BEGAN = datetime(2026, 11, 23, 9, 0, tzinfo=UTC)
@@ -29,20 +29,20 @@ IMAGE_PATH = "spec.template.spec.containers[name=web].image"
 CRASHED = Terminated("Error", 1, "", BEGAN)
 
 
-def template(image: str, memory: str = "128Mi") -> dict[str, JsonValue]:
+def make_template(image: str, memory: str = "128Mi") -> dict[str, JsonValue]:
     limits: Json = {"limits": {"memory": memory}}
     return {"spec": {"containers": [{"name": "web", "image": image, "resources": limits}]}}
 
 
-def workload(
+def make_workload(
     image: str = "myapp:v2",
     *,
-    kind: Kind = Kind.DEPLOYMENT,
+    kind: WorkloadKind = WorkloadKind.DEPLOYMENT,
     name: str = "myapp",
     generation: int = 2,
     observed: int | None = None,
     replicas: int = 3,
-    status: Status | None = None,
+    status: WorkloadStatus | None = None,
     conditions: Sequence[Condition] = (),
     paused: bool = False,
     strategy: Strategy | None = None,
@@ -52,9 +52,11 @@ def workload(
     spec: Mapping[str, JsonValue] | None = None,
 ) -> Workload:
     """A workload that has rolled out, unless `status` says otherwise; observed unless `observed` says otherwise."""
-    counters = status or Status(replicas=replicas, updated=replicas, ready=replicas, available=replicas)
-    seen = generation if observed is None else observed
-    shown = replace(counters, observed_generation=seen, conditions=(*counters.conditions, *conditions))
+    counters = status or WorkloadStatus(replicas=replicas, updated=replicas, ready=replicas, available=replicas)
+    observed_generation = generation if observed is None else observed
+    full_status = replace(
+        counters, observed_generation=observed_generation, conditions=(*counters.conditions, *conditions)
+    )
     return Workload(
         kind=kind,
         ref=kind.ref(SHOP, name),
@@ -67,19 +69,21 @@ def workload(
         replicas=replicas,
         containers=(Container("web", image),),
         strategy=strategy or Strategy(),
-        status=shown,
+        status=full_status,
         paused=paused,
         owner=None,
         edits=edits,
-        manifest={"spec": {"template": template(image), **(spec or {})}},
-        progress_deadline=deadline if kind is Kind.DEPLOYMENT else None,
+        manifest={"spec": {"template": make_template(image), **(spec or {})}},
+        progress_deadline=deadline if kind is WorkloadKind.DEPLOYMENT else None,
     )
 
 
-def revision(number: int, image: str, *, name: str = "", replicas: int = 0, kind: Kind = Kind.DEPLOYMENT) -> Revision:
+def make_revision(
+    number: int, image: str, *, name: str = "", replicas: int = 0, kind: WorkloadKind = WorkloadKind.DEPLOYMENT
+) -> Revision:
     """Revision `number` of myapp; its name ends with its number unless it is given."""
-    marked: Json = {**template(image), "metadata": {"labels": {"pod-template-hash": f"{number}"}}}
-    wrapped: Json = {"spec": {"template": {**template(image), "$patch": "replace"}}}
+    marked: Json = {**make_template(image), "metadata": {"labels": {"pod-template-hash": f"{number}"}}}
+    wrapped: Json = {"spec": {"template": {**make_template(image), "$patch": "replace"}}}
     return Revision(
         number=number,
         name=name or f"myapp-{number}",
@@ -88,12 +92,12 @@ def revision(number: int, image: str, *, name: str = "", replicas: int = 0, kind
         containers=(Container("web", image),),
         change_cause="",
         annotations={},
-        payload=marked if kind is Kind.DEPLOYMENT else wrapped,
+        payload=marked if kind is WorkloadKind.DEPLOYMENT else wrapped,
         replicas=replicas,
     )
 
 
-def container(
+def make_container(
     image: str = "myapp:v2",
     *,
     name: str = "web",
@@ -124,7 +128,7 @@ def container(
     )
 
 
-def pod(
+def make_pod(
     name: str,
     *containers: ContainerState,
     owner: str = "",
@@ -150,7 +154,7 @@ def pod(
         node=node,
         owner=owner or name.rpartition("-")[0],
         labels=labels or {},
-        containers=containers or (container(ready=ready),),
+        containers=containers or (make_container(ready=ready),),
         ready=ready,
         deleting=deleting,
         unschedulable=unschedulable,
@@ -161,7 +165,7 @@ def pod(
     )
 
 
-def event(
+def make_event(
     name: str,
     reason: str,
     message: str,
@@ -229,17 +233,17 @@ class Frame:
 
 
 @dataclass
-class Playback:
+class PlaybackReader:
     """A Reader that shows one frame after the other; the last one stays. `beside` holds other workloads' by name."""
 
     clock: HeldClock
     frames: Mapping[float, Frame]
-    beside: Mapping[str, "Playback"] = field(default_factory=dict)
+    beside: Mapping[str, "PlaybackReader"] = field(default_factory=dict)
     logs_read: list[LogRequest] = field(default_factory=list)
-    shown: Workload | Gone | None = None  # the newest state that a watch has handed out
+    last_yielded: Workload | Gone | None = None  # the newest state that a watch has handed out
     cluster: str = "dev"
 
-    def of(self, name: str) -> "Playback":
+    def of(self, name: str) -> "PlaybackReader":
         return self.beside.get(name, self)
 
     @property
@@ -252,18 +256,18 @@ class Playback:
         return cast(Reader, self)
 
     @property
-    def workloads(self) -> "Playback":
+    def workloads(self) -> "PlaybackReader":
         return self
 
     @property
-    def pods(self) -> "_PodsOf":
-        return _PodsOf(self)
+    def pods(self) -> "_PlaybackPods":
+        return _PlaybackPods(self)
 
     @property
-    def events(self) -> "_EventsOf":
-        return _EventsOf(self)
+    def events(self) -> "_PlaybackEvents":
+        return _PlaybackEvents(self)
 
-    async def get(self, kind: Kind, namespace: str, name: str) -> Workload:
+    async def get(self, kind: WorkloadKind, namespace: str, name: str) -> Workload:
         frame = self.of(name).frame
         if frame.get is not None:
             raise frame.get
@@ -274,7 +278,7 @@ class Playback:
         return tuple(self.of(workload.name).frame.revisions)
 
     async def watch(self, ref: ObjectRef) -> AsyncIterator[Workload | Gone]:
-        shown: Workload | Gone | None = None
+        previous: Workload | Gone | None = None
         frames = self.of(ref.name).frames
         for at in sorted(frames):
             wait = at - (self.clock.now() - BEGAN).total_seconds()
@@ -283,8 +287,8 @@ class Playback:
             seen = frames[at].seen
             if isinstance(seen, SteersmanError):
                 raise seen
-            if seen is not shown:
-                shown = self.shown = seen
+            if seen is not previous:
+                previous = self.last_yielded = seen
                 yield seen
             if isinstance(seen, Gone):
                 return
@@ -293,62 +297,62 @@ class Playback:
 
 
 @dataclass
-class _PodsOf:
-    play: Playback
+class _PlaybackPods:
+    play: PlaybackReader
 
     async def list(self, namespace: str, selector: str = "") -> tuple[Pod, ...]:
-        return tuple(_or_raise(self.play.of(selector.removeprefix("app=")).frame.pods))
+        return tuple(_get_or_raise(self.play.of(selector.removeprefix("app=")).frame.pods))
 
-    async def logs(self, namespace: str, request: LogRequest) -> str:
+    async def read_logs(self, namespace: str, request: LogRequest) -> str:
         self.play.logs_read.append(request)
-        return "".join(_or_raise(self.play.frame.log))
+        return "".join(_get_or_raise(self.play.frame.log))
 
 
 @dataclass
-class _EventsOf:
-    play: Playback
+class _PlaybackEvents:
+    play: PlaybackReader
 
     async def list(
         self, namespace: str | None, about: Sequence[tuple[str, str]] = (), *, without: Sequence[str] = ()
     ) -> tuple[Event, ...]:
-        found = _or_raise(self.play.of(about[0][1]).frame.events)
-        return tuple(one for one in found if (one.kind, one.name) in about and one.reason not in without)
+        events = _get_or_raise(self.play.of(about[0][1]).frame.events)
+        return tuple(event for event in events if (event.kind, event.name) in about and event.reason not in without)
 
 
-def _or_raise(value: Sequence[T] | SteersmanError) -> Sequence[T]:
+def _get_or_raise(value: Sequence[T] | SteersmanError) -> Sequence[T]:
     if isinstance(value, SteersmanError):
         raise value
     return value
 
 
-def pin_to(
-    written: Workload, *, version: str = "v2", before: str = "myapp:v1", undo: str = "undo myapp"
+def make_tracked_write(
+    workload: Workload, *, version: str = "v2", before: str = "myapp:v1", undo: str = "undo myapp"
 ) -> TrackedWrite:
     """The pin of a deploy that has just written this workload."""
-    changes = (FieldChange(IMAGE_PATH, before, written.containers[0].image),)
-    followed = Followed(written.ref, version)
-    digest = template_digest(written.manifest)
-    return TrackedWrite(followed, written.uid, written.generation, BEGAN, changes, undo, digest)
+    changes = (FieldChange(IMAGE_PATH, before, workload.containers[0].image),)
+    target = FollowTarget(workload.ref, version)
+    digest = hash_template(workload.manifest)
+    return TrackedWrite(target, workload.uid, workload.generation, BEGAN, changes, undo, digest)
 
 
 @dataclass
-class Story:
+class FollowRecord:
     """What one follow said, remembered and ended with; `times` are the seconds at which it said each update."""
 
-    updates: list[Update]
+    updates: list[ProgressUpdate]
     times: list[float]
-    fates: list[tuple[str, Fate]]
-    endings: tuple[Ending, ...]
-    play: Playback
+    outcomes: list[tuple[str, RevisionOutcome]]
+    results: tuple[FollowResult, ...]
+    play: PlaybackReader
 
     @property
-    def last(self) -> Update:
+    def last(self) -> ProgressUpdate:
         return self.updates[-1]
 
     @property
-    def only(self) -> Ending:
-        (ending,) = self.endings
-        return ending
+    def only(self) -> FollowResult:
+        (result,) = self.results
+        return result
 
     @property
     def phases(self) -> list[str]:
@@ -356,33 +360,35 @@ class Story:
         return [phase for phase, _ in itertools.groupby(update.phase.value for update in self.updates)]
 
 
-async def played(
+async def play_frames(
     frames: Mapping[float, Frame],
-    *pins: TrackedWrite,
-    limits: Limits | None = None,
+    *tracked_writes: TrackedWrite,
+    limits: FollowLimits | None = None,
     done: str = "",
     changed_by: str = "",
     beside: Mapping[str, Mapping[float, Frame]] | None = None,
     before: Sequence[Follower] = (),
     after: Sequence[Follower] = (),
-) -> Story:
+) -> FollowRecord:
     """Follow the pins through the frames, to their endings. `before` and `after` are further phases."""
     clock = HeldClock()
-    play = Playback(clock, frames, {name: Playback(clock, others) for name, others in (beside or {}).items()})
-    updates: list[Update] = []
+    play = PlaybackReader(
+        clock, frames, {name: PlaybackReader(clock, others) for name, others in (beside or {}).items()}
+    )
+    updates: list[ProgressUpdate] = []
     times: list[float] = []
-    fates: list[tuple[str, Fate]] = []
+    outcomes: list[tuple[str, RevisionOutcome]] = []
 
-    async def tell(update: Update) -> None:
+    async def on_update(update: ProgressUpdate) -> None:
         updates.append(update)
         times.append((clock.now() - BEGAN).total_seconds())
 
-    async def remember(pin: TrackedWrite, revision: str, fate: Fate, _number: int) -> None:
-        fates.append((revision, fate))
+    async def remember(tracked_write: TrackedWrite, revision: str, outcome: RevisionOutcome, _number: int) -> None:
+        outcomes.append((revision, outcome))
 
-    async def author(_: Workload) -> str:
+    async def find_author(_: Workload) -> str:
         return changed_by
 
-    rollout = RolloutFollower(play.reader, clock, limits or Limits(), remember, author, done)
-    endings = await clock.run(run_phases((*before, rollout, *after), pins, tell, remember))
-    return Story(updates, times, fates, endings, play)
+    rollout = RolloutFollower(play.reader, clock, limits or FollowLimits(), remember, find_author, done)
+    results = await clock.run(run_phases((*before, rollout, *after), tracked_writes, on_update, remember))
+    return FollowRecord(updates, times, outcomes, results, play)

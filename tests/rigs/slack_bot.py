@@ -14,11 +14,11 @@ from rigs.slack.rig import SlackRig
 from rigs.slack.workspace import APP_TOKEN, BOT_TOKEN, SIGNING_SECRET
 
 import commands
-from bot.cli.demo_policy import give
-from bot.cli.run import RunningBot, running
+from bot.cli.demo_policy import grant_policy_rights
+from bot.cli.run import RunningBot, start_bot
 from bot.core.command import CommandRegistry
 from bot.demo.clusters import DemoClusters
-from bot.policyfile.load import load
+from bot.policyfile.load import load_policy
 from bot.settings import Settings, SlackMode
 
 POLICY: Final = """\
@@ -46,17 +46,17 @@ channels:
 
 
 @dataclass
-class Running:
-    """A bot that runs; `said` is its screen."""
+class BotInSlack:
+    """A bot that runs; `printed` is its screen."""
 
-    standing: RunningBot
+    bot: RunningBot
     settings: Settings
-    said: list[str] = field(default_factory=list)
+    printed: list[str] = field(default_factory=list)
 
 
-def settings_for(slack: SlackRig, folder: Path, **more: object) -> Settings:
+def make_settings(slack: SlackRig, folder: Path, **more: object) -> Settings:
     """Settings with which the bot finds the local Slack, and takes any free ports."""
-    given: dict[str, object] = {
+    defaults: dict[str, object] = {
         "database_url": SecretStr(f"sqlite:///{folder}/steersman.db"),
         "kubeconfig": folder / "kubeconfig",
         "slack_bot_token": SecretStr(BOT_TOKEN),
@@ -68,22 +68,22 @@ def settings_for(slack: SlackRig, folder: Path, **more: object) -> Settings:
         "lease_seconds": 6.0,
         "commands_per_minute": 1_000_000,  # tests type faster than people
     }
-    return Settings.model_construct(**given | more)
+    return Settings.model_construct(**defaults | more)
 
 
-def prepare(world: DemoClusters, folder: Path, policy: str = POLICY) -> Path:
+def prepare_world(world: DemoClusters, folder: Path, policy: str = POLICY) -> Path:
     """Write the policy and the kubeconfig of a world, and give what the policy grants; the policy's path."""
     registry = CommandRegistry.of(commands)
-    give(world, load(policy.encode(), registry), registry)
+    grant_policy_rights(world, load_policy(policy.encode(), registry), registry)
     world.write_kubeconfig(folder / "kubeconfig")
     path = folder / "policy.yaml"
     path.write_text(policy)
     return path
 
 
-def environment_for(slack: SlackRig, folder: Path, kubeconfig: str = "kubeconfig") -> dict[str, str]:
+def make_environment(slack: SlackRig, folder: Path, kubeconfig: str = "kubeconfig") -> dict[str, str]:
     """With which `steersman run` finds the local Slack, and in the folder its kubeconfig and its database."""
-    ours = {
+    variables = {
         "SLACK_BOT_TOKEN": BOT_TOKEN,
         "SLACK_APP_TOKEN": APP_TOKEN,
         "SLACK_API_URL": slack.api_url,
@@ -94,32 +94,34 @@ def environment_for(slack: SlackRig, folder: Path, kubeconfig: str = "kubeconfig
         "COMMANDS_PER_MINUTE": "1000000",
     }
     inherited = {name: value for name, value in os.environ.items() if not name.startswith("STEERSMAN_")}
-    return inherited | {f"STEERSMAN_{name}": value for name, value in ours.items()}
+    return inherited | {f"STEERSMAN_{name}": value for name, value in variables.items()}
 
 
-async def bot_process(
-    environment: dict[str, str], folder: Path, told: int = asyncio.subprocess.PIPE
+async def start_bot_process(
+    environment: dict[str, str], folder: Path, output: int = asyncio.subprocess.PIPE
 ) -> asyncio.subprocess.Process:
-    """`steersman run` as a process of its own, by the policy in the folder; `told` is where what it says goes."""
+    """`steersman run` as a process of its own, by the policy in the folder; `output` is where what it says goes."""
     return await asyncio.create_subprocess_exec(
         *(sys.executable, "-m", "bot", "run", "--policy", str(folder / "policy.yaml")),
         cwd=Path(__file__).parents[2],
         env=environment,
-        stdout=told,
-        stderr=told,
+        stdout=output,
+        stderr=output,
     )
 
 
 @asynccontextmanager
-async def bot_in_slack(
+async def run_bot_in_slack(
     slack: SlackRig, world: DemoClusters, folder: Path, *, policy: str = POLICY, **settings: object
-) -> AsyncIterator[Running]:
+) -> AsyncIterator[BotInSlack]:
     """A bot that runs; Slack delivers to it by the way that its settings say."""
-    chosen = settings_for(slack, folder, **settings)
-    said: list[str] = []
-    async with running(chosen, prepare(world, folder, policy), said.append, lambda _line: None) as standing:
+    chosen = make_settings(slack, folder, **settings)
+    printed: list[str] = []
+    async with start_bot(
+        chosen, prepare_world(world, folder, policy), printed.append, lambda _line: None
+    ) as running_bot:
         if chosen.slack_mode is SlackMode.HTTP:
-            slack.deliver_to(standing.slack_at)
+            slack.deliver_to(running_bot.slack_url)
         else:
-            await slack.sockets.until_open(chosen.slack_sockets)
-        yield Running(standing, chosen, said)
+            await slack.sockets.wait_until_open(chosen.slack_sockets)
+        yield BotInSlack(running_bot, chosen, printed)

@@ -17,13 +17,13 @@ from typing import Final
 sys.path.insert(0, str(Path(__file__).parents[1]))  # as pytest does it
 
 from rigs.slack.program import NoSlack
-from rigs.slack.rig import slack_rig
+from rigs.slack.rig import run_slack_rig
 from rigs.slack.workspace import ALICE, BOB, CAROL, EVE, SHOP, Workspace
-from rigs.slack_bot import bot_in_slack
+from rigs.slack_bot import run_bot_in_slack
 
 from bot.core.errors import SteersmanError
 from bot.demo.clusters import DemoClusters
-from bot.demo.controllers.tempo import Tempo
+from bot.demo.controllers.tempo import Delays
 
 PORT: Final = 8065
 _HINTS: Final = """
@@ -42,12 +42,12 @@ async def run(port: int) -> None:
         asyncio.get_running_loop().add_signal_handler(number, stop.set)
     people = (ALICE, BOB, CAROL, EVE)
     async with AsyncExitStack() as stack:
-        slack = await stack.enter_async_context(slack_rig(Workspace(people, (SHOP,)), port))
-        world = DemoClusters(tempo=Tempo(), clock=lambda: datetime.now(UTC), new_uid=lambda: str(uuid.uuid4()))
+        slack = await stack.enter_async_context(run_slack_rig(Workspace(people, (SHOP,)), port))
+        world = DemoClusters(delays=Delays(), clock=lambda: datetime.now(UTC), new_uid=lambda: str(uuid.uuid4()))
         await stack.enter_async_context(world)
         folder = Path(stack.enter_context(TemporaryDirectory(prefix="steersman-demo-")))
-        running = await stack.enter_async_context(bot_in_slack(slack, world, folder))
-        print("\n".join(running.said), flush=True)  # noqa: T201 - what a person at a terminal reads
+        running = await stack.enter_async_context(run_bot_in_slack(slack, world, folder))
+        print("\n".join(running.printed), flush=True)  # noqa: T201 - what a person at a terminal reads
         print(f"\nOpen {slack.page_url}", _HINTS.format(channel=SHOP.name), sep="\n", flush=True)  # noqa: T201 - so too
         await stop.wait()
 

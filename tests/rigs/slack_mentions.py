@@ -9,34 +9,40 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 
 _MARKED = re.compile(r"<([^<>]*)>")
-_ALIVE = {"user": "user_id", "usergroup": "usergroup_id", "broadcast": "range", "channel": "channel_id", "link": "url"}
-_LIVELY = frozenset({"markdown", "image", "video", "date", "color", "team"})
+_LIVE_ELEMENTS = {
+    "user": "user_id",
+    "usergroup": "usergroup_id",
+    "broadcast": "range",
+    "channel": "channel_id",
+    "link": "url",
+}
+_OTHER_LIVE_TYPES = frozenset({"markdown", "image", "video", "date", "color", "team"})
 
 
-def alive(payload: Mapping[str, object]) -> list[str]:
+def find_live_elements(payload: Mapping[str, object]) -> list[str]:
     """`@id` for each person and group that is notified, and everything else that is alive as it is written."""
-    found = list(_in_text(str(payload["text"])))
+    elements = list(_find_in_text(str(payload["text"])))
     if payload.get("parse") != "none":
-        found.append("addresses")
+        elements.append("addresses")
     if payload.get("link_names"):
-        found.append("names")
-    return [*found, *_in_blocks(payload.get("blocks", ()))]
+        elements.append("names")
+    return [*elements, *_find_in_blocks(payload.get("blocks", ()))]
 
 
-def strings(value: object) -> Iterator[str]:
+def iter_strings(value: object) -> Iterator[str]:
     """Every string anywhere in a piece of JSON."""
     match value:
         case str():
             yield value
         case Mapping():
             for inner in value.values():
-                yield from strings(inner)
+                yield from iter_strings(inner)
         case Sequence():
             for inner in value:
-                yield from strings(inner)
+                yield from iter_strings(inner)
 
 
-def found(value: object, kind: str) -> Iterator[Mapping[str, object]]:
+def find_by_type(value: object, kind: str) -> Iterator[Mapping[str, object]]:
     """Every object of this type anywhere in a piece of JSON, in order."""
     match value:
         case str():
@@ -45,37 +51,37 @@ def found(value: object, kind: str) -> Iterator[Mapping[str, object]]:
             if value.get("type") == kind:
                 yield value
             for inner in value.values():
-                yield from found(inner, kind)
+                yield from find_by_type(inner, kind)
         case Sequence():
             for inner in value:
-                yield from found(inner, kind)
+                yield from find_by_type(inner, kind)
 
 
-def shown(value: object) -> list[str]:
+def list_visible_texts(value: object) -> list[str]:
     """The words of each `plain_text` and `text`, in order."""
-    return [str(each["text"]) for kind in ("plain_text", "text") for each in found(value, kind)]
+    return [str(each["text"]) for kind in ("plain_text", "text") for each in find_by_type(value, kind)]
 
 
-def _in_text(text: str) -> Iterator[str]:
+def _find_in_text(text: str) -> Iterator[str]:
     for inside in _MARKED.findall(text):
         yield f"@{inside.lstrip('@').removeprefix('!subteam^')}" if inside.startswith(("@", "!subteam^")) else inside
 
 
-def _in_blocks(value: object) -> Iterator[str]:
+def _find_in_blocks(value: object) -> Iterator[str]:
     match value:
         case str():
             return
         case Mapping():
             kind = str(value.get("type", ""))
-            if kind in _ALIVE:
+            if kind in _LIVE_ELEMENTS:
                 mention = "@" if kind.startswith("user") else f"{kind} "
-                yield f"{mention}{value.get(_ALIVE[kind])}"
+                yield f"{mention}{value.get(_LIVE_ELEMENTS[kind])}"
             elif kind == "mrkdwn":
-                yield from _in_text(str(value.get("text")))
-            elif kind in _LIVELY or "url" in value or "image_url" in value:
+                yield from _find_in_text(str(value.get("text")))
+            elif kind in _OTHER_LIVE_TYPES or "url" in value or "image_url" in value:
                 yield kind
             for inner in value.values():
-                yield from _in_blocks(inner)
+                yield from _find_in_blocks(inner)
         case Sequence():
             for inner in value:
-                yield from _in_blocks(inner)
+                yield from _find_in_blocks(inner)

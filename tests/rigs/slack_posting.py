@@ -18,29 +18,29 @@ from bot.core.message import Message
 from bot.core.reply import Part, Reply
 from bot.core.request import Request
 from bot.core.requests.outbox_worker import OutboxWorker
-from bot.slack.api_client import web
-from bot.slack.route import Route, Way
+from bot.slack.api_client import open_slack_api
+from bot.slack.route import Route, Source
 from bot.slack.send.counters import SendCounters
-from bot.slack.send.poster import Memory, slack_poster
+from bot.slack.send.poster import StoreLookups, build_slack_poster
 from bot.slack.send.rate_limits import RateLimits
 from bot.store.engine import Store, open_store
 
-ASKED = Route(Way.COMMAND, ALICE.id, SHOP.id)
+COMMAND_ROUTE = Route(Source.COMMAND, ALICE.id, SHOP.id)
 
 
 @dataclass
-class WayOut:
+class PostingRig:
     """`say` as the core says something; `reported` is what could not be shown."""
 
     slack: SlackRig
     store: Store
     sender: OutboxWorker
-    tally: SendCounters
+    counters: SendCounters
     reported: list[str] = field(default_factory=list)
 
-    async def asked(self, key: str, route: Route = ASKED) -> None:
+    async def accept_request(self, key: str, route: Route = COMMAND_ROUTE) -> None:
         """A request came in by this route, and is being answered."""
-        await self.store.inbox.accept([Request(key, route.user, route.channel, "x", route=route.written())])
+        await self.store.inbox.accept([Request(key, route.user, route.channel, "x", route=route.to_json())])
         await self.store.inbox.claim(1)
 
     async def say(
@@ -48,62 +48,64 @@ class WayOut:
         key: str,
         headline: str,
         *parts: Part,
-        route: Route | None = ASKED,
+        route: Route | None = COMMAND_ROUTE,
         private: bool = False,
     ) -> None:
         """Say something to who asked; a key that was said before is edited."""
         if route is not None:
-            await self.asked(key, route)
+            await self.accept_request(key, route)
         channel, actor = (route.channel, route.user) if route else (SHOP.id, ALICE.id)
         await self.store.outbox.post(Message(key, channel, actor, Reply(headline, parts=parts), private))
-        self.sender.call()
+        self.sender.wake()
 
-    async def out(self, keys: Sequence[str], within: float = 30.0) -> None:
+    async def wait_until_posted(self, keys: Sequence[str], within: float = 30.0) -> None:
         """Wait until all these are out."""
         async with asyncio.timeout(within):
             for key in keys:
-                while not await self.store.outbox.handle(key):  # noqa: ASYNC110 - a database calls nobody
+                while not await self.store.outbox.get_handle(key):  # noqa: ASYNC110 - a database calls nobody
                     await asyncio.sleep(0.02)
 
 
-async def nobody_at_home(_person: str) -> None:
+async def ignore_home(_person: str) -> None:
     """No Home tab is looked at here."""
 
 
 @asynccontextmanager
-async def way_out(
+async def run_posting_rig(
     slack: SlackRig,
     folder: Path,
     *,
     lease: timedelta = timedelta(seconds=15),
     post_every: float = 0.01,
     edit_every: float = 0.012,
-) -> AsyncIterator[WayOut]:
+) -> AsyncIterator[PostingRig]:
     """The sender at work on what is said, until the end of the block."""
-    clock, tally, reported = SystemClock(), SendCounters(), list[str]()
+    clock, counters, reported = SystemClock(), SendCounters(), list[str]()
 
-    def report(what: str, error: Exception) -> None:
-        reported.append(f"{what}: {error!r}")
+    def report(subject: str, error: Exception) -> None:
+        reported.append(f"{subject}: {error!r}")
 
     async with (
         open_store(f"sqlite:///{folder}/out.db", owner="me", lease=lease, outbox=True, clock=clock) as store,
-        web(BOT_TOKEN, within=lease / 3, base_url=slack.api_url, reply_origins=[slack.page_url.rstrip("/")]) as line,
+        open_slack_api(
+            BOT_TOKEN, timeout=lease / 3, base_url=slack.api_url, reply_origins=[slack.page_url.rstrip("/")]
+        ) as web_client,
     ):
-        poster = slack_poster(
-            line,
-            Memory(store.inbox.route, store.outbox.handle),
+        poster = build_slack_poster(
+            web_client,
+            StoreLookups(store.inbox.get_route, store.outbox.get_handle),
             clock,
-            tally,
+            counters,
             report,
             lease=lease,
             name="@steersman",
-            home=nobody_at_home,
+            publish_home=ignore_home,
             rates=RateLimits(clock, post_every=post_every, edit_every=edit_every),
         )
-        sender = OutboxWorker(store.outbox, poster, clock, report, trouble=lambda _error: None, lease=lease)
+        sender = OutboxWorker(store.outbox, poster, clock, report, on_temporary_error=lambda _error: None, lease=lease)
         running = asyncio.create_task(sender.run())
         try:
-            yield WayOut(slack, store, sender, tally, reported)
+            yield PostingRig(slack, store, sender, counters, reported)
         finally:
             running.cancel()
             await asyncio.gather(running, return_exceptions=True)

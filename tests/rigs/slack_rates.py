@@ -8,6 +8,8 @@ from bot.slack.send import poster
 from bot.slack.send.rate_limits import RateLimits
 
 
-def unhurried() -> AbstractContextManager[object]:
+def relax_rate_limits() -> AbstractContextManager[object]:
     """Until it is left, posters of this process wait for no turn."""
-    return patch.object(poster, "RateLimits", partial(RateLimits, post_every=0.01, edit_every=0.01, whisper_every=0.0))
+    return patch.object(
+        poster, "RateLimits", partial(RateLimits, post_every=0.01, edit_every=0.01, ephemeral_every=0.0)
+    )

@@ -11,13 +11,13 @@ from bot.core.reply import (
     Buttons,
     Code,
     Diff,
+    DiffSign,
     Fields,
     Mention,
     Note,
     Part,
     Progress,
     Reply,
-    Sign,
     Style,
     Table,
     Text,
@@ -30,7 +30,7 @@ ALICE: Final = Actor("U01ALICE", "alice")
 BOB: Final = Actor("U02BOB", "bob")
 IMAGE: Final = Diff(
     "deployment/myapp",
-    ((Sign.GONE, "image: reg.example.com/shop/myapp:v1"), (Sign.NEW, "image: reg.example.com/shop/myapp:v2")),
+    ((DiffSign.GONE, "image: reg.example.com/shop/myapp:v1"), (DiffSign.NEW, "image: reg.example.com/shop/myapp:v2")),
 )
 _UNDO: Final = Button("Undo", "undo myapp --cluster dev -n shop", id="b-undo")
 _LOGS: Final = Button("Logs", "logs myapp --cluster dev -n shop", id="b-logs")
@@ -164,6 +164,6 @@ SAMPLES: Final[Mapping[str, Reply]] = {
 }
 
 
-def blocks_of(part: Part, level: Level = Level.NATIVE) -> list[Json]:
+def render_part(part: Part, level: Level = Level.NATIVE) -> list[Json]:
     """What a part becomes in a message that says nothing else."""
     return list(render(Reply("Hello", parts=(part,)), level).blocks[1:])

@@ -4,7 +4,7 @@ from dataclasses import replace
 from datetime import UTC, datetime
 from typing import Final
 
-from bot.core.ledger import ActionRecord, Record, State
+from bot.core.ledger import ActionRecord, ActionState, AuditRecord
 from bot.core.message import Message
 from bot.core.people import Actor
 from bot.core.plan import ObjectRef, Place
@@ -19,14 +19,14 @@ MYAPP: Final = ObjectRef("dev", "apps/v1", "Deployment", "deployments", "shop", 
 
 
 def action(
-    action_id: str = "a1", state: State = State.EXECUTING, *targets: ObjectRef, request: str = ""
+    action_id: str = "a1", state: ActionState = ActionState.EXECUTING, *targets: ObjectRef, request: str = ""
 ) -> ActionRecord:
     line = "deploy myapp v2"
     return ActionRecord(action_id, line, "deploy", ALICE, SHOP, state, NOW, targets=targets, request=request)
 
 
-def record(kind: str = "STARTED", action_id: str = "a1") -> Record:
-    return Record(NOW, kind, action_id, ALICE, "alice", "deploy myapp v2", SHOP)
+def record(kind: str = "STARTED", action_id: str = "a1") -> AuditRecord:
+    return AuditRecord(NOW, kind, action_id, ALICE, "alice", "deploy myapp v2", SHOP)
 
 
 def message(text: str = "Deploying.", key: str = "r1", channel: str = "C1") -> Message:
@@ -37,5 +37,5 @@ def request(request_id: str = "r1") -> Request:
     return Request(request_id, "alice", "C1", "deploy myapp v2")
 
 
-def scale_of(target: ObjectRef) -> ObjectRef:
+def to_scale_ref(target: ObjectRef) -> ObjectRef:
     return replace(target, subresource="scale")

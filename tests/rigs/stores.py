@@ -8,25 +8,25 @@ from pathlib import Path
 from typing import Final, Protocol
 
 from rigs.memory_alerts import MemoryAlerts
-from rigs.memory_holds import MemoryHolds
-from rigs.memory_ledger import DAWN, Memory, MemoryInbox, MemoryLedger, MemoryOutbox
+from rigs.memory_holds import MemoryLockStore
 from rigs.memory_ledger import LEASE as LEASE_SECONDS
-from rigs.memory_subscriptions import MemoryLeases, MemorySubscriptions, Tables
-from rigs.postgres import shared_server
+from rigs.memory_ledger import START_TIME, MemoryInbox, MemoryLedger, MemoryOutbox, SharedMemory
+from rigs.memory_subscriptions import MemoryLeases, MemorySubscriptions, SubscriptionTables
+from rigs.postgres import get_shared_server
 from sqlalchemy import select, update
 
 from bot.app import SystemClock
-from bot.core.alerts.store import Alerts
+from bot.core.alerts.store import AlertStore
 from bot.core.codec import dumps, loads
 from bot.core.ledger import Ledger
-from bot.core.locks import ChangeLock, Holds
+from bot.core.locks import ChangeLock, LockStore
 from bot.core.message import Outbox
 from bot.core.request import Inbox
 from bot.core.schedules.leases import Leases
 from bot.core.schedules.subscriptions import Subscriptions
 from bot.store.database import Database
-from bot.store.engine import Store, open_store, store_on
-from bot.store.tables import actions, alert_settings, holds, inbox, leases, micros, outbox, slots
+from bot.store.engine import Store, build_store, open_store
+from bot.store.tables import actions, alert_settings, inbox, leases, locks, outbox, slots, to_micros
 
 LEASE: Final = timedelta(seconds=LEASE_SECONDS)
 MOST_OF_A_LEASE: Final = 0.8 * LEASE_SECONDS
@@ -34,22 +34,22 @@ MORE_THAN_A_LEASE: Final = 1.2 * LEASE_SECONDS
 
 
 @dataclass(frozen=True, slots=True)
-class View:
+class StoreView:
     """The store as one process sees it."""
 
     ledger: Ledger
-    holds: Holds
+    locks: LockStore
     inbox: Inbox
     outbox: Outbox
     subscriptions: Subscriptions
-    alerts: Alerts
+    alerts: AlertStore
     leases: Leases
 
 
 class Stores(Protocol):
     """One store, seen by as many processes as a test names."""
 
-    def of(self, owner: str) -> View: ...
+    def of(self, owner: str) -> StoreView: ...
 
     async def pass_time(self, seconds: float) -> None:
         """Let that much time pass, for leases and for what is due later."""
@@ -60,16 +60,16 @@ class MemoryStores:
     """The model."""
 
     def __init__(self) -> None:
-        self._memory = Memory()
-        self._tables = Tables()
+        self._memory = SharedMemory()
+        self._tables = SubscriptionTables()
         self._alerts = MemoryAlerts(self._memory)
-        self._holds = MemoryHolds(lambda: DAWN + timedelta(seconds=self._memory.now))
+        self._locks = MemoryLockStore(lambda: START_TIME + timedelta(seconds=self._memory.now))
 
-    def of(self, owner: str) -> View:
+    def of(self, owner: str) -> StoreView:
         memory = self._memory
-        return View(
+        return StoreView(
             MemoryLedger(memory, owner),
-            self._holds,
+            self._locks,
             MemoryInbox(memory, owner),
             MemoryOutbox(memory, owner),
             MemorySubscriptions(memory, self._tables, owner),
@@ -87,14 +87,14 @@ class SqlStores:
     def __init__(self, database: Database) -> None:
         self.database = database
 
-    def of(self, owner: str) -> View:
-        store = store_on(replace(self.database, owner=owner), outbox=True)
-        return View(
-            store.ledger, store.holds, store.inbox, store.outbox, store.subscriptions, store.alerts, store.leases
+    def of(self, owner: str) -> StoreView:
+        store = build_store(replace(self.database, owner=owner), outbox=True)
+        return StoreView(
+            store.ledger, store.locks, store.inbox, store.outbox, store.subscriptions, store.alerts, store.leases
         )
 
     async def pass_time(self, seconds: float) -> None:
-        ago = micros(timedelta(seconds=seconds))
+        ago = to_micros(timedelta(seconds=seconds))
         async with self.database.write() as transaction:
             for column in (
                 actions.c.expires,
@@ -108,21 +108,21 @@ class SqlStores:
             ):
                 earlier = update(column.table).where(column > 0).values({column: column - ago})
                 await transaction.execute(earlier)
-            for row in (await transaction.execute(select(holds).where(holds.c.content != ""))).all():
-                hold, then = loads(ChangeLock, row.content), timedelta(seconds=seconds)
-                sooner = replace(hold, since=hold.since - then, until=hold.until - then)
-                ends = micros(sooner.ends) if sooner.ends else 0
-                changed = update(holds).where(holds.c.id == row.id).values(content=dumps(sooner), ends=ends)
+            for row in (await transaction.execute(select(locks).where(locks.c.content != ""))).all():
+                lock, elapsed = loads(ChangeLock, row.content), timedelta(seconds=seconds)
+                shifted = replace(lock, since=lock.since - elapsed, until=lock.until - elapsed)
+                ends = to_micros(shifted.queue_ends_at) if shifted.queue_ends_at else 0
+                changed = update(locks).where(locks.c.id == row.id).values(content=dumps(shifted), ends=ends)
                 await transaction.execute(changed)
 
 
 @asynccontextmanager
-async def fresh(kind: str, folder: Path, *, migrated: bool = True) -> AsyncIterator[str]:
+async def create_database(kind: str, folder: Path, *, migrated: bool = True) -> AsyncIterator[str]:
     """The address of a database that nobody has used; a server's has its tables already, unless `migrated` is off."""
     if kind == "sqlite":
         yield f"sqlite:///{folder}/state/steersman.db"
         return
-    async with (await shared_server()).database(migrated=migrated) as url:
+    async with (await get_shared_server()).database(migrated=migrated) as url:
         yield url
 
 
@@ -144,12 +144,12 @@ def opened(
         clock=SystemClock(),
         readonly=readonly,
         shared=shared,
-        within=timedelta(seconds=within),
+        timeout=timedelta(seconds=within),
     )
 
 
 @asynccontextmanager
-async def sql_stores(url: str) -> AsyncIterator[SqlStores]:
+async def open_sql_stores(url: str) -> AsyncIterator[SqlStores]:
     """The database at an address, as several processes see it."""
     async with opened(url) as store:
         yield SqlStores(store.audit.database)

@@ -9,27 +9,27 @@ from yarl import URL
 
 from bot.demo.listening import stop_listening
 
-_PIECE = 64 * 1024
+_CHUNK_BYTES = 64 * 1024
 
 
 @dataclass
-class Line:
-    """A TCP proxy before `behind`; TLS is between the two ends. `url` is where it listens.
+class TcpProxy:
+    """A TCP proxy before `upstream`; TLS is between the two ends. `url` is where it listens.
 
-    `heard` are the bytes that came from behind.
+    `bytes_received` are the bytes that came from behind.
     """
 
-    behind: str
+    upstream: str
     url: str = ""
-    heard: int = 0
-    _flows: asyncio.Event = field(default_factory=asyncio.Event)
+    bytes_received: int = 0
+    _flowing: asyncio.Event = field(default_factory=asyncio.Event)
     _connections: set[asyncio.Task[None]] = field(default_factory=set)
 
     @asynccontextmanager
-    async def standing(self) -> AsyncIterator["Line"]:
+    async def listen(self) -> AsyncIterator["TcpProxy"]:
         server = await asyncio.start_server(self._serve, "127.0.0.1", 0)
-        self.url = str(URL(self.behind).with_port(server.sockets[0].getsockname()[1]))
-        self._flows.set()
+        self.url = str(URL(self.upstream).with_port(server.sockets[0].getsockname()[1]))
+        self._flowing.set()
         try:
             yield self
         finally:
@@ -38,7 +38,7 @@ class Line:
 
     def hold(self) -> None:
         """From now on no byte passes, and what happens behind is not noticed: a half-open connection."""
-        self._flows.clear()
+        self._flowing.clear()
 
     async def cut(self) -> None:
         """Break every connection that stands; a new one passes."""
@@ -46,7 +46,7 @@ class Line:
         for connection in connections:
             connection.cancel()
         await asyncio.gather(*connections, return_exceptions=True)
-        self._flows.set()
+        self._flowing.set()
 
     async def _serve(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         connection = asyncio.ensure_future(self._connect(reader, writer))
@@ -56,28 +56,28 @@ class Line:
 
     async def _connect(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         try:
-            await self._flows.wait()
-            at = URL(self.behind)
-            from_behind, to_behind = await asyncio.open_connection(at.host, at.port)
+            await self._flowing.wait()
+            at = URL(self.upstream)
+            upstream_reader, upstream_writer = await asyncio.open_connection(at.host, at.port)
             try:
                 async with asyncio.TaskGroup() as both:
-                    both.create_task(self._pass(reader, to_behind))
-                    both.create_task(self._pass(from_behind, writer, counted=True))
+                    both.create_task(self._copy(reader, upstream_writer))
+                    both.create_task(self._copy(upstream_reader, writer, counted=True))
             finally:
-                await _hang_up(to_behind)
+                await _hang_up(upstream_writer)
         except* OSError:
             pass
         finally:
             await _hang_up(writer)
 
-    async def _pass(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter, *, counted: bool = False) -> None:
-        while piece := await reader.read(_PIECE):
-            await self._flows.wait()
+    async def _copy(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter, *, counted: bool = False) -> None:
+        while piece := await reader.read(_CHUNK_BYTES):
+            await self._flowing.wait()
             if counted:
-                self.heard += len(piece)
+                self.bytes_received += len(piece)
             writer.write(piece)
             await writer.drain()
-        await self._flows.wait()
+        await self._flowing.wait()
         raise ConnectionResetError("one end has hung up")
 
 

@@ -9,8 +9,8 @@ from pathlib import Path
 from rigs.apiserver import eventually
 from rigs.chat import Answer
 from rigs.oracle_kubectl import Kubectl
-from rigs.oracle_manifests import container, workload
-from rigs.whole_bot import Whole, config_map, whole_bot
+from rigs.oracle_manifests import make_container, make_workload
+from rigs.whole_bot import WholeBot, make_config_map, run_whole_bot
 
 from bot.app import new_uid
 from bot.demo import admission
@@ -33,7 +33,7 @@ class Version:
 
 
 @dataclass
-class Run:
+class VersionRun:
     """The time in which one version was set. `seen`: the bot can know how it ran."""
 
     version: Version
@@ -46,7 +46,7 @@ class Run:
 class UndoModel:
     """`newest` is the kind of the newest change: version, values, undo, or "" for none."""
 
-    runs: list[Run] = field(default_factory=lambda: [Run(Version("v1"), seen=False)])
+    runs: list[VersionRun] = field(default_factory=lambda: [VersionRun(Version("v1"), seen=False)])
     values: dict[str, object] = field(default_factory=lambda: {"replicas": 3, "LEVEL": "a"})
     values_before: dict[str, object] = field(default_factory=dict)
     newest: str = ""
@@ -64,7 +64,7 @@ class UndoModel:
         if version != self.version:
             if by_bot:
                 self.observe()
-            self.runs.append(Run(version, seen=by_bot))
+            self.runs.append(VersionRun(version, seen=by_bot))
             self.newest = "version"
 
     def set_value(self, name: str, value: object) -> None:
@@ -73,9 +73,9 @@ class UndoModel:
             self.values_before, self.values = self.values, {**self.values, name: value}
             self.newest = "values"
 
-    def list_earlier_runs(self) -> list[Run]:
+    def list_earlier_runs(self) -> list[VersionRun]:
         """Return the last run of each other version, newest first."""
-        last_runs: dict[Version, Run] = {}
+        last_runs: dict[Version, VersionRun] = {}
         for run in reversed(self.runs):
             last_runs.setdefault(run.version, run)
         return list(last_runs.values())[1:]
@@ -84,16 +84,16 @@ class UndoModel:
         """Take back the present version. To take back an undo is to bring a change back, which can be undone again."""
         brings_back = self.runs[-1].by_undo
         self.runs[-1].undone = True
-        self.runs.append(Run(version, seen=True, by_undo=not brings_back))
+        self.runs.append(VersionRun(version, seen=True, by_undo=not brings_back))
         self.newest = "version" if brings_back else "undo"
 
 
 @dataclass
-class Stage:
+class UndoRig:
     """The workload `web`, a bot and kubectl. The bot and the cluster share a clock that each step moves on."""
 
     kind: str
-    whole: Whole
+    whole: WholeBot
     kubectl: Kubectl
 
     @property
@@ -152,10 +152,10 @@ class Stage:
             return False
         if version.bad:
             return any(read_version(pod) == version and "ImagePull" in str(pod.get("status")) for pod in pods)
-        wanted = manifest["spec"].get("replicas", status.get("desiredNumberScheduled"))
+        replicas = manifest["spec"].get("replicas", status.get("desiredNumberScheduled"))
         updated = status.get("updatedReplicas", status.get("updatedNumberScheduled"))
         available = status.get("availableReplicas", status.get("numberAvailable"))
-        return bool(pods) and len(pods) == wanted == updated == available and all(map(is_ready, pods))
+        return bool(pods) and len(pods) == replicas == updated == available and all(map(is_ready, pods))
 
 
 def read_version(pod_or_template: dict) -> Version:
@@ -170,7 +170,7 @@ def is_ready(pod: dict) -> bool:
 
 
 @asynccontextmanager
-async def set_stage(kind: str, folder: Path, policy=None, **spec: object) -> AsyncIterator[Stage]:
+async def run_undo_rig(kind: str, folder: Path, policy=None, **spec: object) -> AsyncIterator[UndoRig]:
     """Run `web:v1`, which reads the ConfigMap `web-config`, as a workload of this kind."""
     clocks = []
 
@@ -178,19 +178,19 @@ async def set_stage(kind: str, folder: Path, policy=None, **spec: object) -> Asy
         return clocks[0].now() if clocks else datetime.now(UTC)
 
     async with (
-        DemoClusters(tempo=FAST, clock=now, new_uid=new_uid, seeded=False) as world,
-        whole_bot(world, policy=policy) as whole,
+        DemoClusters(delays=FAST, clock=now, new_uid=new_uid, seeded=False) as world,
+        run_whole_bot(world, policy=policy) as whole,
     ):
         clocks.append(whole.clock)
         store = world.clusters["dev"].store
-        reader = {**container(), "envFrom": [{"configMapRef": {"name": "web-config"}}]}
+        reader = {**make_container(), "envFrom": [{"configMapRef": {"name": "web-config"}}]}
         # In order, a StatefulSet waits for its broken pod even after an undo.
-        manifest = workload(kind, reader, **({"podManagementPolicy": "Parallel"} if kind == "sts" else {}), **spec)
+        manifest = make_workload(kind, reader, **({"podManagementPolicy": "Parallel"} if kind == "sts" else {}), **spec)
         manifest["metadata"]["namespace"] = "shop"
-        admission.create(store, "configmaps", config_map("web-config", LEVEL="a"))
+        admission.create(store, "configmaps", make_config_map("web-config", LEVEL="a"))
         admission.create(store, RESOURCES[kind], manifest)
         world.write_kubeconfig(folder / "kubeconfig", ADMIN)
-        stage = Stage(kind, whole, Kubectl(folder / "kubeconfig", folder, "dev"))
-        await stage.say("status web")
-        yield stage
+        rig = UndoRig(kind, whole, Kubectl(folder / "kubeconfig", folder, "dev"))
+        await rig.say("status web")
+        yield rig
         assert whole.bugs == []

@@ -8,12 +8,12 @@ from pathlib import Path
 
 ROOT = Path(__file__).parents[2]
 FOLDERS = ("commands", "bot")
-WRITES_PROGRAMS = ("bot/store/migrations",)  # SQL, and nothing that people read
+SKIPPED_FOLDERS = ("bot/store/migrations",)  # SQL, and nothing that people read
 SENTENCE = re.compile(r"[A-Za-z`@{][^\n]*[A-Za-z}`)] [^\n]*", re.DOTALL)
 PROGRAM = re.compile(r"\(\?|\\[bdsw]|\]\*|\]\+|^(SELECT|INSERT|CREATE|PRAGMA|DELETE|ALTER)\b")
 
 
-def sentences(source: str) -> Iterator[tuple[int, str]]:
+def find_sentences(source: str) -> Iterator[tuple[int, str]]:
     """The texts of a module with two words or more: literals, f-strings, and the summaries that `help` shows."""
     tree = ast.parse(source)
     skipped = {id(part) for node in ast.walk(tree) if isinstance(node, ast.JoinedStr) for part in node.values}
@@ -21,12 +21,12 @@ def sentences(source: str) -> Iterator[tuple[int, str]]:
     for node in ast.walk(tree):
         if isinstance(node, ast.ClassDef) and node.name.endswith("Args") and (summary := ast.get_docstring(node)):
             yield node.lineno, summary.partition("\n")[0]
-        text = _text(node) if id(node) not in skipped else ""
-        if SENTENCE.fullmatch(text.strip()) and not _technical(text):
+        text = _extract_text(node) if id(node) not in skipped else ""
+        if SENTENCE.fullmatch(text.strip()) and not _is_technical(text):
             yield node.lineno, " ".join(text.split())
 
 
-def _text(node: ast.AST) -> str:
+def _extract_text(node: ast.AST) -> str:
     match node:
         case ast.Constant(str(value)):
             return value
@@ -40,18 +40,18 @@ def _text(node: ast.AST) -> str:
             return ""
 
 
-def _technical(text: str) -> bool:
+def _is_technical(text: str) -> bool:
     """Whether a text is a pattern, a query or a list of names, and no words for people."""
     return PROGRAM.search(text) is not None or re.search(r"[a-z]{2,} [a-z`{@]", text) is None
 
 
-def all_sentences(folders: Sequence[str] = FOLDERS) -> Iterator[str]:
+def list_all_sentences(folders: Sequence[str] = FOLDERS) -> Iterator[str]:
     """`commands/scale.py:12  Change the number of replicas.`"""
     for path in sorted(path for folder in folders for path in (ROOT / folder).rglob("*.py")):
         name = str(path.relative_to(ROOT))
-        if not name.startswith(WRITES_PROGRAMS):
-            yield from (f"{name}:{line}  {text}" for line, text in sorted(set(sentences(path.read_text()))))
+        if not name.startswith(SKIPPED_FOLDERS):
+            yield from (f"{name}:{line}  {text}" for line, text in sorted(set(find_sentences(path.read_text()))))
 
 
 if __name__ == "__main__":
-    sys.stdout.writelines(f"{line}\n" for line in all_sentences(sys.argv[1:] or FOLDERS))
+    sys.stdout.writelines(f"{line}\n" for line in list_all_sentences(sys.argv[1:] or FOLDERS))

@@ -17,19 +17,19 @@ from contextlib import contextmanager, suppress
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from rigs.cached_history import remember
+from rigs.cached_history import cache_history
 
 from bot.__main__ import main
 from bot.app import SystemClock, new_uid
-from bot.cli.process import importing
+from bot.cli.process import pause_gc_for_imports
 from bot.demo import clusters
-from bot.demo.controllers.tempo import Tempo
+from bot.demo.controllers.tempo import Delays
 
 _HERE = Path(__file__).parent
 
 
 @contextmanager
-def warm_command() -> Iterator[list[str]]:
+def run_warm_server() -> Iterator[list[str]]:
     """Yield a command line that behaves as `steersman`."""
     with TemporaryDirectory(prefix="warm-") as folder, socket.socket(socket.AF_UNIX) as listening:
         listening.bind(f"{folder}/socket")
@@ -45,12 +45,12 @@ def warm_command() -> Iterator[list[str]]:
 
 
 def _prepare() -> None:
-    with importing():
+    with pause_gc_for_imports():
         for module in ("bot.cli.chat", "bot.console.chat", "alembic.command"):
             importlib.import_module(module)
-        remember()
+        cache_history()
         for name in clusters.CLUSTERS:
-            clusters.lived(name, Tempo(), clusters.Dial(SystemClock().now), new_uid, seeded=True)
+            clusters.replay_history(name, Delays(), clusters.SettableClock(SystemClock().now), new_uid, seeded=True)
 
 
 def _accept(listening: socket.socket) -> socket.socket:

@@ -16,15 +16,15 @@ from zoneinfo import ZoneInfo
 
 import pytest
 from rigs.store_values import ALICE, SHOP
-from rigs.stores import MORE_THAN_A_LEASE, SqlStores, fresh, sql_stores
+from rigs.stores import MORE_THAN_A_LEASE, SqlStores, create_database, open_sql_stores
 from sqlalchemy import select
 
 from bot.core.clock import Clock
 from bot.core.message import Message
 from bot.core.plan import Absent
 from bot.core.reply import Reply
-from bot.core.schedules.posting import Rendered, SlotPoster
-from bot.core.schedules.subscriptions import Pause, Slot, Subscription, Subscriptions, put
+from bot.core.schedules.posting import RenderedSlot, SlotPoster
+from bot.core.schedules.subscriptions import Pause, Slot, Subscription, Subscriptions, build_put_write
 from bot.core.schedules.typed import parse_schedule
 from bot.store.database import Database
 from bot.store.subscriptions import SqlSubscriptions
@@ -102,11 +102,11 @@ class Mortal(SqlSubscriptions):
             raise Killed
         return claimed
 
-    async def render(self, slot: Slot) -> Rendered:
+    async def render(self, slot: Slot) -> RenderedSlot:
         if self.killed_when == "rendered":
             raise Killed
-        said = Reply(f"All is well, says {self._database.owner}.")  # another text would be another version
-        return Rendered([Message(slot.key, slot.subscription.channel, "alice", said)])
+        reply = Reply(f"All is well, says {self._database.owner}.")  # another text would be another version
+        return RenderedSlot([Message(slot.key, slot.subscription.channel, "alice", reply)])
 
     async def finish(self, slot: Slot, messages: Sequence[Message], pause: Pause | None = None) -> None:
         await super().finish(slot, messages, pause)
@@ -118,7 +118,7 @@ class Mortal(SqlSubscriptions):
             await super().release(slot)
 
     async def wake(self, clock: Clock) -> None:
-        poster = SlotPoster(self, self.render, clock, said=lambda: None, report=broken)
+        poster = SlotPoster(self, self.render, clock, wake_outbox=lambda: None, report=broken)
         try:
             await poster.post_due()
         except* Killed:
@@ -145,9 +145,11 @@ class At:
 async def subscribe(store: Subscriptions, since: datetime) -> None:
     """Set all subscriptions up, or let them begin again at a later time."""
     for number, (typed, _, _, _) in enumerate(WANTED):
-        known = (await store.kept(f"s{number}")).subscription
+        known = (await store.get(f"s{number}")).subscription
         begins = Subscription(f"s{number}", "C1", ALICE, SHOP, {}, parse_schedule(typed), created=YEAR, since=since)
-        await store.apply(put(begins, known.expects if known else Absent(), from_now=False), f"{since}")
+        await store.apply(
+            build_put_write(begins, known.precondition if known else Absent(), from_now=False), f"{since}"
+        )
 
 
 async def wake(stores: SqlStores, moment: datetime, deaths: Sequence[str]) -> None:
@@ -162,8 +164,8 @@ async def wake(stores: SqlStores, moment: datetime, deaths: Sequence[str]) -> No
 async def test_every_slot_is_posted_once_whatever_dies(kind: str, replicas: int, tmp_path: Path) -> None:
     chance = random.Random(14)  # noqa: S311 - the same deaths in every run
     expected: list[str] = []
-    async with fresh(kind, tmp_path) as url, AsyncExitStack() as stack:
-        stores = await stack.enter_async_context(sql_stores(url))
+    async with create_database(kind, tmp_path) as url, AsyncExitStack() as stack:
+        stores = await stack.enter_async_context(open_sql_stores(url))
         for begin, end in weeks():
             slots = [
                 (f"s{number}", at)
@@ -180,7 +182,7 @@ async def test_every_slot_is_posted_once_whatever_dies(kind: str, replicas: int,
                     continue
                 if kind == "sqlite":  # its one process is started again
                     await stack.aclose()
-                    stores = await stack.enter_async_context(sql_stores(url))
+                    stores = await stack.enter_async_context(open_sql_stores(url))
                 else:
                     await stores.pass_time(4 * MORE_THAN_A_LEASE)
                 await wake(stores, moment + 2 * MINUTE, [""] * replicas)

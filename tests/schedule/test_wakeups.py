@@ -5,7 +5,7 @@ from datetime import UTC, datetime, timedelta
 
 from rigs.apiserver import eventually
 
-from bot.schedule.wakeups import Job, repeating
+from bot.schedule.wakeups import Job, run_periodically
 
 SECOND = timedelta(seconds=1)
 
@@ -18,7 +18,7 @@ async def test_a_job_runs_at_whole_multiples_of_its_interval_also_after_it_faile
         runs.append(datetime.now(UTC))
         raise ZeroDivisionError
 
-    async with repeating([Job("digests", SECOND, run)], lambda name, _: broken.append(name)):
+    async with run_periodically([Job("digests", SECOND, run)], lambda name, _: broken.append(name)):
         await eventually(lambda: len(runs) == 2)
 
     assert broken == ["digests", "digests"]
@@ -38,7 +38,7 @@ async def test_a_long_job_does_not_overlap_with_itself_and_is_stopped_at_the_end
     async def short() -> None:
         happened.append("short")
 
-    async with repeating([Job("long", SECOND, long), Job("short", SECOND, short)], lambda *_: None):
+    async with run_periodically([Job("long", SECOND, long), Job("short", SECOND, short)], lambda *_: None):
         await eventually(lambda: happened.count("short") == 2)
 
     assert [one for one in happened if one != "short"] == ["began", "stopped"]

@@ -4,13 +4,13 @@ from collections.abc import AsyncIterator
 from pathlib import Path
 
 import pytest
-from rigs.config_maps import data, make
+from rigs.config_maps import create_config_map, read_data
 from rigs.slack.deliveries import Delivery
 from rigs.slack.rig import SlackRig
 from rigs.slack.workspace import ALICE, Json
-from rigs.slack_bot import bot_in_slack
-from rigs.slack_channel import Room
-from rigs.whole_bot import small_world
+from rigs.slack_bot import run_bot_in_slack
+from rigs.slack_channel import ChannelView
+from rigs.whole_bot import run_small_world
 
 from bot.demo.clusters import DemoClusters
 
@@ -19,30 +19,30 @@ YAML = "server:\n  port: 8080\nlevel: info\n"
 
 @pytest.fixture
 async def world() -> AsyncIterator[DemoClusters]:
-    async with small_world("myapp") as made:
-        make(made, "settings", {"app.yaml": YAML})
+    async with run_small_world("myapp") as made:
+        create_config_map(made, "settings", {"app.yaml": YAML})
         yield made
 
 
 @pytest.fixture
-async def room(slack: SlackRig, world: DemoClusters, tmp_path: Path) -> AsyncIterator[Room]:
-    async with bot_in_slack(slack, world, tmp_path):
-        yield Room(slack)
+async def room(slack: SlackRig, world: DemoClusters, tmp_path: Path) -> AsyncIterator[ChannelView]:
+    async with run_bot_in_slack(slack, world, tmp_path):
+        yield ChannelView(slack)
 
 
-async def opened(room: Room, label: str = "Edit app.yaml") -> Json:
+async def opened(room: ChannelView, label: str = "Edit app.yaml") -> Json:
     """Press a button and read the text field of its form."""
-    await room.whispers(ALICE.id, label)
+    await room.sees_ephemeral(ALICE.id, label)
     await room.presses(label, ALICE.id)
     [view] = await room.slack.until(lambda: room.slack.record.views)
     return next(block for block in view["blocks"] if block["type"] == "input")
 
 
-async def submitted(room: Room, text: str, copies: int = 1) -> Delivery:
-    return await room.slack.hands.submit(ALICE.id, {"steersman:answer": text}, copies=copies)
+async def submitted(room: ChannelView, text: str, copies: int = 1) -> Delivery:
+    return await room.slack.users.submit(ALICE.id, {"steersman:answer": text}, copies=copies)
 
 
-async def test_invalid_yaml_and_secrets_are_told_in_the_form_which_stays_open(room: Room, world: DemoClusters) -> None:
+async def test_invalid_yaml_and_secrets_are_reported_in_the_open_form(room: ChannelView, world: DemoClusters) -> None:
     await room.types("config edit settings")
     field = await opened(room)
 
@@ -54,10 +54,10 @@ async def test_invalid_yaml_and_secrets_are_told_in_the_form_which_stays_open(ro
     assert invalid.payload["response_action"] == secret.payload["response_action"] == "errors"
     assert "app.yaml would not be valid. Line 3:" in invalid.payload["errors"]["text"]
     assert "Line 1 looks like a secret" in secret.payload["errors"]["text"]
-    assert data(world, "settings") == {"app.yaml": YAML}
+    assert read_data(world, "settings") == {"app.yaml": YAML}
 
 
-async def test_a_form_that_is_submitted_twice_is_one_change(room: Room, world: DemoClusters) -> None:
+async def test_a_form_that_is_submitted_twice_is_one_change(room: ChannelView, world: DemoClusters) -> None:
     await room.types("config edit settings")
     await opened(room)
     await submitted(room, YAML.replace("info", "debug"), copies=3)
@@ -66,12 +66,12 @@ async def test_a_form_that_is_submitted_twice_is_one_change(room: Room, world: D
     await opened(room)
     await submitted(room, YAML.replace("info", "debug"))
 
-    await room.whispers(ALICE.id, "app.yaml in settings already has this text.")
-    assert data(world, "settings") == {"app.yaml": YAML.replace("info", "debug")}
+    await room.sees_ephemeral(ALICE.id, "app.yaml in settings already has this text.")
+    assert read_data(world, "settings") == {"app.yaml": YAML.replace("info", "debug")}
 
 
 async def test_a_text_that_was_changed_in_between_opens_again_with_both_changes(
-    room: Room, world: DemoClusters
+    room: ChannelView, world: DemoClusters
 ) -> None:
     await room.types("config edit settings")
     await opened(room)
@@ -82,9 +82,9 @@ async def test_a_text_that_was_changed_in_between_opens_again_with_both_changes(
     )
 
     await submitted(room, YAML.replace("info", "debug"))
-    await room.whispers(ALICE.id, "was changed while you edited it", "9090", "debug")
+    await room.sees_ephemeral(ALICE.id, "was changed while you edited it", "9090", "debug")
     field = await opened(room, "Edit with both changes")
     await submitted(room, field["element"]["initial_value"])
 
     await room.sees("settings saved with the edited app.yaml")
-    assert data(world, "settings") == {"app.yaml": "server:\n  port: 9090\nlevel: debug\n"}
+    assert read_data(world, "settings") == {"app.yaml": "server:\n  port: 9090\nlevel: debug\n"}

@@ -8,9 +8,9 @@ from pathlib import Path
 import pytest
 from rigs.slack.rig import SlackRig
 from rigs.slack.workspace import ALICE, CAROL, SHOP
-from rigs.slack_bot import POLICY, Running, bot_in_slack
-from rigs.slack_channel import Room
-from rigs.whole_bot import small_world
+from rigs.slack_bot import POLICY, BotInSlack, run_bot_in_slack
+from rigs.slack_channel import ChannelView
+from rigs.whole_bot import run_small_world
 
 from bot.app import SystemClock
 from bot.core.plan import Place
@@ -26,7 +26,7 @@ SOME_READ = POLICY.replace(
 HOUR = (datetime.now(UTC).hour + 12) % 24
 
 
-class Hands:
+class MovableClock:
     """The hands of the bot's clock."""
 
     def __init__(self) -> None:
@@ -42,37 +42,37 @@ class Hands:
 
 
 @pytest.fixture
-def clock(monkeypatch: pytest.MonkeyPatch) -> Hands:
-    hands = Hands()
+def clock(monkeypatch: pytest.MonkeyPatch) -> MovableClock:
+    hands = MovableClock()
     monkeypatch.setattr(SystemClock, "now", lambda _: hands.now())
-    monkeypatch.setattr("bot.backend._POSTED_EVERY", timedelta(seconds=1))
+    monkeypatch.setattr("bot.backend._DIGEST_INTERVAL", timedelta(seconds=1))
     return hands
 
 
 @pytest.fixture
 async def world() -> AsyncIterator[DemoClusters]:
-    async with small_world("myapp") as made:
+    async with run_small_world("myapp") as made:
         yield made
 
 
 @pytest.fixture
-async def bot(slack: SlackRig, world: DemoClusters, clock: Hands, tmp_path: Path) -> AsyncIterator[Running]:
-    async with bot_in_slack(slack, world, tmp_path, policy=SOME_READ) as running:
+async def bot(slack: SlackRig, world: DemoClusters, clock: MovableClock, tmp_path: Path) -> AsyncIterator[BotInSlack]:
+    async with run_bot_in_slack(slack, world, tmp_path, policy=SOME_READ) as running:
         yield running
 
 
 @pytest.fixture
-def room(slack: SlackRig, bot: Running) -> Room:
-    return Room(slack)
+def room(slack: SlackRig, bot: BotInSlack) -> ChannelView:
+    return ChannelView(slack)
 
 
-def posted(room: Room) -> list[str]:
+def posted(room: ChannelView) -> list[str]:
     """Return the digests in the channel, oldest first."""
     return [message.text for message in room.slack.record.messages(SHOP.id) if message.text.startswith("✓ All is well")]
 
 
 async def test_a_channel_gets_its_digest_when_it_is_due_until_it_is_paused(
-    room: Room, bot: Running, clock: Hands
+    room: ChannelView, bot: BotInSlack, clock: MovableClock
 ) -> None:
     await room.types(f"digest daily {HOUR:02}:00 UTC")
     await room.sees(f"The digest of dev/shop comes daily at {HOUR:02}:00, UTC", "Now it would say: All is well")
@@ -80,19 +80,21 @@ async def test_a_channel_gets_its_digest_when_it_is_due_until_it_is_paused(
     clock.turn_to_digest()
     await room.slack.until(lambda: posted(room))
     assert posted(room) == ["✓ All is well: the one workload has all replicas [dev/shop]."]
-    assert bot.standing.service.monitor.events["digest", "posted"] == 1
+    assert bot.bot.service.monitor.events["digest", "posted"] == 1
 
     await room.types("digest pause 3d")
     await room.sees("The digest of dev/shop is paused")
     await room.types("digests")
-    listed = await room.whispers(ALICE.id, "This channel gets 1 digest.", "(paused)")
+    listed = await room.sees_ephemeral(ALICE.id, "This channel gets 1 digest.", "(paused)")
     await room.presses("Resume: dev/shop", ALICE.id, listed.ts)
     await room.sees("The digest of dev/shop comes again")
     await room.types("digest stop")
     await room.sees("The digest of dev/shop is stopped")
 
 
-async def test_a_channel_subscribes_waits_reads_presses_a_button_pauses_and_stops(room: Room, clock: Hands) -> None:
+async def test_a_channel_subscribes_waits_reads_presses_a_button_pauses_and_stops(
+    room: ChannelView, clock: MovableClock
+) -> None:
     await room.types(f"digest daily {HOUR:02}:00 UTC")
     await room.sees("The digest of dev/shop comes daily")
     await room.types("deploy myapp v-bad")
@@ -112,55 +114,55 @@ async def test_a_channel_subscribes_waits_reads_presses_a_button_pauses_and_stop
     await room.sees("The digest of dev/shop is stopped")
 
 
-async def test_who_may_not_read_all_of_it_cannot_have_it_posted(room: Room) -> None:
+async def test_person_without_full_read_rights_cannot_schedule_a_digest(room: ChannelView) -> None:
     await room.types("digest daily 09:00", by=CAROL.id)
-    await room.whispers(CAROL.id, "You may not `digest schedule` in dev/shop.")
+    await room.sees_ephemeral(CAROL.id, "You may not `digest schedule` in dev/shop.")
 
     await room.types("digest daily 09:00 on dev -A", by=CAROL.id)
-    await room.whispers(CAROL.id, "You may not `digest schedule` all of dev, but only where your role is.")
+    await room.sees_ephemeral(CAROL.id, "You may not `digest schedule` all of dev, but only where your role is.")
 
 
-async def test_an_owner_who_may_not_read_it_any_more_gets_no_digest_but_the_reason(
-    room: Room, bot: Running, clock: Hands, tmp_path: Path
+async def test_owner_who_lost_read_rights_gets_the_reason_instead_of_the_digest(
+    room: ChannelView, bot: BotInSlack, clock: MovableClock, tmp_path: Path
 ) -> None:
     await room.types(f"digest daily {HOUR:02}:00 UTC")
     await room.sees("The digest of dev/shop comes daily")
     (tmp_path / "policy.yaml").write_text(SOME_READ.replace("[U01ALICE, U02BOB]", "[U02BOB]"))
-    await room.slack.until(lambda: not bot.standing.service.policy().grants_of(ALICE.id, Place("dev", "shop")))
+    await room.slack.until(lambda: not bot.bot.service.policy().list_grants(ALICE.id, Place("dev", "shop")))
 
     clock.turn_to_digest()
 
-    direct = await room.slack.hands.direct_channel(ALICE.id)
+    direct = await room.slack.users.direct_channel(ALICE.id)
     told = await room.slack.until(lambda: room.slack.record.messages(direct))
     assert "I paused the digest" in told[-1].words
     assert "The policy does not let you read all of dev/shop any more." in told[-1].words
     assert not posted(room)
 
 
-async def test_a_channel_that_others_read_gets_no_digest(room: Room, clock: Hands) -> None:
+async def test_externally_shared_channel_gets_no_digest(room: ChannelView, clock: MovableClock) -> None:
     await room.types(f"digest daily {HOUR:02}:00 UTC")
     await room.sees("The digest of dev/shop comes daily")
     room.slack.installation.change(replace(SHOP, shared=True))
 
     clock.turn_to_digest()
 
-    direct = await room.slack.hands.direct_channel(ALICE.id)
+    direct = await room.slack.users.direct_channel(ALICE.id)
     told = await room.slack.until(lambda: room.slack.record.messages(direct))
     assert "Its channel is shared with another organisation." in told[-1].words
     assert not posted(room)
 
 
 async def test_a_digest_of_the_policy_is_posted_and_cannot_be_changed_in_the_chat(
-    slack: SlackRig, world: DemoClusters, clock: Hands, tmp_path: Path
+    slack: SlackRig, world: DemoClusters, clock: MovableClock, tmp_path: Path
 ) -> None:
     declared = POLICY.replace("namespace: shop}", f'namespace: shop, digest: "daily {HOUR}:00 UTC"}}')
-    async with bot_in_slack(slack, world, tmp_path, policy=declared):
-        room = Room(slack)
+    async with run_bot_in_slack(slack, world, tmp_path, policy=declared):
+        room = ChannelView(slack)
         await room.types("digests")
         while not any("policy.yaml" in message.words for message in slack.record.messages(SHOP.id)):
             await room.types("digests")
         await room.types("digest stop")
-        await room.whispers(ALICE.id, "This digest is declared in the policy's file and cannot be changed here.")
+        await room.sees_ephemeral(ALICE.id, "This digest is declared in the policy's file and cannot be changed here.")
 
         clock.turn_to_digest()
 

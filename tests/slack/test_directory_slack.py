@@ -6,7 +6,7 @@ from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 
 import pytest
-from rigs.slack.faults import Fault, ratelimited
+from rigs.slack.faults import Fault, make_rate_limit_fault
 from rigs.slack.rig import SlackRig
 from rigs.slack.workspace import ALICE, BOB, BOT_TOKEN, GONE, GUEST, ROBOT, SINGLE, SRE, STRANGER, TEAM
 from rigs.slack.workspace import Person as SlackPerson
@@ -17,21 +17,21 @@ from bot.core.plan import Place
 from bot.core.policy.directory import PolicyDirectory
 from bot.core.policy.engine import Policy
 from bot.core.policy.rules import ClusterRule, Environment, Grant, Person, Role, UserGroup
-from bot.slack.api_client import web
+from bot.slack.api_client import open_slack_api
 from bot.slack.directory import Organisation, SlackDirectory
 
 EVERYBODY = (ALICE, BOB, GUEST, SINGLE, GONE, ROBOT, STRANGER)
 POLICY = Policy(
     "acme",
     (ClusterRule("dev", Environment.DEVELOPMENT),),
-    (*(Person(one.id, one.name, one.name) for one in EVERYBODY), Person("carl", "carl", "carl")),
+    (*(Person(person.id, person.name, person.name) for person in EVERYBODY), Person("carl", "carl", "carl")),
     (Role("viewer"),),
     (Grant((ALICE.id,), "viewer"),),
 )
 REVOKED_IN = timedelta(seconds=60)
 
 
-class Hour:
+class FakeClock:
     """An hour that a test moves."""
 
     def __init__(self) -> None:
@@ -45,8 +45,8 @@ class Hour:
 
 
 @pytest.fixture
-def hour() -> Hour:
-    return Hour()
+def hour() -> FakeClock:
+    return FakeClock()
 
 
 @pytest.fixture
@@ -55,16 +55,16 @@ def known() -> PolicyDirectory:
 
 
 @pytest.fixture
-async def directory(slack: SlackRig, hour: Hour, known: PolicyDirectory) -> AsyncIterator[SlackDirectory]:
-    async with web(BOT_TOKEN, within=timedelta(seconds=2), base_url=slack.api_url) as line:
+async def directory(slack: SlackRig, hour: FakeClock, known: PolicyDirectory) -> AsyncIterator[SlackDirectory]:
+    async with open_slack_api(BOT_TOKEN, timeout=timedelta(seconds=2), base_url=slack.api_url) as line:
         yield SlackDirectory(line, known, Organisation(TEAM), hour)
 
 
-async def test_a_member_whom_the_policy_names_is_known(directory: SlackDirectory) -> None:
-    actor = await directory.person(ALICE.id)
+async def test_member_named_in_the_policy_is_known(directory: SlackDirectory) -> None:
+    actor = await directory.get_person(ALICE.id)
 
     assert actor == Actor(ALICE.id, "alice")
-    assert str(await directory.identity(actor, "dev")) == "alice"
+    assert str(await directory.get_identity(actor, "dev")) == "alice"
 
 
 @pytest.mark.parametrize(
@@ -77,85 +77,83 @@ async def test_a_member_whom_the_policy_names_is_known(directory: SlackDirectory
         (STRANGER, "another organisation"),
     ],
 )
-async def test_whoever_is_not_one_of_us_is_refused_with_a_sentence(
+async def test_user_who_is_no_current_member_is_refused_with_a_reason(
     directory: SlackDirectory, who: SlackPerson, why: str
 ) -> None:
     with pytest.raises(Forbidden, match=why):
-        await directory.person(who.id)
+        await directory.get_person(who.id)
 
 
-async def test_whoever_the_policy_does_not_name_is_refused_without_a_question_to_slack(
+async def test_user_missing_from_the_policy_is_refused_without_calling_slack(
     slack: SlackRig, directory: SlackDirectory
 ) -> None:
     with pytest.raises(Forbidden, match="not in the policy"):
-        await directory.person("U99NOBODY")
+        await directory.get_person("U99NOBODY")
     with pytest.raises(Forbidden, match="no valid Slack member id"):
-        await directory.person("carl")
+        await directory.get_person("carl")
 
     assert slack.record.called("users.info") == []
 
 
-async def test_somebody_of_another_workspace_of_our_enterprise_is_one_of_us(slack: SlackRig, hour: Hour) -> None:
+async def test_user_of_another_workspace_of_our_enterprise_is_a_member(slack: SlackRig, hour: FakeClock) -> None:
     slack.installation.change(replace(BOB, team="T02SISTER", enterprise="E01ACME"))
-    async with web(BOT_TOKEN, within=timedelta(seconds=2), base_url=slack.api_url) as line:
+    async with open_slack_api(BOT_TOKEN, timeout=timedelta(seconds=2), base_url=slack.api_url) as line:
         ours = SlackDirectory(line, PolicyDirectory(POLICY), Organisation(TEAM, "E01ACME"), hour)
         without = SlackDirectory(line, PolicyDirectory(POLICY), Organisation(TEAM), hour)
 
         with pytest.raises(Forbidden, match="another organisation"):
-            await without.person(BOB.id)
+            await without.get_person(BOB.id)
         # Slack tells us less of people of other workspaces, and what it does not tell counts against them.
         with pytest.raises(Forbidden, match="is a guest"):
-            await ours.person(BOB.id)
+            await ours.get_person(BOB.id)
 
 
-async def test_who_is_deactivated_is_refused_within_a_minute_and_at_a_decision_at_once(
-    slack: SlackRig, directory: SlackDirectory, hour: Hour
+async def test_deactivated_user_is_refused_within_a_minute_and_at_once_for_decisions(
+    slack: SlackRig, directory: SlackDirectory, hour: FakeClock
 ) -> None:
-    await directory.person(BOB.id)
+    await directory.get_person(BOB.id)
     slack.installation.change(replace(BOB, deactivated=True))
 
-    assert (await directory.person(BOB.id)).name == "bob"
+    assert (await directory.get_person(BOB.id)).name == "bob"
     with pytest.raises(Forbidden, match="deactivated"):
-        await directory.person(BOB.id, fresh=True)
+        await directory.get_person(BOB.id, fresh=True)
 
     slack.installation.change(BOB)
-    await directory.person(BOB.id, fresh=True)
+    await directory.get_person(BOB.id, fresh=True)
     slack.installation.change(replace(BOB, deactivated=True))
     hour.at += REVOKED_IN
     with pytest.raises(Forbidden, match="deactivated"):
-        await directory.person(BOB.id)
+        await directory.get_person(BOB.id)
 
 
 @pytest.mark.parametrize(
-    "fault", [Fault(status=500), Fault(error="internal_error"), ratelimited(1), Fault(lost="before")]
+    "fault", [Fault(status=500), Fault(error="internal_error"), make_rate_limit_fault(1), Fault(lost="before")]
 )
-async def test_while_slack_does_not_answer_nobody_is_known(
+async def test_all_users_are_refused_while_slack_does_not_answer(
     slack: SlackRig, directory: SlackDirectory, fault: Fault
 ) -> None:
     slack.fault("users.info", fault, times=9)
 
     with pytest.raises(Unavailable):
-        await directory.person(ALICE.id)
+        await directory.get_person(ALICE.id)
 
 
-async def test_without_the_scope_nobody_is_known(slack: SlackRig, directory: SlackDirectory) -> None:
+async def test_all_users_are_refused_without_the_scope(slack: SlackRig, directory: SlackDirectory) -> None:
     slack.installation.scopes -= {"users:read"}
 
     with pytest.raises(Unavailable, match="missing_scope"):
-        await directory.person(ALICE.id)
+        await directory.get_person(ALICE.id)
 
 
-async def test_many_who_ask_at_once_ask_slack_once(slack: SlackRig, directory: SlackDirectory) -> None:
-    await asyncio.gather(*(directory.person(ALICE.id) for _ in range(50)))
+async def test_concurrent_lookups_share_one_slack_call(slack: SlackRig, directory: SlackDirectory) -> None:
+    await asyncio.gather(*(directory.get_person(ALICE.id) for _ in range(50)))
 
     assert len(slack.record.called("users.info")) == 1
 
 
-async def test_who_gives_up_waiting_takes_the_answer_from_nobody_else(
-    slack: SlackRig, directory: SlackDirectory
-) -> None:
+async def test_cancelled_lookup_does_not_affect_other_callers(slack: SlackRig, directory: SlackDirectory) -> None:
     slack.fault("users.info", Fault(delay=0.2))
-    impatient, patient = (asyncio.create_task(directory.person(ALICE.id)) for _ in range(2))
+    impatient, patient = (asyncio.create_task(directory.get_person(ALICE.id)) for _ in range(2))
     await slack.until(lambda: slack.record.called("users.info"))
     impatient.cancel()
 
@@ -167,52 +165,52 @@ def in_groups(policy: Policy) -> Policy:
     return replace(policy, grants=(Grant((SRE.id,), "viewer"),), user_groups=(UserGroup(SRE.id, "sre"),))
 
 
-async def test_the_policy_is_filled_with_who_is_in_a_user_group(
-    slack: SlackRig, directory: SlackDirectory, known: PolicyDirectory, hour: Hour
+async def test_policy_is_filled_with_user_group_members(
+    slack: SlackRig, directory: SlackDirectory, known: PolicyDirectory, hour: FakeClock
 ) -> None:
-    known.adopt(in_groups(POLICY))
-    assert known.policy.grants_of(BOB.id, Place("dev", "")) == ()
+    known.set_policy(in_groups(POLICY))
+    assert known.policy.list_grants(BOB.id, Place("dev", "")) == ()
 
-    await directory.person(ALICE.id)
-    assert known.policy.grants_of(BOB.id, Place("dev", ""))
+    await directory.get_person(ALICE.id)
+    assert known.policy.list_grants(BOB.id, Place("dev", ""))
 
     slack.installation.change(replace(SRE, users=(ALICE.id,)))
-    await directory.person(BOB.id)
-    assert known.policy.grants_of(BOB.id, Place("dev", "")), "it is kept for a minute"
+    await directory.get_person(BOB.id)
+    assert known.policy.list_grants(BOB.id, Place("dev", "")), "it is kept for a minute"
     hour.at += REVOKED_IN
-    await directory.person(BOB.id)
-    assert known.policy.grants_of(BOB.id, Place("dev", "")) == ()
-    assert known.policy.grants_of(ALICE.id, Place("dev", ""))
+    await directory.get_person(BOB.id)
+    assert known.policy.list_grants(BOB.id, Place("dev", "")) == ()
+    assert known.policy.list_grants(ALICE.id, Place("dev", ""))
 
 
-async def test_at_a_decision_a_user_group_is_read_anew(
-    slack: SlackRig, directory: SlackDirectory, known: PolicyDirectory, hour: Hour
+async def test_user_group_is_read_again_for_a_decision(
+    slack: SlackRig, directory: SlackDirectory, known: PolicyDirectory, hour: FakeClock
 ) -> None:
-    known.adopt(in_groups(POLICY))
-    await directory.person(BOB.id)
+    known.set_policy(in_groups(POLICY))
+    await directory.get_person(BOB.id)
     slack.installation.change(replace(SRE, users=()))
     hour.at += timedelta(seconds=5)
 
-    await directory.person(BOB.id, fresh=True)
+    await directory.get_person(BOB.id, fresh=True)
 
-    assert known.policy.grants_of(BOB.id, Place("dev", "")) == ()
+    assert known.policy.list_grants(BOB.id, Place("dev", "")) == ()
 
 
-async def test_while_slack_does_not_say_who_is_in_a_user_group_nobody_is_known(
+async def test_all_users_are_refused_while_user_groups_cannot_be_read(
     slack: SlackRig, directory: SlackDirectory, known: PolicyDirectory
 ) -> None:
-    known.adopt(in_groups(POLICY))
+    known.set_policy(in_groups(POLICY))
     slack.fault("usergroups.list", Fault(error="fatal_error"), times=9)
 
     with pytest.raises(Unavailable):
-        await directory.person(BOB.id)
+        await directory.get_person(BOB.id)
 
 
-async def test_without_user_groups_in_the_workspace_nobody_is_in_one_and_the_others_are_served(
+async def test_workspace_without_user_groups_has_empty_groups_and_serves_other_users(
     slack: SlackRig, directory: SlackDirectory, known: PolicyDirectory
 ) -> None:
-    known.adopt(in_groups(POLICY))
+    known.set_policy(in_groups(POLICY))
     slack.installation.workspace = replace(slack.installation.workspace, paid=False)
 
-    assert (await directory.person(BOB.id)).name == "bob"
-    assert known.policy.grants_of(BOB.id, Place("dev", "")) == ()
+    assert (await directory.get_person(BOB.id)).name == "bob"
+    assert known.policy.list_grants(BOB.id, Place("dev", "")) == ()

@@ -6,9 +6,19 @@ from pathlib import Path
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from rigs.slack_mentions import alive
+from rigs.slack_mentions import find_live_elements
 
-from bot.slack.render.escape import Mrkdwn, escaped, fenced, group, is_group, is_person, joined, person, spans
+from bot.slack.render.escape import (
+    Mrkdwn,
+    escape_text,
+    format_code_block,
+    format_group_mention,
+    format_person_mention,
+    is_group,
+    is_person,
+    join_mrkdwn,
+    split_code_spans,
+)
 
 ROOT = Path(__file__).parents[2]
 
@@ -26,12 +36,12 @@ ROOT = Path(__file__).parents[2]
     ],
 )
 def test_words_are_shown_as_they_are(words: str, source: str) -> None:
-    assert escaped(words, 100) == Mrkdwn(source)
+    assert escape_text(words, 100) == Mrkdwn(source)
 
 
 @given(st.text(alphabet="<>&;a`\n", max_size=60), st.integers(10, 40))
 def test_words_are_cut_to_the_limit_and_never_within_an_entity(words: str, limit: int) -> None:
-    source = escaped(words, limit).source
+    source = escape_text(words, limit).source
 
     assert len(source) <= limit
     assert source.replace("&amp;", "").replace("&lt;", "").replace("&gt;", "").count("&") == 0
@@ -39,36 +49,36 @@ def test_words_are_cut_to_the_limit_and_never_within_an_entity(words: str, limit
 
 @given(st.text(alphabet="<>&a`\n", max_size=60), st.integers(20, 60))
 def test_a_block_of_code_ends_where_we_say(words: str, limit: int) -> None:
-    source = fenced(words, limit).source
+    source = format_code_block(words, limit).source
 
     assert len(source) <= limit
     assert source.startswith("```\n")
     assert source.endswith("\n```")
     assert source.count("```") == 2
-    assert not alive({"text": source, "parse": "none"})
+    assert not find_live_elements({"text": source, "parse": "none"})
 
 
 @pytest.mark.parametrize(
     "id_", ["alice", "u02bob", "U02BOB|x", "U02BOB\n", "U02BOB>", "Ü02BOB", "U", "", "C01ABC", "S0SRE"]
 )
-def test_only_what_has_the_form_of_a_persons_id_is_mentioned(id_: str) -> None:
-    assert person(id_) is None
+def test_only_valid_user_ids_are_mentioned(id_: str) -> None:
+    assert format_person_mention(id_) is None
     assert not is_person(id_)
-    assert person("U02BOB") == Mrkdwn("<@U02BOB>")
-    assert person("W0ORG99") == Mrkdwn("<@W0ORG99>")
+    assert format_person_mention("U02BOB") == Mrkdwn("<@U02BOB>")
+    assert format_person_mention("W0ORG99") == Mrkdwn("<@W0ORG99>")
 
 
 @pytest.mark.parametrize("id_", ["sre", "S0SRE1234|x", "!channel", "S0SRE1234\n", "U02BOB", ""])
-def test_only_what_has_the_form_of_a_groups_id_is_mentioned(id_: str) -> None:
-    assert group(id_) is None
+def test_only_valid_group_ids_are_mentioned(id_: str) -> None:
+    assert format_group_mention(id_) is None
     assert not is_group(id_)
-    assert group("S0SRE1234") == Mrkdwn("<!subteam^S0SRE1234>")
+    assert format_group_mention("S0SRE1234") == Mrkdwn("<!subteam^S0SRE1234>")
 
 
-def test_nothing_but_blanks_can_be_put_between_pieces() -> None:
-    assert joined([Mrkdwn("a"), Mrkdwn(""), Mrkdwn("b")], "\n") == Mrkdwn("a\nb")
+def test_pieces_are_joined_only_by_whitespace() -> None:
+    assert join_mrkdwn([Mrkdwn("a"), Mrkdwn(""), Mrkdwn("b")], "\n") == Mrkdwn("a\nb")
     with pytest.raises(ValueError, match="only blanks"):
-        joined([Mrkdwn("a"), Mrkdwn("b")], "<!channel>")
+        join_mrkdwn([Mrkdwn("a"), Mrkdwn("b")], "<!channel>")
 
 
 @pytest.mark.parametrize(
@@ -81,8 +91,8 @@ def test_nothing_but_blanks_can_be_put_between_pieces() -> None:
         ("\u200b", ()),
     ],
 )
-def test_code_is_what_stands_between_two_backticks_of_a_line(words: str, runs: tuple[tuple[str, bool], ...]) -> None:
-    assert spans(words) == runs
+def test_code_is_the_text_between_two_backticks_of_a_line(words: str, runs: tuple[tuple[str, bool], ...]) -> None:
+    assert split_code_spans(words) == runs
 
 
 def test_no_other_module_makes_text_that_slack_parses() -> None:

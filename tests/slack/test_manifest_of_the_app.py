@@ -9,16 +9,16 @@ from urllib.parse import parse_qs, urlsplit
 
 import pytest
 from click.testing import CliRunner, Result
-from rigs.manifest_faults import faults
+from rigs.manifest_faults import find_manifest_errors
 from rigs.slack import scopes as slacks
 
 import commands
 from bot.__main__ import cli
 from bot.core.command import CommandRegistry
 from bot.core.errors import UsageError
-from bot.slack.manifest import EVENTS, manifest
-from bot.slack.receive.payloads import INVESTIGATE, event
-from bot.slack.scopes import NEEDED, OPTIONAL
+from bot.slack.manifest import EVENTS, build_manifest
+from bot.slack.receive.payloads import INVESTIGATE, parse_event
+from bot.slack.scopes import OPTIONAL_SCOPES, REQUIRED_SCOPES
 
 ROOT = Path(__file__).parents[2]
 REGISTRY = CommandRegistry.of(commands)
@@ -55,13 +55,13 @@ def called() -> set[str]:
         node.value
         for path in (ROOT / "bot/slack").rglob("*.py")
         for node in ast.walk(ast.parse(path.read_text()))
-        if isinstance(node, ast.Constant) and isinstance(node.value, str) and slacks.known(node.value)
+        if isinstance(node, ast.Constant) and isinstance(node.value, str) and slacks.is_known_method(node.value)
     }
 
 
 def scopes_of(method: str) -> Iterator[str]:
     for family in FAMILIES.get(method, ("channels", "groups")):
-        if scope := slacks.needed(method, family):
+        if scope := slacks.get_needed_scope(method, family):
             yield scope
 
 
@@ -76,17 +76,21 @@ def test_every_method_that_is_called_has_its_scope_in_the_manifest(method: str) 
     assert set(scopes_of(method)) <= set(asked)
 
 
-def test_no_scope_is_asked_for_in_vain() -> None:
+def test_every_requested_scope_is_used() -> None:
     used = {scope for method in called() for scope in scopes_of(method)}
     used |= {scope for event in EVENTS for scope in SCOPES_OF_EVENTS[event]}
 
-    assert {*NEEDED, *OPTIONAL} == {*used, "commands", "files:read"}  # these two belong to no method that is called
+    assert {*REQUIRED_SCOPES, *OPTIONAL_SCOPES} == {
+        *used,
+        "commands",
+        "files:read",
+    }  # these two belong to no method that is called
 
 
-def test_what_one_can_do_without_may_be_declined() -> None:
+def test_optional_scopes_may_be_declined() -> None:
     asked = printed()["oauth_config"]["scopes"]
 
-    assert set(asked["bot_optional"]) == set(OPTIONAL)
+    assert set(asked["bot_optional"]) == set(OPTIONAL_SCOPES)
     assert set(asked["bot_optional"]) < set(asked["bot"])
 
 
@@ -102,7 +106,7 @@ def test_every_event_that_is_subscribed_to_is_understood(name: str) -> None:
         "text": "x",
     }
 
-    assert event({"event_id": "Ev1", "team_id": "T1", "event": inner}, "U0BOT") is not None
+    assert parse_event({"event_id": "Ev1", "team_id": "T1", "event": inner}, "U0BOT") is not None
 
 
 def test_the_shortcut_is_the_one_that_is_understood() -> None:
@@ -113,18 +117,18 @@ def test_the_shortcut_is_the_one_that_is_understood() -> None:
 
 @pytest.mark.parametrize("address", ["", "https://bot.example.com"])
 def test_slack_takes_the_manifest(address: str) -> None:
-    assert faults(manifest(REGISTRY, "/k8s", address)) == ()
+    assert find_manifest_errors(build_manifest(REGISTRY, "/k8s", address)) == ()
 
 
-def test_what_slack_would_refuse_is_found() -> None:
-    made = json.loads(json.dumps(manifest(REGISTRY, f"/{'k' * 40}")))
+def test_invalid_manifest_is_detected() -> None:
+    made = json.loads(json.dumps(build_manifest(REGISTRY, f"/{'k' * 40}")))
     made["display_information"] |= {"name": "S" * 36, "long_description": "short"}
     made["features"]["bot_user"]["display_name"] = "Steersman!"
     made["features"]["shortcuts"][0]["name"] = "Investigate with Steersman"
     made["settings"]["event_subscriptions"]["bot_events"].append("app_mention")
     made["settings"]["interactivity"]["request_url"] = "https://bot.example.com"
 
-    assert len(faults(made)) == 7
+    assert len(find_manifest_errors(made)) == 7
 
 
 def test_the_command_is_that_of_the_settings(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -156,7 +160,7 @@ def test_with_an_address_everything_is_sent_there() -> None:
 @pytest.mark.parametrize("address", ["http://bot.example.com", "bot.example.com", "https://", "https://a/b?c=d"])
 def test_an_address_that_slack_cannot_send_to_is_refused_with_the_right_form(address: str) -> None:
     with pytest.raises(UsageError, match="cannot send"):
-        manifest(REGISTRY, "/k8s", address)
+        build_manifest(REGISTRY, "/k8s", address)
 
     result = run("--address", address)
     assert result.exit_code == 2

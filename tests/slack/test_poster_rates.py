@@ -11,7 +11,7 @@ from bot.core.errors import TooManyRequests
 from bot.slack.send.rate_limits import RateLimiter, RateLimits
 
 
-class Hour:
+class FakeClock:
     """An hour that passes while somebody sleeps, and when a test says so."""
 
     def __init__(self) -> None:
@@ -30,83 +30,83 @@ class Hour:
 
 
 @pytest.fixture
-def hour() -> Hour:
-    return Hour()
+def hour() -> FakeClock:
+    return FakeClock()
 
 
-async def test_posts_to_one_channel_are_a_second_apart(hour: Hour) -> None:
+async def test_posts_to_one_channel_are_a_second_apart(hour: FakeClock) -> None:
     rates, times = RateLimits(hour), []
     for number in range(5):
-        await rates.post("C1", f"r{number}")
+        await rates.wait_to_post("C1", f"r{number}")
         times.append(hour.passed)
 
     assert times == [0, 1, 2, 3, 4]
 
 
-async def test_channels_do_not_wait_for_each_other(hour: Hour) -> None:
+async def test_channels_do_not_wait_for_each_other(hour: FakeClock) -> None:
     rates = RateLimits(hour)
     for number in range(50):
-        await rates.post(f"C{number}", "r")
+        await rates.wait_to_post(f"C{number}", "r")
 
     assert hour.passed == 0
 
 
-async def test_edits_wait_for_each_other_in_all_channels_together(hour: Hour) -> None:
+async def test_edits_wait_for_each_other_in_all_channels_together(hour: FakeClock) -> None:
     rates = RateLimits(hour)
-    await rates.edit("C1 1")
-    await rates.edit("C2 2")
+    await rates.wait_to_edit("C1 1")
+    await rates.wait_to_edit("C2 2")
 
     assert hour.passed == pytest.approx(1.2)
 
 
-async def test_who_would_wait_for_long_is_told_when_to_come_again(hour: Hour) -> None:
+async def test_caller_facing_a_long_wait_gets_a_retry_time(hour: FakeClock) -> None:
     rates = RateLimits(hour)
     rates.pause_posts("C1", 30)
 
     with pytest.raises(TooManyRequests) as refused:
-        await rates.post("C1", "r1")
+        await rates.wait_to_post("C1", "r1")
     assert refused.value.retry_after == 30
-    await rates.post("C2", "r2")
+    await rates.wait_to_post("C2", "r2")
     assert hour.passed == 0
 
     await hour.sleep(30)
-    await rates.post("C1", "r1")
+    await rates.wait_to_post("C1", "r1")
     assert hour.passed == 30
 
 
-async def test_who_comes_again_keeps_the_turn_that_was_given(hour: Hour) -> None:
+async def test_returning_caller_keeps_its_turn(hour: FakeClock) -> None:
     rates, waits = RateLimits(hour), []
-    await rates.edit("first")
+    await rates.wait_to_edit("first")
     for who in ("second", "third", "fourth", "fifth"):
         try:
-            await rates.edit(who)
+            await rates.wait_to_edit(who)
         except TooManyRequests as refused:
             waits.append((who, hour.passed + refused.retry_after))
 
     assert waits == []  # each waited for its turn here
 
     turns = RateLimiter(hour, 1.0)
-    turns.take("a")
-    promised = {who: turns.take(who) for who in ("b", "c", "d")}
+    turns.try_acquire("a")
+    promised = {who: turns.try_acquire(who) for who in ("b", "c", "d")}
     assert promised == {"b": 1, "c": 2, "d": 3}
-    assert turns.take("d") == 3  # asking again gains nothing
+    assert turns.try_acquire("d") == 3  # asking again gains nothing
     await hour.sleep(3)
-    assert turns.take("d") == 0
+    assert turns.try_acquire("d") == 0
 
 
-async def test_after_a_pause_they_come_one_by_one_in_their_order(hour: Hour) -> None:
+async def test_calls_resume_one_by_one_in_order_after_a_pause(hour: FakeClock) -> None:
     turns = RateLimiter(hour, 1.0)
-    turns.take("a")
+    turns.try_acquire("a")
     for who in ("b", "c", "d"):
-        turns.take(who)
+        turns.try_acquire(who)
     turns.pause(60)
 
-    assert [turns.take(who) for who in ("b", "c", "d", "e")] == [60, 61, 62, 63]
+    assert [turns.try_acquire(who) for who in ("b", "c", "d", "e")] == [60, 61, 62, 63]
 
 
 @pytest.mark.parametrize("seed", range(20))
-async def test_whoever_comes_whenever_nobody_is_too_early_and_everybody_has_a_turn(seed: int) -> None:
-    chance, hour = Random(seed), Hour()  # noqa: S311 - not for secrets
+async def test_every_caller_gets_a_turn_and_none_too_early(seed: int) -> None:
+    chance, hour = Random(seed), FakeClock()  # noqa: S311 - not for secrets
     turns, waiting, taken = RateLimiter(hour, 1.2), dict.fromkeys(range(40), 0.0), []
     pauses: list[tuple[float, float]] = []
     waited = defaultdict[int, float](float)
@@ -117,7 +117,7 @@ async def test_whoever_comes_whenever_nobody_is_too_early_and_everybody_has_a_tu
         if chance.random() < 0.05:
             pauses.append((hour.passed, chance.uniform(1, 20)))
             turns.pause(pauses[-1][1])
-        if seconds := turns.take(str(who)):
+        if seconds := turns.try_acquire(str(who)):
             waiting[who] = hour.passed + seconds
             waited[who] += seconds
         else:
@@ -129,15 +129,15 @@ async def test_whoever_comes_whenever_nobody_is_too_early_and_everybody_has_a_tu
 
 
 async def test_a_message_that_keeps_losing_its_turn_is_retried_later_and_not_sent_after_its_lease() -> None:
-    class Crowded(Hour):
+    class Crowded(FakeClock):
         async def sleep(self, seconds: float) -> None:
             await super().sleep(seconds)
             if self.passed < 60:
-                rates.pause_whispers(0.1)
+                rates.pause_ephemerals(0.1)
 
     rates = RateLimits(hour := Crowded())
-    await rates.whisper("first")
+    await rates.wait_to_post_ephemeral("first")
 
     with pytest.raises(TooManyRequests):
-        await rates.whisper("second")
+        await rates.wait_to_post_ephemeral("second")
     assert hour.passed <= 2

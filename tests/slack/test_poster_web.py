@@ -5,12 +5,12 @@ from datetime import timedelta
 
 import pytest
 from aiohttp import web as server
-from rigs.slack.faults import Fault, ratelimited, reply_lost
+from rigs.slack.faults import Fault, make_lost_reply_fault, make_rate_limit_fault
 from rigs.slack.rig import SlackRig
 from rigs.slack.workspace import BOT_TOKEN, SHOP
 
 from bot.core.errors import SteersmanError, TimedOut, TooManyRequests, Unavailable
-from bot.slack.api_client import SlackApi, SlackBroke, SlackRefusal, web
+from bot.slack.api_client import SlackApi, SlackInternalError, SlackRefusal, open_slack_api
 
 POST = {"channel": SHOP.id, "text": "hello"}
 WITHIN = timedelta(seconds=1)
@@ -18,12 +18,12 @@ WITHIN = timedelta(seconds=1)
 
 @pytest.fixture
 async def line(slack: SlackRig) -> AsyncIterator[SlackApi]:
-    async with web(BOT_TOKEN, within=WITHIN, base_url=slack.api_url) as line:
+    async with open_slack_api(BOT_TOKEN, timeout=WITHIN, base_url=slack.api_url) as line:
         yield line
 
 
-async def test_a_post_whose_answer_is_lost_is_not_sent_again_by_anybody(slack: SlackRig, line: SlackApi) -> None:
-    slack.fault("chat.postMessage", reply_lost())
+async def test_post_with_a_lost_response_is_not_retried(slack: SlackRig, line: SlackApi) -> None:
+    slack.fault("chat.postMessage", make_lost_reply_fault())
 
     with pytest.raises(TimedOut):
         await line.call_once("chat.postMessage", **POST)
@@ -31,8 +31,8 @@ async def test_a_post_whose_answer_is_lost_is_not_sent_again_by_anybody(slack: S
     assert len(slack.record.called("chat.postMessage")) == 1
 
 
-async def test_a_question_whose_answer_is_lost_is_asked_again(slack: SlackRig, line: SlackApi) -> None:
-    slack.fault("conversations.members", reply_lost())
+async def test_read_with_a_lost_response_is_retried(slack: SlackRig, line: SlackApi) -> None:
+    slack.fault("conversations.members", make_lost_reply_fault())
 
     assert (await line.call("conversations.members", channel=SHOP.id))["ok"] is True
 
@@ -43,12 +43,12 @@ async def test_a_question_whose_answer_is_lost_is_asked_again(slack: SlackRig, l
         (Fault(status=502), TimedOut),
         (Fault(status=500, after_effect=True), TimedOut),
         (Fault(delay=3.0), TimedOut),
-        (Fault(error="fatal_error"), SlackBroke),
+        (Fault(error="fatal_error"), SlackInternalError),
         (Fault(error="token_revoked"), Unavailable),
         (Fault(error="restricted_action"), SlackRefusal),
     ],
 )
-async def test_what_slack_answers_is_told_apart(
+async def test_slack_errors_are_classified(
     slack: SlackRig, line: SlackApi, fault: Fault, kind: type[SteersmanError]
 ) -> None:
     slack.fault("chat.postMessage", fault)
@@ -61,7 +61,7 @@ async def test_what_slack_answers_is_told_apart(
 
 
 @pytest.mark.parametrize(("said", "waits"), [(7, 7.0), (None, 10.0), (0, 0.1), (999_999, 3600.0)])
-async def test_it_says_how_long_slack_wants_to_be_left_alone(
+async def test_rate_limit_error_carries_retry_after(
     slack: SlackRig, line: SlackApi, said: int | None, waits: float
 ) -> None:
     slack.fault("chat.postMessage", Fault(status=429, error="ratelimited", retry_after=said))
@@ -72,15 +72,15 @@ async def test_it_says_how_long_slack_wants_to_be_left_alone(
     assert raised.value.retry_after == waits
 
 
-async def test_a_missing_scope_is_named_with_the_cure(slack: SlackRig, line: SlackApi) -> None:
+async def test_missing_scope_is_named_with_the_fix(slack: SlackRig, line: SlackApi) -> None:
     slack.installation.scopes -= {"chat:write"}
 
     with pytest.raises(SlackRefusal, match=r"missing_scope \(chat:write\).*install the app again"):
         await line.call_once("chat.postMessage", **POST)
 
 
-async def test_where_slack_cannot_be_reached_nothing_was_done() -> None:
-    async with web(BOT_TOKEN, within=WITHIN, base_url="http://127.0.0.1:9/api/") as nowhere:
+async def test_unreachable_slack_means_that_the_call_had_no_effect() -> None:
+    async with open_slack_api(BOT_TOKEN, timeout=WITHIN, base_url="http://127.0.0.1:9/api/") as nowhere:
         with pytest.raises(Unavailable) as raised:
             await nowhere.call_once("chat.postMessage", **POST)
 
@@ -101,12 +101,12 @@ async def test_where_slack_cannot_be_reached_nothing_was_done() -> None:
         "file:///etc/passwd",
     ],
 )
-async def test_nothing_is_sent_to_what_is_no_response_url_of_slacks(line: SlackApi, url: str) -> None:
+async def test_response_url_outside_slack_is_never_called(line: SlackApi, url: str) -> None:
     with pytest.raises(SlackRefusal, match="not Slack's own"):
-        await line.reply(url, {"text": "hello"})
+        await line.post_to_response_url(url, {"text": "hello"})
 
 
-async def test_a_response_url_leads_nowhere_else_by_a_redirect(slack: SlackRig) -> None:
+async def test_response_url_redirect_is_not_followed(slack: SlackRig) -> None:
     arrived: list[str] = []
 
     async def redirect(request: server.Request) -> server.Response:
@@ -122,20 +122,20 @@ async def test_a_response_url_leads_nowhere_else_by_a_redirect(slack: SlackRig) 
     host, port = runner.addresses[0][:2]
     try:
         origin = f"http://{host}:{port}"
-        async with web(BOT_TOKEN, within=WITHIN, base_url=slack.api_url, reply_origins=[origin]) as line:
+        async with open_slack_api(BOT_TOKEN, timeout=WITHIN, base_url=slack.api_url, reply_origins=[origin]) as line:
             with pytest.raises(SlackRefusal):
-                await line.reply(f"{origin}/first", {"text": "hello"})
+                await line.post_to_response_url(f"{origin}/first", {"text": "hello"})
     finally:
         await runner.cleanup()
 
     assert arrived == ["/first"]
 
 
-async def test_a_response_url_that_is_used_up_is_told(slack: SlackRig) -> None:
+async def test_used_up_response_url_is_reported(slack: SlackRig) -> None:
     origin = slack.page_url.rstrip("/")
-    slack.fault("response_url", ratelimited(1))
-    async with web(BOT_TOKEN, within=WITHIN, base_url=slack.api_url, reply_origins=[origin]) as line:
+    slack.fault("response_url", make_rate_limit_fault(1))
+    async with open_slack_api(BOT_TOKEN, timeout=WITHIN, base_url=slack.api_url, reply_origins=[origin]) as line:
         with pytest.raises(SteersmanError):
-            await line.reply(f"{origin}/_hooks/response/unknown", {"text": "hello"})
+            await line.post_to_response_url(f"{origin}/_hooks/response/unknown", {"text": "hello"})
         with pytest.raises(SlackRefusal, match="expired_url"):
-            await line.reply(f"{origin}/_hooks/response/unknown", {"text": "hello"})
+            await line.post_to_response_url(f"{origin}/_hooks/response/unknown", {"text": "hello"})

@@ -8,8 +8,8 @@ from random import Random
 
 import pytest
 from rigs.slack.rig import SlackRig
-from rigs.slack_receiver_rig import Backroom, by_sockets, command_envelope
-from rigs.stores import fresh, opened
+from rigs.slack_receiver_rig import RecordingBackend, make_command_envelope, receive_by_sockets
+from rigs.stores import create_database, opened
 
 from bot.core.request import Inbox, Request
 
@@ -19,7 +19,7 @@ ACK_WITHIN = 3.0 if SOAK else 30.0
 """Seconds: Slack's own deadline in the soak, where nothing else runs; elsewhere the figure is only printed."""
 
 
-class Written(Backroom):
+class BackendWithInbox(RecordingBackend):
     """A bot whose inbox is a real one."""
 
     inbox: Inbox
@@ -37,13 +37,13 @@ async def test_a_burst_of_commands_is_acknowledged_in_time(
     slack: SlackRig, tmp_path: Path, kind: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
     slack.deliveries.ack_within = ACK_WITHIN
-    back, random = Written(), Random(3)  # noqa: S311 - the same case at every run
-    async with fresh(kind, tmp_path) as url, opened(url) as store:
+    back, random = BackendWithInbox(), Random(3)  # noqa: S311 - the same case at every run
+    async with create_database(kind, tmp_path) as url, opened(url) as store:
         back.inbox = store.inbox
-        async with by_sockets(slack, back) as door:
+        async with receive_by_sockets(slack, back) as receiver_rig:
             copies = [random.randint(1, 5) for _ in range(BURST)]
             deliveries = await asyncio.gather(
-                *(slack.deliveries.send(command_envelope(f"pods {n}"), count) for n, count in enumerate(copies))
+                *(slack.deliveries.send(make_command_envelope(f"pods {n}"), count) for n, count in enumerate(copies))
             )
 
     took = sorted(delivery.ack_ms for delivery in deliveries)
@@ -52,4 +52,6 @@ async def test_a_burst_of_commands_is_acknowledged_in_time(
         print(f"\n{BURST:,} commands at once, {sum(copies):,} envelopes, {kind}:", end=" ")  # noqa: T201 - a figure
         print(f"p99 {p99:.0f} ms, slowest {slowest:.0f} ms")  # noqa: T201 - a figure
     assert [delivery.acks for delivery in deliveries] == copies
-    assert sorted(request.text for request in door.back.accepted) == sorted(f"pods {n}" for n in range(BURST))
+    assert sorted(request.text for request in receiver_rig.backend.accepted) == sorted(
+        f"pods {n}" for n in range(BURST)
+    )

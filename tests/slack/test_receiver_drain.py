@@ -10,7 +10,7 @@ from bot.core.request import Conversation, Request
 from bot.core.requests.inbox_worker import InboxWorker
 
 
-class SlowRoad:
+class SlowPipeline:
     """Answers when it is let."""
 
     def __init__(self) -> None:
@@ -18,38 +18,38 @@ class SlowRoad:
         self.answered: list[str] = []
         self.may = asyncio.Event()
 
-    async def handle(self, request: Request, to: Conversation) -> bool:
+    async def handle(self, request: Request, conversation: Conversation) -> bool:
         self.begun.append(request.id)
         await self.may.wait()
         self.answered.append(request.id)
         return True
 
-    async def keep(self, to: Conversation) -> None:
+    async def run_maintenance(self, conversation: Conversation) -> None:
         """Nothing is under way but requests."""
 
 
 async def test_a_worker_that_drains_finishes_what_it_began_and_begins_nothing() -> None:
-    view, road = MemoryStores().of("me"), SlowRoad()
+    view, road = MemoryStores().of("me"), SlowPipeline()
     bugs: list[Exception] = []
     worker = InboxWorker(
         view.inbox,
         view.outbox,
         road,
         SystemClock(),
-        at_once=8,
-        keep_every=1.0,
-        said=lambda: None,
+        concurrency=8,
+        maintenance_interval=1.0,
+        wake_outbox=lambda: None,
         report=lambda _reference, error: bugs.append(error),
     )
     working = asyncio.create_task(worker.run())
     await view.inbox.accept([Request("first", "U01ALICE", "C01SHOP", "pods")])
-    worker.call()
+    worker.wake()
     await eventually(lambda: road.begun == ["first"])
 
     draining = asyncio.create_task(worker.drain(5.0))
     await asyncio.sleep(0)
     await view.inbox.accept([Request("second", "U01ALICE", "C01SHOP", "pods")])
-    worker.call()
+    worker.wake()
     road.may.set()
     await draining
     working.cancel()

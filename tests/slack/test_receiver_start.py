@@ -11,30 +11,30 @@ from pydantic import SecretStr
 from rigs.slack.faults import Fault
 from rigs.slack.rig import SlackRig
 from rigs.slack.workspace import ALICE, APP_TOKEN, BOT_TOKEN, SHOP, SIGNING_SECRET
-from rigs.slack_bot import bot_in_slack, bot_process, environment_for, prepare
-from rigs.whole_bot import small_world
+from rigs.slack_bot import make_environment, prepare_world, run_bot_in_slack, start_bot_process
+from rigs.whole_bot import run_small_world
 
 from bot.core.errors import UsageError
 from bot.demo.clusters import DemoClusters
-from bot.settings import Settings, secret
+from bot.settings import Settings, read_secret
 
 
 @pytest.fixture
 async def world() -> AsyncIterator[DemoClusters]:
-    async with small_world("myapp") as made:
+    async with run_small_world("myapp") as made:
         yield made
 
 
 @pytest.fixture
 def environment(slack: SlackRig, world: DemoClusters, tmp_path: Path) -> dict[str, str]:
     """With which `steersman run` starts."""
-    prepare(world, tmp_path)
-    return environment_for(slack, tmp_path)
+    prepare_world(world, tmp_path)
+    return make_environment(slack, tmp_path)
 
 
 async def refusal(environment: dict[str, str], folder: Path) -> str:
     """What it says when it does not start."""
-    process = await bot_process(environment, folder)
+    process = await start_bot_process(environment, folder)
     async with asyncio.timeout(30):
         _, told = await process.communicate()
     assert process.returncode == 2, told.decode()
@@ -57,7 +57,7 @@ async def refusal(environment: dict[str, str], folder: Path) -> str:
         ("SLACK_API_URL", "http://127.0.0.1:1/api/", "Slack cannot be reached", "Check the network"),
     ],
 )
-async def test_what_is_wrong_with_a_setting_is_one_sentence_with_its_cure(
+async def test_wrong_setting_gives_one_sentence_with_its_fix(
     environment: dict[str, str], tmp_path: Path, name: str, value: str, told: str, cure: str
 ) -> None:
     said = await refusal(environment | {f"STEERSMAN_{name}": value}, tmp_path)
@@ -83,20 +83,20 @@ def test_a_token_may_be_in_a_mounted_file(tmp_path: Path) -> None:
     (tmp_path / "token").write_text(f"{BOT_TOKEN}\n")
     mounted = Settings.model_construct(slack_bot_token_file=tmp_path / "token")
 
-    assert secret(mounted, "slack_bot_token") == BOT_TOKEN
+    assert read_secret(mounted, "slack_bot_token") == BOT_TOKEN
     with pytest.raises(UsageError, match="cannot be read"):
-        secret(Settings.model_construct(slack_bot_token_file=tmp_path / "none"), "slack_bot_token")
+        read_secret(Settings.model_construct(slack_bot_token_file=tmp_path / "none"), "slack_bot_token")
     with pytest.raises(UsageError, match="are both set"):
-        secret(mounted.model_copy(update={"slack_bot_token": SecretStr(BOT_TOKEN)}), "slack_bot_token")
+        read_secret(mounted.model_copy(update={"slack_bot_token": SecretStr(BOT_TOKEN)}), "slack_bot_token")
 
 
-async def test_it_serves_until_it_is_told_to_stop(slack: SlackRig, environment: dict[str, str], tmp_path: Path) -> None:
+async def test_bot_serves_until_it_is_stopped(slack: SlackRig, environment: dict[str, str], tmp_path: Path) -> None:
     # What other frameworks take for a wish to serve many workspaces changes nothing here.
     more = {"SLACK_CLIENT_ID": "1.2", "SLACK_CLIENT_SECRET": "x", "SLACK_SIGNING_SECRET": SIGNING_SECRET}
-    process = await bot_process(environment | more, tmp_path)
+    process = await start_bot_process(environment | more, tmp_path)
     try:
-        await slack.sockets.until_open(2, within=30)
-        await slack.hands.command("pods", ALICE.id, SHOP.id)
+        await slack.sockets.wait_until_open(2, within=30)
+        await slack.users.command("pods", ALICE.id, SHOP.id)
         await slack.until(lambda: slack.record.ephemerals(ALICE.id) or None, within=20)
         process.send_signal(signal.SIGTERM)
         async with asyncio.timeout(20):
@@ -120,14 +120,14 @@ async def test_it_serves_until_it_is_told_to_stop(slack: SlackRig, environment: 
 async def test_the_probes_tell_whether_it_is_ready_and_what_it_counted(
     slack: SlackRig, world: DemoClusters, tmp_path: Path
 ) -> None:
-    async with bot_in_slack(slack, world, tmp_path) as running, aiohttp.ClientSession() as session:
+    async with run_bot_in_slack(slack, world, tmp_path) as running, aiohttp.ClientSession() as session:
 
         async def probe(path: str) -> tuple[int, str]:
-            async with session.get(running.standing.probes_at + path) as answer:
+            async with session.get(running.bot.probes_url + path) as answer:
                 return answer.status, await answer.text()
 
         healthy, ready = await probe("/healthz"), await probe("/readyz")
-        await slack.hands.command("pods", ALICE.id, SHOP.id)
+        await slack.users.command("pods", ALICE.id, SHOP.id)
         _, figures = await probe("/metrics")
         slack.sockets.on = False
         slack.fault("apps.connections.open", Fault(status=500), times=99)

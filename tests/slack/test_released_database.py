@@ -12,9 +12,9 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 from rigs.slack.workspace import BOB, BOT_TOKEN, SHOP
-from rigs.slack_bot import bot_in_slack
-from rigs.slack_channel import Room
-from rigs.whole_bot import deployment, small_world
+from rigs.slack_bot import run_bot_in_slack
+from rigs.slack_channel import ChannelView
+from rigs.whole_bot import make_deployment, run_small_world
 from slack_sdk.web.async_client import AsyncWebClient
 
 from bot.__main__ import cli
@@ -44,12 +44,12 @@ def open_released(path, card=CARD):
 @pytest.fixture
 async def world():
     """The clusters of then: an approval counts for the very object that it was asked for."""
-    async with small_world() as clusters:
+    async with run_small_world() as clusters:
         for name, cluster in clusters.clusters.items():
             new_uid = cluster.store._new_uid
             for app in ("myapp", "cart"):
                 cluster.store._new_uid = f"{name}-{app}".__str__
-                admission.create(cluster.store, "deployments.apps", deployment(app, 1))
+                admission.create(cluster.store, "deployments.apps", make_deployment(app, 1))
             cluster.store._new_uid = new_uid
         yield clusters
 
@@ -61,21 +61,19 @@ async def post_card(slack, button):
     return (await client.chat_postMessage(channel=SHOP.id, text="needs approval", blocks=blocks))["ts"]
 
 
-async def test_what_waits_is_approved_by_its_old_button_a_lock_holds_and_the_audit_is_proved(
-    slack, world, tmp_path, monkeypatch
-):
+async def test_released_database_keeps_its_approvals_locks_and_verifiable_audit(slack, world, tmp_path, monkeypatch):
     path = tmp_path / "steersman.db"
     approve = open_released(path)
     card = await post_card(slack, approve)
     path.unlink()
     open_released(path, card)
 
-    async with bot_in_slack(slack, world, tmp_path):
-        room = Room(slack)
+    async with run_bot_in_slack(slack, world, tmp_path):
+        room = ChannelView(slack)
         await room.presses("Approve", BOB.id, card)
         await room.sees("myapp v2 rolled out", "prod/shop")
         await room.types("deploy cart v3 in dev", by=BOB.id)
-        await room.whispers(BOB.id, "cart", "locked by @alice", "stocktaking")
+        await room.sees_ephemeral(BOB.id, "cart", "locked by @alice", "stocktaking")
 
     monkeypatch.setenv("STEERSMAN_DATABASE_URL", f"sqlite:///{path}")
     proof = ("--checkpoints", RELEASED / "checkpoints.jsonl", "--public-key", RELEASED / "audit.pub")

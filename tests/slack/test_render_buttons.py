@@ -1,8 +1,8 @@
 """Buttons and mentions in a message: what they carry, what they ask first, and who is notified."""
 
 from inline_snapshot import snapshot
-from rigs.slack_mentions import found, shown
-from rigs.slack_samples import blocks_of
+from rigs.slack_mentions import find_by_type, list_visible_texts
+from rigs.slack_samples import render_part
 
 from bot.core.people import Actor
 from bot.core.reply import Button, Buttons, Mention, Reply, Style
@@ -19,7 +19,7 @@ def test_buttons_carry_their_id_alone_and_ask_before_they_act() -> None:
         )
     )
 
-    assert blocks_of(row) == snapshot(
+    assert render_part(row) == snapshot(
         [
             {
                 "type": "actions",
@@ -68,7 +68,7 @@ def test_a_button_that_few_may_press_is_shown_to_them_alone() -> None:
         )
     )
 
-    shown_to = [element.get("visible_to_user_ids") for element in blocks_of(row)[0]["elements"]]
+    shown_to = [element.get("visible_to_user_ids") for element in render_part(row)[0]["elements"]]
 
     assert shown_to == [["U0BOB", "U0CAROL"], ["U0ALICE"], None, None]
 
@@ -77,20 +77,20 @@ def test_every_button_of_a_message_has_its_own_id_of_the_same_form() -> None:
     row = Buttons((Button("Logs", "logs myapp", id="b1"), Button("Logs", "logs myapp", id="b1")))
 
     rendered = render(Reply("Hello", parts=(row, row)))
-    ids = [button["action_id"] for button in found(rendered.blocks, "button")]
+    ids = [button["action_id"] for button in find_by_type(rendered.blocks, "button")]
 
     assert len(set(ids)) == 4
     assert all(PRESS.fullmatch(str(each)) for each in ids)
 
 
 def test_a_button_that_was_not_stored_is_not_shown() -> None:
-    assert blocks_of(Buttons((Button("Logs", "logs myapp"),))) == []
+    assert render_part(Buttons((Button("Logs", "logs myapp"),))) == []
 
 
 def test_labels_are_cut_to_what_slack_takes() -> None:
-    row = blocks_of(Buttons((Button("x" * 500, "x", ask="y" * 500, id="b1"),)))
+    row = render_part(Buttons((Button("x" * 500, "x", ask="y" * 500, id="b1"),)))
 
-    assert [len(text) for text in shown(row)] == [75, 100, 300, 30, len("Not now")]
+    assert [len(text) for text in list_visible_texts(row)] == [75, 100, 300, 30, len("Not now")]
 
 
 def test_more_buttons_than_slack_takes_are_left_out_and_the_file_names_them() -> None:
@@ -98,7 +98,7 @@ def test_more_buttons_than_slack_takes_are_left_out_and_the_file_names_them() ->
 
     rendered = render(Reply("Which one?", parts=(many,)))
 
-    assert len(list(found(rendered.blocks, "button"))) == 25
+    assert len(list(find_by_type(rendered.blocks, "button"))) == 25
     assert rendered.overflow is not None
     assert b"show pod/web-39" in rendered.overflow.content
 
@@ -108,7 +108,7 @@ def test_people_and_groups_with_slack_ids_are_notified_and_the_others_named() ->
         (Actor("U02BOB", "bob"), Actor("carol", "<!channel> carol")), ("S0SRE1234", "the SREs"), "please decide"
     )
 
-    assert blocks_of(mention) == snapshot(
+    assert render_part(mention) == snapshot(
         [
             {
                 "type": "rich_text",

@@ -6,9 +6,9 @@ from dataclasses import replace
 import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
-from rigs.slack.block_kit import block_errors, too_long
-from rigs.slack.view_kit import view_errors
-from rigs.slack_mentions import alive, found, shown, strings
+from rigs.slack.block_kit import find_block_errors, is_too_long
+from rigs.slack.view_kit import find_view_errors
+from rigs.slack_mentions import find_by_type, find_live_elements, iter_strings, list_visible_texts
 
 from bot.core.people import Actor
 from bot.core.reply import (
@@ -18,6 +18,7 @@ from bot.core.reply import (
     Chart,
     Code,
     Diff,
+    DiffSign,
     Fields,
     Link,
     Mention,
@@ -25,7 +26,6 @@ from bot.core.reply import (
     Part,
     Progress,
     Reply,
-    Sign,
     Style,
     Table,
     Text,
@@ -34,8 +34,8 @@ from bot.core.reply import (
 from bot.core.text.sanitize import sanitize
 from bot.slack.render import limits
 from bot.slack.render.level import Level
-from bot.slack.render.render import Rendered, render, renderings
-from bot.slack.render.views import form, home
+from bot.slack.render.render import RenderedMessage, render, render_each_level
+from bot.slack.render.views import build_form, build_home_view
 
 COUNT = 20_000 if os.environ.get("STEERSMAN_SOAK") else 150
 BAIT = (
@@ -77,7 +77,7 @@ parts: st.SearchStrategy[Part] = st.one_of(
         st.lists(st.tuples(words, st.integers(0, 10**6)), max_size=25),
     ),
     st.builds(Code, words, words, words),
-    st.builds(Diff, words, st.lists(st.tuples(st.sampled_from(Sign), words), max_size=5).map(tuple)),
+    st.builds(Diff, words, st.lists(st.tuples(st.sampled_from(DiffSign), words), max_size=5).map(tuple)),
     st.builds(Progress, st.integers(-3, 9), st.integers(-3, 9), words),
     st.builds(Buttons, st.lists(buttons, max_size=30).map(tuple)),
     st.builds(Mention, st.lists(people, max_size=4).map(tuple), st.lists(ids, max_size=4).map(tuple), words),
@@ -99,59 +99,63 @@ def meant(reply: Reply) -> set[str]:
     }
 
 
-def assert_sound(reply: Reply) -> list[Rendered]:
+def assert_sound(reply: Reply) -> list[RenderedMessage]:
     """Every rendering of it is within the limits, legible, and alive only where the reply mentions somebody."""
-    every = list(renderings(reply))
+    every = list(render_each_level(reply))
     for rendered in every:
-        payload = rendered.payload()
-        assert set(alive(payload)) <= meant(reply)
-        assert not block_errors(payload["blocks"])
-        assert not too_long(rendered.blocks)
-        assert not limits.faults(rendered.blocks)
+        payload = rendered.to_payload()
+        assert set(find_live_elements(payload)) <= meant(reply)
+        assert not find_block_errors(payload["blocks"])
+        assert not is_too_long(rendered.blocks)
+        assert not limits.find_violations(rendered.blocks)
         assert len(rendered.text.source) <= limits.TEXT
         assert rendered.text.source
-        assert all(sanitize(text) == text for text in strings(payload))
+        assert all(sanitize(text) == text for text in iter_strings(payload))
     return every
 
 
 @settings(max_examples=COUNT, deadline=None, suppress_health_check=[HealthCheck.too_slow])
 @given(replies)
-def test_nothing_is_alive_and_no_limit_is_broken_whatever_the_words(reply: Reply) -> None:
+def test_any_text_renders_without_live_mentions_or_links_and_within_limits(reply: Reply) -> None:
     assert_sound(reply)
 
 
 @settings(max_examples=COUNT // 30, deadline=None, suppress_health_check=[HealthCheck.too_slow])
 @given(replies, st.integers(2, 400), st.integers(1, 60))
-def test_nothing_is_alive_and_no_limit_is_broken_however_long_it_is(reply: Reply, times: int, repeats: int) -> None:
+def test_long_text_renders_without_live_mentions_or_links_and_within_limits(
+    reply: Reply, times: int, repeats: int
+) -> None:
     longer = tuple(_longer(part, times) for part in reply.parts)
     assert_sound(replace(reply, headline=reply.headline * times, place=reply.place * times, parts=longer * repeats))
 
 
 @settings(max_examples=COUNT // 10, deadline=None, suppress_health_check=[HealthCheck.too_slow])
 @given(st.lists(replies, max_size=4))
-def test_nothing_in_a_home_tab_is_alive(sections: list[Reply]) -> None:
-    view = home(sections)
+def test_home_tab_has_no_injected_mentions_or_links(sections: list[Reply]) -> None:
+    view = build_home_view(sections)
 
-    assert set(alive({"text": "", "parse": "none", "blocks": view["blocks"]})) <= set().union(*map(meant, sections))
-    assert not view_errors(view)
+    assert set(find_live_elements({"text": "", "parse": "none", "blocks": view["blocks"]})) <= set().union(
+        *map(meant, sections)
+    )
+    assert not find_view_errors(view)
 
 
 @settings(max_examples=COUNT // 3, deadline=None)
 @given(buttons, words, words)
-def test_nothing_in_a_form_is_alive(button: Button, title: str, label: str) -> None:
-    view = form(replace(button, form="reason"), title, label, "b1")
+def test_form_has_no_injected_mentions_or_links(button: Button, title: str, label: str) -> None:
+    view = build_form(replace(button, form="reason"), title, label, "b1")
 
-    assert not alive({"text": "", "parse": "none", "blocks": [view]})
-    assert not view_errors(view)
+    assert not find_live_elements({"text": "", "parse": "none", "blocks": [view]})
+    assert not find_view_errors(view)
 
 
 @pytest.mark.parametrize("bait", ["<!channel>", "&", "\n```\n<!here>", "漢字\u202e"])
-def test_a_megabyte_of_it_is_cut_and_the_whole_is_in_the_file(bait: str) -> None:
+def test_megabyte_of_text_is_cut_and_the_file_has_it_all(bait: str) -> None:
     huge = (bait + "x") * (1_000_000 // (len(bait) + 1))
     reply = Reply(
         "All of it",
         Tone.PLAIN,
-        (Text(huge), Code(huge), Table(("A", "B", "C"), ((huge, huge, huge),)), Diff("d", ((Sign.NEW, huge),))),
+        (Text(huge), Code(huge), Table(("A", "B", "C"), ((huge, huge, huge),)), Diff("d", ((DiffSign.NEW, huge),))),
     )
 
     for rendered in assert_sound(reply):
@@ -175,8 +179,8 @@ def test_buttons_and_mentions_survive_whatever_must_be_cut(level: Level) -> None
 
     rendered = render(reply, level)
 
-    assert shown(list(found(rendered.blocks, "button"))) == ["Approve", "Deny"]
-    assert alive(rendered.payload()).count("@U02BOB") == 2
+    assert list_visible_texts(list(find_by_type(rendered.blocks, "button"))) == ["Approve", "Deny"]
+    assert find_live_elements(rendered.to_payload()).count("@U02BOB") == 2
 
 
 def _longer(part: Part, times: int) -> Part:

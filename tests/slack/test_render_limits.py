@@ -3,8 +3,8 @@
 import json
 
 import pytest
-from rigs.slack.block_kit import block_errors
-from rigs.slack_samples import SAMPLES, blocks_of
+from rigs.slack.block_kit import find_block_errors
+from rigs.slack_samples import SAMPLES, render_part
 
 from bot.core.json_values import Json
 from bot.core.reply import Button, Buttons, Table, Text
@@ -13,10 +13,10 @@ from bot.slack.render.level import Level
 from bot.slack.render.render import render
 
 TABLE = Table(("Name", "Restarts", "Node"), (("web-1", "2", "node-a"),))
-(TEXT,) = blocks_of(Text("Hello"))
-(NATIVE,) = blocks_of(TABLE)
-(OLDER,) = blocks_of(TABLE, Level.TABLE)
-(ROW,) = blocks_of(Buttons((Button("Undo", "undo", ask="Sure?", id="b1"), Button("Logs", "logs", id="b2"))))
+(TEXT,) = render_part(Text("Hello"))
+(NATIVE,) = render_part(TABLE)
+(OLDER,) = render_part(TABLE, Level.TABLE)
+(ROW,) = render_part(Buttons((Button("Undo", "undo", ask="Sure?", id="b1"), Button("Logs", "logs", id="b2"))))
 
 
 def with_(block: Json, **changes: object) -> Json:
@@ -49,8 +49,8 @@ def plain(length: int) -> Json:
 
 
 @pytest.mark.parametrize("name", SAMPLES)
-def test_what_we_say_is_within_the_limits(name: str) -> None:
-    assert limits.faults(render(SAMPLES[name]).blocks) == ()
+def test_sample_replies_are_within_the_limits(name: str) -> None:
+    assert limits.find_violations(render(SAMPLES[name]).blocks) == ()
 
 
 @pytest.mark.parametrize(
@@ -88,18 +88,18 @@ def test_what_we_say_is_within_the_limits(name: str) -> None:
         ([with_(NATIVE, page_size=101)], "page_size is 101"),
     ],
 )
-def test_what_slack_would_refuse_is_named(blocks: list[Json], fault: str) -> None:
-    assert fault in "; ".join(limits.faults(blocks))
+def test_validator_names_each_violation(blocks: list[Json], fault: str) -> None:
+    assert fault in "; ".join(limits.find_violations(blocks))
 
 
 def test_bytes_are_counted_as_they_are_written_and_of_a_table_those_of_its_cells() -> None:
-    assert limits.weight(TEXT) == len(json.dumps(TEXT, separators=(",", ":")))
-    assert limits.weight(blocks_of(Text("é"))[0]) - limits.weight(blocks_of(Text("e"))[0]) == 1
-    assert limits.weight(cells(2, 2, cell="é" * 10)) == 4 * 20 + 100
+    assert limits.measure_block(TEXT) == len(json.dumps(TEXT, separators=(",", ":")))
+    assert limits.measure_block(render_part(Text("é"))[0]) - limits.measure_block(render_part(Text("e"))[0]) == 1
+    assert limits.measure_block(cells(2, 2, cell="é" * 10)) == 4 * 20 + 100
 
 
 def test_the_fullest_message_is_one_that_the_rig_takes_too() -> None:
     full = [text(200)] * 38
 
-    assert limits.faults(full) == ()
-    assert block_errors(full) == []
+    assert limits.find_violations(full) == ()
+    assert find_block_errors(full) == []

@@ -2,21 +2,21 @@
 
 import pytest
 from inline_snapshot import snapshot
-from rigs.slack.block_kit import block_errors
-from rigs.slack_mentions import found, shown
+from rigs.slack.block_kit import find_block_errors
+from rigs.slack_mentions import find_by_type, list_visible_texts
 from rigs.slack_samples import CARD, FAILED, LOGS, PODS, PROGRESS, SAMPLES, VERDICT
 
 from bot.core.reply import Code, Reply, Text, Tone
 from bot.slack.render import limits
 from bot.slack.render.level import Level
-from bot.slack.render.render import Rendered, render, renderings
+from bot.slack.render.render import RenderedMessage, render, render_each_level
 
 
 def levels(reply: Reply, since: Level = Level.NATIVE) -> list[str]:
-    return [rendered.level.name for rendered in renderings(reply, since)]
+    return [rendered.level.name for rendered in render_each_level(reply, since)]
 
 
-def text_only(reply: Reply) -> Rendered:
+def text_only(reply: Reply) -> RenderedMessage:
     return render(reply, Level.TEXT)
 
 
@@ -40,10 +40,10 @@ def test_each_message_has_a_sentence_with_the_outcome_first(reply: Reply, senten
 
 
 @pytest.mark.parametrize("name", SAMPLES)
-def test_slack_takes_each_form_of_what_we_say(name: str) -> None:
-    for rendered in renderings(SAMPLES[name]):
-        assert block_errors(list(rendered.blocks)) == []
-        assert limits.faults(rendered.blocks) == ()
+def test_slack_accepts_each_level_of_the_sample_replies(name: str) -> None:
+    for rendered in render_each_level(SAMPLES[name]):
+        assert find_block_errors(list(rendered.blocks)) == []
+        assert limits.find_violations(rendered.blocks) == ()
         assert rendered.overflow is None
 
 
@@ -79,8 +79,8 @@ Pause: `rollout pause deploy/myapp --cluster dev -n shop`\
 """)
 
 
-def test_what_is_sent_turns_nothing_into_a_link_by_itself() -> None:
-    payload = render(VERDICT).payload()
+def test_payload_disables_automatic_links() -> None:
+    payload = render(VERDICT).to_payload()
 
     assert payload["parse"] == "none"
     assert [payload[name] for name in ("link_names", "unfurl_links", "unfurl_media")] == [False, False, False]
@@ -93,8 +93,8 @@ def test_a_long_log_shows_its_first_and_its_last_lines_and_the_file_has_it_all()
 
     rendered = render(Reply("2,000 lines of pod web-1.", parts=(Code(log), *LOGS.parts[2:]), place="dev/shop"))
 
-    (code,) = found(rendered.blocks, "rich_text_preformatted")
-    (text,) = shown(code)
+    (code,) = find_by_type(rendered.blocks, "rich_text_preformatted")
+    (text,) = list_visible_texts(code)
     first, middle, last = text.partition(" lines left out ⋯")
     left = int(first.rpartition("⋯ ")[2])
     assert middle
@@ -107,11 +107,11 @@ def test_a_long_log_shows_its_first_and_its_last_lines_and_the_file_has_it_all()
     assert [block["type"] for block in rendered.blocks[-2:]] == ["rich_text", "actions"]
 
 
-def test_what_is_short_stays_whole_beside_what_must_be_cut() -> None:
+def test_short_parts_stay_whole_when_others_are_cut() -> None:
     short = "The autoscaler `myapp` owns the replicas."
     reply = Reply("A long one", parts=(Text("long " * 5_000), Text(short), Code("long " * 5_000)))
 
-    words = "".join(shown(render(reply).blocks))
+    words = "".join(list_visible_texts(render(reply).blocks))
 
     assert short.replace("`", "") in words
     assert words.count("long ") > 1_500
@@ -124,7 +124,7 @@ def test_a_message_of_a_hundred_parts_says_that_there_is_more() -> None:
     rendered = render(reply)
 
     assert len(rendered.blocks) <= 50
-    assert "the full text is in the file" in "".join(shown(rendered.blocks[-1]))
+    assert "the full text is in the file" in "".join(list_visible_texts(rendered.blocks[-1]))
     assert rendered.overflow is not None
     assert b"part 99" in rendered.overflow.content
 
@@ -161,7 +161,7 @@ x…x
 """)
 
 
-def test_where_text_alone_is_too_long_it_is_cut_and_the_whole_is_in_the_file() -> None:
+def test_overlong_plain_text_is_cut_and_the_file_has_it_all() -> None:
     rendered = text_only(Reply("Long", parts=(Text("a & b\n" * 2_000), Text("the end"))))
 
     assert len(rendered.text.source) <= limits.TEXT
@@ -171,7 +171,7 @@ def test_where_text_alone_is_too_long_it_is_cut_and_the_whole_is_in_the_file() -
 
 
 @pytest.mark.parametrize("level", list(Level))
-def test_of_a_long_log_the_newest_lines_stay(level: Level) -> None:
+def test_long_log_keeps_its_newest_lines(level: Level) -> None:
     log = "\n".join(f"line {n}: <a> & b {'x' * 100}" for n in range(500))
 
     rendered = render(Reply("500 lines.", parts=(Code(log),)), level)

@@ -2,21 +2,10 @@
 
 import pytest
 from inline_snapshot import snapshot
-from rigs.slack.block_kit import block_errors
-from rigs.slack_samples import blocks_of
+from rigs.slack.block_kit import find_block_errors
+from rigs.slack_samples import render_part
 
-from bot.core.reply import (
-    Chart,
-    Code,
-    Diff,
-    Fields,
-    Note,
-    Progress,
-    Reply,
-    Sign,
-    Text,
-    Tone,
-)
+from bot.core.reply import Chart, Code, Diff, DiffSign, Fields, Note, Progress, Reply, Text, Tone
 from bot.slack.render.level import Level
 from bot.slack.render.render import render
 
@@ -44,8 +33,8 @@ def test_the_headline_begins_with_the_place_and_is_marked_by_its_tone(tone: Tone
     }
 
 
-def test_a_text_keeps_its_lines_and_what_stands_between_backticks_is_code() -> None:
-    assert blocks_of(Text("Say `undo myapp`\nor *nothing*: `it` ``goes`` on.")) == snapshot(
+def test_text_keeps_its_lines_and_backticks_mark_code() -> None:
+    assert render_part(Text("Say `undo myapp`\nor *nothing*: `it` ``goes`` on.")) == snapshot(
         [
             {
                 "type": "rich_text",
@@ -74,8 +63,8 @@ or *nothing*: \
     )
 
 
-def test_notes_stand_aside_and_a_warning_is_marked() -> None:
-    assert blocks_of(Note("By the way.")) == snapshot(
+def test_notes_are_set_apart_and_a_warning_is_marked() -> None:
+    assert render_part(Note("By the way.")) == snapshot(
         [
             {
                 "type": "rich_text",
@@ -83,7 +72,7 @@ def test_notes_stand_aside_and_a_warning_is_marked() -> None:
             }
         ]
     )
-    assert blocks_of(Note("Beware.", Tone.WARN)) == snapshot(
+    assert render_part(Note("Beware.", Tone.WARN)) == snapshot(
         [
             {
                 "type": "rich_text",
@@ -103,7 +92,7 @@ def test_notes_stand_aside_and_a_warning_is_marked() -> None:
 
 
 def test_fields_are_a_line_each() -> None:
-    assert blocks_of(Fields((("Image", "`myapp:v2`"), ("Ports", "80\n443")))) == snapshot(
+    assert render_part(Fields((("Image", "`myapp:v2`"), ("Ports", "80\n443")))) == snapshot(
         [
             {
                 "type": "rich_text",
@@ -132,7 +121,7 @@ def test_fields_are_a_line_each() -> None:
 
 
 def test_code_is_preformatted_with_its_title_above_and_what_was_cut_below() -> None:
-    assert blocks_of(Code("a: `1`\n\tb", "For example", "The last 2 lines.")) == snapshot(
+    assert render_part(Code("a: `1`\n\tb", "For example", "The last 2 lines.")) == snapshot(
         [
             {
                 "type": "rich_text",
@@ -160,10 +149,13 @@ a: `1`
     )
 
 
-def test_a_diff_is_coloured_and_only_its_signs_stand_at_the_begin_of_a_line() -> None:
-    diff = Diff("deploy/web", ((Sign.WHERE, "spec"), (Sign.GONE, "image: v1"), (Sign.NEW, "image: v2\r\n+ image: v1")))
+def test_diff_is_coloured_and_only_its_signs_begin_a_line() -> None:
+    diff = Diff(
+        "deploy/web",
+        ((DiffSign.WHERE, "spec"), (DiffSign.GONE, "image: v1"), (DiffSign.NEW, "image: v2\r\n+ image: v1")),
+    )
 
-    assert blocks_of(diff) == snapshot(
+    assert render_part(diff) == snapshot(
         [
             {
                 "type": "rich_text",
@@ -191,23 +183,23 @@ def test_a_diff_is_coloured_and_only_its_signs_stand_at_the_begin_of_a_line() ->
             }
         ]
     )
-    assert "language" not in str(blocks_of(diff, Level.TABLE))
+    assert "language" not in str(render_part(diff, Level.TABLE))
 
 
 def test_a_chart_is_slacks_own_and_columns_where_that_is_refused() -> None:
     chart = Chart("Restarts by day", ("Mon", "Tue"), (("This week", (3, 14)), ("Week before", (0, 2))))
 
-    (native,) = blocks_of(chart)
-    (older,) = blocks_of(chart, Level.TABLE)
+    (native,) = render_part(chart)
+    (older,) = render_part(chart, Level.TABLE)
 
-    assert not block_errors([native])
+    assert not find_block_errors([native])
     assert native["type"] == "data_visualization"
     assert [point["value"] for point in native["chart"]["series"][0]["data"]] == [3, 14]
     assert "             Mon  Tue\nThis week    3    14\nWeek before  0    2" in str(older).replace("\\n", "\n")
 
 
 def test_progress_is_a_bar_of_the_same_length_whatever_the_numbers() -> None:
-    assert blocks_of(Progress(2, 3, "2/3 ready")) == snapshot(
+    assert render_part(Progress(2, 3, "2/3 ready")) == snapshot(
         [
             {
                 "type": "rich_text",
@@ -220,5 +212,5 @@ def test_progress_is_a_bar_of_the_same_length_whatever_the_numbers() -> None:
             }
         ]
     )
-    bars = {str(blocks_of(Progress(done, total, ""))).count("▓") for done, total in ((-1, 3), (0, 3), (9, 3), (1, 0))}
+    bars = {str(render_part(Progress(done, total, ""))).count("▓") for done, total in ((-1, 3), (0, 3), (9, 3), (1, 0))}
     assert bars == {0, 12}

@@ -2,8 +2,8 @@
 
 import pytest
 from inline_snapshot import snapshot
-from rigs.slack_mentions import found, shown
-from rigs.slack_samples import blocks_of
+from rigs.slack_mentions import find_by_type, list_visible_texts
+from rigs.slack_samples import render_part
 
 from bot.core.reply import Reply, Table
 from bot.slack.render.level import Level
@@ -13,7 +13,7 @@ PODS = Table(("Name", "Restarts", "Node"), (("web-1", "2", "node-a"), ("web-2", 
 
 
 def test_a_table_is_slacks_own_and_its_numbers_sort_as_numbers() -> None:
-    assert blocks_of(PODS) == snapshot(
+    assert render_part(PODS) == snapshot(
         [
             {
                 "type": "data_table",
@@ -42,7 +42,7 @@ def test_a_table_is_slacks_own_and_its_numbers_sort_as_numbers() -> None:
 
 
 def test_a_weaker_table_has_its_numbers_to_the_right_and_says_how_many_there_are() -> None:
-    assert blocks_of(PODS, Level.TABLE) == snapshot(
+    assert render_part(PODS, Level.TABLE) == snapshot(
         [
             {
                 "type": "table",
@@ -74,7 +74,7 @@ def test_a_weaker_table_has_its_numbers_to_the_right_and_says_how_many_there_are
 
 
 def test_the_weakest_table_is_columns_of_code() -> None:
-    assert blocks_of(PODS, Level.MONOSPACED) == snapshot(
+    assert render_part(PODS, Level.MONOSPACED) == snapshot(
         [
             {
                 "type": "rich_text",
@@ -100,7 +100,7 @@ web-2  11\
 
 
 def test_a_narrow_table_is_a_list_of_lines() -> None:
-    assert blocks_of(
+    assert render_part(
         Table(("Ship", "What it does"), (("scale <app>", "Change `replicas`."), ("undo", "")))
     ) == snapshot(
         [
@@ -127,13 +127,13 @@ def test_a_narrow_table_is_a_list_of_lines() -> None:
 
 
 def test_a_table_without_rows_shows_nothing() -> None:
-    assert blocks_of(Table(("Name", "Ready", "Age"), ())) == []
+    assert render_part(Table(("Name", "Ready", "Age"), ())) == []
 
 
 def test_rows_of_other_lengths_are_made_to_fit_and_the_file_has_what_was_left_out() -> None:
     rendered = render(Reply("Hello", parts=(Table(("A", "B", "C"), (("1",), ("1", "2", "3", "fourth"))),)))
 
-    (native,) = found(rendered.blocks, "data_table")
+    (native,) = find_by_type(rendered.blocks, "data_table")
     assert str(native["rows"]).count("raw_") == 9
     assert rendered.overflow is not None
     assert b"fourth" in rendered.overflow.content
@@ -144,11 +144,11 @@ def test_a_long_table_shows_its_first_rows_says_so_and_the_file_has_them_all() -
 
     rendered = render(Reply("90 pods.", parts=(table,), place="prod/shop"))
 
-    (native,) = found(rendered.blocks, "data_table")
+    (native,) = find_by_type(rendered.blocks, "data_table")
     count = str(native["rows"]).count("web-")
     assert 20 < count < 90
     assert native["caption"] == f"{count} of 90 shown."
-    assert shown(rendered.blocks[-1]) == [
+    assert list_visible_texts(rendered.blocks[-1]) == [
         "Cut to fit into one message: the full text is in the file ",
         "prod-shop.txt",
         ".",
@@ -159,7 +159,7 @@ def test_a_long_table_shows_its_first_rows_says_so_and_the_file_has_them_all() -
 
 
 @pytest.mark.parametrize("level", list(Level))
-def test_of_events_the_newest_stay(level: Level) -> None:
+def test_events_table_keeps_the_newest_rows(level: Level) -> None:
     rows = tuple((f"{90 - n} m", "Warning", "BackOff", f"event {n}. {'x' * 200}") for n in range(90))
     events = Table(("Age", "Type", "Reason", "Message"), rows, newest_last=True)
 
@@ -173,7 +173,9 @@ def test_of_events_the_newest_stay(level: Level) -> None:
 def test_events_are_on_one_page_for_slack_opens_a_table_at_the_first() -> None:
     rows = tuple((f"{50 - n} m", "Normal", "Pulled", f"event {n}.") for n in range(50))
 
-    (native,) = found(blocks_of(Table(("Age", "Type", "Reason", "Message"), rows, newest_last=True)), "data_table")
+    (native,) = find_by_type(
+        render_part(Table(("Age", "Type", "Reason", "Message"), rows, newest_last=True)), "data_table"
+    )
 
     assert native["page_size"] == 50
 
@@ -183,6 +185,6 @@ def test_only_the_longest_table_of_a_message_is_slacks_own() -> None:
 
     rendered = render(Reply("Hello", parts=(PODS, longer, PODS)))
 
-    (native,) = found(rendered.blocks, "data_table")
+    (native,) = find_by_type(rendered.blocks, "data_table")
     assert native["caption"] == "Name: restarts, node"
-    assert len(list(found(rendered.blocks, "rich_text_preformatted"))) == 2
+    assert len(list(find_by_type(rendered.blocks, "rich_text_preformatted"))) == 2

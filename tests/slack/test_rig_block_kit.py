@@ -3,10 +3,10 @@
 from collections.abc import Callable
 
 import pytest
-from rigs.slack.block_kit import block_errors, too_long
+from rigs.slack.block_kit import find_block_errors, is_too_long
 from rigs.slack.plain_app import PlainApp
 from rigs.slack.rig import SlackRig
-from rigs.slack.view_kit import state_of, view_errors
+from rigs.slack.view_kit import build_form_state, find_view_errors
 from rigs.slack.workspace import SHOP, Json
 
 
@@ -94,8 +94,8 @@ CONFIRM = {"title": plain("Sure?"), "text": plain("It goes."), "confirm": plain(
     ],
     ids=lambda block: block["type"],
 )
-def test_what_slack_takes_passes(block: Json) -> None:
-    assert block_errors([block]) == []
+def test_valid_blocks_pass(block: Json) -> None:
+    assert find_block_errors([block]) == []
 
 
 @pytest.mark.parametrize(
@@ -149,8 +149,8 @@ def test_what_slack_takes_passes(block: Json) -> None:
     ],
     ids=lambda block: block["type"],
 )
-def test_one_step_beyond_is_refused(block: Json) -> None:
-    assert block_errors([block]) != []
+def test_blocks_just_over_a_limit_are_refused(block: Json) -> None:
+    assert find_block_errors([block]) != []
 
 
 @pytest.mark.parametrize(
@@ -165,13 +165,13 @@ def test_one_step_beyond_is_refused(block: Json) -> None:
     ids=("51 blocks", "one id twice", "two tables", "three charts", "two long markdowns"),
 )
 def test_blocks_that_are_fine_alone_are_too_much_together(blocks: list[Json]) -> None:
-    assert block_errors(blocks[:1]) == []
-    assert block_errors(blocks) != []
+    assert find_block_errors(blocks[:1]) == []
+    assert find_block_errors(blocks) != []
 
 
 def test_all_blocks_together_hold_some_thirteen_thousand_characters() -> None:
-    assert not too_long([section("x" * 2600)] * 5)
-    assert too_long([section("x" * 2700)] * 5)
+    assert not is_too_long([section("x" * 2600)] * 5)
+    assert is_too_long([section("x" * 2700)] * 5)
 
 
 def modal(**more: object) -> Json:
@@ -198,19 +198,19 @@ def modal(**more: object) -> Json:
     ],
 )
 def test_a_view_beyond_the_limits_is_refused(view: Json) -> None:
-    assert view_errors(modal()) == []
-    assert view_errors(view) != []
+    assert find_view_errors(modal()) == []
+    assert find_view_errors(view) != []
 
 
 @pytest.mark.parametrize(
     "answers", [{}, {"reason": "no"}, {"reason": "much too long"}, {"reason": "because", "when": "now"}]
 )
 def test_slacks_client_does_not_send_a_form_that_is_filled_in_wrong(answers: Json) -> None:
-    state = state_of(modal(), {"reason": "because"})
+    state = build_form_state(modal(), {"reason": "because"})
 
     assert state["why"]["reason"]["value"] == "because"
     with pytest.raises(AssertionError):
-        state_of(modal(), answers)
+        build_form_state(modal(), answers)
 
 
 @pytest.mark.parametrize("block", [data_table, chart], ids=("data_table", "data_visualization"))

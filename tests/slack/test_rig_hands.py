@@ -26,7 +26,7 @@ FORM: Json = {
 
 
 async def test_a_command_carries_what_slack_says_of_it(slack: SlackRig, plain_app: PlainApp) -> None:
-    await slack.hands.command("deploy myapp <v2> & more", ALICE.id, SHOP.id)
+    await slack.users.command("deploy myapp <v2> & more", ALICE.id, SHOP.id)
 
     payload = plain_app.envelopes[0]["payload"]
     assert (payload["command"], payload["user_id"], payload["channel_id"]) == ("/k8s", ALICE.id, SHOP.id)
@@ -37,7 +37,7 @@ async def test_a_command_carries_what_slack_says_of_it(slack: SlackRig, plain_ap
 async def test_the_answer_in_an_acknowledgement_is_for_the_person_alone(slack: SlackRig, plain_app: PlainApp) -> None:
     plain_app.reply = {"text": "at once"}
 
-    delivery = await slack.hands.command("pods", ALICE.id, SHOP.id)
+    delivery = await slack.users.command("pods", ALICE.id, SHOP.id)
 
     assert delivery.payload == {"text": "at once"}
     (whisper,) = await slack.until(lambda: slack.record.ephemerals(ALICE.id))
@@ -46,9 +46,9 @@ async def test_the_answer_in_an_acknowledgement_is_for_the_person_alone(slack: S
 
 
 async def test_a_response_url_lives_for_five_uses_and_thirty_minutes(slack: SlackRig, plain_app: PlainApp) -> None:
-    first = (await slack.hands.command("pods", ALICE.id, SHOP.id)).envelope.payload["response_url"]
+    first = (await slack.users.command("pods", ALICE.id, SHOP.id)).envelope.payload["response_url"]
     used = [await plain_app.respond(first, text=f"answer {number}") for number in range(6)]
-    second = (await slack.hands.command("pods", ALICE.id, SHOP.id)).envelope.payload["response_url"]
+    second = (await slack.users.command("pods", ALICE.id, SHOP.id)).envelope.payload["response_url"]
 
     slack.clock.leap(30 * 60 + 1)
 
@@ -58,12 +58,12 @@ async def test_a_response_url_lives_for_five_uses_and_thirty_minutes(slack: Slac
 
 
 async def test_an_answer_for_all_and_one_in_the_place_of_the_message(slack: SlackRig, plain_app: PlainApp) -> None:
-    url = (await slack.hands.command("pods", ALICE.id, SHOP.id)).envelope.payload["response_url"]
+    url = (await slack.users.command("pods", ALICE.id, SHOP.id)).envelope.payload["response_url"]
     await plain_app.respond(url, text="for all", response_type="in_channel")
     await plain_app.respond(url, text="for one", blocks=buttons("Share"))
     await slack.until(lambda: slack.record.find("for one"))
 
-    click = await slack.hands.click("Share", ALICE.id, SHOP.id)
+    click = await slack.users.click("Share", ALICE.id, SHOP.id)
     await plain_app.respond(click.envelope.payload["response_url"], delete_original=True)
 
     assert [post.text for post in slack.record.posts()] == ["for all"]
@@ -78,8 +78,8 @@ async def test_a_trigger_is_good_once_and_for_three_seconds(slack: SlackRig, pla
         answer = await plain_app.call("views.open", trigger_id=trigger, view=FORM)
         return "ok" if answer["ok"] else str(answer["error"])
 
-    first = (await slack.hands.command("pods", ALICE.id, SHOP.id)).envelope.payload["trigger_id"]
-    second = (await slack.hands.command("pods", ALICE.id, SHOP.id)).envelope.payload["trigger_id"]
+    first = (await slack.users.command("pods", ALICE.id, SHOP.id)).envelope.payload["trigger_id"]
+    second = (await slack.users.command("pods", ALICE.id, SHOP.id)).envelope.payload["trigger_id"]
 
     once, twice = await opened(first), await opened(first)
     slack.clock.leap(3.1)
@@ -92,35 +92,35 @@ async def test_a_trigger_is_good_once_and_for_three_seconds(slack: SlackRig, pla
 async def test_a_button_is_pressed_where_it_is(slack: SlackRig, plain_app: PlainApp) -> None:
     ts = await plain_app.post(SHOP.id, "sure?", blocks=buttons("Approve", "Deny"))
 
-    delivery = await slack.hands.click("Deny", BOB.id, SHOP.id, ts)
+    delivery = await slack.users.click("Deny", BOB.id, SHOP.id, ts)
 
     payload = delivery.envelope.payload
     assert (payload["user"]["id"], payload["container"]["message_ts"]) == (BOB.id, ts)
     assert payload["actions"][0]["value"] == "v:Deny"
     with pytest.raises(AssertionError, match="there are: Approve, Deny"):
-        await slack.hands.click("Undo", BOB.id, SHOP.id, ts)
+        await slack.users.click("Undo", BOB.id, SHOP.id, ts)
 
 
 async def test_an_old_button_can_still_be_pressed(slack: SlackRig, plain_app: PlainApp) -> None:
     ts = await plain_app.post(SHOP.id, "sure?", blocks=buttons("Approve"))
-    _, element = slack.hands.element("Approve", SHOP.id)
+    _, element = slack.users.element("Approve", SHOP.id)
     await plain_app.call("chat.update", channel=SHOP.id, ts=ts, text="approved")
 
-    delivery = await slack.hands.press(element, BOB.id, SHOP.id, ts)
+    delivery = await slack.users.press(element, BOB.id, SHOP.id, ts)
 
     assert delivery.envelope.payload["actions"][0]["value"] == "v:Approve"
 
 
 async def test_a_form_is_opened_filled_in_and_found_wrong(slack: SlackRig, plain_app: PlainApp) -> None:
     ts = await plain_app.post(SHOP.id, "sure?", blocks=buttons("Deny"))
-    click = await slack.hands.click("Deny", BOB.id, SHOP.id, ts)
+    click = await slack.users.click("Deny", BOB.id, SHOP.id, ts)
     await plain_app.call("views.open", trigger_id=click.envelope.payload["trigger_id"], view=FORM)
 
     plain_app.reply = {"response_action": "errors", "errors": {"b0": "Say a little more."}}
-    refused = await slack.hands.submit(BOB.id, {"reason": "no"})
+    refused = await slack.users.submit(BOB.id, {"reason": "no"})
     await slack.until(lambda: slack.record.form_errors == {"b0": "Say a little more."})
     plain_app.reply = {}
-    await slack.hands.submit(BOB.id, {"reason": "not before Monday"})
+    await slack.users.submit(BOB.id, {"reason": "not before Monday"})
 
     assert refused.envelope.payload["view"]["state"]["values"]["b0"]["reason"]["value"] == "no"
     await slack.until(lambda: not slack.record.views)
@@ -128,7 +128,7 @@ async def test_a_form_is_opened_filled_in_and_found_wrong(slack: SlackRig, plain
 
 async def test_a_form_that_slack_does_not_take_is_not_opened(slack: SlackRig, plain_app: PlainApp) -> None:
     async def opened(view: Json) -> Json:
-        trigger = (await slack.hands.command("pods", ALICE.id, SHOP.id)).envelope.payload["trigger_id"]
+        trigger = (await slack.users.command("pods", ALICE.id, SHOP.id)).envelope.payload["trigger_id"]
         return await plain_app.call("views.open", trigger_id=trigger, view=view)
 
     wrong = await opened(FORM | {"title": plain("much too long for the title of a form")})
@@ -144,16 +144,16 @@ async def test_a_form_that_slack_does_not_take_is_not_opened(slack: SlackRig, pl
 async def test_a_mention_in_a_thread_names_the_thread(slack: SlackRig, plain_app: PlainApp) -> None:
     ts = await plain_app.post(SHOP.id, "deployed")
 
-    await slack.hands.mention("undo", ALICE.id, SHOP.id, thread_ts=ts)
+    await slack.users.mention("undo", ALICE.id, SHOP.id, thread_ts=ts)
 
     event = plain_app.envelopes[0]["payload"]["event"]
     assert (event["type"], event["text"], event["thread_ts"]) == ("app_mention", f"<@{BOT_USER}> undo", ts)
 
 
 async def test_a_direct_message_is_an_event_and_talk_in_a_channel_is_none(slack: SlackRig, plain_app: PlainApp) -> None:
-    await slack.hands.say("good morning", ALICE.id, SHOP.id)
+    await slack.users.say("good morning", ALICE.id, SHOP.id)
 
-    await slack.hands.dm("pods", ALICE.id)
+    await slack.users.dm("pods", ALICE.id)
 
     (frame,) = plain_app.envelopes
     event = frame["payload"]["event"]
@@ -165,28 +165,28 @@ async def test_a_direct_message_is_answered_in_its_thread(slack: SlackRig, plain
 
     await plain_app.post(ALICE.id, "it is decided", thread_ts=ts)
 
-    channel = await slack.hands.direct_channel(ALICE.id)
+    channel = await slack.users.direct_channel(ALICE.id)
     await slack.until(lambda: [reply.text for reply in slack.record.thread(channel, ts)] == ["it is decided"])
 
 
 async def test_a_channel_can_be_new(slack: SlackRig, plain_app: PlainApp) -> None:
-    channel = await slack.new_channel("load-1", ALICE.id)
+    channel = await slack.create_channel("load-1", ALICE.id)
 
     await plain_app.post(channel.id, "hello")
-    delivery = await slack.hands.command("pods", ALICE.id, channel.id)
+    delivery = await slack.users.command("pods", ALICE.id, channel.id)
 
     assert delivery.envelope.payload["channel_name"] == "load-1"
     assert [post.text for post in slack.record.posts(channel.id)] == ["hello"]
 
 
-async def test_everything_that_the_app_said_can_be_searched(slack: SlackRig, plain_app: PlainApp) -> None:
+async def test_all_output_of_the_app_can_be_searched(slack: SlackRig, plain_app: PlainApp) -> None:
     plain_app.reply = {"text": "canary-1"}
-    url = (await slack.hands.command("pods", ALICE.id, SHOP.id)).envelope.payload["response_url"]
+    url = (await slack.users.command("pods", ALICE.id, SHOP.id)).envelope.payload["response_url"]
     await plain_app.respond(url, text="canary-2")
     await plain_app.call("chat.postMessage", channel=SHOP.id, text="canary-3", blocks=[{"type": "canary-4"}])
     await plain_app.upload("a.log", b"canary-5", channel_id=SHOP.id, initial_comment="canary-6")
 
-    everything = "\n".join(slack.record.everything())
+    everything = "\n".join(slack.record.iter_all_texts())
 
     assert [number for number in range(1, 7) if f"canary-{number}" not in everything] == []
 
@@ -194,8 +194,8 @@ async def test_everything_that_the_app_said_can_be_searched(slack: SlackRig, pla
 async def test_the_person_of_another_workspace_is_known_as_such(slack: SlackRig, plain_app: PlainApp) -> None:
     ts = await plain_app.post(SHARED.id, "sure?", blocks=buttons("Approve"))
 
-    click = await slack.hands.click("Approve", STRANGER.id, SHARED.id, ts)
-    mention = await slack.hands.mention("undo", STRANGER.id, SHARED.id)
+    click = await slack.users.click("Approve", STRANGER.id, SHARED.id, ts)
+    mention = await slack.users.mention("undo", STRANGER.id, SHARED.id)
 
     assert click.envelope.payload["user"]["team_id"] == STRANGER.team
     assert click.envelope.payload["team"]["id"] != STRANGER.team
@@ -204,11 +204,11 @@ async def test_the_person_of_another_workspace_is_known_as_such(slack: SlackRig,
 
 
 async def test_the_home_is_opened_and_its_buttons_pressed(slack: SlackRig, plain_app: PlainApp) -> None:
-    opened = await slack.hands.open_home(ALICE.id)
+    opened = await slack.users.open_home(ALICE.id)
     await plain_app.call("views.publish", user_id=ALICE.id, view={"type": "home", "blocks": buttons("Approve")})
     await slack.until(lambda: slack.record.homes.get(ALICE.id))
 
-    click = await slack.hands.click_home("Approve", ALICE.id)
+    click = await slack.users.click_home("Approve", ALICE.id)
 
     assert opened.envelope.payload["event"]["tab"] == "home"
     assert click.acked
@@ -219,8 +219,8 @@ async def test_the_home_is_opened_and_its_buttons_pressed(slack: SlackRig, plain
 async def test_shortcuts_bring_a_trigger_that_opens_forms(slack: SlackRig, plain_app: PlainApp) -> None:
     ts = await plain_app.post(SHOP.id, "pod web-1 crashed")
 
-    of_message = (await slack.hands.shortcut("investigate", BOB.id, SHOP.id, ts)).envelope.payload
-    of_all = (await slack.hands.shortcut("run", BOB.id)).envelope.payload
+    of_message = (await slack.users.shortcut("investigate", BOB.id, SHOP.id, ts)).envelope.payload
+    of_all = (await slack.users.shortcut("run", BOB.id)).envelope.payload
 
     assert (of_message["type"], of_message["message"]["text"]) == ("message_action", "pod web-1 crashed")
     assert (of_all["type"], of_all["callback_id"]) == ("shortcut", "run")

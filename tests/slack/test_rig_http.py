@@ -12,7 +12,7 @@ import pytest
 from aiohttp import web
 from rigs.slack.envelopes import Retry
 from rigs.slack.rig import SlackRig
-from rigs.slack.signed_http import signed
+from rigs.slack.signed_http import sign_envelope
 from rigs.slack.workspace import ALICE, SHOP, SIGNING_SECRET
 
 
@@ -52,8 +52,8 @@ async def endpoint() -> AsyncIterator[Endpoint]:
 async def test_commands_and_events_come_signed(slack: SlackRig, endpoint: Endpoint) -> None:
     slack.deliver_to(endpoint.url)
 
-    command = await slack.hands.command("pods & more", ALICE.id, SHOP.id)
-    event = await slack.hands.mention("undo", ALICE.id, SHOP.id)
+    command = await slack.users.command("pods & more", ALICE.id, SHOP.id)
+    event = await slack.users.mention("undo", ALICE.id, SHOP.id)
 
     assert command.acked
     assert event.acked
@@ -63,19 +63,19 @@ async def test_commands_and_events_come_signed(slack: SlackRig, endpoint: Endpoi
     await slack.until(lambda: slack.record.ephemerals(ALICE.id))
 
 
-async def test_forgeries_are_told_apart_by_secret_time_and_body(slack: SlackRig, endpoint: Endpoint) -> None:
+async def test_forgeries_differ_by_secret_time_and_body(slack: SlackRig, endpoint: Endpoint) -> None:
     route = slack.deliver_to(endpoint.url)
-    envelope = (await slack.hands.command("pods", ALICE.id, SHOP.id)).envelope
-    true = signed(envelope)
+    envelope = (await slack.users.command("pods", ALICE.id, SHOP.id)).envelope
+    true = sign_envelope(envelope)
 
     statuses = [
         (await route.send(request)).status
         for request in (
             true,
             true,  # a replay is signed as well as the first
-            signed(envelope, secret="another"),  # pragma: allowlist secret
-            signed(envelope, skew=-301),
-            signed(envelope, skew=302),
+            sign_envelope(envelope, secret="another"),  # pragma: allowlist secret
+            sign_envelope(envelope, skew=-301),
+            sign_envelope(envelope, skew=302),
             type(true)(true.body.replace(b"pods", b"exec"), true.headers),
         )
     ]
@@ -88,7 +88,7 @@ async def test_a_failed_event_comes_again_with_its_number(slack: SlackRig, endpo
     slack.deliver_to(endpoint.url)
     endpoint.status = 500
 
-    delivery = await slack.hands.mention("undo", ALICE.id, SHOP.id)
+    delivery = await slack.users.mention("undo", ALICE.id, SHOP.id)
 
     assert not delivery.acked
     await slack.until(lambda: endpoint.retries == ["", "1"])
@@ -101,11 +101,11 @@ async def test_an_address_is_asked_to_prove_itself(slack: SlackRig, endpoint: En
     assert json.loads(endpoint.bodies[0])["challenge"] == "prove it"
 
 
-async def test_nobody_listening_is_no_acknowledgement(slack: SlackRig) -> None:
+async def test_request_without_a_listener_is_not_acknowledged(slack: SlackRig) -> None:
     slack.deliver_to("http://127.0.0.1:9/slack/events")
 
-    delivery = await slack.hands.command("pods", ALICE.id, SHOP.id)
-    again = await slack.deliveries.again(delivery, Retry(1))
+    delivery = await slack.users.command("pods", ALICE.id, SHOP.id)
+    again = await slack.deliveries.resend(delivery, Retry(1))
 
     assert not delivery.acked
     assert not again.acked

@@ -9,7 +9,7 @@ import psutil
 import pytest
 from rigs.slack import program
 from rigs.slack.process import LocalSlack
-from rigs.slack.rig import SlackRig, slack_rig
+from rigs.slack.rig import SlackRig, run_slack_rig
 from rigs.slack.workspace import WORKSPACE
 
 
@@ -19,7 +19,7 @@ def _ours(door: Path) -> list[psutil.Process]:
 
 
 def test_the_local_slack_listens_on_none_of_this_machines_interfaces(local_slack_process: LocalSlack) -> None:
-    ours = {process.pid for process in _ours(local_slack_process.door)}
+    ours = {process.pid for process in _ours(local_slack_process.socket_path)}
     assert len(ours) == 2, "the local Slack and the one that watches over it"
 
     here = Path("/proc/self/ns/net").readlink()
@@ -28,8 +28,8 @@ def test_the_local_slack_listens_on_none_of_this_machines_interfaces(local_slack
     assert ours.isdisjoint(listening.pid for listening in psutil.net_connections("inet"))
 
 
-def test_only_its_owner_may_come_to_the_door(local_slack_process: LocalSlack) -> None:
-    assert local_slack_process.door.parent.stat().st_mode & 0o077 == 0
+def test_only_the_owner_can_connect(local_slack_process: LocalSlack) -> None:
+    assert local_slack_process.socket_path.parent.stat().st_mode & 0o077 == 0
 
 
 async def test_the_rig_listens_on_loopback_alone(slack: SlackRig) -> None:
@@ -37,9 +37,9 @@ async def test_the_rig_listens_on_loopback_alone(slack: SlackRig) -> None:
 
 
 @pytest.mark.local_slack
-async def test_nothing_is_left_when_a_rig_ends() -> None:
-    async with slack_rig(WORKSPACE) as rig:
-        door = rig.door
+async def test_rig_cleans_up_when_it_ends() -> None:
+    async with run_slack_rig(WORKSPACE) as rig:
+        door = rig.socket_path
         processes = _ours(door)
         assert (await rig.api("auth.test"))["team"] == "Acme"
 
@@ -59,7 +59,7 @@ with local_slack(WORKSPACE) as slack:
 
 
 @pytest.mark.local_slack
-def test_nothing_is_left_when_its_owner_is_killed() -> None:
+def test_rig_cleans_up_when_its_owner_is_killed() -> None:
     tests = Path(__file__).parents[1]
     with subprocess.Popen(
         [sys.executable, "-c", _OWNER], cwd=tests, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True
@@ -75,7 +75,7 @@ def test_nothing_is_left_when_its_owner_is_killed() -> None:
     assert not door.parent.exists()
 
 
-def test_what_npm_brings_is_looked_at_before_it_is_kept(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_npm_download_is_checked_before_it_is_kept(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     tools = tmp_path / "bin"
     tools.mkdir()
     npm = tools / "npm"
@@ -85,14 +85,14 @@ def test_what_npm_brings_is_looked_at_before_it_is_kept(tmp_path: Path, monkeypa
     monkeypatch.setenv("PATH", str(tools), prepend=":")
 
     with pytest.raises(program.NoSlack, match=r"is not the local-slack-linux-x64 0\.1\.8 that was looked into"):
-        program.binary()
+        program.fetch_binary()
 
     assert not list((tmp_path / "cache").rglob("local-slack"))
 
 
-def test_without_npm_it_says_what_to_install(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_missing_npm_is_reported_with_what_to_install(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path))
     monkeypatch.setenv("PATH", str(tmp_path))
 
     said = "npm is not installed, which brings the local Slack (Debian: apt install npm)"
-    assert program.why_not() == said
+    assert program.find_obstacle() == said

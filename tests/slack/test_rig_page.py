@@ -4,7 +4,7 @@ from collections.abc import AsyncIterator
 
 import aiohttp
 import pytest
-from rigs.slack.drawable import drawable
+from rigs.slack.drawable import make_drawable
 from rigs.slack.plain_app import PlainApp
 from rigs.slack.rig import SlackRig
 from rigs.slack.workspace import ALICE, SHOP, Json
@@ -16,7 +16,7 @@ async def browser(slack: SlackRig) -> AsyncIterator[aiohttp.ClientSession]:
         yield session
 
 
-async def test_the_page_is_there_and_its_back_door_is_closed(browser: aiohttp.ClientSession) -> None:
+async def test_page_is_served_and_cannot_bypass_the_rig(browser: aiohttp.ClientSession) -> None:
     async with browser.get("/") as page:
         shown = await page.text()
     async with browser.get("/_control/state") as door:
@@ -48,7 +48,7 @@ async def test_a_press_on_the_page_reaches_the_app(
 
 
 def _shown(block: Json) -> str:
-    message = drawable({"t": "message", "message": {"type": "message", "text": "a", "blocks": [block]}})
+    message = make_drawable({"t": "message", "message": {"type": "message", "text": "a", "blocks": [block]}})
     assert isinstance(message, dict)
     (section,) = message["message"]["blocks"]
     return str(section["text"]["text"]).replace("\N{NO-BREAK SPACE}", " ")
@@ -73,5 +73,5 @@ def test_rich_text_keeps_its_words_and_its_styles() -> None:
     assert _shown(block) == ":tada:* done *`kubectl get pods`<@U01ALICE>\n`- v1`\n`+ v2`"
 
 
-def test_entities_are_read_as_what_they_stand_for() -> None:
+def test_entities_are_decoded() -> None:
     assert _shown({"type": "section", "text": {"type": "mrkdwn", "text": "a &lt; b &amp; c"}}) == "a < b & c"

@@ -14,7 +14,7 @@ from rigs.slack.workspace import ALICE, APP_TOKEN, SHOP
 async def test_each_envelope_goes_to_one_socket_in_turn(slack: SlackRig, plain_app: PlainApp) -> None:
     await plain_app.connect()
 
-    deliveries = [await slack.hands.command(f"pods {n}", ALICE.id, SHOP.id) for n in range(4)]
+    deliveries = [await slack.users.command(f"pods {n}", ALICE.id, SHOP.id) for n in range(4)]
 
     assert all(delivery.acked and delivery.ack_ms < 3000 for delivery in deliveries)
     assert [link.delivered for link in slack.sockets.links] == [2, 2]
@@ -22,16 +22,16 @@ async def test_each_envelope_goes_to_one_socket_in_turn(slack: SlackRig, plain_a
 
 
 async def test_copies_are_one_payload_many_times(slack: SlackRig, plain_app: PlainApp) -> None:
-    delivery = await slack.hands.command("deploy myapp v2", ALICE.id, SHOP.id, copies=5)
+    delivery = await slack.users.command("deploy myapp v2", ALICE.id, SHOP.id, copies=5)
 
     assert (delivery.acks, delivery.copies) == (5, 5)
     assert len({frame["payload"]["trigger_id"] for frame in plain_app.envelopes}) == 1
 
 
 async def test_a_command_comes_again_in_another_envelope(slack: SlackRig, plain_app: PlainApp) -> None:
-    first = await slack.hands.command("pods", ALICE.id, SHOP.id)
+    first = await slack.users.command("pods", ALICE.id, SHOP.id)
 
-    again = await slack.deliveries.again(first)
+    again = await slack.deliveries.resend(first)
 
     one, other = plain_app.envelopes
     assert again.acked
@@ -43,7 +43,7 @@ async def test_an_unacknowledged_event_comes_again_and_says_so(slack: SlackRig, 
     slack.deliveries.ack_within, slack.deliveries.retries = 0.05, (0.0, 0.05)
     plain_app.silent = True
 
-    first = await slack.hands.mention("undo", ALICE.id, SHOP.id)
+    first = await slack.users.mention("undo", ALICE.id, SHOP.id)
 
     assert not first.acked
     frames = await slack.until(lambda: plain_app.envelopes if len(plain_app.envelopes) == 3 else None)
@@ -60,15 +60,15 @@ async def test_an_unacknowledged_command_is_lost(slack: SlackRig, plain_app: Pla
     slack.deliveries.ack_within = 0.05
     plain_app.silent = True
 
-    delivery = await slack.hands.command("pods", ALICE.id, SHOP.id)
+    delivery = await slack.users.command("pods", ALICE.id, SHOP.id)
 
     assert (delivery.acked, delivery.ack_ms) == (False, float("inf"))
 
 
 async def test_without_a_socket_commands_fail_and_events_wait(slack: SlackRig) -> None:
     async with PlainApp(slack.api_url) as app:
-        command = await slack.hands.command("pods", ALICE.id, SHOP.id)
-        event = await slack.hands.mention("undo", ALICE.id, SHOP.id)
+        command = await slack.users.command("pods", ALICE.id, SHOP.id)
+        event = await slack.users.mention("undo", ALICE.id, SHOP.id)
 
         await app.connect()
 
@@ -112,7 +112,7 @@ async def test_a_socket_that_is_to_go_gets_nothing_new_and_is_closed(
 
     await slack.sockets.disconnect("refresh_requested" if reason == "refresh_requested" else "link_disabled", old, 0.05)
 
-    delivery = await slack.hands.command("pods", ALICE.id, SHOP.id)
+    delivery = await slack.users.command("pods", ALICE.id, SHOP.id)
     assert delivery.acked
     assert old[0].delivered == 0
     await slack.until(lambda: len(slack.sockets.links) == 1)
@@ -122,7 +122,7 @@ async def test_a_socket_that_is_to_go_gets_nothing_new_and_is_closed(
 async def test_a_warning_changes_nothing_yet(slack: SlackRig, plain_app: PlainApp) -> None:
     await slack.sockets.disconnect("warning")
 
-    assert (await slack.hands.command("pods", ALICE.id, SHOP.id)).acked
+    assert (await slack.users.command("pods", ALICE.id, SHOP.id)).acked
 
 
 async def test_a_cut_socket_is_gone_for_both_sides(slack: SlackRig, plain_app: PlainApp) -> None:
@@ -130,21 +130,21 @@ async def test_a_cut_socket_is_gone_for_both_sides(slack: SlackRig, plain_app: P
 
     await slack.until(lambda: not slack.sockets.links)
     await plain_app.connect()
-    assert (await slack.hands.command("pods", ALICE.id, SHOP.id)).acked
+    assert (await slack.users.command("pods", ALICE.id, SHOP.id)).acked
 
 
 @pytest.mark.parametrize("how", ["deaf", "mute"])
-async def test_a_socket_can_stand_and_bring_nothing(slack: SlackRig, plain_app: PlainApp, how: str) -> None:
+async def test_socket_can_stay_open_and_deliver_nothing(slack: SlackRig, plain_app: PlainApp, how: str) -> None:
     slack.deliveries.ack_within = 0.05
     setattr(slack.sockets.links[0], how, True)
 
-    delivery = await slack.hands.command("pods", ALICE.id, SHOP.id)
+    delivery = await slack.users.command("pods", ALICE.id, SHOP.id)
 
     assert not delivery.acked
     assert plain_app.envelopes == []
 
 
-async def test_where_socket_mode_is_off_the_link_is_disabled(slack: SlackRig) -> None:
+async def test_link_is_disabled_when_socket_mode_is_off(slack: SlackRig) -> None:
     slack.sockets.on = False
     async with PlainApp(slack.api_url) as app:
         await app.connect()
@@ -166,7 +166,7 @@ async def test_an_eleventh_socket_is_one_too_many(slack: SlackRig, plain_app: Pl
 async def test_a_burst_is_acknowledged_whole(slack: SlackRig, plain_app: PlainApp) -> None:
     await plain_app.connect()
 
-    burst = [slack.hands.command(f"pods {number}", ALICE.id, SHOP.id) for number in range(300)]
+    burst = [slack.users.command(f"pods {number}", ALICE.id, SHOP.id) for number in range(300)]
     deliveries = await asyncio.gather(*burst)
 
     assert all(delivery.acked for delivery in deliveries)
@@ -174,9 +174,9 @@ async def test_a_burst_is_acknowledged_whole(slack: SlackRig, plain_app: PlainAp
 
 
 async def test_a_retry_carries_its_number(slack: SlackRig, plain_app: PlainApp) -> None:
-    first = await slack.hands.mention("undo", ALICE.id, SHOP.id)
+    first = await slack.users.mention("undo", ALICE.id, SHOP.id)
 
-    await slack.deliveries.again(first, Retry(2, "http_error"), same_envelope=True)
+    await slack.deliveries.resend(first, Retry(2, "http_error"), same_envelope=True)
 
     one, other = plain_app.envelopes
     assert one["envelope_id"] == other["envelope_id"]

@@ -101,10 +101,10 @@ async def test_a_post_is_refused_where_slack_refuses_it(
 
     assert answer["error"] == error
     assert slack.record.messages() == []
-    assert [call.answer for call in slack.record.called("chat.postMessage")] == [error]
+    assert [method_call.answer for method_call in slack.record.called("chat.postMessage")] == [error]
 
 
-async def test_a_whisper_reaches_members_only(plain_app: PlainApp) -> None:
+async def test_ephemeral_message_reaches_members_only(plain_app: PlainApp) -> None:
     there = await plain_app.call("chat.postEphemeral", user=ALICE.id, **REAL)
     elsewhere = await plain_app.call("chat.postEphemeral", user=STRANGER.id, **REAL)
 
@@ -113,7 +113,7 @@ async def test_a_whisper_reaches_members_only(plain_app: PlainApp) -> None:
 
 
 async def test_only_own_messages_that_all_can_see_are_edited(slack: SlackRig, plain_app: PlainApp) -> None:
-    theirs = await slack.hands.say("hello", ALICE.id, SHOP.id)
+    theirs = await slack.users.say("hello", ALICE.id, SHOP.id)
     whispered = (await plain_app.call("chat.postEphemeral", user=ALICE.id, **REAL))["message_ts"]
 
     errors = [
@@ -135,7 +135,7 @@ async def test_every_edit_is_kept_in_order(slack: SlackRig, plain_app: PlainApp)
     assert [version.text for version in message.versions] == ["one", "two", "three"]
 
 
-async def test_metadata_is_given_back_to_who_may_read_and_asks(slack: SlackRig, plain_app: PlainApp) -> None:
+async def test_metadata_is_returned_on_request_to_permitted_readers(slack: SlackRig, plain_app: PlainApp) -> None:
     slack.installation.scopes |= {"channels:history"}
     mark = {"event_type": "steersman_message", "event_payload": {"key": "k1"}}
     parent = await plain_app.post(SHOP.id, "parent")
@@ -148,7 +148,7 @@ async def test_metadata_is_given_back_to_who_may_read_and_asks(slack: SlackRig, 
     assert not any("metadata" in message for message in unasked["messages"])
 
 
-async def test_history_comes_in_pages_and_without_whispers(slack: SlackRig, plain_app: PlainApp) -> None:
+async def test_history_is_paged_and_omits_ephemeral_messages(slack: SlackRig, plain_app: PlainApp) -> None:
     slack.installation.scopes |= {"channels:history"}
     posted = [await plain_app.post(SHOP.id, f"message {number}") for number in range(5)]
     await plain_app.call("chat.postEphemeral", user=ALICE.id, **REAL)
@@ -175,7 +175,7 @@ async def test_history_comes_in_pages_and_without_whispers(slack: SlackRig, plai
     ],
     ids=("member", "guest", "single-channel guest", "deactivated", "bot", "of another workspace"),
 )
-async def test_people_are_what_they_are(plain_app: PlainApp, user: str, facts: Mapping[str, object]) -> None:
+async def test_user_info_reports_each_kind_of_user(plain_app: PlainApp, user: str, facts: Mapping[str, object]) -> None:
     answer = await plain_app.call("users.info", user=user)
 
     assert {name: answer["user"].get(name) for name in facts} == facts

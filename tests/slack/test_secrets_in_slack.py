@@ -2,25 +2,25 @@
 
 import pytest
 from rigs.slack.workspace import ALICE
-from rigs.slack_bot import bot_in_slack
-from rigs.slack_channel import Room
-from rigs.whole_bot import small_world
+from rigs.slack_bot import run_bot_in_slack
+from rigs.slack_channel import ChannelView
+from rigs.whole_bot import run_small_world
 
 PASSWORD = "Xk29fjq0Zr7w"  # pragma: allowlist secret
 
 
 @pytest.fixture
 async def world():
-    async with small_world("myapp") as made:
+    async with run_small_world("myapp") as made:
         yield made
 
 
 @pytest.mark.parametrize("line", ["env set myapp PGPASSWORD=§", "evn set myapp PGPASSWORD=§ in nowhere"])
 async def test_a_typed_secret_is_in_neither_database_nor_log(slack, world, tmp_path, capfd, line):
-    room = Room(slack)
-    async with bot_in_slack(slack, world, tmp_path):
+    room = ChannelView(slack)
+    async with run_bot_in_slack(slack, world, tmp_path):
         await room.types(line.replace("§", PASSWORD))
-        await room.whispers(ALICE.id, "PGPASSWORD looks like a secret")
+        await room.sees_ephemeral(ALICE.id, "PGPASSWORD looks like a secret")
 
         stored = b"".join(file.read_bytes() for file in tmp_path.glob("steersman.db*"))
 

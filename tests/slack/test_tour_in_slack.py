@@ -6,9 +6,9 @@ from pathlib import Path
 import pytest
 from rigs.slack.rig import SlackRig
 from rigs.slack.workspace import ALICE, BOB, CAROL, SHOP
-from rigs.slack_bot import bot_in_slack
-from rigs.slack_channel import Room
-from rigs.whole_bot import small_world
+from rigs.slack_bot import run_bot_in_slack
+from rigs.slack_channel import ChannelView
+from rigs.whole_bot import run_small_world
 
 from bot.demo.clusters import DemoClusters
 from bot.settings import SlackMode
@@ -16,23 +16,23 @@ from bot.settings import SlackMode
 
 @pytest.fixture
 async def world() -> AsyncIterator[DemoClusters]:
-    async with small_world("myapp") as made:
+    async with run_small_world("myapp") as made:
         yield made
 
 
 @pytest.fixture(params=SlackMode)
 async def room(
     slack: SlackRig, world: DemoClusters, tmp_path: Path, request: pytest.FixtureRequest
-) -> AsyncIterator[Room]:
-    async with bot_in_slack(slack, world, tmp_path, slack_mode=request.param):
-        yield Room(slack)
+) -> AsyncIterator[ChannelView]:
+    async with run_bot_in_slack(slack, world, tmp_path, slack_mode=request.param):
+        yield ChannelView(slack)
 
 
 def in_the_channel(message) -> bool:
     return not message.thread_ts
 
 
-async def test_the_main_job(room: Room) -> None:
+async def test_deploy_and_undo_work_in_slack(room: ChannelView) -> None:
     await room.types("deploy myapp v2")
     shipped = await room.sees("myapp v2 rolled out", "- image: myapp:v1", "+ image: myapp:v2")
     assert any("dry run ok" in version.words for version in shipped.versions) or len(shipped.versions) > 1
@@ -45,11 +45,11 @@ async def test_the_main_job(room: Room) -> None:
     assert undone.thread_ts == stuck.ts  # what a button does is told in the thread of its message
 
     await room.types("rollout history myapp")
-    history = await room.whispers(ALICE.id, "v-bad", "got stuck")
+    history = await room.sees_ephemeral(ALICE.id, "v-bad", "got stuck")
     assert not history.thread_ts
 
 
-async def test_a_stuck_rollout_notifies_its_requester_in_the_thread(room: Room) -> None:
+async def test_a_stuck_rollout_notifies_its_requester_in_the_thread(room: ChannelView) -> None:
     await room.types("deploy myapp v-bad")
     stuck = await room.sees("stuck: image cannot be pulled", "Requested by @alice.", where=in_the_channel)
 
@@ -60,14 +60,18 @@ async def test_a_stuck_rollout_notifies_its_requester_in_the_thread(room: Room) 
     assert f"<@{ALICE.id}>" not in stuck.text  # one notification, not two
 
 
-async def test_a_failure_in_production_is_shown_in_the_channel_too(room: Room) -> None:
+async def test_a_failure_in_production_is_shown_in_the_channel_too(room: ChannelView) -> None:
     await room.types("deploy myapp v-bad to prod")
     card = await room.sees("needs approval", "Approve")
     await room.presses("Approve", BOB.id, card.ts)
 
     notice = await room.sees("please look at this", "prod/shop")
 
-    posted = next(call for call in room.slack.record.calls if call.args.get("text") == notice.versions[0].text)
+    posted = next(
+        method_call
+        for method_call in room.slack.record.calls
+        if method_call.args.get("text") == notice.versions[0].text
+    )
     assert posted.args["reply_broadcast"] in (True, "true")
     assert f"<@{ALICE.id}>" in notice.text
     await room.sees("myapp v-bad is stuck", "Approved by", where=lambda message: message.ts == card.ts)
@@ -79,14 +83,14 @@ async def test_a_failure_in_production_is_shown_in_the_channel_too(room: Room) -
     await room.sees("your change was replaced", where=lambda message: message.ts == notice.ts)
 
 
-async def test_an_approval(room: Room) -> None:
+async def test_an_approval(room: ChannelView) -> None:
     await room.types("deploy myapp v2 to prod")
     card = await room.sees("Deploy myapp v2 needs approval", "Approve", "Deny", "Cancel")
     assert f"<@{BOB.id}>" in card.text
     assert f"<@{ALICE.id}>" not in card.text
 
     await room.presses("Approve", ALICE.id, card.ts)
-    await room.whispers(ALICE.id, "You requested this, so another person has to approve it.")
+    await room.sees_ephemeral(ALICE.id, "You requested this, so another person has to approve it.")
 
     await room.presses("Approve", BOB.id, card.ts)
     done = await room.sees("myapp v2 rolled out", "prod/shop", where=lambda message: message.thread_ts == card.ts)
@@ -95,30 +99,30 @@ async def test_an_approval(room: Room) -> None:
     assert "Approve" not in decided.words.splitlines()
 
     await room.types("why myapp in prod", by=CAROL.id)
-    await room.whispers(CAROL.id, "@alice changed deploy/myapp last", "approved by @bob")
+    await room.sees_ephemeral(CAROL.id, "@alice changed deploy/myapp last", "approved by @bob")
 
 
-async def test_a_denial_takes_its_reason_by_a_form(room: Room) -> None:
+async def test_a_denial_takes_its_reason_by_a_form(room: ChannelView) -> None:
     await room.types("deploy myapp v2 to prod")
     card = await room.sees("Deploy myapp v2 needs approval")
 
     await room.presses("Deny", BOB.id, card.ts)
     [form] = await room.slack.until(lambda: room.slack.record.views)
     assert "Deploy myapp v2" in str(form)
-    await room.slack.hands.submit(BOB.id, {"steersman:answer": "not on a Friday"})
+    await room.slack.users.submit(BOB.id, {"steersman:answer": "not on a Friday"})
 
     await room.sees("denied by @bob: not on a Friday", where=lambda message: message.ts == card.ts)
-    told = await room.sees("Denied: Deploy myapp v2. Nothing was changed.")
-    assert f"<@{ALICE.id}>" in told.text
+    slack_message = await room.sees("Denied: Deploy myapp v2. Nothing was changed.")
+    assert f"<@{ALICE.id}>" in slack_message.text
     assert "Approve" not in (await room.sees("denied by @bob", where=lambda m: m.ts == card.ts)).words.splitlines()
 
 
-async def test_what_is_dangerous_is_confirmed_by_who_asked(room: Room) -> None:
+async def test_dangerous_change_is_confirmed_by_its_requester(room: ChannelView) -> None:
     await room.types("scale myapp 0")
     card = await room.sees("Scale myapp from 3 to 0", "Confirm", "Cancel")
 
     await room.presses("Confirm", BOB.id, card.ts)
-    await room.whispers(BOB.id, "This button is for the person who asked.")
+    await room.sees_ephemeral(BOB.id, "This button is for the person who asked.")
     await room.presses("Confirm", ALICE.id, card.ts)
 
     await room.sees("myapp has 0 replicas")
@@ -126,31 +130,31 @@ async def test_what_is_dangerous_is_confirmed_by_who_asked(room: Room) -> None:
     assert "Confirm" not in decided.words.splitlines()
 
 
-async def test_a_lock_stops_others_and_says_who_can_lift_it(room: Room) -> None:
+async def test_a_lock_stops_others_and_says_who_can_lift_it(room: ChannelView) -> None:
     await room.types("lock myapp --for 1h --reason 'moving the database'", by=BOB.id)
     await room.sees("myapp in dev/shop is yours until")
 
     await room.types("deploy myapp v2")
-    stopped = await room.whispers(ALICE.id, "myapp in dev/shop is locked by @bob", "moving the database")
+    stopped = await room.sees_ephemeral(ALICE.id, "myapp in dev/shop is locked by @bob", "moving the database")
     assert "Queue behind it" in stopped.words
 
 
-async def test_in_a_thread_its_app_is_meant_and_a_mention_is_how_one_speaks_there(room: Room) -> None:
+async def test_mention_in_a_thread_means_the_threads_app(room: ChannelView) -> None:
     await room.types("deploy myapp v2 to prod")
     card = await room.sees("Deploy myapp v2 needs approval")
     await room.presses("Approve", BOB.id, card.ts)
     await room.sees("myapp v2 rolled out", where=lambda message: message.thread_ts == card.ts)
 
-    await room.slack.hands.mention("status", CAROL.id, SHOP.id, thread_ts=card.ts)
+    await room.slack.users.mention("status", CAROL.id, SHOP.id, thread_ts=card.ts)
 
     answer = await room.sees("successfully rolled out", where=lambda message: message.thread_ts == card.ts)
     assert "prod/shop" in answer.words
     assert not answer.seen_by
 
 
-async def test_an_answer_for_one_person_is_shared_with_the_channel(room: Room) -> None:
+async def test_an_answer_for_one_person_is_shared_with_the_channel(room: ChannelView) -> None:
     await room.types("versions myapp")
-    alone = await room.whispers(ALICE.id, "myapp runs v1 everywhere.", "Share")
+    alone = await room.sees_ephemeral(ALICE.id, "myapp runs v1 everywhere.", "Share")
 
     await room.presses("Share", ALICE.id, alone.ts)
 
@@ -158,14 +162,14 @@ async def test_an_answer_for_one_person_is_shared_with_the_channel(room: Room) -
     assert "Share" not in shared.words.splitlines()
 
 
-async def test_approvals_wait_in_the_home_tab_too(room: Room) -> None:
+async def test_approvals_wait_in_the_home_tab_too(room: ChannelView) -> None:
     await room.types("deploy myapp v2 to prod")
     await room.sees("Deploy myapp v2 needs approval")
 
-    await room.slack.hands.open_home(BOB.id)
+    await room.slack.users.open_home(BOB.id)
 
     home = await room.slack.until(lambda: room.slack.record.homes.get(BOB.id))
     assert "Deploy myapp v2 needs approval" in str(home)
-    await room.slack.hands.click_home("Approve", BOB.id)
+    await room.slack.users.click_home("Approve", BOB.id)
     await room.sees("approved by @bob")
     await room.slack.until(lambda: "needs approval" not in str(room.slack.record.homes[BOB.id]))

@@ -11,9 +11,9 @@ from random import Random
 import aiohttp
 import pytest
 from rigs.slack.rig import SlackRig
-from rigs.slack.signed_http import signature, signed
+from rigs.slack.signed_http import compute_signature, sign_envelope
 from rigs.slack.workspace import SIGNING_SECRET
-from rigs.slack_receiver_rig import by_http, command_envelope
+from rigs.slack_receiver_rig import make_command_envelope, receive_by_http
 
 from bot.slack.receive.signature import Verifier
 
@@ -25,16 +25,16 @@ CANARY = "canary-words-of-a-body"
 
 
 def accepts(times: list[str], signatures: list[str], body: bytes = BODY, secret: str = SIGNING_SECRET) -> bool:
-    return Verifier(secret).accepts(times, signatures, body, NOW)
+    return Verifier(secret).is_valid(times, signatures, body, NOW)
 
 
-def test_what_slack_signed_is_accepted_for_five_minutes_either_way() -> None:
+def test_signed_request_is_accepted_for_five_minutes_either_way() -> None:
     for skew in (-300, 0, 300):
         stamp = str(int(NOW.timestamp()) + skew)
-        assert accepts([stamp], [signature(SIGNING_SECRET, stamp, BODY)])
+        assert accepts([stamp], [compute_signature(SIGNING_SECRET, stamp, BODY)])
     for skew in (-301, 301):
         stamp = str(int(NOW.timestamp()) + skew)
-        assert not accepts([stamp], [signature(SIGNING_SECRET, stamp, BODY)])
+        assert not accepts([stamp], [compute_signature(SIGNING_SECRET, stamp, BODY)])
 
 
 @pytest.mark.parametrize(
@@ -52,12 +52,12 @@ def test_what_slack_signed_is_accepted_for_five_minutes_either_way() -> None:
         "".join(chr(0xFF10 + int(digit)) for digit in STAMP),
     ],
 )
-def test_a_timestamp_of_another_form_is_refused_though_it_is_signed(stamp: str) -> None:
-    assert not accepts([stamp], [signature(SIGNING_SECRET, stamp, BODY)])
+def test_malformed_timestamp_is_refused_even_if_signed(stamp: str) -> None:
+    assert not accepts([stamp], [compute_signature(SIGNING_SECRET, stamp, BODY)])
 
 
 def test_a_signature_of_another_form_is_refused() -> None:
-    good = signature(SIGNING_SECRET, STAMP, BODY)
+    good = compute_signature(SIGNING_SECRET, STAMP, BODY)
 
     for bad in (
         "",
@@ -74,7 +74,7 @@ def test_a_signature_of_another_form_is_refused() -> None:
 
 
 def test_a_header_that_is_missing_or_comes_twice_is_refused() -> None:
-    good = signature(SIGNING_SECRET, STAMP, BODY)
+    good = compute_signature(SIGNING_SECRET, STAMP, BODY)
 
     assert not accepts([], [good])
     assert not accepts([STAMP], [])
@@ -87,9 +87,9 @@ def test_without_a_secret_there_is_no_verifier() -> None:
         Verifier("")
 
 
-async def test_what_slack_asks_of_an_address_is_answered_when_it_is_signed(slack: SlackRig) -> None:
-    async with by_http(slack) as door:
-        route = slack.deliver_to(door.at)
+async def test_signed_url_verification_is_answered(slack: SlackRig) -> None:
+    async with receive_by_http(slack) as receiver_rig:
+        route = slack.deliver_to(receiver_rig.at)
 
         answer = await route.verify_url("a-challenge")
 
@@ -105,67 +105,67 @@ async def test_a_signed_body_that_means_nothing_is_acknowledged(slack: SlackRig,
     headers = {
         "Content-Type": kind,
         "X-Slack-Request-Timestamp": stamp,
-        "X-Slack-Signature": signature(SIGNING_SECRET, stamp, body),
+        "X-Slack-Signature": compute_signature(SIGNING_SECRET, stamp, body),
     }
     async with (
-        by_http(slack) as door,
+        receive_by_http(slack) as receiver_rig,
         aiohttp.ClientSession() as session,
-        session.post(door.at, data=body, headers=headers) as answer,
+        session.post(receiver_rig.at, data=body, headers=headers) as answer,
     ):
         assert (answer.status, await answer.read()) == (200, b"")
 
-    assert not door.back.accepted
-    assert not door.back.bugs
+    assert not receiver_rig.backend.accepted
+    assert not receiver_rig.backend.bugs
 
 
 async def test_a_body_that_is_too_large_is_refused_like_any_other(slack: SlackRig) -> None:
     async with (
-        by_http(slack) as door,
+        receive_by_http(slack) as receiver_rig,
         aiohttp.ClientSession() as session,
-        session.post(door.at, data=BytesIO(b"x" * (1024**2 + 1))) as answer,
+        session.post(receiver_rig.at, data=BytesIO(b"x" * (1024**2 + 1))) as answer,
     ):
         assert (answer.status, await answer.text()) == (401, "unauthorized")
 
-    assert not door.back.bugs
+    assert not receiver_rig.backend.bugs
 
 
 async def test_a_replayed_request_has_no_second_effect(slack: SlackRig) -> None:
-    async with by_http(slack) as door:
-        request = signed(command_envelope("pods"))
-        route = slack.deliver_to(door.at)
+    async with receive_by_http(slack) as receiver_rig:
+        request = sign_envelope(make_command_envelope("pods"))
+        route = slack.deliver_to(receiver_rig.at)
         answers = [await route.send(request) for _ in range(5)]
 
     assert [answer.status for answer in answers] == [200] * 5
-    assert len(door.back.accepted) == 1
+    assert len(receiver_rig.backend.accepted) == 1
 
 
-async def test_no_forged_request_is_accepted_and_none_is_heard_of(
+async def test_forged_requests_are_neither_accepted_nor_logged(
     slack: SlackRig, caplog: pytest.LogCaptureFixture
 ) -> None:
     random = Random(11)  # noqa: S311 - the same case at every run
     caplog.set_level(logging.DEBUG)
     statuses: dict[int, int] = {}
-    async with by_http(slack) as door, aiohttp.ClientSession() as session:
+    async with receive_by_http(slack) as receiver_rig, aiohttp.ClientSession() as session:
         for _ in range(MANY):
             body, headers = forged(random)
-            async with session.post(door.at, data=body, headers=headers) as answer:
+            async with session.post(receiver_rig.at, data=body, headers=headers) as answer:
                 statuses[answer.status] = statuses.get(answer.status, 0) + 1
                 assert await answer.text() == "unauthorized"
 
     assert statuses == {401: MANY}
-    assert not door.back.accepted
-    assert not door.back.bugs
+    assert not receiver_rig.backend.accepted
+    assert not receiver_rig.backend.bugs
     assert CANARY not in caplog.text
-    assert door.figure("steersman_slack_refused_signatures_total") == MANY
+    assert receiver_rig.read_metric("steersman_slack_refused_signatures_total") == MANY
     print(f"{MANY:,} forged requests: none accepted, none answered otherwise than 401")  # noqa: T201 - the figure
 
 
 def forged(random: Random) -> tuple[bytes, Mapping[str, str]]:
     """A good request with something wrong in it."""
-    envelope = command_envelope(CANARY)
+    envelope = make_command_envelope(CANARY)
     secret = "another" if random.random() < 0.2 else SIGNING_SECRET  # pragma: allowlist secret
     skew = random.choice((-1, 1)) * random.uniform(302, 1e6) if random.random() < 0.2 else 0.0
-    made = signed(envelope, secret=secret, skew=skew)
+    made = sign_envelope(envelope, secret=secret, skew=skew)
     body, headers = bytearray(made.body), dict(made.headers)
     if secret == SIGNING_SECRET and not skew:
         match random.randrange(6):

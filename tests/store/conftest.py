@@ -4,8 +4,8 @@ from collections.abc import AsyncIterator
 from pathlib import Path
 
 import pytest
-from rigs.postgres import shared_server
-from rigs.stores import MemoryStores, SqlStores, Stores, fresh, sql_stores
+from rigs.postgres import get_shared_server
+from rigs.stores import MemoryStores, SqlStores, Stores, create_database, open_sql_stores
 
 POSTGRES = pytest.param("postgres", marks=pytest.mark.postgres)
 
@@ -13,20 +13,20 @@ POSTGRES = pytest.param("postgres", marks=pytest.mark.postgres)
 @pytest.fixture
 async def postgres_url(tmp_path: Path) -> AsyncIterator[str]:
     """For tests that carry the marker `postgres`."""
-    async with fresh("postgres", tmp_path) as url:
+    async with create_database("postgres", tmp_path) as url:
         yield url
 
 
 @pytest.fixture
 async def sqlite_url(tmp_path: Path) -> AsyncIterator[str]:
-    async with fresh("sqlite", tmp_path) as url:
+    async with create_database("sqlite", tmp_path) as url:
         yield url
 
 
 @pytest.fixture(params=["sqlite", POSTGRES])
 async def url(request: pytest.FixtureRequest, tmp_path: Path) -> AsyncIterator[str]:
     """A fresh database of each kind."""
-    async with fresh(request.param, tmp_path) as url:
+    async with create_database(request.param, tmp_path) as url:
         yield url
 
 
@@ -36,13 +36,13 @@ async def new_url(request: pytest.FixtureRequest, sqlite_url: str) -> AsyncItera
     if request.param == "sqlite":
         yield sqlite_url
         return
-    async with (await shared_server()).database(migrated=False) as url:
+    async with (await get_shared_server()).database(migrated=False) as url:
         yield url
 
 
 @pytest.fixture
 async def sql(url: str) -> AsyncIterator[SqlStores]:
-    async with sql_stores(url) as stores:
+    async with open_sql_stores(url) as stores:
         yield stores
 
 
@@ -52,5 +52,5 @@ async def stores(request: pytest.FixtureRequest, tmp_path: Path) -> AsyncIterato
     if request.param == "memory":
         yield MemoryStores()
         return
-    async with fresh(request.param, tmp_path) as url, sql_stores(url) as sql:
+    async with create_database(request.param, tmp_path) as url, open_sql_stores(url) as sql:
         yield sql

@@ -7,10 +7,10 @@ from collections import Counter
 from collections.abc import Sequence
 
 import pytest
-from rigs.approval_rig import APPROVERS, ApprovalRig, FakeObject, HurriedClock, approval_policy
+from rigs.approval_rig import APPROVERS, ApprovalRig, FakeObject, HurriedClock, make_approval_policy
 from rigs.stores import SqlStores
 
-from bot.core.ledger import Span, State
+from bot.core.ledger import ActionState, AuditQuery
 
 SOAK = bool(os.environ.get("STEERSMAN_SOAK"))
 ACTIONS = 300 if SOAK else 24
@@ -27,7 +27,7 @@ class Case:
         self.rooms = [
             ApprovalRig(
                 self.thing,
-                approval_policy(quorum=quorum),
+                make_approval_policy(quorum=quorum),
                 ledger=sql.of(f"process-{process}").ledger,
                 clock=HurriedClock(),
                 name=f"{number}-{process}-",
@@ -37,7 +37,7 @@ class Case:
         self.action = ""
 
     async def asked(self) -> None:
-        self.action = await self.rooms[0].asked()
+        self.action = await self.rooms[0].request_change()
 
     async def clicked(self, lines: Sequence[tuple[str, str]]) -> None:
         """Everybody at once, each in some process."""
@@ -48,39 +48,39 @@ class Case:
             )
         )
 
-    async def state(self) -> State:
-        return (await self.rooms[0].ledger.action(self.action)).state
+    async def state(self) -> ActionState:
+        return (await self.rooms[0].ledger.get_action(self.action)).state
 
 
 @pytest.mark.parametrize("quorum", [1, 2])
-async def test_of_many_clicks_at_once_one_decides(sql: SqlStores, quorum: int) -> None:
+async def test_only_one_of_many_concurrent_clicks_decides(sql: SqlStores, quorum: int) -> None:
     seeded = random.Random(quorum)  # noqa: S311 - a test that can be repeated
     cases = [Case(sql, number, quorum) for number in range(ACTIONS)]
-    became: Counter[State] = Counter()
+    became: Counter[ActionState] = Counter()
     for case in cases:
         await case.asked()
         words = [(seeded.choice(["approve"] * 6 + ["deny"]), seeded.choice(APPROVERS)) for _ in range(CLICKS - 1)]
         await case.clicked([*words, ("cancel", "alice")] if seeded.random() < 0.3 else [*words, ("approve", "bob")])
         state = await case.state()
         became[state] += 1
-        votes = (await case.rooms[0].ledger.action(case.action)).votes
-        assert state is not State.DONE or len({vote.actor.id for vote in votes}) == quorum == len(votes)
-        assert len(case.thing.writes) == (1 if state is State.DONE else 0)
+        votes = (await case.rooms[0].ledger.get_action(case.action)).votes
+        assert state is not ActionState.DONE or len({vote.actor.id for vote in votes}) == quorum == len(votes)
+        assert len(case.thing.writes) == (1 if state is ActionState.DONE else 0)
         assert not any(room.bugs for room in case.rooms)
 
     decided = [
         line
-        for line in await cases[0].rooms[0].ledger.records(Span(limit=1_000_000))
+        for line in await cases[0].rooms[0].ledger.list_records(AuditQuery(limit=1_000_000))
         if line.kind in ("STARTED", "DENIED", "CANCELLED")
     ]
     ends = [line for line in decided if line.kind != "DENIED" or line.detail.startswith("denied by")]
-    assert set(became) <= {State.DONE, State.DENIED, State.CANCELLED}
+    assert set(became) <= {ActionState.DONE, ActionState.DENIED, ActionState.CANCELLED}
     assert sum(became.values()) == ACTIONS == len({line.action for line in ends}) == len(ends)
-    assert became[State.DONE] > 0
-    assert became[State.DENIED] > 0
+    assert became[ActionState.DONE] > 0
+    assert became[ActionState.DENIED] > 0
 
 
-async def test_who_is_outpaced_reads_how_it_was_decided(sql: SqlStores) -> None:
+async def test_late_approver_sees_the_decision(sql: SqlStores) -> None:
     for number, (verb, by, ending) in enumerate((("cancel", "alice", "Cancelled"), ("deny", "bob", "Denied"))):
         case = Case(sql, number)
         await case.asked()
@@ -95,17 +95,17 @@ async def test_who_is_outpaced_reads_how_it_was_decided(sql: SqlStores) -> None:
         }
 
 
-async def test_a_no_is_not_lost_to_a_vote_of_the_same_moment(sql: SqlStores) -> None:
+async def test_denial_is_not_lost_to_a_concurrent_vote(sql: SqlStores) -> None:
     for number in range(ACTIONS):
         case = Case(sql, number, quorum=2)
         await case.asked()
 
         await case.clicked([("approve", APPROVERS[0]), ("deny", APPROVERS[1])])
 
-        assert await case.state() is State.DENIED
+        assert await case.state() is ActionState.DENIED
 
 
-async def test_what_drifts_while_it_waits_or_while_it_is_decided_never_runs(sql: SqlStores) -> None:
+async def test_action_never_runs_if_its_object_drifts_before_or_during_the_decision(sql: SqlStores) -> None:
     """A third of the drifts happen before the click, the others in the middle of it."""
     seeded = random.Random(7)  # noqa: S311 - a test that can be repeated
     for number in range(DRIFTS):
@@ -124,13 +124,13 @@ async def test_what_drifts_while_it_waits_or_while_it_is_decided_never_runs(sql:
         await asyncio.gather(case.clicked([("approve", "bob")]), *([drifts()] if after else []))
         wrote_onto_drift = case.thing.writes and case.thing.image == "myapp:v2" and case.thing.version > 2
         assert not wrote_onto_drift
-        assert await case.state() in (State.STALE, State.DONE)
-        assert (await case.state() is State.DONE) == bool(case.thing.writes)
+        assert await case.state() in (ActionState.STALE, ActionState.DONE)
+        assert (await case.state() is ActionState.DONE) == bool(case.thing.writes)
         if after == 0:
-            assert await case.state() is State.STALE
+            assert await case.state() is ActionState.STALE
 
 
-async def test_what_changes_beside_it_spoils_nothing(sql: SqlStores) -> None:
+async def test_unrelated_change_does_not_invalidate_an_approval(sql: SqlStores) -> None:
     seeded = random.Random(8)  # noqa: S311 - a test that can be repeated
     for number in range(DRIFTS):
         case = Case(sql, number)
@@ -143,5 +143,5 @@ async def test_what_changes_beside_it_spoils_nothing(sql: SqlStores) -> None:
                 thing.changes(**fields)
 
         await asyncio.gather(case.clicked([("approve", "bob")]), wobbles())
-        assert await case.state() is State.DONE
+        assert await case.state() is ActionState.DONE
         assert len(case.thing.writes) == 1

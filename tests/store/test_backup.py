@@ -10,14 +10,14 @@ from contextlib import AsyncExitStack, closing
 from pathlib import Path
 
 import pytest
-from rigs.example_store import fill
+from rigs.example_store import fill_store
 from rigs.store_values import action, record, request
-from rigs.stores import fresh, opened
+from rigs.stores import create_database, opened
 
 from bot.app import SystemClock
 from bot.core.audit.verify import ChainVerifier
 from bot.core.errors import StoreUnavailable
-from bot.core.ledger import State
+from bot.core.ledger import ActionState
 from bot.store.backup import back_up, restore
 from bot.store.engine import Store
 from bot.store.postgres import save_before_upgrade
@@ -30,7 +30,7 @@ EARLIER = max(Path(__file__).with_name("formats").glob("*.sql"))
 @pytest.fixture(params=KINDS)
 async def elsewhere(request: pytest.FixtureRequest, tmp_path: Path) -> AsyncIterator[str]:
     """A new database for what is restored."""
-    async with fresh(request.param, tmp_path / "elsewhere") as url:
+    async with create_database(request.param, tmp_path / "elsewhere") as url:
         yield url
 
 
@@ -42,13 +42,13 @@ async def test_a_backup_under_load_has_all_that_was_confirmed(url: str, elsewher
         for number in range(1_000_000):
             name = f"w{worker}-{number}"
             await store.inbox.accept([request(name)])
-            await store.ledger.begin(action(name), record("STARTED", name))
+            await store.ledger.add_action(action(name), record("STARTED", name))
             confirmed.append(name)
             if len(confirmed) == 20:
                 enough.set()
 
     async with opened(url) as store:
-        await fill(store)
+        await fill_store(store)
         async with asyncio.TaskGroup() as group:
             writers = [group.create_task(work(store, worker)) for worker in range(4)]
             await enough.wait()
@@ -59,41 +59,43 @@ async def test_a_backup_under_load_has_all_that_was_confirmed(url: str, elsewher
     await restore(tmp_path / "backup.db", elsewhere, CLOCK)
 
     async with opened(elsewhere, "another") as store:
-        walk = ChainVerifier((), None, await store.audit.head())
-        async for entry in store.audit.walk():
-            walk.take(entry)
-        assert walk.end().total == 0
-        started = {one.action for one in await store.ledger.records() if one.kind == "STARTED"}
+        walk = ChainVerifier((), None, await store.audit.read_head())
+        async for entry in store.audit.iter_entries():
+            walk.check_entry(entry)
+        assert walk.finish().total == 0
+        started = {
+            audit_record.action for audit_record in await store.ledger.list_records() if audit_record.kind == "STARTED"
+        }
         assert set(before) <= started
         for name in (before[0], before[-1]):
-            assert (await store.ledger.action(name)).state is State.EXECUTING
-        assert (await store.ledger.action("a3")).state is State.PENDING
-        assert [lock.reason for lock in await store.holds.standing()] == ["a demo"]
+            assert (await store.ledger.get_action(name)).state is ActionState.EXECUTING
+        assert (await store.ledger.get_action("a3")).state is ActionState.PENDING
+        assert [lock.reason for lock in await store.locks.list_active()] == ["a demo"]
         assert not await store.inbox.accept([request(name) for name in before])
-        await store.ledger.begin(action("later"), record("STARTED", "later"))  # its number is free
+        await store.ledger.add_action(action("later"), record("STARTED", "later"))  # its number is free
 
 
-async def test_what_a_restore_replaces_is_kept_with_its_log(sqlite_url: str, tmp_path: Path) -> None:
+async def test_database_replaced_by_a_restore_is_kept_with_its_log(sqlite_url: str, tmp_path: Path) -> None:
     async with opened(sqlite_url) as store:
-        await store.ledger.note(record("SAVED"))
+        await store.ledger.append_record(record("SAVED"))
     await back_up(sqlite_url, tmp_path / "backup.db", CLOCK)
     async with opened(sqlite_url) as store:
-        await store.ledger.note(record("LATER"))
+        await store.ledger.append_record(record("LATER"))
         with pytest.raises(StoreUnavailable, match="is already using"):
             await restore(tmp_path / "backup.db", sqlite_url, CLOCK)
 
     _, old = await restore(tmp_path / "backup.db", sqlite_url, CLOCK)
 
     async with opened(sqlite_url) as store:
-        assert [one.kind for one in await store.ledger.records()] == ["SAVED"]
+        assert [audit_record.kind for audit_record in await store.ledger.list_records()] == ["SAVED"]
     async with opened(f"sqlite:///{old}") as store:
-        assert {one.kind for one in await store.ledger.records()} == {"SAVED", "LATER"}
+        assert {audit_record.kind for audit_record in await store.ledger.list_records()} == {"SAVED", "LATER"}
 
 
 @pytest.mark.postgres
-async def test_a_server_that_holds_something_is_not_written_over(postgres_url: str, tmp_path: Path) -> None:
+async def test_non_empty_server_is_not_overwritten(postgres_url: str, tmp_path: Path) -> None:
     async with opened(postgres_url) as store:
-        await fill(store)
+        await fill_store(store)
     await back_up(postgres_url, tmp_path / "backup.db", CLOCK)
 
     with pytest.raises(StoreUnavailable, match="is not empty") as refused:
@@ -106,7 +108,7 @@ async def test_a_file_that_was_copied_without_its_log_is_refused(sqlite_url: str
     file, copy = Path(sqlite_url.removeprefix("sqlite:///")), tmp_path / "copy.db"
     for life in range(2):  # new, and opened again
         async with opened(sqlite_url) as store:
-            await store.ledger.note(record(f"LIFE {life}"))
+            await store.ledger.append_record(record(f"LIFE {life}"))
             shutil.copy(file, copy)
         for readonly in (False, True):
             with pytest.raises(
@@ -120,19 +122,19 @@ async def test_a_file_that_was_copied_without_its_log_is_refused(sqlite_url: str
 
     shutil.copy(file, copy)  # nobody has it open
     async with opened(f"sqlite:///{copy}") as store:
-        assert len(await store.ledger.records()) == 2
+        assert len(await store.ledger.list_records()) == 2
 
 
 async def test_a_reader_that_stays_longer_than_the_bot_makes_no_copy_of_it(sqlite_url: str) -> None:
     reading = AsyncExitStack()
     async with opened(sqlite_url) as store:
-        await store.ledger.note(record("SEEN"))
+        await store.ledger.append_record(record("SEEN"))
         reader = await reading.enter_async_context(opened(sqlite_url, readonly=True))
-        await reader.ledger.records()
+        await reader.ledger.list_records()
     await reading.aclose()
 
     async with opened(sqlite_url) as store:
-        assert [one.kind for one in await store.ledger.records()] == ["SEEN"]
+        assert [audit_record.kind for audit_record in await store.ledger.list_records()] == ["SEEN"]
 
 
 async def test_the_database_of_another_program_is_refused(sqlite_url: str) -> None:
@@ -169,16 +171,16 @@ async def test_a_copy_is_made_before_an_upgrade(sqlite_url: str) -> None:
 @pytest.mark.postgres
 async def test_the_copy_on_a_server_can_be_backed_up(postgres_url: str, tmp_path: Path) -> None:
     async with opened(postgres_url) as store:
-        await store.ledger.note(record("BEFORE"))
+        await store.ledger.append_record(record("BEFORE"))
         async with store.audit.database.write() as transaction:
             told = await save_before_upgrade(transaction, "before")
-        await store.ledger.note(record("LATER"))
+        await store.ledger.append_record(record("LATER"))
 
     await back_up(f"{postgres_url}?options=-csearch_path%3Dbefore", tmp_path / "backup.db", CLOCK)
 
     assert told == "a copy from before is in the schema before"
     async with opened(f"sqlite:///{tmp_path}/backup.db") as store:
-        assert [one.kind for one in await store.ledger.records()] == ["BEFORE"]
+        assert [audit_record.kind for audit_record in await store.ledger.list_records()] == ["BEFORE"]
 
 
 async def test_a_copy_in_a_folder_that_cannot_be_written_is_read(
@@ -186,7 +188,7 @@ async def test_a_copy_in_a_folder_that_cannot_be_written_is_read(
 ) -> None:
     file, copy = Path(sqlite_url.removeprefix("sqlite:///")), tmp_path / "shelf" / "copy.db"
     async with opened(sqlite_url) as store:
-        await store.ledger.note(record("SEEN"))
+        await store.ledger.append_record(record("SEEN"))
     copy.parent.mkdir()
     shutil.copy(file, copy)
     with closing(sqlite3.connect(copy)) as older:  # earlier versions left their files so
@@ -195,7 +197,7 @@ async def test_a_copy_in_a_folder_that_cannot_be_written_is_read(
     monkeypatch.setattr(os, "access", lambda *_: False)
 
     async with opened(f"sqlite:///{copy}", readonly=True) as store:
-        assert [one.kind for one in await store.ledger.records()] == ["SEEN"]
+        assert [audit_record.kind for audit_record in await store.ledger.list_records()] == ["SEEN"]
         beside = list(copy.parent.iterdir())
 
     assert beside == [copy]

@@ -1,8 +1,8 @@
 """Behind a real PgBouncer: what the pooler says itself, or for a server that is away, is told in a sentence."""
 
 import pytest
-from rigs.pgbouncer import needs_pgbouncer, pooler
-from rigs.postgres import own_server, shared_server
+from rigs.pgbouncer import needs_pgbouncer, run_pgbouncer
+from rigs.postgres import get_shared_server, run_own_server
 from rigs.store_values import record
 from rigs.stores import opened
 
@@ -11,24 +11,24 @@ from bot.core.errors import StoreUnavailable
 pytestmark = [pytest.mark.postgres, needs_pgbouncer]
 
 
-async def test_a_server_that_is_away_behind_its_pooler_is_told_and_then_all_goes_on() -> None:
-    with own_server() as server, pooler(server, query_wait_timeout=1) as front:
+async def test_server_outage_behind_the_pooler_is_reported_and_recovered_from() -> None:
+    with run_own_server() as server, run_pgbouncer(server, query_wait_timeout=1) as front:
         async with opened(front.url()) as store:
-            await store.ledger.note(record("BEFORE"))
+            await store.ledger.append_record(record("BEFORE"))
             server.stop()
             for _ in range(3):  # the connection that breaks, the wait for a server, the refusal of a new client
                 with pytest.raises(StoreUnavailable, match=r"cannot be reached|is shutting down") as away:
-                    await store.ledger.note(record("LOST"))
+                    await store.ledger.append_record(record("LOST"))
                 assert "goes on when" in away.value.hint
             server.start()
             while True:
                 try:
-                    await store.ledger.note(record("AFTER"))
+                    await store.ledger.append_record(record("AFTER"))
                     break
                 except StoreUnavailable:
                     continue
 
-            assert [line.kind for line in await store.ledger.records()] == ["BEFORE", "AFTER"]
+            assert [line.kind for line in await store.ledger.list_records()] == ["BEFORE", "AFTER"]
 
 
 @pytest.mark.parametrize(
@@ -39,11 +39,9 @@ async def test_a_server_that_is_away_behind_its_pooler_is_told_and_then_all_goes
         ({}, "nothere", "does not exist", "createdb"),
     ],
 )
-async def test_what_a_pooler_refuses_by_itself_is_told(
-    settings: dict[str, object], database: str, sentence: str, cure: str
-) -> None:
+async def test_pooler_refusal_is_reported(settings: dict[str, object], database: str, sentence: str, cure: str) -> None:
     with (
-        pooler(await shared_server(), **settings) as front,
+        run_pgbouncer(await get_shared_server(), **settings) as front,
         pytest.raises(StoreUnavailable, match=sentence) as refused,
     ):
         async with opened(front.url(database)):
@@ -52,7 +50,7 @@ async def test_what_a_pooler_refuses_by_itself_is_told(
     assert cure in refused.value.hint
 
 
-async def test_a_wrong_password_is_told_by_the_pooler_too() -> None:
-    with pooler(await shared_server()) as front, pytest.raises(StoreUnavailable, match="refuses the login"):
+async def test_wrong_password_is_reported_behind_the_pooler() -> None:
+    with run_pgbouncer(await get_shared_server()) as front, pytest.raises(StoreUnavailable, match="refuses the login"):
         async with opened(front.url().replace(front.password, "wrong")):
             pass

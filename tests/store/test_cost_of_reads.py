@@ -5,32 +5,32 @@ from dataclasses import replace
 from datetime import timedelta
 
 import pytest
-from rigs.database_work import counted_work, write_many
+from rigs.database_work import append_records, count_query_steps
 from rigs.store_values import BOB, MYAPP, NOW, action, record
-from rigs.stores import SqlStores, sql_stores
+from rigs.stores import SqlStores, open_sql_stores
 from sqlalchemy import text
 
-from bot.core.ledger import Span, State
-from bot.store.audit import Audit
+from bot.core.ledger import ActionState, AuditQuery
+from bot.store.audit import AuditChain
 
 OLD = replace(record("OLD", "old"), at=NOW - timedelta(days=9))
 FOUND = [replace(record("FOUND", f"a{number}"), actor=BOB) for number in range(20)]
 
 
 async def the_last_hour(stores: SqlStores) -> int:
-    return len([entry async for entry in Audit(stores.database).walk(Span(since=NOW))])
+    return len([entry async for entry in AuditChain(stores.database).iter_entries(AuditQuery(since=NOW))])
 
 
 async def one_person(stores: SqlStores) -> int:
-    return len(await stores.of("me").ledger.records(Span(actor="bob", whole=True)))
+    return len(await stores.of("me").ledger.list_records(AuditQuery(actor="bob", whole_actions=True)))
 
 
 async def one_action(stores: SqlStores) -> int:
-    return 20 * len(await stores.of("me").ledger.records(Span(action="a7")))
+    return 20 * len(await stores.of("me").ledger.list_records(AuditQuery(action="a7")))
 
 
 async def the_last_day(stores: SqlStores) -> int:
-    return len(await stores.of("me").ledger.records(Span(since=NOW - timedelta(days=1), whole=True)))
+    return len(await stores.of("me").ledger.list_records(AuditQuery(since=NOW - timedelta(days=1), whole_actions=True)))
 
 
 @pytest.mark.parametrize("read", [the_last_hour, one_person, one_action, the_last_day])
@@ -38,14 +38,14 @@ async def test_records_are_found_in_a_long_audit_as_in_a_short_one(
     sqlite_url: str, read: Callable[[SqlStores], Awaitable[int]]
 ) -> None:
     async def cost() -> int:
-        with counted_work(stores.database) as work:
+        with count_query_steps(stores.database) as step_counter:
             assert await read(stores) == len(FOUND)
-        return work.tens
+        return step_counter.tens
 
-    async with sql_stores(sqlite_url) as stores:
-        await write_many(stores.database, [OLD] * 20 + FOUND)
+    async with open_sql_stores(sqlite_url) as stores:
+        await append_records(stores.database, [OLD] * 20 + FOUND)
         short = await cost()
-        await write_many(stores.database, [OLD] * 5_000)
+        await append_records(stores.database, [OLD] * 5_000)
 
         assert await cost() < 2 * short
 
@@ -60,19 +60,23 @@ MANY = (
 
 async def test_the_last_changes_of_an_object_are_found_in_a_long_past_as_in_a_short_one(sqlite_url: str) -> None:
     async def cost() -> int:
-        with counted_work(stores.database) as work:
-            assert [one.id for one in await ledger.changes(MYAPP, newest=3)] == ["a7", "a8", "a9"]
-        return work.tens
+        with count_query_steps(stores.database) as step_counter:
+            assert [action_record.id for action_record in await ledger.list_changes(MYAPP, newest=3)] == [
+                "a7",
+                "a8",
+                "a9",
+            ]
+        return step_counter.tens
 
-    async with sql_stores(sqlite_url) as stores:
+    async with open_sql_stores(sqlite_url) as stores:
         ledger = stores.of("me").ledger
         for number in range(10):
             at = NOW + timedelta(minutes=number)
-            await ledger.begin(replace(action(f"a{number}", State.EXECUTING, MYAPP), created=at))
+            await ledger.add_action(replace(action(f"a{number}", ActionState.EXECUTING, MYAPP), created=at))
         short = await cost()
         async with stores.database.write() as transaction:
             for statement in MANY:
                 await transaction.execute(text(statement))
 
-        assert len(await ledger.changes(MYAPP)) > 3_000
+        assert len(await ledger.list_changes(MYAPP)) > 3_000
         assert await cost() < 2 * short

@@ -4,7 +4,7 @@ import sys
 from typing import Final
 
 import pytest
-from rigs.postgres import shared_server
+from rigs.postgres import get_shared_server
 from rigs.stores import opened
 
 from bot.core.errors import StoreUnavailable
@@ -47,7 +47,7 @@ def said(error: BaseException | None) -> str:
         ),
     ],
 )
-async def test_an_address_that_leads_nowhere_is_told(url: str, sentence: str, cure: str) -> None:
+async def test_unreachable_address_is_reported(url: str, sentence: str, cure: str) -> None:
     error = await refusal(url)
 
     assert sentence in error.message
@@ -64,8 +64,8 @@ async def test_postgresql_without_its_driver_says_what_to_install(monkeypatch: p
 
 
 @pytest.mark.postgres
-async def test_a_login_that_is_refused_is_told(postgres_url: str) -> None:
-    server = await shared_server()
+async def test_refused_login_is_reported(postgres_url: str) -> None:
+    server = await get_shared_server()
 
     for wrong in (postgres_url.replace(server.password, PASSWORD), postgres_url.replace("//steersman:", "//nobody:")):
         error = await refusal(wrong)
@@ -74,16 +74,16 @@ async def test_a_login_that_is_refused_is_told(postgres_url: str) -> None:
 
 
 @pytest.mark.postgres
-async def test_a_database_that_is_not_there_is_told() -> None:
-    error = await refusal((await shared_server()).url("nothere"))
+async def test_missing_database_is_reported() -> None:
+    error = await refusal((await get_shared_server()).url("nothere"))
 
     assert "nothere on 127.0.0.1 does not exist" in error.message
     assert "createdb" in error.hint
 
 
 @pytest.mark.postgres
-async def test_a_user_without_the_right_to_make_tables_is_told() -> None:
-    server = await shared_server()
+async def test_missing_right_to_create_tables_is_reported() -> None:
+    server = await get_shared_server()
     async with server.database(migrated=False) as url:
         guest = f"guest_of_{url.rpartition('/')[2]}"
         await server.sql(f"CREATE ROLE {guest} LOGIN PASSWORD '{server.password}'")
@@ -96,7 +96,7 @@ async def test_a_user_without_the_right_to_make_tables_is_told() -> None:
     assert "CREATE" in error.hint
 
 
-async def test_a_reader_of_what_does_not_exist_yet_is_told(sqlite_url: str) -> None:
+async def test_reader_reports_a_database_that_does_not_exist_yet(sqlite_url: str) -> None:
     with pytest.raises(StoreUnavailable, match="There is no database at") as refused:
         async with opened(sqlite_url, readonly=True):
             pass
@@ -106,11 +106,11 @@ async def test_a_reader_of_what_does_not_exist_yet_is_told(sqlite_url: str) -> N
 
 @pytest.mark.postgres
 async def test_a_reader_of_an_empty_database_makes_nothing_in_it() -> None:
-    async with (await shared_server()).database(migrated=False) as url:
+    async with (await get_shared_server()).database(migrated=False) as url:
         with pytest.raises(StoreUnavailable, match="has no tables of this version yet") as refused:
             async with opened(url, readonly=True):
                 pass
 
         assert "Start Steersman once" in refused.value.hint
         tables = "SELECT count(*) FROM pg_tables WHERE schemaname = 'public'"
-        assert await (await shared_server()).sql(tables, url.rpartition("/")[2]) == [(0,)]
+        assert await (await get_shared_server()).sql(tables, url.rpartition("/")[2]) == [(0,)]

@@ -12,13 +12,13 @@ from typing import Final
 import pytest
 from alembic import command
 from rigs.store_values import ALICE, BOB, MYAPP, NOW, SHOP
-from rigs.stores import fresh, opened
+from rigs.stores import create_database, opened
 from sqlalchemy import text
 from sqlalchemy.ext.asyncio import AsyncConnection
 
 from bot.core.audit.hash_chain import ALTERED
 from bot.core.audit.verify import ChainVerifier
-from bot.core.ledger import Fate, RevisionFate, Span, State
+from bot.core.ledger import ActionState, AuditQuery, RevisionOutcome, RevisionRecord
 from bot.core.reply import Button
 from bot.core.samples import Counts
 from bot.store import schema
@@ -42,7 +42,7 @@ def test_every_earlier_format_is_kept_as_an_example() -> None:
 async def test_a_database_of_an_earlier_format_opens_whole(
     kind: str, version: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    async with fresh(kind, tmp_path, migrated=False) as url:
+    async with create_database(kind, tmp_path, migrated=False) as url:
         with closing(sqlite3.connect(tmp_path / "written.db")) as written:
             written.executescript(FORMATS[version].read_text())
             written.execute("UPDATE actions SET lease_until = 1 WHERE lease_until > 1")  # its process has died since
@@ -87,47 +87,56 @@ async def copy_table(written: sqlite3.Connection, transaction: AsyncConnection, 
 
 async def holds_what_was_written(store: Store, version: str) -> None:
     ledger = store.ledger
-    done = await ledger.action("a1")
-    assert (done.state, done.actor, done.result, done.targets) == (State.DONE, ALICE, "rolled out", (MYAPP,))
-    last = [one.id for one in await ledger.changes(MYAPP, newest=9)]
+    done = await ledger.get_action("a1")
+    assert (done.state, done.actor, done.result, done.targets) == (ActionState.DONE, ALICE, "rolled out", (MYAPP,))
+    last = [action_record.id for action_record in await ledger.list_changes(MYAPP, newest=9)]
     assert sorted(last) == (["a1", "a2", "a4"] if version >= APPROVALS else ["a1", "a2"])
-    assert [one.id for one in await ledger.orphans(9)] == ["a2"]
-    assert await ledger.fates("uid-1") == (RevisionFate("uid-1", "myapp-1", Fate.ROLLED_OUT, NOW, ALICE, "a1"),)
-    button = await ledger.button("r1.f0d62926f1cd")
+    assert [action_record.id for action_record in await ledger.claim_orphans(9)] == ["a2"]
+    assert await ledger.list_revision_records("uid-1") == (
+        RevisionRecord("uid-1", "myapp-1", RevisionOutcome.ROLLED_OUT, NOW, ALICE, "a1"),
+    )
+    button = await ledger.get_button("r1.f0d62926f1cd")
     assert button == Button("Undo", "undo myapp", id="r1.f0d62926f1cd")
-    assert [one.id for one in await store.inbox.claim(9)] == ["r2", "r3"]
-    [waits] = await store.outbox.due(9)
+    assert [request.id for request in await store.inbox.claim(9)] == ["r2", "r3"]
+    [waits] = await store.outbox.claim_due(9)
     assert (waits.message.reply.headline, waits.handle) == ("✓ myapp v2 läuft.", "1700000000.000100 C1")
 
-    records = await ledger.records()
-    assert [(one.kind, one.actor) for one in records[:4]] == [
+    records = await ledger.list_records()
+    assert [(record.kind, record.actor) for record in records[:4]] == [
         ("STARTED", ALICE),
         ("DONE", ALICE),
         ("STARTED", ALICE),
         ("DENIED", BOB),
     ]
-    chain = ChainVerifier(head=await store.audit.head())
-    for entry in await store.audit.entries():
-        chain.take(entry)
-    findings = chain.end()
-    assert [one.kind for one in await ledger.records(Span(actor="bob"))] == ["DENIED"]
-    assert [one.kind for one in await ledger.records(Span(word="myapp", whole=True))] == [one.kind for one in records]
+    chain = ChainVerifier(head=await store.audit.read_head())
+    for entry in await store.audit.list_entries():
+        chain.check_entry(entry)
+    findings = chain.finish()
+    assert [audit_record.kind for audit_record in await ledger.list_records(AuditQuery(actor="bob"))] == ["DENIED"]
+    assert [
+        audit_record.kind for audit_record in await ledger.list_records(AuditQuery(word="myapp", whole_actions=True))
+    ] == [record.kind for record in records]
     assert (findings.total, findings.records) == (0, len(records))
 
     if version >= APPROVALS:
-        [pending] = await ledger.pending(9)
+        [pending] = await ledger.list_pending(9)
         assert (pending.id, pending.approvers, pending.expires) == ("a3", "@bob", datetime(2099, 1, 1, tzinfo=UTC))
-        assert [one.break_glass for one in await ledger.unreviewed(9)] == ["The shop is down."]
+        assert [action_record.break_glass for action_record in await ledger.list_unreviewed(9)] == ["The shop is down."]
     if version >= LOCKS:
-        assert [(one.place, one.name, one.owner) for one in await store.holds.standing()] == [(SHOP, "myapp", ALICE)]
+        assert [
+            (change_lock.place, change_lock.name, change_lock.owner) for change_lock in await store.locks.list_active()
+        ] == [(SHOP, "myapp", ALICE)]
     if version >= SUBSCRIPTIONS:
-        assert [one.schedule.words for one in await store.subscriptions.standing()] == ["daily at 09:00, Europe/Berlin"]
-    if version >= SAMPLES:
-        assert [(one.samples, one.namespaces) for one in await store.samples.hours("dev", NOW)] == [
-            (12, {"shop": Counts(3, 1)})
+        assert [subscription.schedule.description for subscription in await store.subscriptions.list_active()] == [
+            "daily at 09:00, Europe/Berlin"
         ]
-    await ledger.note(records[0])
-    assert (await store.audit.head()).seq == len(records) + 1
+    if version >= SAMPLES:
+        assert [
+            (sampled_hour.samples, sampled_hour.namespaces)
+            for sampled_hour in await store.samples.list_hours("dev", NOW)
+        ] == [(12, {"shop": Counts(3, 1)})]
+    await ledger.append_record(records[0])
+    assert (await store.audit.read_head()).seq == len(records) + 1
 
 
 async def test_a_record_that_was_overwritten_keeps_no_database_from_opening(sqlite_url: str) -> None:
@@ -138,6 +147,6 @@ async def test_a_record_that_was_overwritten_keeps_no_database_from_opening(sqli
         file.executescript("DROP TRIGGER audit_no_update; UPDATE audit SET content = 'not json' WHERE seq = 2")
 
     async with opened(sqlite_url) as store:
-        altered = [entry.seq for entry in await store.audit.entries() if entry.record.kind == ALTERED]
+        altered = [entry.seq for entry in await store.audit.list_entries() if entry.record.kind == ALTERED]
 
     assert altered == [2]

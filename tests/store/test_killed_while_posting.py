@@ -3,17 +3,17 @@
 from datetime import timedelta
 
 import pytest
-from rigs.child import child
+from rigs.child import run_child
 from rigs.store_values import ALICE, SHOP
-from rigs.stores import MORE_THAN_A_LEASE, sql_stores
+from rigs.stores import MORE_THAN_A_LEASE, open_sql_stores
 
 from bot.app import SystemClock
 from bot.core.message import Message
 from bot.core.plan import Absent
 from bot.core.reply import Reply
-from bot.core.schedules.posting import Rendered, SlotPoster
+from bot.core.schedules.posting import RenderedSlot, SlotPoster
 from bot.core.schedules.schedule import Schedule
-from bot.core.schedules.subscriptions import Slot, Subscription, put
+from bot.core.schedules.subscriptions import Slot, Subscription, build_put_write
 
 POSTS = """
 import asyncio, sys
@@ -51,28 +51,28 @@ asyncio.run(main())
 """
 
 
-async def render(slot: Slot) -> Rendered:
-    return Rendered([Message(slot.key, "C1", "alice", Reply("All is well."))])
+async def render(slot: Slot) -> RenderedSlot:
+    return RenderedSlot([Message(slot.key, "C1", "alice", Reply("All is well."))])
 
 
 @pytest.mark.parametrize("stage", ["claimed", "rendered", "posted"])
 async def test_a_slot_whose_process_is_killed_is_posted_once(url: str, stage: str) -> None:
-    async with sql_stores(url) as stores:
+    async with open_sql_stores(url) as stores:
         me = stores.of("me")
         created = await me.ledger.now() - timedelta(days=400)
         yearly = Subscription("s1", "C1", ALICE, SHOP, {}, Schedule("0 0 1 1 *", "UTC"), created, created)
-        await me.subscriptions.apply(put(yearly, Absent(), from_now=False), "a1")
+        await me.subscriptions.apply(build_put_write(yearly, Absent(), from_now=False), "a1")
 
-    async with child(POSTS, url, stage) as posting:
+    async with run_child(POSTS, url, stage) as posting:
         assert await posting.line() == stage
         await posting.kill()
 
-    async with sql_stores(url) as stores:
+    async with open_sql_stores(url) as stores:
         await stores.pass_time(4 * MORE_THAN_A_LEASE)
         heir = stores.of("heir")
-        poster = SlotPoster(heir.subscriptions, render, SystemClock(), said=lambda: None, report=lambda *_: None)
+        poster = SlotPoster(heir.subscriptions, render, SystemClock(), wake_outbox=lambda: None, report=lambda *_: None)
         await poster.post_due()
         await poster.post_due()
-        messages = await heir.outbox.due(9)
+        messages = await heir.outbox.claim_due(9)
 
     assert [outgoing.message.reply.headline for outgoing in messages] == ["All is well."]

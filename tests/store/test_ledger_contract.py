@@ -4,53 +4,65 @@ import asyncio
 from dataclasses import replace
 
 import pytest
-from rigs.store_values import ALICE, MYAPP, NOW, action, message, record, request, scale_of
-from rigs.stores import MORE_THAN_A_LEASE, MOST_OF_A_LEASE, Stores, View
+from rigs.store_values import ALICE, MYAPP, NOW, action, message, record, request, to_scale_ref
+from rigs.stores import MORE_THAN_A_LEASE, MOST_OF_A_LEASE, Stores, StoreView
 
 from bot.core.errors import NotFound, Stale, SteersmanError, Superseded
-from bot.core.ledger import BEGINNINGS, ActionRecord, Fate, RevisionFate, State, last_fate, leads
+from bot.core.ledger import (
+    INITIAL_STATES,
+    ActionRecord,
+    ActionState,
+    RevisionOutcome,
+    RevisionRecord,
+    can_transition,
+    find_last_revision_record,
+)
 from bot.core.reply import Button, Style
 
 
 @pytest.fixture
-def me(stores: Stores) -> View:
+def me(stores: Stores) -> StoreView:
     return stores.of("me")
 
 
 @pytest.fixture
-def you(stores: Stores) -> View:
+def you(stores: Stores) -> StoreView:
     return stores.of("you")
 
 
-async def test_an_action_is_read_back_whole(me: View) -> None:
-    begun = replace(action("a1", State.EXECUTING, MYAPP), work='{"big": true}', summary="Größe \0 und \ud800 halb")
+async def test_an_action_is_read_back_whole(me: StoreView) -> None:
+    begun = replace(
+        action("a1", ActionState.EXECUTING, MYAPP), resume_state='{"big": true}', summary="Größe \0 und \ud800 halb"
+    )
 
-    assert await me.ledger.begin(begun) == begun
-    assert await me.ledger.action("a1") == begun
-
-
-async def test_an_action_moves_with_its_record_and_its_message(me: View) -> None:
-    begun = await me.ledger.begin(action(), record("STARTED"), [message("Deploying.")])
-
-    moved = await me.ledger.advance(replace(begun, result="rolled out"), State.DONE, record("DONE"), [message("Done.")])
-
-    assert moved == replace(begun, state=State.DONE, result="rolled out") == await me.ledger.action("a1")
-    assert [line.kind for line in await me.ledger.records()] == ["STARTED", "DONE"]
-    assert [(out.message, out.version) for out in await me.outbox.due(9)] == [(message("Done."), 2)]
+    assert await me.ledger.add_action(begun) == begun
+    assert await me.ledger.get_action("a1") == begun
 
 
-async def test_no_action_begins_in_the_middle_of_its_life(me: View) -> None:
-    for state in set(State) - BEGINNINGS:
+async def test_state_change_is_stored_with_its_record_and_its_message(me: StoreView) -> None:
+    begun = await me.ledger.add_action(action(), record("STARTED"), [message("Deploying.")])
+
+    moved = await me.ledger.advance_action(
+        replace(begun, result="rolled out"), ActionState.DONE, record("DONE"), [message("Done.")]
+    )
+
+    assert moved == replace(begun, state=ActionState.DONE, result="rolled out") == await me.ledger.get_action("a1")
+    assert [line.kind for line in await me.ledger.list_records()] == ["STARTED", "DONE"]
+    assert [(out.message, out.version) for out in await me.outbox.claim_due(9)] == [(message("Done."), 2)]
+
+
+async def test_action_cannot_begin_in_an_intermediate_state(me: StoreView) -> None:
+    for state in set(ActionState) - INITIAL_STATES:
         with pytest.raises(ValueError, match="no action begins"):
-            await me.ledger.begin(action(state=state))
+            await me.ledger.add_action(action(state=state))
 
 
-async def test_of_many_that_move_it_at_once_one_succeeds(stores: Stores) -> None:
-    waiting = await stores.of("p0").ledger.begin(action(state=State.WAITING))
+async def test_only_one_concurrent_state_change_succeeds(stores: Stores) -> None:
+    waiting = await stores.of("p0").ledger.add_action(action(state=ActionState.WAITING))
 
     results = await asyncio.gather(
         *(
-            stores.of(f"p{n % 4}").ledger.advance(waiting, State.EXECUTING, record(), [message(f"by {n}")])
+            stores.of(f"p{n % 4}").ledger.advance_action(waiting, ActionState.EXECUTING, record(), [message(f"by {n}")])
             for n in range(32)
         ),
         return_exceptions=True,
@@ -58,216 +70,229 @@ async def test_of_many_that_move_it_at_once_one_succeeds(stores: Stores) -> None
 
     assert sum(isinstance(result, ActionRecord) for result in results) == 1
     assert sum(isinstance(result, Stale) for result in results) == 31
-    assert len(await stores.of("p0").ledger.records()) == 1
-    [out] = await stores.of("p0").outbox.due(9)
+    assert len(await stores.of("p0").ledger.list_records()) == 1
+    [out] = await stores.of("p0").outbox.claim_due(9)
     assert out.version == 1
 
 
-async def test_who_saw_an_older_state_does_not_move_it(me: View) -> None:
-    executing = await me.ledger.begin(action())
-    await me.ledger.advance(executing, State.FOLLOWING)
+async def test_state_change_from_a_stale_state_is_refused(me: StoreView) -> None:
+    executing = await me.ledger.add_action(action())
+    await me.ledger.advance_action(executing, ActionState.FOLLOWING)
 
     with pytest.raises(Stale, match="already following"):  # though an edge leads from there to DONE, too
-        await me.ledger.advance(executing, State.DONE, record("DONE"), [message()])
+        await me.ledger.advance_action(executing, ActionState.DONE, record("DONE"), [message()])
 
-    assert await me.ledger.records() == ()
-    assert await me.outbox.due(9) == ()
+    assert await me.ledger.list_records() == ()
+    assert await me.outbox.claim_due(9) == ()
 
 
-async def test_an_action_moves_along_its_edges_only(me: View) -> None:
-    for state in State:
+async def test_an_action_moves_along_its_edges_only(me: StoreView) -> None:
+    for state in ActionState:
         brought = await brought_to(me, state)
-        for to in State:
-            if not leads(state, to):
+        for to in ActionState:
+            if not can_transition(state, to):
                 with pytest.raises(Stale):
-                    await me.ledger.advance(brought, to)
-        assert await me.ledger.action(brought.id) == brought
+                    await me.ledger.advance_action(brought, to)
+        assert await me.ledger.get_action(brought.id) == brought
 
 
-async def brought_to(me: View, state: State) -> ActionRecord:
+async def brought_to(me: StoreView, state: ActionState) -> ActionRecord:
     """An action in this state."""
-    if state in BEGINNINGS:
-        return await me.ledger.begin(action(state, state))
-    before = next(one for one in BEGINNINGS if leads(one, state))
-    return await me.ledger.advance(await me.ledger.begin(action(state, before)), state)
+    if state in INITIAL_STATES:
+        return await me.ledger.add_action(action(state, state))
+    before = next(beginning for beginning in INITIAL_STATES if can_transition(beginning, state))
+    return await me.ledger.advance_action(await me.ledger.add_action(action(state, before)), state)
 
 
-async def test_an_action_that_nobody_knows_is_not_found(me: View) -> None:
+async def test_unknown_action_is_not_found(me: StoreView) -> None:
     with pytest.raises(NotFound, match="There is no action `zz`"):
-        await me.ledger.action("zz")
+        await me.ledger.get_action("zz")
     with pytest.raises(NotFound, match="There is no action `zz`"):
-        await me.ledger.advance(action("zz"), State.DONE)
+        await me.ledger.advance_action(action("zz"), ActionState.DONE)
 
 
-async def test_whoever_is_silent_for_a_lease_is_taken_over_and_refused_every_further_step(
-    stores: Stores, me: View, you: View
+async def test_worker_with_an_expired_lease_is_taken_over_and_refused_further_steps(
+    stores: Stores, me: StoreView, you: StoreView
 ) -> None:
-    mine = await me.ledger.begin(action(request="r1"), record(), [message("Deploying.")])
-    assert await you.ledger.orphans(9) == ()
+    mine = await me.ledger.add_action(action(request="r1"), record(), [message("Deploying.")])
+    assert await you.ledger.claim_orphans(9) == ()
 
     await stores.pass_time(MORE_THAN_A_LEASE)
-    [theirs] = await you.ledger.orphans(9)
+    [theirs] = await you.ledger.claim_orphans(9)
 
-    assert theirs == replace(mine, epoch=1) == await me.ledger.action("a1")
+    assert theirs == replace(mine, epoch=1) == await me.ledger.get_action("a1")
     with pytest.raises(Superseded):
         await me.ledger.confirm_lease(mine)
     with pytest.raises(Superseded):
-        await me.ledger.advance(mine, State.DONE, record("DONE"), [message("Mine.")])
+        await me.ledger.advance_action(mine, ActionState.DONE, record("DONE"), [message("Mine.")])
     with pytest.raises(Superseded):
         await me.outbox.post(message("Mine."))
     await you.ledger.confirm_lease(theirs)
     await you.outbox.post(message("Yours."))
-    await you.ledger.advance(theirs, State.DONE, record("DONE"), [message("Yours: done.")])
+    await you.ledger.advance_action(theirs, ActionState.DONE, record("DONE"), [message("Yours: done.")])
     with pytest.raises(Superseded):  # the last word stays the last
         await me.outbox.post(message("Still mine."))
-    assert [line.kind for line in await me.ledger.records()] == ["STARTED", "DONE"]
-    assert [out.message for out in await me.outbox.due(9)] == [message("Yours: done.")]
+    assert [line.kind for line in await me.ledger.list_records()] == ["STARTED", "DONE"]
+    assert [out.message for out in await me.outbox.claim_due(9)] == [message("Yours: done.")]
 
 
-async def test_a_lease_that_is_renewed_or_held_does_not_run_out(stores: Stores, me: View, you: View) -> None:
-    renewed, held, left = [await me.ledger.begin(action(name)) for name in ("a1", "a2", "a3")]
+async def test_a_lease_that_is_renewed_or_held_does_not_run_out(stores: Stores, me: StoreView, you: StoreView) -> None:
+    renewed, held, left = [await me.ledger.add_action(action(name)) for name in ("a1", "a2", "a3")]
 
     await stores.pass_time(MOST_OF_A_LEASE)
-    await me.ledger.renew(["a1", "nobody's"])
+    await me.ledger.renew_leases(["a1", "nobody's"])
     await me.ledger.confirm_lease(held)
-    await you.ledger.renew(["a3"])  # not theirs to renew
+    await you.ledger.renew_leases(["a3"])  # not theirs to renew
     await stores.pass_time(MOST_OF_A_LEASE)
 
-    assert await you.ledger.orphans(9) == (replace(left, epoch=1),)
+    assert await you.ledger.claim_orphans(9) == (replace(left, epoch=1),)
     await me.ledger.confirm_lease(renewed)
 
 
-async def test_a_lease_that_ran_out_and_that_nobody_took_is_still_ones_own(stores: Stores, me: View, you: View) -> None:
-    mine = await me.ledger.begin(action())
+async def test_expired_lease_stays_with_its_holder_until_taken(stores: Stores, me: StoreView, you: StoreView) -> None:
+    mine = await me.ledger.add_action(action())
     await stores.pass_time(MORE_THAN_A_LEASE)
 
     await me.ledger.confirm_lease(mine)
 
-    assert await you.ledger.orphans(9) == ()
-    await me.ledger.advance(mine, State.DONE)
+    assert await you.ledger.claim_orphans(9) == ()
+    await me.ledger.advance_action(mine, ActionState.DONE)
 
 
-async def test_what_is_released_is_taken_up_at_once(me: View, you: View) -> None:
-    mine = await me.ledger.begin(action())
+async def test_released_action_is_claimed_at_once(me: StoreView, you: StoreView) -> None:
+    mine = await me.ledger.add_action(action())
 
-    assert await me.ledger.release(mine)
+    assert await me.ledger.release_lease(mine)
 
-    assert await you.ledger.orphans(9) == (replace(mine, epoch=1),)
-    assert await me.ledger.release(mine)  # too late, and no harm to whoever has it now
-    assert await me.ledger.orphans(9) == ()
+    assert await you.ledger.claim_orphans(9) == (replace(mine, epoch=1),)
+    assert await me.ledger.release_lease(mine)  # too late, and no harm to whoever has it now
+    assert await me.ledger.claim_orphans(9) == ()
 
 
-async def test_actions_that_wait_or_have_ended_are_nobodys_orphans(stores: Stores, me: View, you: View) -> None:
-    await me.ledger.begin(action("a1", State.WAITING))
-    await me.ledger.begin(action("a2", State.REFUSED))
-    await me.ledger.advance(await me.ledger.begin(action("a3")), State.DONE)
+async def test_waiting_and_ended_actions_are_not_orphans(stores: Stores, me: StoreView, you: StoreView) -> None:
+    await me.ledger.add_action(action("a1", ActionState.WAITING))
+    await me.ledger.add_action(action("a2", ActionState.REFUSED))
+    await me.ledger.advance_action(await me.ledger.add_action(action("a3")), ActionState.DONE)
     await stores.pass_time(MORE_THAN_A_LEASE)
 
-    assert await you.ledger.orphans(9) == ()
+    assert await you.ledger.claim_orphans(9) == ()
     for gone in ("a1", "a2", "a3"):
         with pytest.raises(Superseded):
-            await me.ledger.confirm_lease(await me.ledger.action(gone))
+            await me.ledger.confirm_lease(await me.ledger.get_action(gone))
 
 
-async def test_an_orphan_has_one_new_holder_however_many_look(stores: Stores, me: View) -> None:
+async def test_an_orphan_has_one_new_holder_however_many_look(stores: Stores, me: StoreView) -> None:
     for number in range(20):
-        await me.ledger.begin(action(f"a{number}"))
+        await me.ledger.add_action(action(f"a{number}"))
     await stores.pass_time(MORE_THAN_A_LEASE)
 
-    taken = await asyncio.gather(*(stores.of(f"p{n}").ledger.orphans(3) for n in range(16)))
+    taken = await asyncio.gather(*(stores.of(f"p{n}").ledger.claim_orphans(3) for n in range(16)))
 
-    ids = [one.id for some in taken for one in some]
+    ids = [action_record.id for some in taken for action_record in some]
     assert len(ids) == len(set(ids)) <= 20
     assert all(len(some) <= 3 for some in taken)
-    rest = await me.ledger.orphans(20)
+    rest = await me.ledger.claim_orphans(20)
     assert len(ids) + len(rest) == 20
 
 
-async def test_beginning_answers_the_request_once(stores: Stores, me: View, you: View) -> None:
+async def test_beginning_answers_the_request_once(stores: Stores, me: StoreView, you: StoreView) -> None:
     await me.inbox.accept([request("r1")])
     await me.inbox.claim(9)
 
-    await me.ledger.begin(action("a1", request="r1"))
+    await me.ledger.add_action(action("a1", request="r1"))
     await stores.pass_time(MORE_THAN_A_LEASE)
 
     assert await you.inbox.claim(9) == ()
     with pytest.raises(Superseded):
-        await me.ledger.begin(action("a2", request="r1"), record(), [message()])
+        await me.ledger.add_action(action("a2", request="r1"), record(), [message()])
     with pytest.raises(NotFound):
-        await me.ledger.action("a2")
-    assert await me.ledger.records() == ()
+        await me.ledger.get_action("a2")
+    assert await me.ledger.list_records() == ()
 
 
-async def test_a_request_that_another_has_taken_over_begins_nothing(stores: Stores, me: View, you: View) -> None:
+async def test_a_request_that_another_has_taken_over_begins_nothing(
+    stores: Stores, me: StoreView, you: StoreView
+) -> None:
     await me.inbox.accept([request("r1")])
     await me.inbox.claim(9)
     await stores.pass_time(MORE_THAN_A_LEASE)
     await you.inbox.claim(9)
 
     with pytest.raises(Superseded):
-        await me.ledger.begin(action("a1", State.EXECUTING, MYAPP, request="r1"), record(), [message()])
+        await me.ledger.add_action(action("a1", ActionState.EXECUTING, MYAPP, request="r1"), record(), [message()])
     with pytest.raises(Superseded):
         await me.outbox.post(message("Mine."))
 
-    assert await me.ledger.changes(MYAPP) == ()
-    await you.ledger.begin(action("a1", request="r1"), record(), [message("Yours.")])
-    assert [out.message for out in await you.outbox.due(9)] == [message("Yours.")]
+    assert await me.ledger.list_changes(MYAPP) == ()
+    await you.ledger.add_action(action("a1", request="r1"), record(), [message("Yours.")])
+    assert [out.message for out in await you.outbox.claim_due(9)] == [message("Yours.")]
 
 
-async def test_the_click_that_confirms_an_action_is_answered_by_it(stores: Stores, me: View, you: View) -> None:
+async def test_the_click_that_confirms_an_action_is_answered_by_it(
+    stores: Stores, me: StoreView, you: StoreView
+) -> None:
     await me.inbox.accept([request("r1"), request("click")])
     await me.inbox.claim(1)
-    waiting = await me.ledger.begin(action("a1", State.WAITING, request="r1"))
+    waiting = await me.ledger.add_action(action("a1", ActionState.WAITING, request="r1"))
     await you.inbox.claim(1)
 
     with pytest.raises(Superseded):  # it is the other's click
-        await me.ledger.advance(replace(waiting, request="click"), State.EXECUTING)
-    executing = await you.ledger.advance(replace(waiting, request="click"), State.EXECUTING)
+        await me.ledger.advance_action(replace(waiting, request="click"), ActionState.EXECUTING)
+    executing = await you.ledger.advance_action(replace(waiting, request="click"), ActionState.EXECUTING)
 
-    await you.ledger.advance(executing, State.DONE)
+    await you.ledger.advance_action(executing, ActionState.DONE)
     await stores.pass_time(MORE_THAN_A_LEASE)
     assert await me.inbox.claim(9) == ()
 
 
-async def test_a_record_of_no_action_answers_its_request_and_says_so(stores: Stores, me: View, you: View) -> None:
+async def test_a_record_of_no_action_answers_its_request_and_says_so(
+    stores: Stores, me: StoreView, you: StoreView
+) -> None:
     await me.inbox.accept([request("r1"), request("r2")])
     await me.inbox.claim(9)
 
-    await me.ledger.note(record("DENIED"), "r1", [message("You may not.")])
+    await me.ledger.append_record(record("DENIED"), "r1", [message("You may not.")])
     await stores.pass_time(MORE_THAN_A_LEASE)
-    assert [one.id for one in await you.inbox.claim(9)] == ["r2"]
+    assert [request.id for request in await you.inbox.claim(9)] == ["r2"]
     with pytest.raises(Superseded):
-        await me.ledger.note(record("DENIED"), "r2", [message("Nor this.", "r2")])
+        await me.ledger.append_record(record("DENIED"), "r2", [message("Nor this.", "r2")])
 
-    assert [line.kind for line in await me.ledger.records()] == ["DENIED"]
-    assert [out.message for out in await me.outbox.due(9)] == [message("You may not.")]
-
-
-async def test_the_changes_of_an_object_are_those_that_wrote_to_it_its_scale_included(me: View) -> None:
-    await me.ledger.begin(action("a1", State.EXECUTING, MYAPP))
-    await me.ledger.begin(action("a2", State.EXECUTING, scale_of(MYAPP), MYAPP))
-    await me.ledger.begin(action("a3", State.EXECUTING, replace(MYAPP, name="other")))
-    await me.ledger.begin(action("a4", State.EXECUTING, replace(MYAPP, cluster="prod"), scale_of(MYAPP)))
-
-    assert [one.id for one in await me.ledger.changes(MYAPP)] == ["a1", "a2", "a4"]
-    assert [one.id for one in await me.ledger.changes(scale_of(MYAPP))] == ["a1", "a2", "a4"]
-    assert await me.ledger.changes(replace(MYAPP, namespace="elsewhere")) == ()
+    assert [line.kind for line in await me.ledger.list_records()] == ["DENIED"]
+    assert [out.message for out in await me.outbox.claim_due(9)] == [message("You may not.")]
 
 
-async def test_fates_are_told_per_workload_newest_last(me: View) -> None:
-    told = [RevisionFate("u1", "rs-1", fate, NOW, ALICE, "a1") for fate in (Fate.HEALTHY_BEFORE, Fate.ROLLED_OUT)]
-    for fate in (*told, RevisionFate("u2", "rs-1", Fate.FAILED, NOW)):
-        await me.ledger.fate(fate)
+async def test_the_changes_of_an_object_are_those_that_wrote_to_it_its_scale_included(me: StoreView) -> None:
+    await me.ledger.add_action(action("a1", ActionState.EXECUTING, MYAPP))
+    await me.ledger.add_action(action("a2", ActionState.EXECUTING, to_scale_ref(MYAPP), MYAPP))
+    await me.ledger.add_action(action("a3", ActionState.EXECUTING, replace(MYAPP, name="other")))
+    await me.ledger.add_action(action("a4", ActionState.EXECUTING, replace(MYAPP, cluster="prod"), to_scale_ref(MYAPP)))
 
-    fates = await me.ledger.fates("u1")
+    assert [action_record.id for action_record in await me.ledger.list_changes(MYAPP)] == ["a1", "a2", "a4"]
+    assert [action_record.id for action_record in await me.ledger.list_changes(to_scale_ref(MYAPP))] == [
+        "a1",
+        "a2",
+        "a4",
+    ]
+    assert await me.ledger.list_changes(replace(MYAPP, namespace="elsewhere")) == ()
+
+
+async def test_rollout_outcomes_are_listed_per_workload_newest_last(me: StoreView) -> None:
+    told = [
+        RevisionRecord("u1", "rs-1", revision_outcome, NOW, ALICE, "a1")
+        for revision_outcome in (RevisionOutcome.HEALTHY_BEFORE, RevisionOutcome.ROLLED_OUT)
+    ]
+    for revision_record in (*told, RevisionRecord("u2", "rs-1", RevisionOutcome.FAILED, NOW)):
+        await me.ledger.record_revision(revision_record)
+
+    fates = await me.ledger.list_revision_records("u1")
 
     assert fates == tuple(told)
-    assert last_fate(fates, "rs-1") == told[-1]
-    assert last_fate(fates, "rs-9") is None
-    assert await me.ledger.fates("u9") == ()
+    assert find_last_revision_record(fates, "rs-1") == told[-1]
+    assert find_last_revision_record(fates, "rs-9") is None
+    assert await me.ledger.list_revision_records("u9") == ()
 
 
-async def test_the_same_button_of_a_message_keeps_its_id_and_others_get_theirs(me: View, you: View) -> None:
+async def test_the_same_button_of_a_message_keeps_its_id_and_others_get_theirs(me: StoreView, you: StoreView) -> None:
     first, other_line, twice = await me.ledger.store_buttons(
         (Button("Undo", "undo myapp"), Button("Undo", "undo search"), Button("Undo", "undo myapp")), "r1"
     )
@@ -276,46 +301,46 @@ async def test_the_same_button_of_a_message_keeps_its_id_and_others_get_theirs(m
 
     assert first == twice
     assert first.id == again.id
-    assert await me.ledger.button(first.id) == again
+    assert await me.ledger.get_button(first.id) == again
     assert len({first.id, of_another.id, other_line.id}) == 3
 
 
-async def test_a_button_that_nobody_stored_is_not_found(me: View) -> None:
+async def test_unknown_button_is_not_found(me: StoreView) -> None:
     with pytest.raises(NotFound, match="no longer known"):
-        await me.ledger.button("r9.1")
+        await me.ledger.get_button("r9.1")
 
 
-async def test_an_action_whose_step_is_refused_is_as_it_was(me: View) -> None:
-    begun = await me.ledger.begin(action(state=State.WAITING))
+async def test_an_action_whose_step_is_refused_is_as_it_was(me: StoreView) -> None:
+    begun = await me.ledger.add_action(action(state=ActionState.WAITING))
 
     with pytest.raises(SteersmanError):
-        await me.ledger.advance(begun, State.DONE, record("DONE"), [message()])
+        await me.ledger.advance_action(begun, ActionState.DONE, record("DONE"), [message()])
 
-    assert await me.ledger.action("a1") == begun
-    assert await me.ledger.records() == ()
-    assert await me.outbox.due(9) == ()
+    assert await me.ledger.get_action("a1") == begun
+    assert await me.ledger.list_records() == ()
+    assert await me.outbox.claim_due(9) == ()
 
 
-async def test_who_wakes_up_does_not_write_over_the_card_that_another_has_shown(
-    stores: Stores, me: View, you: View
-) -> None:
+async def test_stale_worker_does_not_overwrite_anothers_card(stores: Stores, me: StoreView, you: StoreView) -> None:
     await me.inbox.accept([request("r1")])
     await me.inbox.claim(1)
     await stores.pass_time(MORE_THAN_A_LEASE)
     await you.inbox.claim(1)
-    await you.ledger.begin(action("a1", State.WAITING, request="r1"), None, [message("Confirm?")])
+    await you.ledger.add_action(action("a1", ActionState.WAITING, request="r1"), None, [message("Confirm?")])
 
     with pytest.raises(Superseded):
         await me.outbox.post(message("It took too long."))
 
-    assert [out.message for out in await you.outbox.due(9)] == [message("Confirm?")]
+    assert [out.message for out in await you.outbox.claim_due(9)] == [message("Confirm?")]
 
 
-async def test_what_was_about_to_be_sent_is_known_to_who_takes_over(stores: Stores, me: View, you: View) -> None:
-    mine = await me.ledger.begin(action())
-    await me.ledger.confirm_lease(replace(mine, sent=("a0",)))
+async def test_pending_write_is_known_to_the_worker_that_takes_over(
+    stores: Stores, me: StoreView, you: StoreView
+) -> None:
+    mine = await me.ledger.add_action(action())
+    await me.ledger.confirm_lease(replace(mine, prior_action_ids=("a0",)))
     await stores.pass_time(MORE_THAN_A_LEASE)
 
-    [theirs] = await you.ledger.orphans(9)
+    [theirs] = await you.ledger.claim_orphans(9)
 
-    assert (theirs.sent, theirs.epoch) == (("a0",), 1)
+    assert (theirs.prior_action_ids, theirs.epoch) == (("a0",), 1)

@@ -3,9 +3,9 @@
 import asyncio
 
 import pytest
-from rigs.postgres import own_server, shared_server, standby_of
+from rigs.postgres import get_shared_server, run_own_server, run_standby
 from rigs.store_values import record
-from rigs.stores import opened, sql_stores
+from rigs.stores import open_sql_stores, opened
 from sqlalchemy.exc import DBAPIError
 from sqlalchemy.ext.asyncio import AsyncConnection
 
@@ -21,12 +21,12 @@ NO_BUG = (
 )
 
 
-async def test_what_the_server_answers_is_unavailable_or_a_bug(postgres_url: str) -> None:
+async def test_server_errors_are_classified_as_unavailable_or_bug(postgres_url: str) -> None:
     async def answers(code: str) -> None:
         async with stores.database.write() as transaction:
             await transaction.exec_driver_sql(f"DO $$ BEGIN RAISE EXCEPTION USING ERRCODE = '{code}'; END $$")
 
-    async with sql_stores(postgres_url) as stores:
+    async with open_sql_stores(postgres_url) as stores:
         for code in NO_BUG:
             with pytest.raises(StoreUnavailable) as refused:
                 await answers(code)
@@ -40,10 +40,10 @@ async def test_a_session_that_is_ended_in_the_middle_of_a_transaction_keeps_none
     async def ended_by_an_administrator(transaction: AsyncConnection) -> None:
         await transaction.exec_driver_sql("INSERT INTO buttons (id, content) VALUES ('b1', '{}')")
         pid = (await transaction.exec_driver_sql("SELECT pg_backend_pid()")).scalar_one()
-        await (await shared_server()).sql(f"SELECT pg_terminate_backend({pid}, 10000)")
+        await (await get_shared_server()).sql(f"SELECT pg_terminate_backend({pid}, 10000)")
         await transaction.exec_driver_sql("SELECT 1")
 
-    async with sql_stores(postgres_url) as stores:
+    async with open_sql_stores(postgres_url) as stores:
         with pytest.raises(StoreUnavailable, match="ended the connection"):
             async with stores.database.write() as transaction:
                 await ended_by_an_administrator(transaction)
@@ -51,7 +51,7 @@ async def test_a_session_that_is_ended_in_the_middle_of_a_transaction_keeps_none
             assert (await connection.exec_driver_sql("SELECT count(*) FROM buttons")).scalar_one() == 0
 
 
-async def test_of_two_that_wait_for_each_other_one_is_told_to_try_again(postgres_url: str) -> None:
+async def test_deadlock_asks_one_transaction_to_retry(postgres_url: str) -> None:
     async def lock(first: str, second: str) -> None:
         async with stores.database.write() as transaction:
             await transaction.exec_driver_sql(f"LOCK TABLE {first}")
@@ -59,7 +59,7 @@ async def test_of_two_that_wait_for_each_other_one_is_told_to_try_again(postgres
             await transaction.exec_driver_sql(f"LOCK TABLE {second}")
 
     both = asyncio.Barrier(2)
-    async with sql_stores(postgres_url) as stores:
+    async with open_sql_stores(postgres_url) as stores:
         outcomes = await asyncio.gather(lock("inbox", "outbox"), lock("outbox", "inbox"), return_exceptions=True)
 
     [refused] = [outcome for outcome in outcomes if outcome is not None]
@@ -67,8 +67,8 @@ async def test_of_two_that_wait_for_each_other_one_is_told_to_try_again(postgres
     assert refused.hint == "Try again."
 
 
-async def test_a_server_that_has_no_connection_left_is_told(postgres_url: str) -> None:
-    server, guest = await shared_server(), f"guest_of_{postgres_url.rpartition('/')[2]}"
+async def test_server_without_free_connections_is_reported(postgres_url: str) -> None:
+    server, guest = await get_shared_server(), f"guest_of_{postgres_url.rpartition('/')[2]}"
     await server.sql(f"CREATE ROLE {guest} LOGIN PASSWORD '{server.password}' CONNECTION LIMIT 0")
     try:
         with pytest.raises(StoreUnavailable, match="has no connection left") as refused:
@@ -81,17 +81,17 @@ async def test_a_server_that_has_no_connection_left_is_told(postgres_url: str) -
 
 
 async def test_the_store_follows_to_the_standby_that_takes_over() -> None:
-    with own_server() as primary, standby_of(primary) as standby:
+    with run_own_server() as primary, run_standby(primary) as standby:
         hosts = f"host=127.0.0.1:{primary.port}&host=127.0.0.1:{standby.port}"
         login = f"steersman:{primary.password}"
         async with opened(f"postgresql://{login}@/postgres?{hosts}&target_session_attrs=read-write") as store:
-            await store.ledger.note(record("BEFORE"))
+            await store.ledger.append_record(record("BEFORE"))
             [[written]] = await primary.sql("SELECT pg_current_wal_lsn()")
             await standby.until(f"pg_last_wal_replay_lsn() >= '{written}'")
             primary.stop()
             with pytest.raises(StoreUnavailable, match=f"postgres on 127.0.0.1:{primary.port} or 127.0.0.1"):
-                await store.ledger.note(record("LOST"))
+                await store.ledger.append_record(record("LOST"))
             standby.run("pg_ctl", "promote", "--wait", "--pgdata=data")
-            await store.ledger.note(record("AFTER"))
+            await store.ledger.append_record(record("AFTER"))
 
-            assert [line.kind for line in await store.ledger.records()] == ["BEFORE", "AFTER"]
+            assert [line.kind for line in await store.ledger.list_records()] == ["BEFORE", "AFTER"]

@@ -5,10 +5,10 @@ import signal
 
 import pytest
 from rigs.apiserver import eventually
-from rigs.child import child
-from rigs.postgres import own_server, shared_server
+from rigs.child import run_child
+from rigs.postgres import get_shared_server, run_own_server
 from rigs.store_values import action, record, request
-from rigs.stores import opened, sql_stores
+from rigs.stores import open_sql_stores, opened
 
 from bot.core.errors import StoreUnavailable
 from bot.store.engine import Store
@@ -20,39 +20,39 @@ WAIT_FOR_A_LOCK = (
 )
 
 
-async def test_a_server_that_only_reads_is_told(postgres_url: str) -> None:
+async def test_read_only_server_is_reported(postgres_url: str) -> None:
     name = postgres_url.rpartition("/")[2]
-    await (await shared_server()).sql(f"ALTER DATABASE {name} SET default_transaction_read_only = on")
+    await (await get_shared_server()).sql(f"ALTER DATABASE {name} SET default_transaction_read_only = on")
     async with opened(postgres_url) as store:
         with pytest.raises(StoreUnavailable, match="the server is read-only") as refused:
-            await store.ledger.note(record())
+            await store.ledger.append_record(record())
 
     assert "primary" in refused.value.hint
 
 
-async def test_a_lock_that_another_holds_ends_in_a_sentence_and_then_all_goes_on(postgres_url: str) -> None:
-    async with sql_stores(postgres_url) as holder, opened(postgres_url, within=0.5) as store:
+async def test_lock_timeout_is_reported_and_recovered_from(postgres_url: str) -> None:
+    async with open_sql_stores(postgres_url) as holder, opened(postgres_url, within=0.5) as store:
         async with holder.database.write() as transaction:
             await transaction.exec_driver_sql("LOCK TABLE audit")
             with pytest.raises(StoreUnavailable, match="did not answer in time"):
-                await store.ledger.note(record())
-        await store.ledger.note(record())
+                await store.ledger.append_record(record())
+        await store.ledger.append_record(record())
 
-        assert len(await store.ledger.records()) == 1
+        assert len(await store.ledger.list_records()) == 1
 
 
-async def test_who_stops_waiting_leaves_a_connection_that_works(postgres_url: str) -> None:
-    async with sql_stores(postgres_url) as holder, opened(postgres_url) as store:
+async def test_cancelled_wait_leaves_a_working_connection(postgres_url: str) -> None:
+    async with open_sql_stores(postgres_url) as holder, opened(postgres_url) as store:
         async with holder.database.write() as transaction:
             await transaction.exec_driver_sql("LOCK TABLE audit")
-            waiting = [asyncio.create_task(store.ledger.note(record("LOST"))) for _ in range(8)]
-            await (await shared_server()).until(f"({WAIT_FOR_A_LOCK}) = 8", postgres_url.rpartition("/")[2])
+            waiting = [asyncio.create_task(store.ledger.append_record(record("LOST"))) for _ in range(8)]
+            await (await get_shared_server()).until(f"({WAIT_FOR_A_LOCK}) = 8", postgres_url.rpartition("/")[2])
             for task in waiting:
                 task.cancel()
             await asyncio.gather(*waiting, return_exceptions=True)
-        await store.ledger.note(record("KEPT"))
+        await store.ledger.append_record(record("KEPT"))
 
-        assert [line.kind for line in await store.ledger.records()] == ["KEPT"]
+        assert [line.kind for line in await store.ledger.list_records()] == ["KEPT"]
 
 
 FREEZES_WITH_THE_CHAIN = """
@@ -69,14 +69,14 @@ asyncio.run(main())
 """
 
 
-async def test_a_frozen_process_does_not_hold_up_the_others(postgres_url: str) -> None:
-    async with child(FREEZES_WITH_THE_CHAIN, postgres_url) as frozen, opened(postgres_url) as store:
+async def test_frozen_process_does_not_block_the_others(postgres_url: str) -> None:
+    async with run_child(FREEZES_WITH_THE_CHAIN, postgres_url) as frozen, opened(postgres_url) as store:
         assert await frozen.line() == "held"
         frozen.process.send_signal(signal.SIGSTOP)
 
-        await store.ledger.note(record())
+        await store.ledger.append_record(record())
 
-        assert len(await store.ledger.records()) == 1
+        assert len(await store.ledger.list_records()) == 1
 
 
 async def test_a_server_that_is_killed_under_load_loses_nothing_that_was_confirmed() -> None:
@@ -90,7 +90,7 @@ async def test_a_server_that_is_killed_under_load_loses_nothing_that_was_confirm
             name = f"{worker}-{number}"
             try:
                 await store.inbox.accept([request(name)])
-                await store.ledger.begin(action(name), record("STARTED", name))
+                await store.ledger.add_action(action(name), record("STARTED", name))
             except StoreUnavailable as error:
                 refused.append(error)
                 await asyncio.sleep(0.01)
@@ -101,7 +101,7 @@ async def test_a_server_that_is_killed_under_load_loses_nothing_that_was_confirm
         enough = len(some) + count
         await eventually(lambda: len(some) >= enough, 30)
 
-    with own_server() as server:
+    with run_own_server() as server:
         await server.sql("CREATE DATABASE steersman")
         url = server.url("steersman")
         async with opened(url) as store:
@@ -118,12 +118,12 @@ async def test_a_server_that_is_killed_under_load_loses_nothing_that_was_confirm
 
         assert all(isinstance(end, asyncio.CancelledError) for end in ends)
         async with opened(url) as store:
-            lines = await store.ledger.records()
+            lines = await store.ledger.list_records()
             begun = [line.action for line in lines]
             assert confirmed <= set(begun)
             assert len(begun) == len(set(begun))
-            assert confirmed <= {one.id for one in await store.inbox.claim(len(begun) + 100)}
-            assert (await store.audit.head()).seq == len(lines)
+            assert confirmed <= {request.id for request in await store.inbox.claim(len(begun) + 100)}
+            assert (await store.audit.read_head()).seq == len(lines)
         for error in refused:
             assert error.message.startswith("The database steersman on 127.0.0.1 ")
             assert error.hint

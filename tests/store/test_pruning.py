@@ -8,15 +8,15 @@ from sqlalchemy import func, select, update
 
 from bot.core.alerts import settings as alert_settings
 from bot.core.alerts.incident import AlertState
-from bot.core.alerts.settings import Route, Silence
-from bot.core.ledger import State
+from bot.core.alerts.settings import AlertRoute, Silence
+from bot.core.ledger import ActionState
 from bot.core.plan import Absent
 from bot.core.reply import Button
-from bot.core.schedules.due import due
+from bot.core.schedules.due import list_due_slots
 from bot.core.schedules.schedule import Schedule
-from bot.core.schedules.subscriptions import Subscription, put
+from bot.core.schedules.subscriptions import Subscription, build_put_write
 from bot.store import tables
-from bot.store.engine import store_on
+from bot.store.engine import build_store
 from bot.store.tables import actions, audit, buttons, inbox, outbox
 
 TABLES = (inbox, outbox, buttons)
@@ -37,14 +37,14 @@ async def all_grow_old(sql: SqlStores) -> None:
             await transaction.execute(update(table).values(touched=table.c.touched - 40 * 86_400_000_000))
 
 
-async def test_what_is_old_and_done_goes_and_all_else_stays(sql: SqlStores) -> None:
-    store = store_on(sql.database, outbox=True)
+async def test_only_old_finished_data_is_deleted(sql: SqlStores) -> None:
+    store = build_store(sql.database, outbox=True)
     await store.inbox.accept([request("old-done"), request("old-waiting")])
     [claimed, _] = await store.inbox.claim(9)
     await store.inbox.finish(claimed.id)
-    await store.ledger.begin(action("a1", State.EXECUTING), record(), [message("posted")])
-    for outgoing in await store.outbox.due(9):
-        await store.outbox.posted(outgoing, "h1")
+    await store.ledger.add_action(action("a1", ActionState.EXECUTING), record(), [message("posted")])
+    for outgoing in await store.outbox.claim_due(9):
+        await store.outbox.mark_posted(outgoing, "h1")
     await store.outbox.post(message("waits", "m2"))
     await store.ledger.store_buttons((Button("Undo", "undo myapp"),), "m1")
     await all_grow_old(sql)
@@ -59,17 +59,17 @@ async def test_what_is_old_and_done_goes_and_all_else_stays(sql: SqlStores) -> N
 
 
 async def test_an_old_button_that_is_shown_again_is_as_new(sql: SqlStores) -> None:
-    store = store_on(sql.database, outbox=True)
+    store = build_store(sql.database, outbox=True)
     (stored,) = await store.ledger.store_buttons((Button("Undo", "undo myapp"),), "m1")
     await all_grow_old(sql)
     await store.ledger.store_buttons((Button("Undo", "undo myapp"),), "m1")
 
     assert await store.prune(MONTH) == 0
-    assert await store.ledger.button(stored.id) == stored
+    assert await store.ledger.get_button(stored.id) == stored
 
 
 async def test_a_button_is_as_old_as_its_own_message(sql: SqlStores) -> None:
-    ledger = store_on(sql.database, outbox=True).ledger
+    ledger = build_store(sql.database, outbox=True).ledger
     for key in ("m1", "m2"):
         await ledger.store_buttons((Button("Undo", "undo myapp"),), key)
 
@@ -79,8 +79,8 @@ async def test_a_button_is_as_old_as_its_own_message(sql: SqlStores) -> None:
     assert first < second
 
 
-async def test_more_than_one_transaction_holds_goes_too(sql: SqlStores) -> None:
-    store = store_on(sql.database, outbox=True)
+async def test_pruning_continues_over_several_transactions(sql: SqlStores) -> None:
+    store = build_store(sql.database, outbox=True)
     for start in range(0, 2_500, 500):
         await store.inbox.accept([request(f"r{number}") for number in range(start, start + 500)])
     async with sql.database.write() as transaction:
@@ -91,30 +91,30 @@ async def test_more_than_one_transaction_holds_goes_too(sql: SqlStores) -> None:
 
 
 async def test_an_old_slot_goes_and_is_not_due_again(sql: SqlStores) -> None:
-    store, day = store_on(sql.database, outbox=True), timedelta(days=1)
+    store, day = build_store(sql.database, outbox=True), timedelta(days=1)
     now = await store.ledger.now()
     yearly = Subscription("s1", "C1", ALICE, SHOP, {}, Schedule("0 9 1 1 *", "UTC"), now, now - 1_000 * day)
-    await store.subscriptions.apply(put(yearly, Absent(), from_now=False), "a1")
-    [slot] = due(await store.subscriptions.standing(), now - 500 * day)
+    await store.subscriptions.apply(build_put_write(yearly, Absent(), from_now=False), "a1")
+    [slot] = list_due_slots(await store.subscriptions.list_active(), now - 500 * day)
     claimed = await store.subscriptions.claim(slot)
     assert claimed is not None
     await store.subscriptions.finish(claimed, [])
 
     assert await store.prune(MONTH) == 1
-    assert due(await store.subscriptions.standing(), slot.at + 300 * day) == ()
+    assert list_due_slots(await store.subscriptions.list_active(), slot.at + 300 * day) == ()
 
 
-async def test_what_is_over_of_alerts_goes_and_what_stands_stays(sql: SqlStores) -> None:
-    store, day = store_on(sql.database, outbox=True), timedelta(days=1)
+async def test_ended_alert_data_is_deleted_and_active_data_stays(sql: SqlStores) -> None:
+    store, day = build_store(sql.database, outbox=True), timedelta(days=1)
     now = await store.ledger.now()
-    route, silence = Route("r1", SHOP, ALICE, now, "C1"), Silence("s1", SHOP, ALICE, now, now + day)
-    await store.alerts.apply(alert_settings.put(route), "a1")
-    await store.alerts.apply(alert_settings.put(silence), "a2")
-    await store.alerts.advance(AlertState("dev"), [message(key="alert-1@C1")])
+    route, silence = AlertRoute("r1", SHOP, ALICE, now, "C1"), Silence("s1", SHOP, ALICE, now, now + day)
+    await store.alerts.apply(alert_settings.build_put_write(route), "a1")
+    await store.alerts.apply(alert_settings.build_put_write(silence), "a2")
+    await store.alerts.save_state(AlertState("dev"), [message(key="alert-1@C1")])
     async with sql.database.write() as transaction:
         earlier = tables.alert_messages.c.at - 40 * 86_400_000_000
         await transaction.execute(update(tables.alert_messages).values(at=earlier))
     await sql.pass_time(40 * 86_400)
 
     assert await store.prune(MONTH) == 2
-    assert [one.id for one in await store.alerts.settings()] == ["r1"]
+    assert [one.id for one in await store.alerts.list_settings()] == ["r1"]

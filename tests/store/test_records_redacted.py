@@ -18,12 +18,14 @@ from bot.store.engine import open_store
 async def test_an_old_record_is_read_without_its_secret_and_exported_as_it_was_hashed(tmp_path):
     url, exported = f"sqlite:///{tmp_path / 'steersman.db'}", []
     async with open_store(url, owner="me", lease=timedelta(seconds=30), outbox=True, clock=SystemClock()) as store:
-        await store.ledger.note(replace(record("DENIED", ""), line="env set myapp PGPASSWORD=sunshine in prod"))
+        await store.ledger.append_record(
+            replace(record("DENIED", ""), line="env set myapp PGPASSWORD=sunshine in prod")
+        )
 
-        [shown] = await store.ledger.records()
+        [audit_record] = await store.ledger.list_records()
         await asyncio.to_thread(run_export, url, "", "", exported.append)
 
-    assert shown.line == "env set myapp PGPASSWORD=*** in prod"
+    assert audit_record.line == "env set myapp PGPASSWORD=*** in prod"
     assert "PGPASSWORD=sunshine" in "".join(exported)
 
 
@@ -31,10 +33,13 @@ async def test_an_old_action_is_shown_without_its_secret_and_keeps_its_line_for_
     url = f"sqlite:///{tmp_path / 'steersman.db'}"
     old = replace(action(), line="env set myapp PGPASSWORD=sunshine", summary="Set PGPASSWORD=sunshine in myapp")
     async with open_store(url, owner="me", lease=timedelta(seconds=30), outbox=True, clock=SystemClock()) as store:
-        await store.ledger.begin(old)
+        await store.ledger.add_action(old)
         visible = restrict_ledger(store.ledger, Policy("test", (), (), (), ()), ALICE, CommandRegistry.of(commands))
 
-        shown, stored = await visible.action(old.id), await store.ledger.action(old.id)
+        action_record, stored = await visible.get_action(old.id), await store.ledger.get_action(old.id)
 
-    assert (shown.line, shown.summary) == ("env set myapp PGPASSWORD=***", "Set PGPASSWORD=*** in myapp")
-    assert (stored.line, stored.summary) == (old.line, shown.summary)
+    assert (action_record.line, action_record.summary) == (
+        "env set myapp PGPASSWORD=***",
+        "Set PGPASSWORD=*** in myapp",
+    )
+    assert (stored.line, stored.summary) == (old.line, action_record.summary)

@@ -4,23 +4,23 @@ import asyncio
 from pathlib import Path
 
 import pytest
-from rigs.stores import fresh, opened
+from rigs.stores import create_database, opened
 
 from bot.core.request import Request
-from bot.store.database import CONNECTIONS
+from bot.store.database import MAX_CONNECTIONS
 
 
 @pytest.mark.parametrize("kind", [pytest.param("postgres", marks=pytest.mark.postgres), "sqlite"])
 async def test_a_command_is_accepted_while_other_work_waits_for_connections(kind: str, tmp_path: Path) -> None:
     request, busy, done = Request("r1", "alice", "shop", "pods"), asyncio.Event(), asyncio.Event()
-    async with fresh(kind, tmp_path) as url, opened(url) as store, asyncio.TaskGroup() as work:
+    async with create_database(kind, tmp_path) as url, opened(url) as store, asyncio.TaskGroup() as work:
 
         async def read_slowly() -> None:
             async with store.audit.database.read():
                 busy.set()
                 await done.wait()
 
-        for _ in range(2 * CONNECTIONS):
+        for _ in range(2 * MAX_CONNECTIONS):
             work.create_task(read_slowly())
         await busy.wait()
 

@@ -2,46 +2,46 @@
 
 from datetime import timedelta
 
-from rigs.digests import hours
+from rigs.digests import make_samples
 from rigs.store_values import NOW
 from rigs.stores import SqlStores
 
-from bot.core.samples import SAMPLES_KEPT, Counts, SeenProblem
-from bot.store.engine import store_on
+from bot.core.samples import SAMPLE_RETENTION, Counts, SampledProblem
+from bot.store.engine import build_store
 
 DAY = timedelta(days=1)
 
 
 async def test_hours_are_read_back_whole_and_in_order(sql: SqlStores) -> None:
-    samples = store_on(sql.database, outbox=False).samples
-    night = SeenProblem("shop", "deploy/web", "crash-loop", "crashes", 3, NOW, NOW, 7)
-    known = hours(NOW, days=1, problems=(night,), restarts={"uid/main": 3}, well={"uid": "web-1"})
+    samples = build_store(sql.database, outbox=False).samples
+    night = SampledProblem("shop", "deploy/web", "crash-loop", "crashes", 3, NOW, NOW, 7)
+    known = make_samples(NOW, days=1, problems=(night,), restarts={"uid/main": 3}, healthy_revisions={"uid": "web-1"})
     for hour in reversed(known):
-        await samples.keep(hour)
+        await samples.save_hour(hour)
 
-    assert await samples.hours("lab", NOW - 2 * DAY) == tuple(known)
-    assert await samples.hours("lab", known[-1].hour) == (known[-1],)
-    assert await samples.hours("other", NOW - 2 * DAY) == ()
+    assert await samples.list_hours("lab", NOW - 2 * DAY) == tuple(known)
+    assert await samples.list_hours("lab", known[-1].hour) == (known[-1],)
+    assert await samples.list_hours("other", NOW - 2 * DAY) == ()
 
 
 async def test_an_hour_takes_the_place_of_what_was_stored_of_it(sql: SqlStores) -> None:
-    samples = store_on(sql.database, outbox=False).samples
-    (*_, first) = hours(NOW, days=1)
-    (*_, second) = hours(NOW, days=1, samples=5, namespaces={"shop": Counts(2, 1)})
+    samples = build_store(sql.database, outbox=False).samples
+    (*_, first) = make_samples(NOW, days=1)
+    (*_, second) = make_samples(NOW, days=1, samples=5, namespaces={"shop": Counts(2, 1)})
 
-    await samples.keep(first)
-    await samples.keep(second)
+    await samples.save_hour(first)
+    await samples.save_hour(second)
 
-    assert await samples.hours("lab", NOW - DAY) == (second,)
+    assert await samples.list_hours("lab", NOW - DAY) == (second,)
 
 
 async def test_old_hours_are_deleted(sql: SqlStores) -> None:
-    store = store_on(sql.database, outbox=False)
+    store = build_store(sql.database, outbox=False)
     now = await store.ledger.now()
-    for hour in hours(now, days=SAMPLES_KEPT.days + 1):
-        await store.samples.keep(hour)
+    for hour in make_samples(now, days=SAMPLE_RETENTION.days + 1):
+        await store.samples.save_hour(hour)
 
     await store.prune(timedelta(days=90))
 
-    left = await store.samples.hours("lab", now - 30 * DAY)
-    assert SAMPLES_KEPT - timedelta(hours=2) < now - left[0].hour <= SAMPLES_KEPT
+    left = await store.samples.list_hours("lab", now - 30 * DAY)
+    assert SAMPLE_RETENTION - timedelta(hours=2) < now - left[0].hour <= SAMPLE_RETENTION

@@ -9,10 +9,10 @@ from alembic.autogenerate import compare_metadata
 from alembic.config import Config
 from alembic.migration import MigrationContext
 from alembic.script import ScriptDirectory
-from rigs.child import child
-from rigs.postgres import shared_server
+from rigs.child import run_child
+from rigs.postgres import get_shared_server
 from rigs.store_values import action, message, record, request
-from rigs.stores import MORE_THAN_A_LEASE, SqlStores, opened, sql_stores
+from rigs.stores import MORE_THAN_A_LEASE, SqlStores, open_sql_stores, opened
 from sqlalchemy import Connection, text
 from sqlalchemy.util import await_only
 
@@ -23,7 +23,7 @@ from bot.store.tables import metadata
 MIGRATIONS = Path(schema.__file__).with_name("migrations")
 
 
-async def test_what_the_migrations_make_is_what_the_tables_say(sql: SqlStores) -> None:
+async def test_migrations_match_the_table_definitions(sql: SqlStores) -> None:
     def differences(connection: Connection) -> list[object]:
         return list(compare_metadata(MigrationContext.configure(connection), metadata))
 
@@ -55,34 +55,34 @@ asyncio.run(main())
 async def test_a_usual_start_does_not_even_load_the_migrations(sqlite_url: str) -> None:
     loaded = []
     for _ in range(2):
-        async with child(STARTS, sqlite_url) as start:
+        async with run_child(STARTS, sqlite_url) as start:
             loaded.append(await start.line())
 
     assert loaded == ["True", "False"]
 
 
 @pytest.mark.postgres
-async def test_of_many_that_start_at_once_on_an_empty_server_one_migrates() -> None:
+async def test_only_one_concurrent_start_migrates_an_empty_server() -> None:
     async def start(owner: str) -> None:
         async with opened(url, owner) as store:
-            await store.ledger.note(record(owner))
+            await store.ledger.append_record(record(owner))
 
-    async with (await shared_server()).database(migrated=False) as url:
+    async with (await get_shared_server()).database(migrated=False) as url:
         await asyncio.gather(*(start(f"p{n}") for n in range(6)))
 
         async with opened(url) as store:
-            assert len(await store.ledger.records()) == 6
+            assert len(await store.ledger.list_records()) == 6
 
 
-async def test_of_many_that_share_a_new_file_one_migrates(sqlite_url: str) -> None:
+async def test_only_one_process_migrates_a_new_shared_file(sqlite_url: str) -> None:
     async def start(owner: str) -> None:
         async with opened(sqlite_url, owner, shared=True) as store:
-            await store.ledger.note(record(owner))
+            await store.ledger.append_record(record(owner))
 
     await asyncio.gather(*(start(f"p{n}") for n in range(6)))
 
     async with opened(sqlite_url) as store:
-        assert len(await store.ledger.records()) == 6
+        assert len(await store.ledger.list_records()) == 6
 
 
 async def test_a_migration_that_breaks_off_leaves_nothing_behind(
@@ -92,15 +92,15 @@ async def test_a_migration_that_breaks_off_leaves_nothing_behind(
         upgrade(connection)
         raise OSError(28, "No space left on device")
 
-    upgrade = schema._upgrade
+    upgrade = schema._run_migrations
     with monkeypatch.context() as patch:
-        patch.setattr(schema, "_upgrade", breaks_off)
+        patch.setattr(schema, "_run_migrations", breaks_off)
         with pytest.raises(StoreUnavailable, match="disk is full"):
             async with opened(sqlite_url):
                 pass
 
     async with opened(sqlite_url) as store:
-        assert await store.ledger.records() == ()
+        assert await store.ledger.list_records() == ()
 
 
 async def test_a_migration_may_take_longer_than_any_deadline_and_the_others_wait_for_it(
@@ -115,19 +115,19 @@ async def test_a_migration_may_take_longer_than_any_deadline_and_the_others_wait
 
     async def start(owner: str) -> None:
         async with opened(new_url, owner, shared=True, within=1) as store:
-            await store.ledger.note(record(owner))
+            await store.ledger.append_record(record(owner))
 
-    upgrade = schema._upgrade
-    monkeypatch.setattr(schema, "_upgrade", slow)
+    upgrade = schema._run_migrations
+    monkeypatch.setattr(schema, "_run_migrations", slow)
     if new_url.startswith("postgresql"):
         for setting in ("statement_timeout = 500", "lock_timeout = 500"):
             name = new_url.rpartition("/")[2]
-            await (await shared_server()).sql(f"ALTER DATABASE {name} SET {setting}")
+            await (await get_shared_server()).sql(f"ALTER DATABASE {name} SET {setting}")
 
     await asyncio.gather(start("p1"), start("p2"))
 
     async with opened(new_url) as store:
-        assert len(await store.ledger.records()) == 2
+        assert len(await store.ledger.list_records()) == 2
 
 
 @pytest.mark.postgres
@@ -135,8 +135,8 @@ async def test_a_migration_does_not_wait_for_long_for_a_table_that_another_sessi
     postgres_url: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     # Everybody who reads the table would wait behind it.
-    monkeypatch.setattr(schema, "_upgrade", lambda connection: connection.exec_driver_sql("DROP TABLE audit"))
-    async with sql_stores(postgres_url) as stores:
+    monkeypatch.setattr(schema, "_run_migrations", lambda connection: connection.exec_driver_sql("DROP TABLE audit"))
+    async with open_sql_stores(postgres_url) as stores:
         async with stores.database.write() as transaction:
             await transaction.execute(text("UPDATE alembic_version SET version_num = '0000'"))
         async with stores.database.write() as transaction:
@@ -147,7 +147,7 @@ async def test_a_migration_does_not_wait_for_long_for_a_table_that_another_sessi
 
 
 async def test_a_newer_schema_is_refused_by_writers_and_readers(url: str) -> None:
-    async with sql_stores(url) as stores, stores.database.write() as transaction:
+    async with open_sql_stores(url) as stores, stores.database.write() as transaction:
         await transaction.execute(text("UPDATE alembic_version SET version_num = '9999'"))
 
     for readonly in (False, True):
@@ -158,7 +158,7 @@ async def test_a_newer_schema_is_refused_by_writers_and_readers(url: str) -> Non
 
 
 async def test_an_older_schema_is_not_touched_by_a_reader(url: str) -> None:
-    async with sql_stores(url) as stores, stores.database.write() as transaction:
+    async with open_sql_stores(url) as stores, stores.database.write() as transaction:
         await transaction.execute(text("UPDATE alembic_version SET version_num = '0000'"))
 
     with pytest.raises(StoreUnavailable, match="has no tables of this version yet"):
@@ -168,17 +168,17 @@ async def test_an_older_schema_is_not_touched_by_a_reader(url: str) -> None:
 
 async def test_a_reader_reads_while_the_bot_runs_and_writes_nothing(url: str) -> None:
     async with opened(url) as store, opened(url, readonly=True) as reader:
-        await store.ledger.note(record("SEEN"))
+        await store.ledger.append_record(record("SEEN"))
 
-        assert [line.kind for line in await reader.ledger.records()] == ["SEEN"]
+        assert [line.kind for line in await reader.ledger.list_records()] == ["SEEN"]
         with pytest.raises(StoreUnavailable, match="read-only"):
-            await reader.ledger.note(record())
+            await reader.ledger.append_record(record())
 
 
-async def test_what_a_newer_version_wrote_is_left_to_it(sql: SqlStores) -> None:
+async def test_values_of_a_newer_version_are_left_alone(sql: SqlStores) -> None:
     me = sql.of("me")
-    await me.ledger.begin(action("a1"))
-    await me.ledger.begin(action("a2"))
+    await me.ledger.add_action(action("a1"))
+    await me.ledger.add_action(action("a2"))
     await me.inbox.accept([request("r1"), request("r2")])
     await me.outbox.post(message(key="r8", channel="C1"))
     await me.outbox.post(message(key="r9", channel="C2"))
@@ -188,9 +188,9 @@ async def test_what_a_newer_version_wrote_is_left_to_it(sql: SqlStores) -> None:
             await transaction.exec_driver_sql(newer)
     await sql.pass_time(MORE_THAN_A_LEASE)
 
-    assert [one.id for one in await me.ledger.orphans(9)] == ["a2"]
-    assert [one.id for one in await me.inbox.claim(9)] == ["r2"]
-    assert [one.message.key for one in await me.outbox.due(9)] == ["r9"]
+    assert [action_record.id for action_record in await me.ledger.claim_orphans(9)] == ["a2"]
+    assert [request.id for request in await me.inbox.claim(9)] == ["r2"]
+    assert [outgoing_message.message.key for outgoing_message in await me.outbox.claim_due(9)] == ["r9"]
     with pytest.raises(StoreUnavailable, match="does not understand") as refused:
-        await me.ledger.action("a1")
+        await me.ledger.get_action("a1")
     assert "newest version" in refused.value.hint

@@ -17,11 +17,11 @@ from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, invariant, precondition, rule, run_state_machine_as_test
 from rigs.memory_ledger import LEASE
 from rigs.store_values import MYAPP, action, message, record, request
-from rigs.stores import MemoryStores, View, fresh, sql_stores
+from rigs.stores import MemoryStores, StoreView, create_database, open_sql_stores
 
 from bot.core.errors import SteersmanError
-from bot.core.ledger import ActionRecord, State
-from bot.core.message import Outgoing
+from bot.core.ledger import ActionRecord, ActionState
+from bot.core.message import OutgoingMessage
 
 SOAK = bool(os.environ.get("STEERSMAN_SOAK"))
 
@@ -43,22 +43,22 @@ class StoreMachine(RuleBasedStateMachine):
         self.stack = AsyncExitStack()
         self.model = MemoryStores()
         self.seen: list[ActionRecord] = []
-        self.taken: list[Outgoing] = []
+        self.taken: list[OutgoingMessage] = []
         self.begun = 0
         self.runner.run(self.open())
 
     async def open(self) -> None:
-        url = await self.stack.enter_async_context(fresh(self.kind, self.folder / uuid4().hex))
-        self.sql = await self.stack.enter_async_context(sql_stores(url))
+        url = await self.stack.enter_async_context(create_database(self.kind, self.folder / uuid4().hex))
+        self.sql = await self.stack.enter_async_context(open_sql_stores(url))
 
     def teardown(self) -> None:
         self.runner.run(self.stack.aclose())
         self.runner.close()
 
-    def does(self, owner: str, step: Callable[[View], Awaitable[object]]) -> object:
+    def does(self, owner: str, step: Callable[[StoreView], Awaitable[object]]) -> object:
         """The outcome of a step, which is the same in both: what it returns, or the kind of its refusal."""
 
-        async def outcome(view: View) -> object:
+        async def outcome(view: StoreView) -> object:
             try:
                 return await step(view)
             except SteersmanError as error:
@@ -72,7 +72,7 @@ class StoreMachine(RuleBasedStateMachine):
         for value in got if isinstance(got, tuple) else (got,):
             if isinstance(value, ActionRecord):
                 self.seen.append(value)
-            if isinstance(value, Outgoing):
+            if isinstance(value, OutgoingMessage):
                 self.taken.append(value)
         return got
 
@@ -90,33 +90,36 @@ class StoreMachine(RuleBasedStateMachine):
             owner, lambda view: view.inbox.renew_leases([key]) if how == "renew" else getattr(view.inbox, how)(key)
         )
 
-    @rule(owner=owners, key=keys | st.just(""), state=st.sampled_from([State.WAITING, State.EXECUTING]))
-    def begin(self, owner: str, key: str, state: State) -> None:
+    @rule(owner=owners, key=keys | st.just(""), state=st.sampled_from([ActionState.WAITING, ActionState.EXECUTING]))
+    def begin(self, owner: str, key: str, state: ActionState) -> None:
         self.begun += 1
         name = f"a{self.begun}"
         begun = action(name, state, MYAPP, request=key)
-        self.does(owner, lambda view: view.ledger.begin(begun, record("BEGUN", name), [message(name, key or name)]))
+        self.does(
+            owner, lambda view: view.ledger.add_action(begun, record("BEGUN", name), [message(name, key or name)])
+        )
 
     @precondition(lambda self: self.seen)
-    @rule(owner=owners, at=which, to=st.sampled_from(State), key=keys | st.none())
-    def advance(self, owner: str, at: int, to: State, key: str | None) -> None:
+    @rule(owner=owners, at=which, to=st.sampled_from(ActionState), key=keys | st.none())
+    def advance(self, owner: str, at: int, to: ActionState, key: str | None) -> None:
         seen = self.seen[-1 - at % len(self.seen)]
         if key is not None:
             seen = replace(seen, request=key)
         told = [message(f"{seen.id} {to}", seen.request or seen.id)]
-        self.does(owner, lambda view: view.ledger.advance(seen, to, record(to, seen.id), told))
+        self.does(owner, lambda view: view.ledger.advance_action(seen, to, record(to, seen.id), told))
 
     @precondition(lambda self: self.seen)
     @rule(owner=owners, at=which, how=st.sampled_from(["confirm_lease", "release", "renew"]))
     def keep(self, owner: str, at: int, how: str) -> None:
         seen = self.seen[-1 - at % len(self.seen)]
         self.does(
-            owner, lambda view: view.ledger.renew([seen.id]) if how == "renew" else getattr(view.ledger, how)(seen)
+            owner,
+            lambda view: view.ledger.renew_leases([seen.id]) if how == "renew" else getattr(view.ledger, how)(seen),
         )
 
     @rule(owner=owners, limit=limits)
     def orphans(self, owner: str, limit: int) -> None:
-        self.does(owner, lambda view: view.ledger.orphans(limit))
+        self.does(owner, lambda view: view.ledger.claim_orphans(limit))
 
     @rule(owner=owners, key=keys, text=st.sampled_from(["x", "y"]), private=st.booleans())
     def post(self, owner: str, key: str, text: str, private: bool) -> None:
@@ -125,16 +128,16 @@ class StoreMachine(RuleBasedStateMachine):
 
     @rule(owner=owners, limit=limits)
     def due(self, owner: str, limit: int) -> None:
-        self.does(owner, lambda view: view.outbox.due(limit))
+        self.does(owner, lambda view: view.outbox.claim_due(limit))
 
     @precondition(lambda self: self.taken)
     @rule(owner=owners, at=which, well=st.booleans(), retry=st.sampled_from([0, 1.5 * LEASE]))
     def delivered(self, owner: str, at: int, well: bool, retry: float) -> None:
         out = self.taken[-1 - at % len(self.taken)]
         if well:
-            self.does(owner, lambda view: view.outbox.posted(out, f"ts of {out.message.key}"))
+            self.does(owner, lambda view: view.outbox.mark_posted(out, f"ts of {out.message.key}"))
         else:
-            self.does(owner, lambda view: view.outbox.failed(out, retry))
+            self.does(owner, lambda view: view.outbox.mark_failed(out, retry))
 
     @rule()
     def time_passes(self) -> None:
@@ -144,8 +147,8 @@ class StoreMachine(RuleBasedStateMachine):
 
     @invariant()
     def both_remember_the_same(self) -> None:
-        self.does("p", lambda view: view.ledger.records())
-        self.does("p", lambda view: view.ledger.changes(MYAPP))
+        self.does("p", lambda view: view.ledger.list_records())
+        self.does("p", lambda view: view.ledger.list_changes(MYAPP))
 
 
 @pytest.mark.parametrize("kind", ["sqlite", pytest.param("postgres", marks=pytest.mark.postgres)])

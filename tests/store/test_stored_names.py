@@ -6,32 +6,32 @@ from pathlib import Path
 from types import UnionType
 from typing import Union, get_args, get_origin, get_type_hints
 
-from bot.core.actions.work import Work
+from bot.core.actions.work import ResumeState
 from bot.core.alerts.incident import AlertState
-from bot.core.alerts.settings import Written
-from bot.core.ledger import ActionRecord, Record, RevisionFate
-from bot.core.locks import ChangeLock, Waiting
+from bot.core.alerts.settings import SettingEnvelope
+from bot.core.ledger import ActionRecord, AuditRecord, RevisionRecord
+from bot.core.locks import ChangeLock, QueueEntry
 from bot.core.message import Message
 from bot.core.reply import Button
 from bot.core.request import Request
 from bot.core.samples import SampledHour
 from bot.core.schedules.subscriptions import Subscription
 from bot.slack.route import Route
-from bot.slack.send.posted_copies import Posted
+from bot.slack.send.posted_copies import PostedCopies
 
 STORED = {
     "action": ActionRecord,
-    "alert_setting": Written,
+    "alert_setting": SettingEnvelope,
     "alert_state": AlertState,
-    "audit": Record,
+    "audit": AuditRecord,
     "button": Button,
     "lock": ChangeLock,
-    "lock_waiter": Waiting,
+    "lock_waiter": QueueEntry,
     "message": Message,
-    "posted": Posted,
+    "posted": PostedCopies,
     "request": Request,
-    "resume_state": Work,
-    "revision": RevisionFate,
+    "resume_state": ResumeState,
+    "revision": RevisionRecord,
     "sample": SampledHour,
     "slack_route": Route,
     "subscription": Subscription,

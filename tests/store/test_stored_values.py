@@ -8,15 +8,15 @@ from pathlib import Path
 
 import pytest
 
-from bot.core.actions.work import Work
+from bot.core.actions.work import ResumeState
 from bot.core.codec import decode, encode
-from bot.core.ledger import ActionRecord, Record, RevisionFate
-from bot.core.locks import ChangeLock, Waiting
+from bot.core.ledger import ActionRecord, AuditRecord, RevisionRecord
+from bot.core.locks import ChangeLock, QueueEntry
 from bot.core.message import Message
 from bot.core.reply import Button
 from bot.core.request import Request
 from bot.slack.route import Route
-from bot.slack.send.posted_copies import Posted
+from bot.slack.send.posted_copies import PostedCopies
 
 # One line a value, with every part of every union, as commit 84fa6eb wrote it. The names are those of that commit.
 LINES = Path(__file__).with_name("stored_values.jsonl").read_text().splitlines()
@@ -25,13 +25,13 @@ TYPES = {
     "Button": Button,
     "Hold": ChangeLock,
     "Message": Message,
-    "Posted": Posted,
-    "Record": Record,
+    "Posted": PostedCopies,
+    "Record": AuditRecord,
     "Request": Request,
-    "RevisionFate": RevisionFate,
+    "RevisionFate": RevisionRecord,
     "Route": Route,
-    "Waiting": Waiting,
-    "Work": Work,
+    "Waiting": QueueEntry,
+    "Work": ResumeState,
 }
 
 
@@ -48,4 +48,4 @@ def test_a_stored_value_loads_and_keeps_every_field(name: str) -> None:
 def test_the_fields_of_the_audit_stay_as_they_are_because_its_hashes_are_made_of_them() -> None:
     [stored] = [line["value"] for line in map(json.loads, LINES) if line["kind"] == "Record"]
 
-    assert encode(decode(Record, stored)) == stored
+    assert encode(decode(AuditRecord, stored)) == stored

@@ -6,11 +6,18 @@ from datetime import timedelta
 
 import pytest
 from rigs.store_values import ALICE, SHOP, message
-from rigs.stores import MORE_THAN_A_LEASE, SqlStores, Stores, View
+from rigs.stores import MORE_THAN_A_LEASE, SqlStores, Stores, StoreView
 
 from bot.core.errors import Stale, StoreUnavailable, Superseded
 from bot.core.plan import Absent
-from bot.core.schedules.subscriptions import Pause, Slot, Subscription, drop, put, subscription_id
+from bot.core.schedules.subscriptions import (
+    Pause,
+    Slot,
+    Subscription,
+    build_delete_write,
+    build_put_write,
+    make_subscription_id,
+)
 from bot.core.schedules.typed import parse_schedule
 
 SCOPE = {"namespaces": ["shop", "Größe \0"]}
@@ -18,45 +25,46 @@ MORE_THAN_A_CLAIM = 4 * MORE_THAN_A_LEASE
 
 
 @pytest.fixture
-def me(stores: Stores) -> View:
+def me(stores: Stores) -> StoreView:
     return stores.of("me")
 
 
-async def subscribed(view: View, channel: str = "C1", action_id: str = "a1") -> Subscription:
+async def subscribed(view: StoreView, channel: str = "C1", action_id: str = "a1") -> Subscription:
     now = await view.ledger.now()
     schedule = parse_schedule("daily 09:00 Europe/Berlin")
-    name = subscription_id(channel, SCOPE)
+    name = make_subscription_id(channel, SCOPE)
     await view.subscriptions.apply(
-        put(Subscription(name, channel, ALICE, SHOP, SCOPE, schedule, created=now, since=now), Absent()), action_id
+        build_put_write(Subscription(name, channel, ALICE, SHOP, SCOPE, schedule, created=now, since=now), Absent()),
+        action_id,
     )
     return await read(view, name)
 
 
-async def read(view: View, name: str) -> Subscription:
-    current = (await view.subscriptions.kept(name)).subscription
+async def read(view: StoreView, name: str) -> Subscription:
+    current = (await view.subscriptions.get(name)).subscription
     assert current is not None
     return current
 
 
 def slot(subscription: Subscription, days: int = 1) -> Slot:
-    return Slot(subscription, subscription.schedule.next(subscription.since + timedelta(days=days)))
+    return Slot(subscription, subscription.schedule.find_next_slot(subscription.since + timedelta(days=days)))
 
 
-async def waiting(view: View) -> list[str]:
-    return [outgoing.message.key for outgoing in await view.outbox.due(9)]
+async def waiting(view: StoreView) -> list[str]:
+    return [outgoing.message.key for outgoing in await view.outbox.claim_due(9)]
 
 
-async def test_a_subscription_is_read_back_whole_by_every_process(stores: Stores, me: View) -> None:
+async def test_a_subscription_is_read_back_whole_by_every_process(stores: Stores, me: StoreView) -> None:
     stored = await subscribed(me)
 
     assert (stored.channel, stored.owner, stored.place, stored.scope) == ("C1", ALICE, SHOP, SCOPE)
-    assert stored.schedule.words == "daily at 09:00, Europe/Berlin"
-    assert await stores.of("other").subscriptions.standing() == (stored,)
+    assert stored.schedule.description == "daily at 09:00, Europe/Berlin"
+    assert await stores.of("other").subscriptions.list_active() == (stored,)
 
 
-async def test_the_same_action_again_changes_nothing(stores: Stores, me: View) -> None:
+async def test_the_same_action_again_changes_nothing(stores: Stores, me: StoreView) -> None:
     stored = await subscribed(me)
-    later = put(replace(stored, channel="C2"), stored.expects)
+    later = build_put_write(replace(stored, channel="C2"), stored.precondition)
 
     await me.subscriptions.apply(later, "a2")
     await stores.of("heir").subscriptions.apply(later, "a2")
@@ -64,9 +72,11 @@ async def test_the_same_action_again_changes_nothing(stores: Stores, me: View) -
     assert (await read(me, stored.id)).version == stored.version + 1
 
 
-async def test_of_two_people_who_change_it_at_once_one_does(stores: Stores, me: View) -> None:
+async def test_only_one_concurrent_subscription_update_succeeds(stores: Stores, me: StoreView) -> None:
     stored = await subscribed(me)
-    pauses = [put(replace(stored, pause=Pause(None, why)), stored.expects) for why in ("quiet", "holidays")]
+    pauses = [
+        build_put_write(replace(stored, pause=Pause(None, why)), stored.precondition) for why in ("quiet", "holidays")
+    ]
 
     results = await asyncio.gather(
         *(stores.of(f"p{number}").subscriptions.apply(write, f"b{number}") for number, write in enumerate(pauses)),
@@ -76,20 +86,20 @@ async def test_of_two_people_who_change_it_at_once_one_does(stores: Stores, me: 
     assert sorted(type(result).__name__ for result in results) == ["NoneType", "Stale"]
 
 
-async def test_a_stopped_subscription_is_gone_and_can_be_set_up_again(me: View) -> None:
+async def test_a_stopped_subscription_is_gone_and_can_be_set_up_again(me: StoreView) -> None:
     stored = await subscribed(me)
 
-    await me.subscriptions.apply(drop(stored), "a2")
+    await me.subscriptions.apply(build_delete_write(stored), "a2")
 
-    assert await me.subscriptions.standing() == ()
-    assert (await me.subscriptions.kept(stored.id)).action == "a2"
+    assert await me.subscriptions.list_active() == ()
+    assert (await me.subscriptions.get(stored.id)).action == "a2"
     again = await subscribed(me, action_id="a3")
     assert again.version > stored.version
     with pytest.raises(Stale):
-        await me.subscriptions.apply(drop(stored), "a4")
+        await me.subscriptions.apply(build_delete_write(stored), "a4")
 
 
-async def test_of_many_processes_one_claims_a_slot_and_its_message_is_posted_once(stores: Stores, me: View) -> None:
+async def test_only_one_process_claims_a_slot_and_posts_its_message(stores: Stores, me: StoreView) -> None:
     due = slot(await subscribed(me))
     views = [stores.of(f"p{number}") for number in range(8)]
 
@@ -98,12 +108,12 @@ async def test_of_many_processes_one_claims_a_slot_and_its_message_is_posted_onc
     [(view, claimed)] = [(view, claim) for view, claim in zip(views, claims, strict=True) if claim]
     await view.subscriptions.finish(claimed, [message(key=claimed.key)])
     assert await me.subscriptions.claim(due) is None
-    assert (await read(me, due.subscription.id)).posted == due.at
+    assert (await read(me, due.subscription.id)).last_posted == due.at
     assert await waiting(me) == [due.key]
 
 
 async def test_a_slot_whose_process_died_is_taken_over_and_the_dead_process_can_post_no_more(
-    stores: Stores, me: View
+    stores: Stores, me: StoreView
 ) -> None:
     due = slot(await subscribed(me))
     dead = stores.of("dead")
@@ -122,7 +132,7 @@ async def test_a_slot_whose_process_died_is_taken_over_and_the_dead_process_can_
     assert await waiting(me) == [due.key]
 
 
-async def test_a_slot_that_is_given_back_can_be_claimed_at_once(stores: Stores, me: View) -> None:
+async def test_a_slot_that_is_given_back_can_be_claimed_at_once(stores: Stores, me: StoreView) -> None:
     claimed = await me.subscriptions.claim(slot(await subscribed(me)))
     assert claimed is not None
 
@@ -131,19 +141,19 @@ async def test_a_slot_that_is_given_back_can_be_claimed_at_once(stores: Stores, 
     assert await stores.of("other").subscriptions.claim(claimed) is not None
 
 
-async def test_an_older_slot_is_not_claimed_behind_a_newer_one(stores: Stores, me: View) -> None:
+async def test_an_older_slot_is_not_claimed_behind_a_newer_one(stores: Stores, me: StoreView) -> None:
     stored = await subscribed(me)
 
     assert await me.subscriptions.claim(slot(stored, days=2)) is not None
     assert await stores.of("slow clock").subscriptions.claim(slot(stored, days=1)) is None
 
 
-async def test_what_is_changed_while_its_slot_is_rendered_is_not_posted(me: View) -> None:
+async def test_subscription_changed_during_rendering_is_not_posted(me: StoreView) -> None:
     stored = await subscribed(me)
     claimed = await me.subscriptions.claim(slot(stored))
     assert claimed is not None
 
-    await me.subscriptions.apply(drop(stored), "a2")
+    await me.subscriptions.apply(build_delete_write(stored), "a2")
 
     with pytest.raises(Superseded):
         await me.subscriptions.finish(claimed, [message()])
@@ -151,7 +161,7 @@ async def test_what_is_changed_while_its_slot_is_rendered_is_not_posted(me: View
     assert await waiting(me) == []
 
 
-async def test_a_slot_that_cannot_be_served_pauses_its_subscription_and_says_so_once(me: View) -> None:
+async def test_a_slot_that_cannot_be_served_pauses_its_subscription_and_says_so_once(me: StoreView) -> None:
     stored = await subscribed(me)
     claimed = await me.subscriptions.claim(slot(stored))
     assert claimed is not None
@@ -160,22 +170,22 @@ async def test_a_slot_that_cannot_be_served_pauses_its_subscription_and_says_so_
 
     paused = await read(me, stored.id)
     assert paused.pause == Pause(None, "the channel is archived")
-    assert paused.posted == claimed.at
+    assert paused.last_posted == claimed.at
     assert await waiting(me) == ["told"]
 
 
-async def test_one_process_holds_a_job_until_it_dies_or_gives_it_back(stores: Stores, me: View) -> None:
+async def test_one_process_holds_a_job_until_it_dies_or_gives_it_back(stores: Stores, me: StoreView) -> None:
     other = stores.of("other")
-    assert [await me.leases.hold("samples"), await other.leases.hold("samples")] == [True, False]
-    assert [await me.leases.hold("samples"), await other.leases.hold("alerts")] == [True, True]
+    assert [await me.leases.acquire("samples"), await other.leases.acquire("samples")] == [True, False]
+    assert [await me.leases.acquire("samples"), await other.leases.acquire("alerts")] == [True, True]
 
     await stores.pass_time(MORE_THAN_A_LEASE)
-    assert [await other.leases.hold("samples"), await me.leases.hold("samples")] == [True, False]
+    assert [await other.leases.acquire("samples"), await me.leases.acquire("samples")] == [True, False]
 
     await me.leases.release("samples")  # it is not this process's any more
-    assert not await me.leases.hold("samples")
+    assert not await me.leases.acquire("samples")
     await other.leases.release("samples")
-    assert await me.leases.hold("samples")
+    assert await me.leases.acquire("samples")
 
 
 async def test_a_subscription_of_a_newer_version_is_left_to_it(sql: SqlStores) -> None:
@@ -184,6 +194,6 @@ async def test_a_subscription_of_a_newer_version_is_left_to_it(sql: SqlStores) -
     async with sql.database.write() as transaction:
         await transaction.exec_driver_sql(f"UPDATE subscriptions SET content = '{{}}' WHERE id = '{newer.id}'")  # noqa: S608 - ours
 
-    assert await me.subscriptions.standing() == (known,)
+    assert await me.subscriptions.list_active() == (known,)
     with pytest.raises(StoreUnavailable, match="does not understand"):
-        await me.subscriptions.kept(newer.id)
+        await me.subscriptions.get(newer.id)

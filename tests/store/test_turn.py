@@ -8,11 +8,11 @@ import pytest
 from bot.store.write_queue import WriteQueue
 
 
-async def test_the_urgent_go_before_those_who_wait_already() -> None:
+async def test_urgent_writers_go_before_waiting_ones() -> None:
     turn, order = WriteQueue(), list[str]()
 
     async def write(name: str, *, urgent: bool = False) -> None:
-        async with turn.taken(urgent=urgent):
+        async with turn.acquire(urgent=urgent):
             order.append(name)
             await asyncio.sleep(0)
 
@@ -22,13 +22,13 @@ async def test_the_urgent_go_before_those_who_wait_already() -> None:
 
 
 @pytest.mark.parametrize("seed", range(20))
-async def test_there_is_never_more_than_one_and_nobody_waits_for_ever(seed: int) -> None:
+async def test_queue_admits_one_writer_at_a_time_and_starves_none(seed: int) -> None:
     chance, turn = Random(seed), WriteQueue()  # noqa: S311 - the same case at every run
     inside, done = 0, 0
 
     async def write() -> None:
         nonlocal inside, done
-        async with turn.taken(urgent=chance.random() < 0.3):
+        async with turn.acquire(urgent=chance.random() < 0.3):
             inside += 1
             assert inside == 1
             try:
@@ -47,5 +47,5 @@ async def test_there_is_never_more_than_one_and_nobody_waits_for_ever(seed: int)
         await asyncio.gather(*tasks, return_exceptions=True)
 
     assert done == sum(not task.cancelled() for task in tasks)
-    async with asyncio.timeout(1), turn.taken(urgent=False):
+    async with asyncio.timeout(1), turn.acquire(urgent=False):
         assert inside == 0

@@ -10,7 +10,7 @@ from sqlalchemy import select
 
 from bot.core.codec import loads
 from bot.core.request import Request
-from bot.store.engine import Store, store_on
+from bot.store.engine import Store, build_store
 from bot.store.tables import inbox
 
 SECRET = uuid4().hex
@@ -27,16 +27,16 @@ async def finish(store: Store) -> None:
 
 
 async def take_over(store: Store) -> None:
-    await store.ledger.begin(action(request="r1"), record())
+    await store.ledger.add_action(action(request="r1"), record())
 
 
 async def deny(store: Store) -> None:
-    await store.ledger.note(record("DENIED", ""), "r1")
+    await store.ledger.append_record(record("DENIED", ""), "r1")
 
 
 @pytest.mark.parametrize("answer", [finish, take_over, deny])
 async def test_an_answered_line_is_deleted_and_its_route_stays(sql: SqlStores, answer) -> None:
-    store = store_on(sql.database, outbox=True)
+    store = build_store(sql.database, outbox=True)
     await store.inbox.accept([TYPED])
     await store.inbox.claim(1)
     assert SECRET in "".join(await rows(sql))
@@ -45,27 +45,27 @@ async def test_an_answered_line_is_deleted_and_its_route_stays(sql: SqlStores, a
 
     [kept] = await rows(sql)
     assert loads(Request, kept) == replace(TYPED, text="")
-    assert await store.inbox.route("r1") == "here"
+    assert await store.inbox.get_route("r1") == "here"
     assert await store.inbox.accept([TYPED]) == ()
 
 
 async def test_a_line_that_is_given_back_is_there_for_the_next_try(sql: SqlStores) -> None:
-    store = store_on(sql.database, outbox=True)
+    store = build_store(sql.database, outbox=True)
     await store.inbox.accept([TYPED])
     await store.inbox.claim(1)
 
-    await store.inbox.give_back("r1")
+    await store.inbox.release("r1")
 
     assert await store.inbox.claim(1) == (TYPED,)
 
 
 async def test_the_value_of_a_form_is_not_stored_and_its_request_is_claimed_already(sql: SqlStores) -> None:
-    store = store_on(sql.database, outbox=True)
+    store = build_store(sql.database, outbox=True)
 
     first, second = await store.inbox.accept_claimed(TYPED), await store.inbox.accept_claimed(TYPED)
 
     assert (first, second) == (True, False)
     assert SECRET not in "".join(await rows(sql))
     assert await store.inbox.claim(1) == ()
-    await store.inbox.give_back("r1")
+    await store.inbox.release("r1")
     assert await store.inbox.claim(1) == (replace(TYPED, text=""),)

@@ -4,13 +4,13 @@ from dataclasses import replace
 from datetime import timedelta
 
 import pytest
-from rigs.example_store import FAR
+from rigs.example_store import FAR_FUTURE
 from rigs.store_values import ALICE, BOB, NOW, action, record
 from rigs.stores import Stores
 
 import commands
 from bot.core.command import CommandRegistry
-from bot.core.ledger import LedgerReader, Span, State
+from bot.core.ledger import ActionState, AuditQuery, LedgerReader
 from bot.core.plan import Place
 from bot.core.policy.engine import Policy
 from bot.core.policy.rules import Grant, Role
@@ -42,27 +42,27 @@ async def test_limit_counts_only_visible_records(
     ledger = stores.of("me").ledger
     for minute, place in enumerate(PLACES):
         at = NOW + timedelta(minutes=minute)
-        await ledger.note(replace(record("DENIED", ""), at=at, actor=ALICE, place=Place(*place.split("/"))))
+        await ledger.append_record(replace(record("DENIED", ""), at=at, actor=ALICE, place=Place(*place.split("/"))))
 
-    found = await read_as_bob(ledger, clusters, namespaces).records(Span(limit=len(expected) or 1))
+    audit_records = await read_as_bob(ledger, clusters, namespaces).list_records(AuditQuery(limit=len(expected) or 1))
 
-    assert [str(line.place) for line in found] == expected
+    assert [str(line.place) for line in audit_records] == expected
 
 
 async def test_role_that_reads_nothing_sees_only_own_records(stores: Stores) -> None:
     ledger = stores.of("me").ledger
     for actor in (ALICE, BOB):
-        await ledger.note(replace(record("DENIED", ""), actor=actor))
+        await ledger.append_record(replace(record("DENIED", ""), actor=actor))
 
-    found = await read_as_bob(ledger, "*", "*", Role("robot", ("deploy",), reads=False)).records()
+    audit_records = await read_as_bob(ledger, "*", "*", Role("robot", ("deploy",), reads=False)).list_records()
 
-    assert [line.actor for line in found] == [BOB]
+    assert [line.actor for line in audit_records] == [BOB]
 
 
 async def test_limit_counts_only_visible_requests(stores: Stores) -> None:
     ledger = stores.of("me").ledger
     for number, namespace in enumerate(("other",) * 5 + ("shop",)):
-        waiting = action(f"a{number}", State.PENDING)
-        await ledger.begin(replace(waiting, actor=ALICE, expires=FAR, place=Place("dev", namespace)))
+        waiting = action(f"a{number}", ActionState.PENDING)
+        await ledger.add_action(replace(waiting, actor=ALICE, expires=FAR_FUTURE, place=Place("dev", namespace)))
 
-    assert [waiting.id for waiting in await read_as_bob(ledger, "dev", "shop").pending(1)] == ["a5"]
+    assert [waiting.id for waiting in await read_as_bob(ledger, "dev", "shop").list_pending(1)] == ["a5"]

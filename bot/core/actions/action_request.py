@@ -24,30 +24,30 @@ class ActionRequest:
     @property
     def line(self) -> str:
         """The command line in full, its place included."""
-        return self.parsed.line_at(self.context.place.cluster, self.context.place.namespace)
+        return self.parsed.format_line_at(self.context.place.cluster, self.context.place.namespace)
 
     @property
-    def wishes(self) -> ChangeArgs:
+    def change_options(self) -> ChangeArgs:
         """Return the reason, whether to use break-glass, and whether this is a dry run."""
         args = self.parsed.args
         return args if isinstance(args, ChangeArgs) else ChangeArgs()
 
-    def wished(self, line: str) -> str:
+    def with_change_options(self, line: str) -> str:
         """Add this request's reason, break-glass and dry run to the line of a follow-up button."""
-        if self.wishes.dry_run and "--dry-run" not in line and self._is_change(line):
+        if self.change_options.dry_run and "--dry-run" not in line and self._is_change(line):
             line = f"{line} --dry-run"
         if not line.startswith(f"{self.action.name} "):
             return line
-        said = (("--reason", self.wishes.reason), ("--break-glass", self.wishes.break_glass))
-        return " ".join([line, *(f"{name} {quote(text)}" for name, text in said if text and name not in line)])
+        options = (("--reason", self.change_options.reason), ("--break-glass", self.change_options.break_glass))
+        return " ".join([line, *(f"{name} {quote(text)}" for name, text in options if text and name not in line)])
 
     def drop_dry_run(self) -> Self:
         """Return the request that makes the change which this one only shows."""
         args = self.parsed.args.model_copy(update={"dry_run": False})
-        line = usage.line(self.action, args, self.context.registry.names)
+        line = usage.format_line(self.action, args, self.context.registry.names)
         return replace(self, parsed=replace(self.parsed, args=args, line=line))
 
-    def placed_for(self, plan: Plan) -> Self:
+    def with_plan_place(self, plan: Plan) -> Self:
         """Return the request at a place that its plan changes: manifests may name other namespaces than the line."""
         places = [step.target.place for step in plan.steps if step.target.namespace and not step.target.is_internal]
         if not places or self.context.place in places:

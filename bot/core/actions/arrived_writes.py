@@ -1,8 +1,8 @@
 """Detect whether a write was applied, from the action id that it left on the object."""
 
-from bot.core.cluster import Stamp
+from bot.core.cluster import WriteIds
 from bot.core.errors import Stale
-from bot.core.json_values import Json, pick
+from bot.core.json_values import Json, get_path
 from bot.core.objects.diff import ACTION_ANNOTATION
 from bot.core.plan import ClusterWrite, ObjectRef, PatchType, Verb
 
@@ -17,18 +17,18 @@ class Overtaken(Stale):
         )
 
 
-def is_applied(write: ClusterWrite, manifest: Json | None, stamp: Stamp) -> bool:
+def is_applied(write: ClusterWrite, manifest: Json | None, write_ids: WriteIds) -> bool:
     """Return whether a write was applied: by its action id or, if it cannot carry one, by the object's state."""
     if write.verb is Verb.DELETE:
-        return manifest is None or pick(manifest, "metadata.deletionTimestamp") is not None  # it ends by itself
+        return manifest is None or get_path(manifest, "metadata.deletionTimestamp") is not None  # it ends by itself
     if write.target.subresource == "scale" and write.patch_type is PatchType.MERGE:
-        return pick(manifest, "spec.replicas") == pick(write.body, "spec.replicas")
-    return last_action_id(manifest) == stamp.action
+        return get_path(manifest, "spec.replicas") == get_path(write.body, "spec.replicas")
+    return read_last_action_id(manifest) == write_ids.action
 
 
-def last_action_id(manifest: Json | None) -> str:
+def read_last_action_id(manifest: Json | None) -> str:
     """The id of the action of ours that wrote to an object last; "" for none."""
-    return str(pick(manifest, f'metadata.annotations."{ACTION_ANNOTATION}"') or "")
+    return str(get_path(manifest, f'metadata.annotations."{ACTION_ANNOTATION}"') or "")
 
 
 def carries_action_id(write: ClusterWrite) -> bool:

@@ -7,17 +7,17 @@ resourceVersion just read.
 from dataclasses import replace
 from typing import Final
 
-from bot.core.actions.arrived_writes import Overtaken, carries_action_id, is_applied, last_action_id
+from bot.core.actions.arrived_writes import Overtaken, carries_action_id, is_applied, read_last_action_id
 from bot.core.actions.owner_notes import warn_of_next_run
-from bot.core.actions.preconditions import CONFLICT_PAUSE, CONFLICT_TRIES, read_expected, resource_version
+from bot.core.actions.preconditions import CONFLICT_PAUSE, CONFLICT_TRIES, read_expected, read_resource_version
 from bot.core.actions.redacting_writer import RedactingWriter
 from bot.core.actions.release import release_fields
-from bot.core.actions.step_handler import ConfirmStep, Resumption, Step, Transition
+from bot.core.actions.step_handler import AppliedStep, ConfirmStep, Resumption, Transition
 from bot.core.clock import Clock
-from bot.core.cluster import Clusters, Stamp, Writer, Written
+from bot.core.cluster import Clusters, WriteIds, Writer, WriteResult
 from bot.core.errors import NotFound, Refused, Stale, SteersmanError, TimedOut, TooManyRequests, Unavailable
 from bot.core.json_values import Json
-from bot.core.objects.diff import bare, changes, removed
+from bot.core.objects.diff import build_empty_object, diff_deletion, diff_objects
 from bot.core.people import Identity
 from bot.core.plan import Absent, ClusterWrite, ObjectChange, Preview, Verb
 
@@ -38,15 +38,19 @@ class ClusterStepHandler:
         before, written = await self.try_write(write, identity)
         removes = write.verb in (Verb.DELETE, Verb.EVICT)
         if before is None and (write.verb is Verb.APPLY or write.target.kind == "Secret"):
-            fields = changes(bare(write.target), written.manifest) or changes(None, written.manifest)
+            fields = diff_objects(build_empty_object(write.target), written.manifest) or diff_objects(
+                None, written.manifest
+            )
         else:
-            fields = removed(before) if removes else changes(before, written.manifest)
-        manager = self._clusters.writer(write.target.cluster, identity).manager
+            fields = diff_deletion(before) if removes else diff_objects(before, written.manifest)
+        manager = self._clusters.get_writer(write.target.cluster, identity).manager
         notes = tuple(warn_of_next_run(write, before or {}, fields, manager))
         transition = Transition(write.target, before or {}, {} if removes else written.manifest)
         return Preview((ObjectChange(write.target, fields),), written.warnings, notes=notes), transition
 
-    async def apply(self, write: ClusterWrite, identity: Identity, stamp: Stamp, confirm_lease: ConfirmStep) -> Step:
+    async def apply(
+        self, write: ClusterWrite, identity: Identity, stamp: WriteIds, confirm_lease: ConfirmStep
+    ) -> AppliedStep:
         """Send the write, then release the fields that it has made ours."""
         written = await self._write(write, identity, stamp, confirm_lease)
         return await self._release_fields(write, written, identity, stamp)
@@ -55,23 +59,23 @@ class ClusterStepHandler:
         self,
         write: ClusterWrite,
         identity: Identity,
-        stamp: Stamp,
+        stamp: WriteIds,
         confirm_lease: ConfirmStep,
         resumption: Resumption,
         sent: str | None,
-    ) -> Step:
+    ) -> AppliedStep:
         """Send the write unless the object shows that it was applied, then release its fields."""
         manifest = await self._finish(write, identity, stamp, confirm_lease, resumption, sent)
-        return await self._release_fields(write, Written(manifest or {}), identity, stamp)
+        return await self._release_fields(write, WriteResult(manifest or {}), identity, stamp)
 
-    async def try_write(self, write: ClusterWrite, identity: Identity) -> tuple[Json | None, Written]:
+    async def try_write(self, write: ClusterWrite, identity: Identity) -> tuple[Json | None, WriteResult]:
         """Return the target now, and the answer to a dry run of the write."""
         writer = self._open_writer(write, identity)
         for attempt in range(CONFLICT_TRIES):
             before = await read_expected(writer, write)
             try:
                 return before, await writer.send(
-                    write, resource_version=resource_version(before), stamp=None, dry_run=True
+                    write, resource_version=read_resource_version(before), write_ids=None, dry_run=True
                 )
             except Stale:
                 if attempt + 1 == CONFLICT_TRIES:
@@ -80,17 +84,19 @@ class ClusterStepHandler:
         raise AssertionError("the loop returns or raises")
 
     def _open_writer(self, write: ClusterWrite, identity: Identity) -> Writer:
-        return RedactingWriter(self._clusters.writer(write.target.cluster, identity))
+        return RedactingWriter(self._clusters.get_writer(write.target.cluster, identity))
 
-    async def _release_fields(self, write: ClusterWrite, written: Written, identity: Identity, stamp: Stamp) -> Step:
-        warning = await release_fields(self._open_writer(write, identity), write, written, stamp, self._clock)
-        return Step(write, written.manifest, warning)
+    async def _release_fields(
+        self, write: ClusterWrite, written: WriteResult, identity: Identity, write_ids: WriteIds
+    ) -> AppliedStep:
+        warning = await release_fields(self._open_writer(write, identity), write, written, write_ids, self._clock)
+        return AppliedStep(write, written.manifest, warning)
 
     async def _finish(
         self,
         write: ClusterWrite,
         identity: Identity,
-        stamp: Stamp,
+        write_ids: WriteIds,
         confirm_lease: ConfirmStep,
         resumption: Resumption,
         sent: str | None,
@@ -98,26 +104,26 @@ class ClusterStepHandler:
         """Apply the write unless it was applied, and return the target. Raises `Overtaken` if that is unknown."""
         manifest = await self._seen(write, identity)
         if sent is not None:
-            if is_applied(write, manifest, stamp):
+            if is_applied(write, manifest, write_ids):
                 return manifest
             # Checked before the precondition: a later write may have restored the state that the plan expects.
             if await self._overtaken(write, manifest, resumption, sent):
                 raise Overtaken(write.target)
-        if resumption.barred:
-            raise resumption.barred
+        if resumption.refusal:
+            raise resumption.refusal
         if not write.body and write.verb not in (Verb.DELETE, Verb.EVICT):  # see `Work.written`
-            await read_expected(self._clusters.writer(write.target.cluster, identity), write)
+            await read_expected(self._clusters.get_writer(write.target.cluster, identity), write)
             raise Refused(
                 f"{write.target} was not changed: I was restarted, and changes with secrets are not stored.",
                 hint="Run the command again.",
             )
         try:
-            return (await self._write(write, identity, stamp, confirm_lease)).manifest
+            return (await self._write(write, identity, write_ids, confirm_lease)).manifest
         except Stale:
             if sent is None:
                 raise
             manifest = await self._seen(write, identity)
-            if is_applied(write, manifest, stamp):
+            if is_applied(write, manifest, write_ids):
                 return manifest  # the dead process's write has just arrived
             if not carries_action_id(write) or await self._overtaken(write, manifest, resumption, sent):
                 raise Overtaken(write.target) from None
@@ -125,9 +131,9 @@ class ClusterStepHandler:
 
     async def _overtaken(self, write: ClusterWrite, manifest: Json | None, resumption: Resumption, sent: str) -> bool:
         if not carries_action_id(write):
-            return await resumption.overtaken(write.target)
+            return await resumption.is_overtaken(write.target)
         gone = manifest is None and not isinstance(write.expects, Absent)
-        return gone or last_action_id(manifest) != sent
+        return gone or read_last_action_id(manifest) != sent
 
     async def _seen(self, write: ClusterWrite, identity: Identity) -> Json | None:
         """Read the target; None if it does not exist. Raises Unavailable if the cluster stays unreachable."""
@@ -145,16 +151,18 @@ class ClusterStepHandler:
                 await self._clock.sleep(_READ_BACK_PAUSE)
 
     async def _write(
-        self, write: ClusterWrite, identity: Identity, stamp: Stamp, confirm_lease: ConfirmStep
-    ) -> Written:
+        self, write: ClusterWrite, identity: Identity, write_ids: WriteIds, confirm_lease: ConfirmStep
+    ) -> WriteResult:
         writer = self._open_writer(write, identity)
         conflicts = 0
         waited = 0.0
         while True:
             before = await read_expected(writer, write)
-            await confirm_lease(last_action_id(before))
+            await confirm_lease(read_last_action_id(before))
             try:
-                sent = await writer.send(write, resource_version=resource_version(before), stamp=stamp, dry_run=False)
+                sent = await writer.send(
+                    write, resource_version=read_resource_version(before), write_ids=write_ids, dry_run=False
+                )
                 return replace(sent, before=before)
             except Stale:
                 # Another write came in between, perhaps only a status: read again, and refuse if our fields changed.
@@ -169,9 +177,11 @@ class ClusterStepHandler:
                     raise
                 await self._clock.sleep(pause)
             except TimedOut as error:
-                return await self._read_back(writer, write, stamp, error)
+                return await self._read_back(writer, write, write_ids, error)
 
-    async def _read_back(self, writer: Writer, write: ClusterWrite, stamp: Stamp, error: TimedOut) -> Written:
+    async def _read_back(
+        self, writer: Writer, write: ClusterWrite, write_ids: WriteIds, error: TimedOut
+    ) -> WriteResult:
         """After an unanswered write, read the object to see whether it was applied. Raises `TimedOut` if not."""
         seen = "I could not check the result. "
         for attempt in range(_READ_BACKS):
@@ -187,8 +197,8 @@ class ClusterStepHandler:
                 break
             except SteersmanError:
                 break
-            if is_applied(write, manifest, stamp):
-                return Written(manifest or {})
+            if is_applied(write, manifest, write_ids):
+                return WriteResult(manifest or {})
             seen = "When I looked again it had not happened, but it still may. "
             break
         raise TimedOut(error.message, hint=f"{seen}Check the current state before you repeat the command.") from error

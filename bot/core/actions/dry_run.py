@@ -3,16 +3,16 @@
 from bot.core.actions.action_request import ActionRequest
 from bot.core.actions.proposal import Proposal
 from bot.core.errors import Refused
-from bot.core.policy.engine import Allow, Ask, Confirm
+from bot.core.policy.engine import Allow, Confirm, NeedsApproval
 from bot.core.reply import Button, Buttons, Note, Part, Reply, Style, Tone
 
 
 def describe_dry_run(
-    request: ActionRequest, proposal: Proposal, decision: Allow | Confirm | Ask, blocked: Refused | None
+    request: ActionRequest, proposal: Proposal, decision: Allow | Confirm | NeedsApproval, blocked: Refused | None
 ) -> Reply:
     """Return the reply to a dry run. `blocked` is the refusal by locks and freezes that the change would get now."""
     parts: list[Part] = list(proposal.describe(proposal.preview))  # with the defaults, as `kubectl diff` shows them
-    if isinstance(decision, Ask):
+    if isinstance(decision, NeedsApproval):
         parts.append(Note(f"This change needs the approval of {decision.approvers}."))
     if blocked:
         parts.append(Note(blocked.message, Tone.WARN))

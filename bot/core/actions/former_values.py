@@ -10,20 +10,20 @@ from bot.core.plan import ACTION_ID, THIS_ACTION, Plan
 from bot.core.rollouts.config_change import NO_UNDO
 
 
-def storable(plan: Plan) -> Plan:
+def drop_secret_undo_data(plan: Plan) -> Plan:
     """Return the plan without its former values where one of them looks like a secret, and with a note that says so."""
-    if not any(looks_secret(change.ref.kind, one) for change in plan.former for one in change.fields):
+    if not any(looks_secret(change.ref.kind, field) for change in plan.previous_values for field in change.fields):
         return plan
-    return replace(plan, former=(), undo="", notes=(*plan.notes, NO_UNDO))
+    return replace(plan, previous_values=(), undo="", notes=(*plan.notes, NO_UNDO))
 
 
-def with_undo(record: ActionRecord, call: ActionRequest, offer: Proposal) -> Proposal:
+def with_undo(record: ActionRecord, request: ActionRequest, proposal: Proposal) -> Proposal:
     """Return the offer with an Undo button that takes back this very action, where it can be taken back by its id."""
-    if ACTION_ID in offer.plan.undo:
-        return replace(offer, plan=replace(offer.plan, undo=offer.plan.undo.replace(ACTION_ID, record.id)))
-    app = getattr(call.parsed.args, "app", None)
-    if app is None or not (record.former or offer.plan.undo == THIS_ACTION):
-        return offer
-    command = "config undo" if call.parsed.args.names_config_map else "undo"
-    line = f"{command} {app} --change {record.id} {call.context.at()}"
-    return replace(offer, plan=replace(offer.plan, undo=line))
+    if ACTION_ID in proposal.plan.undo:
+        return replace(proposal, plan=replace(proposal.plan, undo=proposal.plan.undo.replace(ACTION_ID, record.id)))
+    app = getattr(request.parsed.args, "app", None)
+    if app is None or not (record.previous_values or proposal.plan.undo == THIS_ACTION):
+        return proposal
+    command = "config undo" if request.parsed.args.names_config_map else "undo"
+    line = f"{command} {app} --change {record.id} {request.context.at()}"
+    return replace(proposal, plan=replace(proposal.plan, undo=line))

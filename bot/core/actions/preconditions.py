@@ -4,8 +4,8 @@ from typing import Final
 
 from bot.core.cluster import Writer
 from bot.core.errors import NotFound, Refused, Stale
-from bot.core.json_values import Json, pick, text
-from bot.core.plan import Absent, ClusterWrite, Same, fields_digest
+from bot.core.json_values import Json, get_path, get_text
+from bot.core.plan import Absent, ClusterWrite, Unchanged, fields_digest
 
 # kubectl's own scale retries a conflict every second for five minutes; a chat is answered sooner.
 CONFLICT_PAUSE: Final = 0.2
@@ -23,8 +23,8 @@ async def read_expected(writer: Writer, write: ClusterWrite) -> Json | None:
     match write.expects:
         case Absent():
             raise Refused(f"{write.target} exists already.", hint="Nothing was changed.")
-        case Same(uid, paths, digest):
-            if pick(manifest, "metadata.uid") != uid:
+        case Unchanged(uid, paths, digest):
+            if get_path(manifest, "metadata.uid") != uid:
                 raise Stale(f"{write.target} was deleted and made again meanwhile.", hint="Nothing was changed.")
             if fields_digest(manifest, paths) != digest:
                 raise Stale(
@@ -34,6 +34,6 @@ async def read_expected(writer: Writer, write: ClusterWrite) -> Json | None:
     return manifest
 
 
-def resource_version(manifest: Json | None) -> str:
+def read_resource_version(manifest: Json | None) -> str:
     """Return the version that locks a write to this state of an object, "" where there is no object."""
-    return text(manifest, "metadata.resourceVersion")
+    return get_text(manifest, "metadata.resourceVersion")

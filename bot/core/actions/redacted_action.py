@@ -3,13 +3,13 @@
 from dataclasses import replace
 
 from bot.core.ledger import ActionRecord
-from bot.core.masking import hidden, redact_line, secrets_in, without
+from bot.core.masking import collect_secrets, hidden, redact_line, remove_secrets
 
 
 def redact_action(action: ActionRecord) -> ActionRecord:
     """Return an action without the secrets in its words. It is for showing: its line can no longer be planned."""
     line, summary, result = action.line, action.summary, action.result
-    if hidden(line) != line and (shown := redact_line(line)) != line:
-        secrets = secrets_in(line)  # a summary cuts long values, which can take away what gives them away
-        line, summary, result = hidden(shown), without(summary, secrets), without(result, secrets)
+    if hidden(line) != line and (redacted_line := redact_line(line)) != line:
+        secrets = collect_secrets(line)  # a summary cuts long values, which can take away what gives them away
+        line, summary, result = hidden(redacted_line), remove_secrets(summary, secrets), remove_secrets(result, secrets)
     return replace(action, line=line, summary=hidden(summary), result=hidden(result))

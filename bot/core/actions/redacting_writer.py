@@ -4,10 +4,10 @@ from collections.abc import Collection
 from contextlib import suppress
 from dataclasses import replace
 
-from bot.core.cluster import Stamp, Writer, Written
+from bot.core.cluster import WriteIds, Writer, WriteResult
 from bot.core.errors import SteersmanError
 from bot.core.json_values import Json
-from bot.core.masking import secrets_in, without
+from bot.core.masking import collect_secrets, remove_secrets
 from bot.core.plan import ClusterWrite, ObjectRef
 
 
@@ -19,7 +19,7 @@ class RedactingWriter:
 
     def __init__(self, writer: Writer) -> None:
         self._writer = writer
-        self._known: frozenset[str] = frozenset()
+        self._known_secrets: frozenset[str] = frozenset()
 
     @property
     def manager(self) -> str:
@@ -27,29 +27,33 @@ class RedactingWriter:
 
     async def read(self, target: ObjectRef) -> Json:
         manifest = await self._writer.read(target)
-        self._known |= secrets_in(manifest)
+        self._known_secrets |= collect_secrets(manifest)
         return manifest
 
-    async def send(self, write: ClusterWrite, *, resource_version: str, stamp: Stamp | None, dry_run: bool) -> Written:
+    async def send(
+        self, write: ClusterWrite, *, resource_version: str, write_ids: WriteIds | None, dry_run: bool
+    ) -> WriteResult:
         try:
-            written = await self._writer.send(write, resource_version=resource_version, stamp=stamp, dry_run=dry_run)
+            result = await self._writer.send(
+                write, resource_version=resource_version, write_ids=write_ids, dry_run=dry_run
+            )
         except SteersmanError as error:
-            known = await self._secrets(write)
-            raise discreet(error, known) from None  # the cause would leak the secrets in a traceback
-        if not written.warnings:
-            return written
-        known = await self._secrets(write)
-        return replace(written, warnings=tuple(without(warning, known) for warning in written.warnings))
+            secrets = await self._collect_secrets(write)
+            raise redact_error(error, secrets) from None  # the cause would leak the secrets in a traceback
+        if not result.warnings:
+            return result
+        secrets = await self._collect_secrets(write)
+        return replace(result, warnings=tuple(remove_secrets(warning, secrets) for warning in result.warnings))
 
-    async def _secrets(self, write: ClusterWrite) -> frozenset[str]:
+    async def _collect_secrets(self, write: ClusterWrite) -> frozenset[str]:
         if write.target.subresource:  # a Scale has none of its parent's fields
             with suppress(SteersmanError):
                 await self.read(replace(write.target, subresource=""))
-        return self._known | secrets_in(write.body)
+        return self._known_secrets | collect_secrets(write.body)
 
 
-def discreet(error: SteersmanError, secrets: Collection[str]) -> SteersmanError:
+def redact_error(error: SteersmanError, secrets: Collection[str]) -> SteersmanError:
     """Return the same error with these values redacted."""
-    error.message, error.hint = without(error.message, secrets), without(error.hint, secrets)
+    error.message, error.hint = remove_secrets(error.message, secrets), remove_secrets(error.hint, secrets)
     error.args = (error.message,)
     return error

@@ -9,14 +9,14 @@ from typing import Protocol
 
 from bot.core import locks
 from bot.core.actions.arrived_writes import Overtaken
-from bot.core.actions.step_handler import ConfirmStep, Resumption, Step
+from bot.core.actions.step_handler import AppliedStep, ConfirmStep, Resumption
 from bot.core.alerts import settings
-from bot.core.alerts.store import Alerts
+from bot.core.alerts.store import AlertStore
 from bot.core.clock import Clock
-from bot.core.cluster import Stamp
+from bot.core.cluster import WriteIds
 from bot.core.errors import Refused
-from bot.core.locks import HoldKind, Holds
-from bot.core.objects.diff import changes
+from bot.core.locks import LockKind, LockStore
+from bot.core.objects.diff import diff_objects
 from bot.core.people import Identity
 from bot.core.plan import FieldChange, ObjectChange, Preview, StateWrite, Verb
 from bot.core.schedules import subscriptions
@@ -44,14 +44,14 @@ class _StateKind(Protocol):
 
 @dataclass(frozen=True, slots=True)
 class _LockState:
-    store: Holds
+    store: LockStore
 
     async def preview_changes(self, write: StateWrite, now: datetime) -> tuple[FieldChange, ...]:
-        lock = (await self.store.kept(locks.id_of(write))).hold
-        return changes(locks.shown(lock), locks.shown(locks.after(write, lock, now)))
+        lock = (await self.store.get(locks.get_lock_id(write))).lock
+        return diff_objects(locks.preview_fields(lock), locks.preview_fields(locks.apply_write(write, lock, now)))
 
     async def read_last_action(self, write: StateWrite) -> str:
-        return (await self.store.kept(locks.id_of(write))).action
+        return (await self.store.get(locks.get_lock_id(write))).action
 
 
 @dataclass(frozen=True, slots=True)
@@ -59,32 +59,39 @@ class _SubscriptionState:
     store: Subscriptions
 
     async def preview_changes(self, write: StateWrite, now: datetime) -> tuple[FieldChange, ...]:
-        before = (await self.store.kept(write.target.name)).subscription
-        return changes(subscriptions.shown(before), subscriptions.shown(subscriptions.after(write, before, now)))
+        before = (await self.store.get(write.target.name)).subscription
+        return diff_objects(
+            subscriptions.preview_fields(before),
+            subscriptions.preview_fields(subscriptions.apply_write(write, before, now)),
+        )
 
     async def read_last_action(self, write: StateWrite) -> str:
-        return (await self.store.kept(write.target.name)).action
+        return (await self.store.get(write.target.name)).action
 
 
 @dataclass(frozen=True, slots=True)
 class _AlertSettingState:
-    store: Alerts
+    store: AlertStore
 
     async def preview_changes(self, write: StateWrite, _now: datetime) -> tuple[FieldChange, ...]:
-        setting = (await self.store.kept(write.target.name)).setting
-        return changes(settings.shown(setting), settings.shown(settings.after(write, setting)))
+        setting = (await self.store.get(write.target.name)).setting
+        return diff_objects(
+            settings.preview_setting(setting), settings.preview_setting(settings.apply_setting_write(write, setting))
+        )
 
     async def read_last_action(self, write: StateWrite) -> str:
-        return (await self.store.kept(write.target.name)).action
+        return (await self.store.get(write.target.name)).action
 
 
 class StateStepHandler:
     """The `StepHandler` for a `StateWrite`. Each method raises StoreUnavailable, and KeyError for an unknown kind."""
 
-    def __init__(self, lock_store: Holds, subscription_store: Subscriptions, alert_store: Alerts, clock: Clock) -> None:
+    def __init__(
+        self, lock_store: LockStore, subscription_store: Subscriptions, alert_store: AlertStore, clock: Clock
+    ) -> None:
         self._clock = clock
         self._kinds: dict[str, _StateKind] = {
-            **{kind.title(): _LockState(lock_store) for kind in HoldKind},
+            **{kind.title(): _LockState(lock_store) for kind in LockKind},
             subscriptions.KIND: _SubscriptionState(subscription_store),
             settings.KIND: _AlertSettingState(alert_store),
         }
@@ -94,31 +101,33 @@ class StateStepHandler:
         fields = await self._kinds[write.target.kind].preview_changes(write, self._clock.now())
         return Preview((ObjectChange(write.target, fields),)), None
 
-    async def apply(self, write: StateWrite, _identity: Identity, stamp: Stamp, confirm_lease: ConfirmStep) -> Step:
+    async def apply(
+        self, write: StateWrite, _identity: Identity, stamp: WriteIds, confirm_lease: ConfirmStep
+    ) -> AppliedStep:
         """Store the write with the id of its action."""
         kind = self._kinds[write.target.kind]
         await confirm_lease(await kind.read_last_action(write))
         await kind.store.apply(write, stamp.action)
-        return Step(write, {})
+        return AppliedStep(write, {})
 
     async def resume(
         self,
         write: StateWrite,
         identity: Identity,
-        stamp: Stamp,
+        stamp: WriteIds,
         confirm_lease: ConfirmStep,
         resumption: Resumption,
         sent: str | None,
-    ) -> Step:
+    ) -> AppliedStep:
         """Store the write unless its target has the id of its action already."""
         if sent is not None:
             last_action = await self._kinds[write.target.kind].read_last_action(write)
             if last_action == stamp.action:
-                return Step(write, {})
+                return AppliedStep(write, {})
             if last_action != sent:
                 raise Overtaken(write.target)
-        if resumption.barred:
-            raise resumption.barred
+        if resumption.refusal:
+            raise resumption.refusal
         if not write.body and write.verb is not Verb.DELETE:  # see `Work.written`
             raise Refused(
                 f"{write.target} was not changed: I was restarted, and text with secrets is not stored.",

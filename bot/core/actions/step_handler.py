@@ -4,9 +4,9 @@ from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field
 from typing import Protocol, TypeAlias, TypeVar
 
-from bot.core.cluster import Stamp
+from bot.core.cluster import WriteIds
 from bot.core.errors import Forbidden, Refused
-from bot.core.json_values import Json, pick
+from bot.core.json_values import Json, get_path
 from bot.core.people import Identity
 from bot.core.plan import Change, ObjectRef, Preview
 from bot.core.reply import Note
@@ -30,7 +30,7 @@ class Transition:
 
 
 @dataclass(frozen=True, slots=True)
-class Step:
+class AppliedStep:
     """A step that was carried out, and the object after it (empty for one of the bot's own).
 
     `warning` says that its fields could not be released.
@@ -42,11 +42,11 @@ class Step:
 
     @property
     def uid(self) -> str:
-        return str(pick(self.manifest, "metadata.uid") or "")
+        return str(get_path(self.manifest, "metadata.uid") or "")
 
     @property
     def generation(self) -> int:
-        value = pick(self.manifest, "metadata.generation")
+        value = get_path(self.manifest, "metadata.generation")
         return value if isinstance(value, int) else 0
 
 
@@ -54,12 +54,12 @@ class Step:
 class Resumption:
     """How to resume a plan: why further writes are forbidden, if they are, and which writes may have been sent.
 
-    For an object without an action id, `overtaken` returns whether another action of ours may have written to it since.
+    For an object without an action id, `is_overtaken` returns whether another action of ours may have written to it since.
     """
 
-    barred: Forbidden | Refused | None
-    sent: tuple[str, ...]
-    overtaken: Callable[[ObjectRef], Awaitable[bool]]
+    refusal: Forbidden | Refused | None
+    prior_action_ids: tuple[str, ...]
+    is_overtaken: Callable[[ObjectRef], Awaitable[bool]]
 
 
 class StepHandler(Protocol[W_contra]):
@@ -69,7 +69,9 @@ class StepHandler(Protocol[W_contra]):
         """Return what the write would change, with its object if that is on a cluster. Nothing is changed."""
         ...
 
-    async def apply(self, write: W_contra, identity: Identity, stamp: Stamp, confirm_lease: ConfirmStep, /) -> Step:
+    async def apply(
+        self, write: W_contra, identity: Identity, stamp: WriteIds, confirm_lease: ConfirmStep, /
+    ) -> AppliedStep:
         """Call `confirm_lease`, then write. Raises TimedOut if the write may have happened."""
         ...
 
@@ -77,12 +79,12 @@ class StepHandler(Protocol[W_contra]):
         self,
         write: W_contra,
         identity: Identity,
-        stamp: Stamp,
+        stamp: WriteIds,
         confirm_lease: ConfirmStep,
         resumption: Resumption,
         sent: str | None,
         /,
-    ) -> Step:
+    ) -> AppliedStep:
         """Apply the write unless another process already did.
 
         `sent` is what that process gave to `confirm_lease`; None if it did not get so far. Raises Overtaken if the

@@ -13,36 +13,52 @@ from typing import Final, TypeAlias, assert_never
 
 from bot.core.actions import approval_card
 from bot.core.actions.action_request import ActionRequest
-from bot.core.actions.approvals import approver_mention, check_scope, closed_to_break_glass, judged
+from bot.core.actions.approvals import (
+    build_approver_mention,
+    check_scope,
+    evaluate_policy,
+    find_place_without_break_glass,
+)
 from bot.core.actions.dry_run import describe_dry_run
-from bot.core.actions.duplicates import waiting_already
+from bot.core.actions.duplicates import find_pending_duplicate
 from bot.core.actions.effects import add_effects
 from bot.core.actions.executor import Executor
-from bot.core.actions.former_values import storable, with_undo
-from bot.core.actions.lock_check import HeldUp, find_blocking_locks
-from bot.core.actions.new_record import new_record
+from bot.core.actions.former_values import drop_secret_undo_data, with_undo
+from bot.core.actions.lock_check import BlockedByLocks, find_blocking_locks
+from bot.core.actions.new_record import build_action_record
 from bot.core.actions.proposal import Proposal
-from bot.core.actions.replies import error_reply, nothing_to_do
+from bot.core.actions.replies import build_error_reply, build_no_change_reply
 from bot.core.actions.runner import ActionRunner
-from bot.core.actions.secret_value import ENTER_WITHIN, value_prompt
-from bot.core.actions.work import RunningAction, Work
+from bot.core.actions.secret_value import VALUE_ENTRY_TIMEOUT, build_value_prompt
+from bot.core.actions.work import ResumeState, RunningAction
 from bot.core.clock import Clock
-from bot.core.cluster import Reader, Stamp
+from bot.core.cluster import Reader, WriteIds
 from bot.core.command import Action
-from bot.core.errors import Ambiguous, Choice, Forbidden, Judge, Refused, SteersmanError, StoreUnavailable, Superseded
-from bot.core.ledger import ActionRecord, Ledger, Record, State
-from bot.core.lock_messages import lock_refusal
-from bot.core.locks import ChangeLock, HoldsReader, sentence
+from bot.core.errors import (
+    Ambiguous,
+    Choice,
+    Forbidden,
+    Refused,
+    RefusedBy,
+    SteersmanError,
+    StoreUnavailable,
+    Superseded,
+)
+from bot.core.ledger import ActionRecord, ActionState, AuditRecord, Ledger
+from bot.core.lock_messages import build_lock_refusal
+from bot.core.locks import ChangeLock, LockReader, describe_lock
 from bot.core.message import Message
 from bot.core.people import Identity
-from bot.core.policy.engine import Allow, Ask, Confirm, Deny, Policy, PolicyDecision
+from bot.core.policy.engine import Allow, Confirm, Deny, NeedsApproval, Policy, PolicyDecision
 from bot.core.reply import Mention, Note, Reply, Tone
 from bot.core.responder import Responder
 
-CONFIRM_WITHIN: Final = timedelta(minutes=5)
+CONFIRM_TIMEOUT: Final = timedelta(minutes=5)
 
 
-Enter: TypeAlias = Callable[[ActionRecord, State, Record | None, tuple[Message, ...]], Awaitable[ActionRecord]]
+EnterState: TypeAlias = Callable[
+    [ActionRecord, ActionState, AuditRecord | None, tuple[Message, ...]], Awaitable[ActionRecord]
+]
 """Store an action that may run in its next state, with its audit record and its messages."""
 
 
@@ -63,269 +79,333 @@ class ActionSubmitter:
         policy: Callable[[], Policy],
         ledger: Ledger,
         executor: Executor,
-        holds: HoldsReader,
+        locks: LockReader,
         clock: Clock,
         new_id: Callable[[], str],
         new_audit_id: Callable[[], str],
-        carrier: ActionRunner,
+        runner: ActionRunner,
         *,
-        plan_within: timedelta,
+        plan_timeout: timedelta,
     ) -> None:
         self._policy = policy
         self._ledger = ledger
         self._executor = executor
-        self._holds = holds
+        self._locks = locks
         self._clock = clock
         self._new_id = new_id
         self._new_audit_id = new_audit_id
-        self._carrier = carrier
-        self._plan_within = plan_within
+        self._runner = runner
+        self._plan_timeout = plan_timeout
 
-    async def begin(self, call: ActionRequest, voice: Responder) -> None:
+    async def submit(self, request: ActionRequest, responder: Responder) -> None:
         """Take a command to its execution, to the decision that it waits for, or to a refusal."""
-        offer = await self.offer(call)
-        if isinstance(offer, Reply):
-            await voice.reply_privately(offer)
+        proposal = await self.propose(request)
+        if isinstance(proposal, Reply):
+            await responder.reply_privately(proposal)
             return
-        call = call.placed_for(offer.plan)
-        record = new_record(self._new_id(), call, offer)
-        decision = self.judge(call, offer)
-        held = await self.held_up(call, record)
-        if call.wishes.dry_run:
-            await self._show_dry_run(record, call, offer, decision, held, voice)
+        request = request.with_plan_place(proposal.plan)
+        record = build_action_record(self._new_id(), request, proposal)
+        decision = self.evaluate_policy(request, proposal)
+        blocked = await self.find_lock_block(request, record)
+        if request.change_options.dry_run:
+            await self._show_dry_run(record, request, proposal, decision, blocked, responder)
             return
         if record.break_glass:
-            await self._break_glass(record, call, offer, decision, held, voice)
+            await self._start_break_glass(record, request, proposal, decision, blocked, responder)
             return
-        if held is not None and not isinstance(decision, Deny):
-            await self._refuse(record, call, offer, voice, held.refusal)
+        if blocked is not None and not isinstance(decision, Deny):
+            await self._refuse_action(record, request, proposal, responder, blocked.refusal)
             return
-        if call.parsed.assumed:
-            about = f"You named no app: this is about {record.names[0]}, the last one mentioned here."
+        if request.parsed.assumed:
+            question = f"You named no app: this is about {record.names[0]}, the last one mentioned here."
             match decision:
                 case Allow():
-                    decision = Confirm(about)
-                case Ask():  # no approver is asked before the requester has said what is meant
-                    meant = Ambiguous(about, choices=[Choice(call.line, call.line)])
-                    await voice.reply_privately(error_reply(meant, call.context.place))
+                    decision = Confirm(question)
+                case NeedsApproval():  # no approver is asked before the requester has said what is meant
+                    ambiguity = Ambiguous(question, choices=[Choice(request.line, request.line)])
+                    await responder.reply_privately(build_error_reply(ambiguity, request.context.place))
                     return
                 case _:
                     pass
-        if isinstance(decision, Allow) and offer.plan.question:
-            decision = Confirm(offer.plan.question)
+        if isinstance(decision, Allow) and proposal.plan.question:
+            decision = Confirm(proposal.plan.question)
         match decision:
             case Allow():
-                await self.start(record, call, offer, voice, self._enter)
-            case Confirm() if offer.plan.secret_key:  # to enter the value is to confirm
-                await self.start(record, call, offer, voice, self._enter)
+                await self.start(record, request, proposal, responder, self._enter_state)
+            case Confirm() if proposal.plan.secret_key:  # to enter the value is to confirm
+                await self.start(record, request, proposal, responder, self._enter_state)
             case Confirm(reason):
-                waiting = await self._waiting(record, offer, State.WAITING, CONFIRM_WITHIN)
-                await self._wait(waiting, approval_card.confirming(waiting, reason), None, voice)
-            case Ask() if waits := await waiting_already(self._ledger, record):
-                await voice.reply_privately(approval_card.already_asked(waits, record.actor))
-            case Ask() if decision.wants_reason and not record.reason:
-                await voice.reply_privately(approval_card.wants_reason(record, decision))
-            case Ask(approvers):
-                waiting = await self._waiting(record, offer, State.PENDING, decision.within)
-                waiting = replace(waiting, approvers=approvers)
-                asked = self._audit(call, record, "ASKED", f"needs {approvers}", offer)
-                shown = approval_card.asking(
-                    waiting, decision, approver_mention(decision, record.actor, self._policy())
+                waiting_record = await self._build_waiting_record(
+                    record, proposal, ActionState.WAITING, CONFIRM_TIMEOUT
                 )
-                await self._wait(waiting, shown, asked, voice)
-            case Deny(reason, way_out):
-                await self._refuse(record, call, offer, voice, _denied(reason, way_out))
+                await self._store_waiting(
+                    waiting_record, approval_card.build_confirmation_card(waiting_record, reason), None, responder
+                )
+            case NeedsApproval() if duplicate := await find_pending_duplicate(self._ledger, record):
+                await responder.reply_privately(approval_card.build_duplicate_card(duplicate, record.actor))
+            case NeedsApproval() if decision.needs_reason and not record.reason:
+                await responder.reply_privately(approval_card.build_reason_prompt(record, decision))
+            case NeedsApproval(approvers):
+                waiting_record = await self._build_waiting_record(
+                    record, proposal, ActionState.PENDING, decision.timeout
+                )
+                waiting_record = replace(waiting_record, approvers=approvers)
+                audit_record = self._build_audit_record(request, record, "ASKED", f"needs {approvers}", proposal)
+                reply = approval_card.build_approval_card(
+                    waiting_record, decision, build_approver_mention(decision, record.actor, self._policy())
+                )
+                await self._store_waiting(waiting_record, reply, audit_record, responder)
+            case Deny(reason, hint):
+                await self._refuse_action(record, request, proposal, responder, _build_policy_error(reason, hint))
             case _:
                 assert_never(decision)
 
-    def judge(self, call: ActionRequest, offer: Proposal) -> PolicyDecision:
+    def evaluate_policy(self, request: ActionRequest, proposal: Proposal) -> PolicyDecision:
         """Return what the policy decides now about exactly this plan."""
-        return judged(new_record("", call, offer), call.action, self._policy())
+        return evaluate_policy(build_action_record("", request, proposal), request.action, self._policy())
 
-    async def held_up(self, call: ActionRequest, record: ActionRecord) -> HeldUp | None:
+    async def find_lock_block(self, request: ActionRequest, record: ActionRecord) -> BlockedByLocks | None:
         """The locks and freezes that stop this change now. Raises StoreUnavailable."""
-        stops, now = await self._stops(record)
-        if not stops:
+        blocking, now = await self._fetch_blocking_locks(record)
+        if not blocking:
             return None
-        owners = dict.fromkeys(hold.owner for hold in stops if hold.owner.id != record.actor.id)
-        return HeldUp(lock_refusal(call.context, stops, now), tuple(owners))
+        owners = dict.fromkeys(lock.owner for lock in blocking if lock.owner.id != record.actor.id)
+        return BlockedByLocks(build_lock_refusal(request.context, blocking, now), tuple(owners))
 
-    async def _stops(self, record: ActionRecord) -> tuple[tuple[ChangeLock, ...], datetime]:
-        holds = await self._holds.standing({target.cluster for target in record.targets})
+    async def _fetch_blocking_locks(self, record: ActionRecord) -> tuple[tuple[ChangeLock, ...], datetime]:
+        locks = await self._locks.list_active({target.cluster for target in record.targets})
         now = await self._ledger.now()
-        return find_blocking_locks(record, holds, now), now
+        return find_blocking_locks(record, locks, now), now
 
-    async def offer(self, call: ActionRequest) -> Proposal | Reply:
+    async def propose(self, request: ActionRequest) -> Proposal | Reply:
         """The plan with its preview; a reply where the command asked back or nothing is to be done."""
-        check_scope(call, self._policy())
-        context = replace(call.context, dry_run=partial(self._executor.dry_run, call.context.identity))
-        async with asyncio.timeout(self._plan_within.total_seconds()):
+        check_scope(request, self._policy())
+        context = replace(request.context, dry_run=partial(self._executor.dry_run, request.context.identity))
+        async with asyncio.timeout(self._plan_timeout.total_seconds()):
             try:
-                plan = await call.action.plan(context, call.parsed.args)
+                plan = await request.action.plan(context, request.parsed.args)
             except SteersmanError as error:
-                error.choices = tuple(replace(one, line=call.wished(one.line)) for one in error.choices)
+                error.choices = tuple(
+                    replace(choice, line=request.with_change_options(choice.line)) for choice in error.choices
+                )
                 raise
             if isinstance(plan, Reply):
-                asked = replace(plan, place=plan.place or str(context.place))
-                return asked.with_buttons(lambda button: replace(button, line=call.wished(button.line)))
+                reply = replace(plan, place=plan.place or str(context.place))
+                return reply.with_buttons(lambda button: replace(button, line=request.with_change_options(button.line)))
             if not plan.steps:
-                return nothing_to_do(plan, context.place)
-            check_scope(call, self._policy(), plan.makes)
+                return build_no_change_reply(plan, context.place)
+            check_scope(request, self._policy(), plan.equivalent_command)
             preview, transitions = await self._executor.try_plan(plan, context.identity)
-            return Proposal(await add_effects(context, call.action, storable(plan), transitions), preview)
+            return Proposal(
+                await add_effects(context, request.action, drop_secret_undo_data(plan), transitions), preview
+            )
 
     async def start(
         self,
         record: ActionRecord,
-        call: ActionRequest,
-        offer: Proposal,
-        voice: Responder,
-        enter: Enter,
+        request: ActionRequest,
+        proposal: Proposal,
+        responder: Responder,
+        enter_state: EnterState,
         value: str = "",
     ) -> None:
         """Record the start, announce it, and run the action; first wait for the `value` of a Secret if it needs one."""
-        if offer.plan.secret_key and not value:
-            waiting = await self._waiting(record, offer, record.state, ENTER_WITHIN)
-            prompt = await voice.message(value_prompt(waiting, offer))
-            await enter(waiting, State.WAITING, None, (prompt,))
-            await voice.deliver(prompt)
+        if proposal.plan.secret_key and not value:
+            waiting_record = await self._build_waiting_record(record, proposal, record.state, VALUE_ENTRY_TIMEOUT)
+            prompt = await responder.build_message(build_value_prompt(waiting_record, proposal))
+            await enter_state(waiting_record, ActionState.WAITING, None, (prompt,))
+            await responder.deliver(prompt)
             return
-        offer = with_undo(record, call, offer)
-        context, plan = call.context, offer.plan
+        proposal = with_undo(record, request, proposal)
+        context, plan = request.context, proposal.plan
         # If others approved it, mention the requester with the result.
-        voice = replace(voice, requester="" if record.votes else record.actor.name)
-        work = Work(offer, tuple(Stamp(record.id, self._new_audit_id()) for _ in plan.steps))
-        agreed = record.approved_by
-        started = self._audit(call, record, "STARTED", " · ".join(filter(None, (plan.summary, agreed))), offer)
-        started = replace(started, audit_ids=tuple(stamp.audit for stamp in work.stamps))
-        tried = "" if all(step.target.is_internal for step in plan.steps) else " · dry run ok"
-        shown = Reply(f"{plan.summary}{tried}", Tone.WAIT, offer.parts, str(context.place))
-        message = await voice.message(shown)
-        record = await enter(
-            replace(record, work=work.written(), began=self._clock.now()), State.EXECUTING, started, (message,)
+        responder = replace(responder, requester="" if record.votes else record.actor.name)
+        resume_state = ResumeState(proposal, tuple(WriteIds(record.id, self._new_audit_id()) for _ in plan.steps))
+        approved_by = record.approved_by
+        start_record = self._build_audit_record(
+            request, record, "STARTED", " · ".join(filter(None, (plan.summary, approved_by))), proposal
         )
-        await voice.deliver(message)
-        barred = partial(self._barred, record, call.action)
-        await self._carrier.run(RunningAction(record, work, context.identity, context.reader, voice, barred), value)
+        start_record = replace(start_record, audit_ids=tuple(write_ids.audit for write_ids in resume_state.write_ids))
+        dry_run_suffix = "" if all(step.target.is_internal for step in plan.steps) else " · dry run ok"
+        reply = Reply(f"{plan.summary}{dry_run_suffix}", Tone.WAIT, proposal.parts, str(context.place))
+        message = await responder.build_message(reply)
+        record = await enter_state(
+            replace(record, resume_state=resume_state.to_json(), began=self._clock.now()),
+            ActionState.EXECUTING,
+            start_record,
+            (message,),
+        )
+        await responder.deliver(message)
+        find_refusal = partial(self._find_refusal, record, request.action)
+        await self._runner.run(
+            RunningAction(record, resume_state, context.identity, context.reader, responder, find_refusal), value
+        )
 
     async def resume(
-        self, record: ActionRecord, standing: Callable[[ActionRecord], Awaitable[ResumeContext]], voice: Responder
+        self,
+        record: ActionRecord,
+        load_context: Callable[[ActionRecord], Awaitable[ResumeContext]],
+        responder: Responder,
     ) -> None:
         """Go on with an action whose process died. Raises StoreUnavailable, Superseded."""
         try:
-            stands = await standing(record)
-            barred = partial(self._barred, record, stands.action)
-            deed = RunningAction(record, Work.read(record.work), stands.identity, stands.reader, voice, barred)
+            resume_context = await load_context(record)
+            find_refusal = partial(self._find_refusal, record, resume_context.action)
+            running = RunningAction(
+                record,
+                ResumeState.from_json(record.resume_state),
+                resume_context.identity,
+                resume_context.reader,
+                responder,
+                find_refusal,
+            )
         except (StoreUnavailable, Superseded):
             raise
         except (SteersmanError, ValueError) as error:
-            why = error.message if isinstance(error, SteersmanError) else "Another version of Steersman started it."
+            reason = error.message if isinstance(error, SteersmanError) else "Another version of Steersman started it."
             reply = Reply(
-                f"{record.summary}: I was restarted in the middle and cannot say how it ended. {why}",
+                f"{record.summary}: I was restarted in the middle and cannot say how it ended. {reason}",
                 Tone.WARN,
                 (Note("The change stays applied; `status` shows the current state."),),
                 str(record.place),
             )
-            await self._carrier.end(record, State.UNKNOWN, why, voice, reply)
+            await self._runner.end_action(record, ActionState.UNKNOWN, reason, responder, reply)
             return
-        await self._carrier.resume(deed)
+        await self._runner.resume(running)
 
-    async def _barred(self, record: ActionRecord, action: Action) -> Forbidden | Refused | None:
+    async def _find_refusal(self, record: ActionRecord, action: Action) -> Forbidden | Refused | None:
         """Return why an action that is under way may send no more writes. Raises StoreUnavailable."""
-        decision = judged(record, action, self._policy())
-        if isinstance(decision, Deny) and not decision.unmet:
-            return _denied(f"This is no longer permitted. {decision.reason}", decision.way_out)
-        stops, now = await self._stops(record)
-        if stops and not record.break_glass:
+        decision = evaluate_policy(record, action, self._policy())
+        if isinstance(decision, Deny) and not decision.lacks_approvers:
+            return _build_policy_error(f"This is no longer permitted. {decision.reason}", decision.hint)
+        blocking, now = await self._fetch_blocking_locks(record)
+        if blocking and not record.break_glass:
             return Refused(
-                f"{'. '.join(sentence(hold, now) for hold in stops)}.", hint="Run it again when it is lifted."
+                f"{'. '.join(describe_lock(lock, now) for lock in blocking)}.", hint="Run it again when it is lifted."
             )
         return None
 
-    async def _enter(
+    async def _enter_state(
         self,
         record: ActionRecord,
-        state: State,
-        audit: Record | None,
+        state: ActionState,
+        audit: AuditRecord | None,
         messages: tuple[Message, ...],
-        before: Record | None = None,
+        before: AuditRecord | None = None,
     ) -> ActionRecord:
-        return await self._ledger.begin(replace(record, state=state), audit, messages, before=before)
+        return await self._ledger.add_action(replace(record, state=state), audit, messages, before=before)
 
     async def _show_dry_run(
         self,
         record: ActionRecord,
-        call: ActionRequest,
-        offer: Proposal,
+        request: ActionRequest,
+        proposal: Proposal,
         decision: PolicyDecision,
-        held: HeldUp | None,
+        blocked: BlockedByLocks | None,
         responder: Responder,
     ) -> None:
         if isinstance(decision, Deny):
-            await self._refuse(record, call, offer, responder, _denied(decision.reason, decision.way_out))
+            await self._refuse_action(
+                record, request, proposal, responder, _build_policy_error(decision.reason, decision.hint)
+            )
             return
-        await responder(describe_dry_run(call, offer, decision, held.refusal if held else None))
+        await responder(describe_dry_run(request, proposal, decision, blocked.refusal if blocked else None))
 
-    async def _break_glass(
+    async def _start_break_glass(
         self,
         record: ActionRecord,
-        call: ActionRequest,
-        offer: Proposal,
+        request: ActionRequest,
+        proposal: Proposal,
         decision: PolicyDecision,
-        held: HeldUp | None,
-        voice: Responder,
+        blocked: BlockedByLocks | None,
+        responder: Responder,
     ) -> None:
         """Start at once and announce it, if the policy allows break-glass and something would block the change."""
         actor = record.actor
-        if isinstance(decision, Deny) and not decision.unmet:
-            await self._refuse(record, call, offer, voice, _denied(decision.reason, decision.way_out))
+        if isinstance(decision, Deny) and not decision.lacks_approvers:
+            await self._refuse_action(
+                record, request, proposal, responder, _build_policy_error(decision.reason, decision.hint)
+            )
             return
-        if isinstance(decision, Allow) and held is None:
+        if isinstance(decision, Allow) and blocked is None:
             note = Note("Nothing blocked this, so break-glass was not needed.")
-            calm = replace(offer, preface=(note,))
-            await self.start(replace(record, break_glass=""), call, calm, voice, self._enter)
+            with_note = replace(proposal, preface=(note,))
+            await self.start(replace(record, break_glass=""), request, with_note, responder, self._enter_state)
             return
-        if place := closed_to_break_glass(record, self._policy()):
-            way_out = "Run it without `--break-glass`: then the approvers are asked."
-            await self._refuse(record, call, offer, voice, _denied(f"You may not use break-glass in {place}.", way_out))
+        if place := find_place_without_break_glass(record, self._policy()):
+            hint = "Run it without `--break-glass`: then the approvers are asked."
+            await self._refuse_action(
+                record,
+                request,
+                proposal,
+                responder,
+                _build_policy_error(f"You may not use break-glass in {place}.", hint),
+            )
             return
-        spite = f" Overridden: {held.refusal.message}" if held else ""
-        loud = Note(f"BREAK-GLASS by @{actor.name}, without approval: {record.break_glass}.{spite}", Tone.WARN)
-        afterwards = "please look at this afterwards: `approvals --review`."
-        told = (
-            approver_mention(decision, actor, self._policy(), afterwards) if isinstance(decision, Ask) else Mention(())
+        override_text = f" Overridden: {blocked.refusal.message}" if blocked else ""
+        announcement = Note(
+            f"BREAK-GLASS by @{actor.name}, without approval: {record.break_glass}.{override_text}", Tone.WARN
         )
-        owners = tuple(one for one in (held.owners if held else ()) if one not in (*told.people, *told.members))
-        told = replace(told, people=(*told.people, *owners), text=afterwards)
-        mention = (told,) if told.people or told.members else ()
-        broken = self._audit(call, record, "BREAK-GLASS", record.break_glass, offer)
+        review_request = "please look at this afterwards: `approvals --review`."
+        review_mention = (
+            build_approver_mention(decision, actor, self._policy(), review_request)
+            if isinstance(decision, NeedsApproval)
+            else Mention(())
+        )
+        owners = tuple(
+            actor
+            for actor in (blocked.owners if blocked else ())
+            if actor not in (*review_mention.people, *review_mention.members)
+        )
+        review_mention = replace(review_mention, people=(*review_mention.people, *owners), text=review_request)
+        mentions = (review_mention,) if review_mention.people or review_mention.members else ()
+        break_glass_record = self._build_audit_record(request, record, "BREAK-GLASS", record.break_glass, proposal)
         await self.start(
-            record, call, replace(offer, preface=(loud, *mention)), voice, partial(self._enter, before=broken)
+            record,
+            request,
+            replace(proposal, preface=(announcement, *mentions)),
+            responder,
+            partial(self._enter_state, before=break_glass_record),
         )
 
-    async def _waiting(self, record: ActionRecord, offer: Proposal, state: State, within: timedelta) -> ActionRecord:
-        expires = await self._ledger.now() + within
-        work = Work(offer, ()).written()
-        return replace(record, state=state, expires=expires, card=record.card or record.request, work=work)
+    async def _build_waiting_record(
+        self, record: ActionRecord, proposal: Proposal, state: ActionState, timeout: timedelta
+    ) -> ActionRecord:
+        expires = await self._ledger.now() + timeout
+        resume_state = ResumeState(proposal, ()).to_json()
+        return replace(
+            record, state=state, expires=expires, card=record.card or record.request, resume_state=resume_state
+        )
 
-    async def _wait(self, record: ActionRecord, shown: Reply, asked: Record | None, voice: Responder) -> None:
-        message = await voice.message(shown)
-        await self._ledger.begin(record, asked, (message,))
-        await voice.deliver(message)
-
-    async def _refuse(
-        self, record: ActionRecord, call: ActionRequest, offer: Proposal, voice: Responder, refusal: Forbidden | Refused
+    async def _store_waiting(
+        self, record: ActionRecord, reply: Reply, audit_record: AuditRecord | None, responder: Responder
     ) -> None:
-        reply, message = error_reply(refusal, call.context.place), refusal.message
-        said = await voice.message(reply, private=True)
-        now = self._clock.now()
-        refused = replace(record, state=State.REFUSED, ended=now, result=message, break_glass="")
-        await self._ledger.begin(refused, self._audit(call, record, "DENIED", message, offer), (said,))
-        await voice.deliver(said)
+        message = await responder.build_message(reply)
+        await self._ledger.add_action(record, audit_record, (message,))
+        await responder.deliver(message)
 
-    def _audit(self, call: ActionRequest, record: ActionRecord, kind: str, detail: str, offer: Proposal) -> Record:
-        context = call.context
-        return Record(
+    async def _refuse_action(
+        self,
+        record: ActionRecord,
+        request: ActionRequest,
+        proposal: Proposal,
+        responder: Responder,
+        refusal: Forbidden | Refused,
+    ) -> None:
+        reply, message = build_error_reply(refusal, request.context.place), refusal.message
+        outgoing = await responder.build_message(reply, private=True)
+        now = self._clock.now()
+        refused = replace(record, state=ActionState.REFUSED, ended=now, result=message, break_glass="")
+        await self._ledger.add_action(
+            refused, self._build_audit_record(request, record, "DENIED", message, proposal), (outgoing,)
+        )
+        await responder.deliver(outgoing)
+
+    def _build_audit_record(
+        self, request: ActionRequest, record: ActionRecord, kind: str, detail: str, proposal: Proposal
+    ) -> AuditRecord:
+        context = request.context
+        return AuditRecord(
             self._clock.now(),
             kind,
             record.id,
@@ -334,10 +414,10 @@ class ActionSubmitter:
             record.line,
             record.place,
             detail,
-            diff=offer.diff,
+            diff=proposal.diff,
             policy=self._policy().version,
         )
 
 
-def _denied(reason: str, way_out: str) -> Forbidden:
-    return Forbidden(reason, judge=Judge.POLICY, hint=way_out)
+def _build_policy_error(reason: str, hint: str) -> Forbidden:
+    return Forbidden(reason, refused_by=RefusedBy.POLICY, hint=hint)

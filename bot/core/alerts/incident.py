@@ -7,7 +7,7 @@ from datetime import datetime, timedelta
 from enum import StrEnum
 from typing import Final
 
-from bot.core.json_values import ADDED
+from bot.core.json_values import ADDED, stored_as
 from bot.core.plan import Place
 from bot.core.severity import Severity
 
@@ -17,7 +17,7 @@ UNREACHABLE: Final = "cluster-unreachable"
 
 
 @dataclass(frozen=True, slots=True, order=True)
-class About:
+class AlertSubject:
     """The subject of an incident, as a command names it: `deploy/web`, `node/worker-1`, `registry/docker.io`.
 
     The place has no namespace for what belongs to the whole cluster.
@@ -31,11 +31,11 @@ class About:
 
 
 @dataclass(frozen=True, slots=True)
-class Finding:
+class AlertFinding:
     """What one rule found.
 
     `title` fits a headline, `sentence` explains it, and `line` is the command that helps. It has lasted since `since`
-    (None where the cluster does not tell), and counts after `hold`. `values` are what the rule looked at, and `pod` is
+    (None where the cluster does not tell), and counts after `pending_for`. `values` are what the rule looked at, and `pod` is
     one that it was seen on.
     """
 
@@ -45,84 +45,84 @@ class Finding:
     sentence: str
     line: str
     since: datetime | None
-    hold: timedelta = timedelta()
+    pending_for: timedelta = field(default=timedelta(), metadata=stored_as("hold"))
     values: tuple[tuple[str, str], ...] = ()
     pod: str = ""
 
 
 @dataclass(frozen=True, slots=True)
-class Trouble:
+class FindingGroup:
     """Everything that is wrong with one thing now: the finding that explains the others first.
 
-    `affects` is in trouble because of it: the workloads on a lost node. `shared` is what others may fail on too (a
+    `affects` is in trouble because of it: the workloads on a lost node. `shared_cause` is what others may fail on too (a
     registry, a missing Secret).
     """
 
-    about: About
+    subject: AlertSubject
     severity: Severity
-    findings: tuple[Finding, ...]
-    affects: tuple[About, ...] = ()
-    shared: About | None = None
+    findings: tuple[AlertFinding, ...]
+    affects: tuple[AlertSubject, ...] = ()
+    shared_cause: AlertSubject | None = None
 
 
 @dataclass(frozen=True, slots=True)
-class Look:
+class Observation:
     """One observation of a cluster.
 
-    `troubles` have lasted long enough to alert. `pending` subjects are unhealthy, but not for long enough yet; the
-    first of them counts from `due`. `unjudged` rules lack data, so their findings cannot be resolved. `blind` is why
-    the cluster cannot be read, since `blind_since`.
+    `finding_groups` have lasted long enough to alert. `pending` subjects are unhealthy, but not for long enough yet; the
+    first of them counts from `due`. `unassessed_rules` rules lack data, so their findings cannot be resolved. `read_error` is why
+    the cluster cannot be read, since `unreadable_since`.
 
     `workloads` lists all workloads, or is None if unknown. `stopped` has those scaled to 0, with the tool that did it
     ("" if unknown).
     """
 
     cluster: str
-    troubles: tuple[Trouble, ...] = ()
-    pending: frozenset[About] = frozenset()
-    unjudged: frozenset[str] = frozenset()
+    finding_groups: tuple[FindingGroup, ...] = ()
+    pending: frozenset[AlertSubject] = frozenset()
+    unassessed_rules: frozenset[str] = frozenset()
     due: datetime | None = None
-    blind: str = ""
-    blind_since: datetime | None = None
-    workloads: frozenset[About] | None = None
-    stopped: Mapping[About, str] = field(default_factory=dict)
+    read_error: str = ""
+    unreadable_since: datetime | None = None
+    workloads: frozenset[AlertSubject] | None = None
+    stopped: Mapping[AlertSubject, str] = field(default_factory=dict)
 
 
-class Ending(StrEnum):
+class Resolution(StrEnum):
     """How an incident ended."""
 
-    WELL = "resolved"
+    RECOVERED = "resolved"
     STOPPED = "scaled to 0"
     DELETED = "deleted"
 
 
 @dataclass(frozen=True, slots=True)
-class Post:
+class IncidentPost:
     """An incident's message in one channel: its `key`, and when it was posted (`at`).
 
     `notified` is the highest severity that its readers were notified of, and `reminders` how often they were reminded.
-    `face` changes with what the message shows. A `summary` tells of several incidents.
+    `content_hash` changes with what the message shows. A `summary` tells of several incidents.
     """
 
     channel: str
     key: str
     at: datetime
     notified: Severity
-    face: str = ""
+    content_hash: str = field(default="", metadata=stored_as("face"))
     reminders: int = 0
     summary: bool = False
 
 
 @dataclass(frozen=True, slots=True)
-class Change:
-    """What was changed just before something broke, in `words`: by whom, and what.
+class PrecedingChange:
+    """What was changed just before something broke, in `description`: by whom, and what.
 
     `key` is the message that tells of it in its `channel`, "" each for a change by another tool.
     `undo` is the line that takes back exactly this change, if it was a deploy.
     """
 
     at: datetime
-    words: str
+    description: str = field(metadata=stored_as("words"))
     channel: str = ""
     key: str = ""
     undo: str = field(default="", metadata=ADDED)
@@ -132,29 +132,29 @@ class Change:
 class Incident:
     """Everything that is or was wrong with one thing, from its first finding until it has stayed well.
 
-    `opened` is when it was first reported, and `returned` when it reopened. `well` is since when it has had no
-    findings, or None. `behind` names its current cause. `ending` is how it was `resolved`; if its workload was stopped,
+    `opened` is when it was first reported, and `returned` when it reopened. `healthy_since` is since when it has had no
+    findings, or None. `caused_by` names its current cause. `resolution` is how it was `resolved`; if its workload was stopped,
     `ended_by` names the person or tool.
     """
 
     id: str
-    about: About
+    subject: AlertSubject = field(metadata=stored_as("about"))
     severity: Severity
-    findings: tuple[Finding, ...]
+    findings: tuple[AlertFinding, ...]
     since: datetime
     opened: datetime
-    affects: tuple[About, ...] = ()
-    well: datetime | None = None
+    affects: tuple[AlertSubject, ...] = ()
+    healthy_since: datetime | None = field(default=None, metadata=stored_as("well"))
     resolved: datetime | None = None
     returned: tuple[datetime, ...] = ()
-    behind: str = ""
-    change: Change | None = None
-    posts: tuple[Post, ...] = field(default=())
-    ending: Ending = Ending.WELL
+    caused_by: str = field(default="", metadata=stored_as("behind"))
+    change: PrecedingChange | None = None
+    posts: tuple[IncidentPost, ...] = field(default=())
+    resolution: Resolution = field(default=Resolution.RECOVERED, metadata=stored_as("ending"))
     ended_by: str = ""
 
     @property
-    def main(self) -> Finding:
+    def main(self) -> AlertFinding:
         """The finding that explains the others."""
         return self.findings[0]
 
@@ -163,9 +163,9 @@ class Incident:
         """When it was opened, or came back last."""
         return max((self.opened, *self.returned))
 
-    def post(self, channel: str) -> Post | None:
+    def find_post(self, channel: str) -> IncidentPost | None:
         """Return the incident's post in a channel, or None."""
-        return next((one for one in self.posts if one.channel == channel), None)
+        return next((post for post in self.posts if post.channel == channel), None)
 
 
 @dataclass(frozen=True, slots=True)
@@ -181,11 +181,11 @@ class Storm:
 class AlertState:
     """All that is known of one cluster's incidents: the open ones, and those that may still come back.
 
-    `begun` is the time of the first observation; problems found then are not new. `version` counts the stored updates.
+    `first_observed` is the time of the first observation; problems found then are not new. `version` counts the stored updates.
     """
 
     cluster: str
     incidents: tuple[Incident, ...] = ()
     storms: tuple[Storm, ...] = ()
-    begun: datetime | None = None
+    first_observed: datetime | None = field(default=None, metadata=stored_as("begun"))
     version: int = 0

@@ -5,7 +5,7 @@ from datetime import datetime
 from typing import Protocol
 
 from bot.core.alerts.incident import AlertState
-from bot.core.alerts.settings import KeptSetting, Setting
+from bot.core.alerts.settings import Setting, StoredSetting
 from bot.core.message import Message, Notice
 from bot.core.plan import StateWrite
 
@@ -13,23 +13,23 @@ from bot.core.plan import StateWrite
 class AlertsReader(Protocol):
     """Incidents and settings, for commands. Every method raises StoreUnavailable."""
 
-    async def state(self, cluster: str) -> AlertState:
+    async def get_state(self, cluster: str) -> AlertState:
         """Return the incidents of a cluster; an empty state of version 0 where it was never looked at."""
         ...
 
-    async def settings(self) -> tuple[Setting, ...]:
+    async def list_settings(self) -> tuple[Setting, ...]:
         """Return all active settings, oldest first."""
         ...
 
-    async def posted(self, channel: str, since: datetime) -> int:
+    async def count_posted(self, channel: str, since: datetime) -> int:
         """Return how many alert messages appeared in a channel since then."""
         ...
 
 
-class Alerts(AlertsReader, Protocol):
+class AlertStore(AlertsReader, Protocol):
     """Read and write access to alerts. Every method is one transaction, and raises StoreUnavailable."""
 
-    async def kept(self, setting_id: str) -> KeptSetting: ...
+    async def get(self, setting_id: str) -> StoredSetting: ...
 
     async def apply(self, write: StateWrite, action_id: str) -> None:
         """Carry out one write for an action; the same write again by the same action does nothing.
@@ -38,7 +38,7 @@ class Alerts(AlertsReader, Protocol):
         """
         ...
 
-    async def advance(self, state: AlertState, messages: Sequence[Message]) -> None:
+    async def save_state(self, state: AlertState, messages: Sequence[Message]) -> None:
         """Store the next state of a cluster, and queue its messages.
 
         `state.version` is the one that was read. Raises Superseded where another process stored a newer one since:
@@ -47,6 +47,6 @@ class Alerts(AlertsReader, Protocol):
         ...
 
 
-def appears(message: Message) -> bool:
+def is_visible_in_channel(message: Message) -> bool:
     """Tell whether people see a message in the channel itself, not only in a thread."""
     return not message.private and ("~" not in message.key or message.notice is Notice.CHANNEL)

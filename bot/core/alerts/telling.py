@@ -10,18 +10,18 @@ from datetime import datetime
 from enum import StrEnum
 from typing import Final, TypeAlias
 
-from bot.core.alerts.incident import AlertState, Incident, Post, Storm
-from bot.core.alerts.settings import Acknowledgement, Route, Setting, Silence, concerned
-from bot.core.alerts.timing import Timing
-from bot.core.json_values import digest
+from bot.core.alerts.incident import AlertState, Incident, IncidentPost, Storm
+from bot.core.alerts.settings import Acknowledgement, AlertRoute, Setting, Silence, list_visible_subjects
+from bot.core.alerts.timing import AlertTiming
+from bot.core.json_values import compute_digest
 from bot.core.plan import Place
 from bot.core.severity import Severity
 
-_FEW: Final = 1  # if more incidents than this predate a subscription, they share one message
+_MAX_SEPARATE_OLD_INCIDENTS: Final = 1  # if more incidents than this predate a subscription, they share one message
 
 
 @dataclass(frozen=True, slots=True)
-class Shown:
+class IncidentView:
     """An incident as a channel may see it, with its acknowledgement and silence."""
 
     incident: Incident
@@ -30,7 +30,7 @@ class Shown:
 
 
 @dataclass(frozen=True, slots=True)
-class Card:
+class IncidentCard:
     """The one message of an incident in a channel: posted, or edited if `key` was posted before.
 
     With `summary` it tells of several. `places` are what the channel may read of; `mentions` are groups to notify.
@@ -38,14 +38,14 @@ class Card:
 
     channel: str
     key: str
-    incidents: tuple[Shown, ...]
+    incidents: tuple[IncidentView, ...]
     places: tuple[Place, ...]
     mentions: tuple[str, ...] = ()
     summary: bool = False
     new: bool = False
 
 
-class Event(StrEnum):
+class ThreadEvent(StrEnum):
     """Why there is a line in the thread of a message."""
 
     WORSE = "worse"
@@ -55,105 +55,113 @@ class Event(StrEnum):
 
 
 @dataclass(frozen=True, slots=True)
-class Line:
-    """A line in the thread of the message `key`; a `loud` one is shown in the channel too."""
+class ThreadUpdate:
+    """A line in the thread of the message `key`; a `is_broadcast` one is shown in the channel too."""
 
     channel: str
     key: str
-    event: Event
+    event: ThreadEvent
     incident: Incident
     places: tuple[Place, ...]
     number: int = 0
     mentions: tuple[str, ...] = ()
 
     @property
-    def loud(self) -> bool:
+    def is_broadcast(self) -> bool:
         """Whether the line also appears in the channel, as when a resolved critical incident returns."""
-        back = self.event is Event.RETURNED and self.incident.severity is Severity.CRITICAL
-        return back or self.event in (Event.WORSE, Event.REMINDER)
+        critical_returned = self.event is ThreadEvent.RETURNED and self.incident.severity is Severity.CRITICAL
+        return critical_returned or self.event in (ThreadEvent.WORSE, ThreadEvent.REMINDER)
 
 
-Telling: TypeAlias = Card | Line
+Notification: TypeAlias = IncidentCard | ThreadUpdate
 
 
 @dataclass(frozen=True, slots=True)
-class Told:
+class NotificationPlan:
     """The updated state, and the messages to send."""
 
     state: AlertState
-    tellings: tuple[Telling, ...]
+    notifications: tuple[Notification, ...]
 
 
-def tell(state: AlertState, settings: Sequence[Setting], now: datetime, timing: Timing) -> Told:
+def plan_notifications(
+    state: AlertState, settings: Sequence[Setting], now: datetime, timing: AlertTiming
+) -> NotificationPlan:
     """Return what is new for each channel since it was last told."""
-    mine = [one for one in settings if one.place.cluster == state.cluster]
-    silences = [one for one in mine if isinstance(one, Silence)]
-    cares = {one.id: one for one in mine if isinstance(one, Acknowledgement)}
-    served: defaultdict[str, list[Route]] = defaultdict(list)
-    for route in mine:
-        if isinstance(route, Route) and not route.paused:
-            served[route.channel].append(route)
-    tellings: list[Telling] = []
-    for channel, routes in served.items():
-        state, said = _Teller(channel, routes, silences, cares, now, timing).tell(state)
-        tellings += said
-    return Told(state, tuple(tellings))
+    cluster_settings = [setting for setting in settings if setting.place.cluster == state.cluster]
+    silences = [setting for setting in cluster_settings if isinstance(setting, Silence)]
+    acknowledgements = {setting.id: setting for setting in cluster_settings if isinstance(setting, Acknowledgement)}
+    routes_by_channel: defaultdict[str, list[AlertRoute]] = defaultdict(list)
+    for route in cluster_settings:
+        if isinstance(route, AlertRoute) and not route.paused:
+            routes_by_channel[route.channel].append(route)
+    notifications: list[Notification] = []
+    for channel, routes in routes_by_channel.items():
+        state, planned = _ChannelPlanner(channel, routes, silences, acknowledgements, now, timing).plan_channel(state)
+        notifications += planned
+    return NotificationPlan(state, tuple(notifications))
 
 
 @dataclass(frozen=True, slots=True)
-class _Teller:
+class _ChannelPlanner:
     """Computes the messages for one channel."""
 
     channel: str
-    routes: Sequence[Route]
+    routes: Sequence[AlertRoute]
     silences: Sequence[Silence]
-    cares: Mapping[str, Acknowledgement]
+    acknowledgements: Mapping[str, Acknowledgement]
     now: datetime
-    timing: Timing
+    timing: AlertTiming
 
-    def tell(self, state: AlertState) -> tuple[AlertState, list[Telling]]:
-        lines: list[Telling] = []
+    def plan_channel(self, state: AlertState) -> tuple[AlertState, list[Notification]]:
+        lines: list[Notification] = []
         incidents: dict[str, Incident] = {}
         for incident in state.incidents:
-            post = incident.post(self.channel)
+            post = incident.find_post(self.channel)
             if post is not None:
-                post, said = self._further(incident, post)
-                lines += said
-                incidents[incident.id] = _posted(incident, post)
+                post, planned = self._plan_thread_updates(incident, post)
+                lines += planned
+                incidents[incident.id] = _with_post(incident, post)
             else:
                 incidents[incident.id] = incident
-        storm = next((one for one in state.storms if one.channel == self.channel), None)
-        storm = self._begin(state, incidents, storm)
-        cards = list(self._cards(incidents))
-        others = [one for one in state.storms if one.channel != self.channel]
+        storm = next((storm for storm in state.storms if storm.channel == self.channel), None)
+        storm = self._assign_messages(state, incidents, storm)
+        cards = list(self._plan_cards(incidents))
+        others = [storm for storm in state.storms if storm.channel != self.channel]
         storms = (*others, *((storm,) if storm else ()))
         return replace(state, incidents=tuple(incidents.values()), storms=storms), [*cards, *lines]
 
-    def _begin(self, state: AlertState, incidents: dict[str, Incident], storm: Storm | None) -> Storm | None:
+    def _assign_messages(self, state: AlertState, incidents: dict[str, Incident], storm: Storm | None) -> Storm | None:
         """Assign a message to each incident that is new to the channel. Return the current storm, if any."""
-        new = [one for one in incidents.values() if self._is_new(one)]
+        new = [incident for incident in incidents.values() if self._is_new(incident)]
         if not new:
             return storm
-        begun = max([route.since for route in self.routes] + ([state.begun] if state.begun else []))
-        old = [one for one in new if one.began <= begun]
-        if len(old) > _FEW:
-            self._share(incidents, old, f"before-{self._key(old)}")
-            new = [one for one in new if one not in old]
+        subscribed_since = max(
+            [route.since for route in self.routes] + ([state.first_observed] if state.first_observed else [])
+        )
+        old = [incident for incident in new if incident.began <= subscribed_since]
+        if len(old) > _MAX_SEPARATE_OLD_INCIDENTS:
+            self._share_message(incidents, old, f"before-{self._build_shared_key(old)}")
+            new = [incident for incident in new if incident not in old]
         recent = [
             post
-            for one in incidents.values()
-            if (post := one.post(self.channel)) and not post.summary and self.now - post.at < self.timing.storm
+            for incident in incidents.values()
+            if (post := incident.find_post(self.channel))
+            and not post.summary
+            and self.now - post.at < self.timing.storm_window
         ]
-        raging = storm is not None and self.now - storm.last < self.timing.storm
-        if new and (raging or len(recent) + len(new) > self.timing.many):
-            key = storm.key if storm and raging else f"storm-{self._key(new)}"
-            self._share(incidents, new, key)
+        storm_is_active = storm is not None and self.now - storm.last < self.timing.storm_window
+        if new and (storm_is_active or len(recent) + len(new) > self.timing.storm_threshold):
+            key = storm.key if storm and storm_is_active else f"storm-{self._build_shared_key(new)}"
+            self._share_message(incidents, new, key)
             return Storm(self.channel, key, self.now)
-        for one in new:
-            incidents[one.id] = _posted(one, Post(self.channel, self._own_key(one), self.now, one.severity))
+        for incident in new:
+            incidents[incident.id] = _with_post(
+                incident, IncidentPost(self.channel, self._build_own_key(incident), self.now, incident.severity)
+            )
         return storm
 
-    def _own_key(self, incident: Incident) -> str:
+    def _build_own_key(self, incident: Incident) -> str:
         """Return the key for an incident's own message: in the preceding change's thread, if in this channel."""
         change = incident.change
         if change and change.key and change.channel == self.channel:
@@ -161,109 +169,120 @@ class _Teller:
         return f"alert-{incident.id}@{self.channel}"
 
     def _is_new(self, incident: Incident) -> bool:
-        quiet = incident.resolved or incident.behind or self._silence(incident) or incident.post(self.channel)
-        return not quiet and any(route.wants(incident) for route in self.routes)
+        quiet = (
+            incident.resolved or incident.caused_by or self._find_silence(incident) or incident.find_post(self.channel)
+        )
+        return not quiet and any(route.matches(incident) for route in self.routes)
 
-    def _share(self, incidents: dict[str, Incident], some: Sequence[Incident], key: str) -> None:
+    def _share_message(self, incidents: dict[str, Incident], members: Sequence[Incident], key: str) -> None:
         """Let these incidents share one message."""
-        for one in some:
-            incidents[one.id] = _posted(one, Post(self.channel, key, self.now, one.severity, summary=True))
+        for member in members:
+            incidents[member.id] = _with_post(
+                member, IncidentPost(self.channel, key, self.now, member.severity, summary=True)
+            )
 
-    def _further(self, incident: Incident, post: Post) -> tuple[Post, list[Telling]]:
+    def _plan_thread_updates(self, incident: Incident, post: IncidentPost) -> tuple[IncidentPost, list[Notification]]:
         """Return the lines that people have to read besides the edited message."""
-        if post.summary or self._silence(incident) or incident.behind:
+        if post.summary or self._find_silence(incident) or incident.caused_by:
             return post, []
-        events: list[tuple[Event, int]] = []
+        events: list[tuple[ThreadEvent, int]] = []
         if incident.resolved == self.now:
-            events.append((Event.RESOLVED, len(incident.returned)))
+            events.append((ThreadEvent.RESOLVED, len(incident.returned)))
         if incident.returned[-1:] == (self.now,):
-            events.append((Event.RETURNED, len(incident.returned)))
+            events.append((ThreadEvent.RETURNED, len(incident.returned)))
             post = replace(post, reminders=0)
         if incident.resolved is None and incident.severity > post.notified:
-            events.append((Event.WORSE, len(incident.returned)))
+            events.append((ThreadEvent.WORSE, len(incident.returned)))
             post = replace(post, notified=incident.severity)
-        due = self._reminders(incident)
+        due = self._count_due_reminders(incident)
         if due > post.reminders:
-            events.append((Event.REMINDER, 10 * len(incident.returned) + due))
+            events.append((ThreadEvent.REMINDER, 10 * len(incident.returned) + due))
             post = replace(post, reminders=due)
         places = self._places
         return post, [
-            Line(self.channel, post.key, event, incident, places, number, self._mentions([incident]))
+            ThreadUpdate(self.channel, post.key, event, incident, places, number, self._list_mentions([incident]))
             for event, number in events
         ]
 
-    def _reminders(self, incident: Incident) -> int:
+    def _count_due_reminders(self, incident: Incident) -> int:
         """Return how many reminders are due. Only unacknowledged critical incidents get any."""
-        if incident.severity < Severity.CRITICAL or incident.resolved or incident.id in self.cares:
+        if incident.severity < Severity.CRITICAL or incident.resolved or incident.id in self.acknowledgements:
             return 0
         lasted = self.now - incident.began
         return sum(lasted >= after for after in self.timing.reminders)
 
-    def _cards(self, incidents: dict[str, Incident]) -> Iterator[Card]:
+    def _plan_cards(self, incidents: dict[str, Incident]) -> Iterator[IncidentCard]:
         """Yield the messages whose content has changed, and remember what they show now."""
-        together: defaultdict[str, list[Incident]] = defaultdict(list)
+        incidents_by_key: defaultdict[str, list[Incident]] = defaultdict(list)
         for incident in incidents.values():
-            if post := incident.post(self.channel):
-                together[post.key].append(incident)
-        for key, some in together.items():
-            shown = tuple(self._shown(one) for one in some)
-            face = digest([_face(one, self._places) for one in shown])
-            posts = [post for one in some if (post := one.post(self.channel))]
-            if all(post.face == face for post in posts):
+            if post := incident.find_post(self.channel):
+                incidents_by_key[post.key].append(incident)
+        for key, members in incidents_by_key.items():
+            views = tuple(self._build_view(member) for member in members)
+            content_hash = compute_digest([_list_displayed_values(view, self._places) for view in views])
+            posts = [post for member in members if (post := member.find_post(self.channel))]
+            if all(post.content_hash == content_hash for post in posts):
                 continue
-            for one, post in zip(some, posts, strict=True):
-                incidents[one.id] = _posted(one, replace(post, face=face))
+            for one, post in zip(members, posts, strict=True):
+                incidents[one.id] = _with_post(one, replace(post, content_hash=content_hash))
             summary = posts[0].summary
-            new = not any(post.face for post in posts)
-            yield Card(self.channel, key, shown, self._places, self._mentions(some), summary, new)
+            new = not any(post.content_hash for post in posts)
+            yield IncidentCard(self.channel, key, views, self._places, self._list_mentions(members), summary, new)
 
-    def _shown(self, incident: Incident) -> Shown:
-        return Shown(incident, self.cares.get(incident.id), self._silence(incident))
+    def _build_view(self, incident: Incident) -> IncidentView:
+        return IncidentView(incident, self.acknowledgements.get(incident.id), self._find_silence(incident))
 
-    def _silence(self, incident: Incident) -> Silence | None:
+    def _find_silence(self, incident: Incident) -> Silence | None:
         """Return the silence that covers everything this channel sees of an incident, if any."""
-        found = [
-            next((one for one in self.silences if one.covers(about, self.now)), None)
-            for about in concerned(incident, self._places) or (incident.about,)
+        silences = [
+            next((silence for silence in self.silences if silence.covers(subject, self.now)), None)
+            for subject in list_visible_subjects(incident, self._places) or (incident.subject,)
         ]
-        return found[0] if all(found) else None
+        return silences[0] if all(silences) else None
 
-    def _mentions(self, incidents: Collection[Incident]) -> tuple[str, ...]:
-        critical = [one for one in incidents if one.severity is Severity.CRITICAL and one.resolved is None]
-        groups = (route.mention for route in self.routes if any(route.wants(one) for one in critical))
+    def _list_mentions(self, incidents: Collection[Incident]) -> tuple[str, ...]:
+        critical = [
+            incident for incident in incidents if incident.severity is Severity.CRITICAL and incident.resolved is None
+        ]
+        groups = (route.mention for route in self.routes if any(route.matches(incident) for incident in critical))
         return tuple(dict.fromkeys(group for group in groups if group))
 
     @property
     def _places(self) -> tuple[Place, ...]:
         return tuple(dict.fromkeys(route.place for route in self.routes))
 
-    def _key(self, incidents: Sequence[Incident]) -> str:
-        return f"{digest([one.id for one in incidents])[:8]}@{self.channel}"
+    def _build_shared_key(self, incidents: Sequence[Incident]) -> str:
+        return f"{compute_digest([incident.id for incident in incidents])[:8]}@{self.channel}"
 
 
-def shown_with(incident: Incident, settings: Sequence[Setting], now: datetime) -> Shown:
+def build_incident_view(incident: Incident, settings: Sequence[Setting], now: datetime) -> IncidentView:
     """Return an incident with who takes care of it, and the silence that it is under."""
-    care = next((one for one in settings if isinstance(one, Acknowledgement) and one.id == incident.id), None)
-    silence = next((one for one in settings if isinstance(one, Silence) and one.covers(incident.about, now)), None)
-    return Shown(incident, care, silence)
+    acknowledgement = next(
+        (setting for setting in settings if isinstance(setting, Acknowledgement) and setting.id == incident.id), None
+    )
+    silence = next(
+        (setting for setting in settings if isinstance(setting, Silence) and setting.covers(incident.subject, now)),
+        None,
+    )
+    return IncidentView(incident, acknowledgement, silence)
 
 
-def _posted(incident: Incident, post: Post) -> Incident:
+def _with_post(incident: Incident, post: IncidentPost) -> Incident:
     others = (one for one in incident.posts if one.channel != post.channel)
     return replace(incident, posts=(*others, post))
 
 
-def _face(shown: Shown, places: Sequence[Place]) -> list[object]:
+def _list_displayed_values(view: IncidentView, places: Sequence[Place]) -> list[object]:
     """Return what a message shows of an incident: it is edited when this changes."""
-    one = shown.incident
+    incident = view.incident
     return [
-        one.id,
-        one.severity,
-        [finding.rule for finding in one.findings],
-        [str(about) for about in concerned(one, places)],
-        one.resolved,
-        one.behind,
-        len(one.returned),
-        shown.acknowledged and shown.acknowledged.owner.id,
-        shown.silence and [shown.silence.id, shown.silence.until],
+        incident.id,
+        incident.severity,
+        [finding.rule for finding in incident.findings],
+        [str(subject) for subject in list_visible_subjects(incident, places)],
+        incident.resolved,
+        incident.caused_by,
+        len(incident.returned),
+        view.acknowledged and view.acknowledged.owner.id,
+        view.silence and [view.silence.id, view.silence.until],
     ]

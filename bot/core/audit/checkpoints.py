@@ -16,12 +16,12 @@ from bot.core.clock import Clock
 from bot.core.errors import SteersmanError
 from bot.core.json_values import JsonValue
 
-_MARK: Final = '{"checkpoint":'
-_SPOKEN: Final = "steersman audit checkpoint"
+_LINE_PREFIX: Final = '{"checkpoint":'
+_STATEMENT_HEADER: Final = "steersman audit checkpoint"
 
 
 @dataclass(frozen=True, slots=True)
-class Head:
+class ChainHead:
     """Where a chain ends: the number of its last record and that record's hash. `seq` 0 is the empty chain."""
 
     seq: int
@@ -40,43 +40,43 @@ class Checkpoint:
     @property
     def statement(self) -> bytes:
         """What is signed."""
-        return f"{_SPOKEN}\n{self.seq}\n{self.hash}\n{self.at.isoformat()}\n".encode()
+        return f"{_STATEMENT_HEADER}\n{self.seq}\n{self.hash}\n{self.at.isoformat()}\n".encode()
 
 
-Sign: TypeAlias = Callable[[bytes], str]
+SignStatement: TypeAlias = Callable[[bytes], str]
 """A statement in, its signature (hex) out."""
-Trusts: TypeAlias = Callable[[bytes, str], bool]
+SignatureCheck: TypeAlias = Callable[[bytes, str], bool]
 """Whether a signature (hex, or anything else that stood there) is that of a statement by a key that one trusts."""
 
 
-def to_line(checkpoint: Checkpoint) -> str:
+def format_checkpoint(checkpoint: Checkpoint) -> str:
     """Format a checkpoint as a log line, without a newline."""
-    said = {
+    payload = {
         "seq": checkpoint.seq,
         "hash": checkpoint.hash,
         "at": checkpoint.at.isoformat(),
         "signature": checkpoint.signature,
     }
-    return json.dumps({"checkpoint": said}, separators=(",", ":"))
+    return json.dumps({"checkpoint": payload}, separators=(",", ":"))
 
 
-def from_lines(lines: Iterable[str]) -> Iterator[Checkpoint]:
+def parse_checkpoints(lines: Iterable[str]) -> Iterator[Checkpoint]:
     """Parse the checkpoints in a log, in order. Other lines and log prefixes are ignored.
 
     Raises ValueError, with a sentence, for a line that is a checkpoint and cannot be read.
     """
     for number, line in enumerate(lines, start=1):
-        _, mark, rest = line.partition(_MARK)
+        _, mark, rest = line.partition(_LINE_PREFIX)
         if mark:
-            yield _read(number, rest)
+            yield _parse_checkpoint(number, rest)
 
 
-def _read(number: int, text: str) -> Checkpoint:
+def _parse_checkpoint(number: int, text: str) -> Checkpoint:
     try:
-        said: JsonValue = json.JSONDecoder().raw_decode(text.lstrip())[0]
-        match said:
-            case {"seq": int(seq), "hash": str(sealed), "at": str(at), "signature": str(signature)} if seq > 0:
-                return Checkpoint(seq, sealed, datetime.fromisoformat(at), signature)
+        payload: JsonValue = json.JSONDecoder().raw_decode(text.lstrip())[0]
+        match payload:
+            case {"seq": int(seq), "hash": str(record_hash), "at": str(at), "signature": str(signature)} if seq > 0:
+                return Checkpoint(seq, record_hash, datetime.fromisoformat(at), signature)
             case _:
                 pass
     except ValueError:
@@ -84,7 +84,7 @@ def _read(number: int, text: str) -> Checkpoint:
     raise ValueError(f"Line {number} is a checkpoint that cannot be read.")
 
 
-ReadHead: TypeAlias = Callable[[], Awaitable[Head]]
+ReadHead: TypeAlias = Callable[[], Awaitable[ChainHead]]
 """Where the chain ends now. May raise SteersmanError while the store does not answer."""
 Emit: TypeAlias = Callable[[str], None]
 """Takes a line to where the database cannot reach: the standard output, flushed."""
@@ -94,17 +94,17 @@ Emit: TypeAlias = Callable[[str], None]
 class CheckpointSchedule:
     """When to sign: after a number of new records, or after a maximum delay if there is any new record.
 
-    `look` is how often the head is read, `patience` how long that may take.
+    `poll_interval` is how often the head is read, `read_timeout` how long that may take.
     """
 
     records: int = 100
-    at_latest: timedelta = timedelta(minutes=10)
-    look: timedelta = timedelta(seconds=15)
-    patience: timedelta = timedelta(seconds=5)
+    max_delay: timedelta = timedelta(minutes=10)
+    poll_interval: timedelta = timedelta(seconds=15)
+    read_timeout: timedelta = timedelta(seconds=5)
 
 
 class Checkpointer:
-    """Signs the head of one audit while `at_work`.
+    """Signs the head of one audit while `run_in_background`.
 
     Processes that share a database sign independently; two different checkpoints for one record prove tampering. Errors
     go to `report`, and the next poll retries.
@@ -112,55 +112,55 @@ class Checkpointer:
 
     def __init__(
         self,
-        head: ReadHead,
-        sign: Sign,
+        read_head: ReadHead,
+        sign: SignStatement,
         emit: Emit,
         clock: Clock,
         report: Callable[[str, Exception], None],
-        often: CheckpointSchedule = CheckpointSchedule(),
+        schedule: CheckpointSchedule = CheckpointSchedule(),
     ) -> None:
-        self._head = head
+        self._read_head = read_head
         self._sign = sign
         self._emit = emit
         self._clock = clock
         self._report = report
-        self._often = often
-        self._sealed = Head(0, "")
-        self._since: datetime | None = None
+        self._schedule = schedule
+        self._signed_head = ChainHead(0, "")
+        self._unsigned_since: datetime | None = None
 
     @asynccontextmanager
-    async def at_work(self) -> AsyncIterator[None]:
+    async def run_in_background(self) -> AsyncIterator[None]:
         """Poll and sign while the block runs. On exit, sign any records that are still unsigned."""
-        task = asyncio.create_task(self._run(), name="checkpoints")
+        task = asyncio.create_task(self._poll_forever(), name="checkpoints")
         try:
             yield
         finally:
             task.cancel()
             await asyncio.gather(task, return_exceptions=True)
-            await self._look(at_once=True)
+            await self._poll_head(force=True)
 
-    async def _run(self) -> None:
+    async def _poll_forever(self) -> None:
         while True:
-            await self._look(at_once=False)
-            await self._clock.sleep(self._often.look.total_seconds())
+            await self._poll_head(force=False)
+            await self._clock.sleep(self._schedule.poll_interval.total_seconds())
 
-    async def _look(self, *, at_once: bool) -> None:
+    async def _poll_head(self, *, force: bool) -> None:
         try:
-            async with asyncio.timeout(self._often.patience.total_seconds()):
-                head = await self._head()
-            self._seal(head, at_once=at_once)
+            async with asyncio.timeout(self._schedule.read_timeout.total_seconds()):
+                head = await self._read_head()
+            self._sign_if_due(head, force=force)
         except (SteersmanError, TimeoutError):
             return  # the code that writes the audit reports it; the next check may find it again
-        except Exception as broken:  # noqa: BLE001 - a log that cannot be written must not end the checkpoints for good
-            self._report("checkpoints", broken)
+        except Exception as error:  # noqa: BLE001 - a log that cannot be written must not end the checkpoints for good
+            self._report("checkpoints", error)
 
-    def _seal(self, head: Head, *, at_once: bool) -> None:
-        if head == self._sealed or not head.seq:
+    def _sign_if_due(self, head: ChainHead, *, force: bool) -> None:
+        if head == self._signed_head or not head.seq:
             return
         now = self._clock.now()
-        self._since = self._since or now
-        many = head.seq - self._sealed.seq >= self._often.records
-        if at_once or many or now - self._since >= self._often.at_latest:
+        self._unsigned_since = self._unsigned_since or now
+        has_enough_records = head.seq - self._signed_head.seq >= self._schedule.records
+        if force or has_enough_records or now - self._unsigned_since >= self._schedule.max_delay:
             unsigned = Checkpoint(head.seq, head.hash, now)
-            self._emit(to_line(replace(unsigned, signature=self._sign(unsigned.statement))))
-            self._sealed, self._since = head, None
+            self._emit(format_checkpoint(replace(unsigned, signature=self._sign(unsigned.statement))))
+            self._signed_head, self._unsigned_since = head, None

@@ -9,7 +9,7 @@ from dataclasses import fields
 from typing import Final
 
 from bot.core.codec import dumps, encode
-from bot.core.ledger import Record
+from bot.core.ledger import AuditRecord
 
 GENESIS: Final = "0" * 64
 """What the first record is linked to."""
@@ -17,10 +17,10 @@ ALTERED: Final = "ALTERED"
 """The kind of the record that stands for a row which Steersman cannot have written; no other record has it."""
 
 
-def link(previous: str, seq: int, record: Record) -> str:
+def compute_record_hash(previous: str, seq: int, record: AuditRecord) -> str:
     """Return a record's hash (SHA-256, hex), which covers its position and the `previous` hash.
 
     A field that holds its default is left out: a later version may give records more fields, and old hashes still hold.
     """
-    said = {f.name: encode(value) for f in fields(record) if (value := getattr(record, f.name)) != f.default}
-    return hashlib.sha256(dumps([seq, previous, said]).encode()).hexdigest()
+    payload = {f.name: encode(value) for f in fields(record) if (value := getattr(record, f.name)) != f.default}
+    return hashlib.sha256(dumps([seq, previous, payload]).encode()).hexdigest()

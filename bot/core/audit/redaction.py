@@ -2,15 +2,15 @@
 
 from dataclasses import replace
 
-from bot.core.ledger import Record
+from bot.core.ledger import AuditRecord
 from bot.core.masking import hidden, redact_line
 
 
-def redact_record(record: Record) -> Record:
+def redact_record(record: AuditRecord) -> AuditRecord:
     """Return a record without the secrets in its line, its result and its diff."""
     diff = "\n".join(record.diff)
-    line, detail, shown = hidden(record.line), hidden(record.detail), hidden(diff)
-    if (line, detail, shown) == (record.line, record.detail, diff):
+    line, detail, redacted_diff = hidden(record.line), hidden(record.detail), hidden(diff)
+    if (line, detail, redacted_diff) == (record.line, record.detail, diff):
         return record
     line = line if line == record.line else hidden(redact_line(record.line))
-    return replace(record, line=line, detail=detail, diff=tuple(shown.split("\n")) if shown else ())
+    return replace(record, line=line, detail=detail, diff=tuple(redacted_diff.split("\n")) if redacted_diff else ())

@@ -3,69 +3,75 @@
 from dataclasses import dataclass
 from datetime import datetime
 
-from bot.core.json_values import Json, mapping, number, text, time
-from bot.core.objects.describe.autoscaler import Measure, measures
-from bot.core.text.durations import age
+from bot.core.json_values import Json, get_int, get_mapping, get_text, get_time
+from bot.core.objects.describe.autoscaler import ScalingMetric, read_metrics
+from bot.core.text.durations import format_age
 
 
 @dataclass(frozen=True, slots=True)
-class Reason:
-    """A sentence about an autoscaler. `trouble`: it does not work; `at_maximum`: it would add pods if it might."""
+class ScalingReason:
+    """A sentence about an autoscaler. `failing`: it does not work; `at_maximum`: it would add pods if it might."""
 
     sentence: str
-    trouble: bool = False
+    failing: bool = False
     at_maximum: bool = False
 
 
-def reason(manifest: Json, replicas: int, now: datetime) -> Reason:
+def explain_replicas(manifest: Json, replicas: int, now: datetime) -> ScalingReason:
     """Return what decides the number of replicas, the strongest limit first."""
     able, active, limited = (
-        mapping(manifest, f"status.conditions[type={kind}]")
+        get_mapping(manifest, f"status.conditions[type={kind}]")
         for kind in ("AbleToScale", "ScalingActive", "ScalingLimited")
     )
-    least, most = number(manifest, "spec.minReplicas") or 1, number(manifest, "spec.maxReplicas")
-    if text(active, "reason") == "ScalingDisabled":
-        return Reason("It is scaled to 0, where an autoscaler does nothing until a person scales it up.")
-    for broken in (able, active):
-        if text(broken, "status") == "False":
-            return Reason(
-                f"The autoscaler does not work{_since(broken, now)}: {text(broken, 'message').rstrip('.')}.", True
+    minimum, maximum = get_int(manifest, "spec.minReplicas") or 1, get_int(manifest, "spec.maxReplicas")
+    if get_text(active, "reason") == "ScalingDisabled":
+        return ScalingReason("It is scaled to 0, where an autoscaler does nothing until a person scales it up.")
+    for condition in (able, active):
+        if get_text(condition, "status") == "False":
+            return ScalingReason(
+                f"The autoscaler does not work{_format_condition_age(condition, now)}: {get_text(condition, 'message').rstrip('.')}.",
+                True,
             )
     if not able:
-        return Reason("The autoscaler has not looked at it yet.")
-    wanted = number(manifest, "status.desiredReplicas")
-    if wanted and replicas and wanted != replicas:
-        return Reason(f"The autoscaler last asked for {wanted}, and has not reacted to this number yet.")
-    by = _driver(measures(manifest))
-    match text(limited, "reason") if text(limited, "status") == "True" else "":
+        return ScalingReason("The autoscaler has not looked at it yet.")
+    desired = get_int(manifest, "status.desiredReplicas")
+    if desired and replicas and desired != replicas:
+        return ScalingReason(f"The autoscaler last asked for {desired}, and has not reacted to this number yet.")
+    metric = _describe_deciding_metric(read_metrics(manifest))
+    match get_text(limited, "reason") if get_text(limited, "status") == "True" else "":
         case "TooManyReplicas":
-            return Reason(
-                f"It is at its maximum of {most}{_since(limited, now)}, and {by} asks for more.", at_maximum=True
+            return ScalingReason(
+                f"It is at its maximum of {maximum}{_format_condition_age(limited, now)}, and {metric} asks for more.",
+                at_maximum=True,
             )
         case "TooFewReplicas":
-            return Reason(f"It is at its minimum of {least}{_since(limited, now)}: the load asks for fewer.")
+            return ScalingReason(
+                f"It is at its minimum of {minimum}{_format_condition_age(limited, now)}: the load asks for fewer."
+            )
         case "ScaleUpLimit":
-            return Reason(f"It grows as fast as its rules allow: {by} asks for more.")
+            return ScalingReason(f"It grows as fast as its rules allow: {metric} asks for more.")
         case "ScaleDownLimit":
-            return Reason("It shrinks as fast as its rules allow: the load asks for fewer.")
-    match text(able, "reason"):
+            return ScalingReason("It shrinks as fast as its rules allow: the load asks for fewer.")
+    match get_text(able, "reason"):
         case "ScaleDownStabilized":
-            waits = number(manifest, "spec.behavior.scaleDown.stabilizationWindowSeconds") or 300
-            return Reason(f"The load asks for fewer: pods are removed once it has been low for {waits} s.")
+            window_seconds = get_int(manifest, "spec.behavior.scaleDown.stabilizationWindowSeconds") or 300
+            return ScalingReason(
+                f"The load asks for fewer: pods are removed once it has been low for {window_seconds} s."
+            )
         case "ScaleUpStabilized":
-            return Reason(f"It waits before it adds pods, as its rules say: {by} asks for more.")
-    return Reason(f"That is what {by} asks for.")
+            return ScalingReason(f"It waits before it adds pods, as its rules say: {metric} asks for more.")
+    return ScalingReason(f"That is what {metric} asks for.")
 
 
-def _driver(found: tuple[Measure, ...]) -> str:
+def _describe_deciding_metric(metrics: tuple[ScalingMetric, ...]) -> str:
     """Return the measure that asks for the most replicas: that one decides."""
-    known = [one for one in found if one.asks]
-    if not known:
+    measured = [highest for highest in metrics if highest.desired_replicas]
+    if not measured:
         return "the load"
-    one = max(known, key=lambda measure: measure.asks)
-    return f"{one.name} ({one.now}, target {one.target})"
+    highest = max(measured, key=lambda measure: measure.desired_replicas)
+    return f"{highest.name} ({highest.current}, target {highest.target})"
 
 
-def _since(condition: Json, now: datetime) -> str:
-    since = time(condition, "lastTransitionTime")
-    return f" for {age(since, now)}" if since else ""
+def _format_condition_age(condition: Json, now: datetime) -> str:
+    since = get_time(condition, "lastTransitionTime")
+    return f" for {format_age(since, now)}" if since else ""

@@ -6,7 +6,7 @@ from datetime import datetime
 from typing import Final
 
 from bot.core.cluster import Reader, ServedKind
-from bot.core.json_values import Json, items, mapping, text, time, words
+from bot.core.json_values import Json, get_items, get_mapping, get_strings, get_text, get_time
 from bot.core.workload import Workload
 
 VERTICAL: Final = ServedKind(
@@ -19,7 +19,7 @@ VERTICAL: Final = ServedKind(
     ("get", "list", "watch"),
 )
 RESOURCES: Final = ("cpu", "memory")
-_TROUBLES: Final = ("NoPodsMatched", "ConfigUnsupported", "ConfigDeprecated")
+_PROBLEM_CONDITIONS: Final = ("NoPodsMatched", "ConfigUnsupported", "ConfigDeprecated")
 
 
 @dataclass(frozen=True, slots=True)
@@ -29,73 +29,78 @@ class Recommendation:
     container: str
     resource: str
     amount: str
-    least: str
-    most: str
+    lower_bound: str
+    upper_bound: str
 
 
 @dataclass(frozen=True, slots=True)
 class VerticalAutoscaler:
-    """A VerticalPodAutoscaler. `sets` are the resources whose requests it changes: none in the mode Off.
+    """A VerticalPodAutoscaler. `controlled_resources` are the resources whose requests it changes: none in the mode Off.
 
-    `waits` says why there is no recommendation yet, as its controller words it.
+    `pending_reason` says why there is no recommendation yet, as its controller words it.
     """
 
     name: str
     mode: str
-    sets: tuple[str, ...]
+    controlled_resources: tuple[str, ...]
     recommendations: tuple[Recommendation, ...]
-    waits: str = ""
+    pending_reason: str = ""
     since: datetime | None = None
 
 
-async def vertical_autoscalers(reader: Reader, workload: Workload) -> tuple[VerticalAutoscaler, ...]:
+async def list_vertical_autoscalers(reader: Reader, workload: Workload) -> tuple[VerticalAutoscaler, ...]:
     """Return those that name the workload as their target. Raises NotFound where the cluster serves no such kind."""
-    found = await reader.objects.each(
-        VERTICAL, workload.place.namespace, lambda one: vertical_autoscaler(one, workload)
+    autoscalers = await reader.objects.map_objects(
+        VERTICAL, workload.place.namespace, lambda one: parse_vertical_autoscaler(one, workload)
     )
-    return tuple(one for one in found if one is not None)
+    return tuple(autoscaler for autoscaler in autoscalers if autoscaler is not None)
 
 
-def vertical_autoscaler(manifest: Json, workload: Workload) -> VerticalAutoscaler | None:
+def parse_vertical_autoscaler(manifest: Json, workload: Workload) -> VerticalAutoscaler | None:
     """Return a VerticalPodAutoscaler of the API, None where another workload is its target."""
-    target = mapping(manifest, "spec.targetRef")
-    if (text(target, "kind"), text(target, "name")) != (workload.kind.kind, workload.name):
+    target = get_mapping(manifest, "spec.targetRef")
+    if (get_text(target, "kind"), get_text(target, "name")) != (workload.kind.kind, workload.name):
         return None
     # By default it changes requests (v1: UpdateModeRecreate).
-    mode = text(manifest, "spec.updatePolicy.updateMode") or "Recreate"
-    troubles = [mapping(manifest, f"status.conditions[type={kind}]") for kind in _TROUBLES]
+    mode = get_text(manifest, "spec.updatePolicy.updateMode") or "Recreate"
+    conditions = [get_mapping(manifest, f"status.conditions[type={kind}]") for kind in _PROBLEM_CONDITIONS]
     return VerticalAutoscaler(
-        name=text(manifest, "metadata.name"),
+        name=get_text(manifest, "metadata.name"),
         mode=mode,
-        sets=() if mode == "Off" else _sets(manifest),
+        controlled_resources=() if mode == "Off" else _list_controlled_resources(manifest),
         recommendations=tuple(
             Recommendation(
-                text(one, "containerName"),
+                get_text(one, "containerName"),
                 resource,
                 amount,
-                text(one, f"lowerBound.{resource}"),
-                text(one, f"upperBound.{resource}"),
+                get_text(one, f"lowerBound.{resource}"),
+                get_text(one, f"upperBound.{resource}"),
             )
-            for one in items(manifest, "status.recommendation.containerRecommendations")
+            for one in get_items(manifest, "status.recommendation.containerRecommendations")
             for resource in RESOURCES
-            if (amount := text(one, f"target.{resource}"))
+            if (amount := get_text(one, f"target.{resource}"))
         ),
-        waits=next(
-            (text(one, "message") or text(one, "reason") for one in troubles if text(one, "status") == "True"), ""
+        pending_reason=next(
+            (
+                get_text(condition, "message") or get_text(condition, "reason")
+                for condition in conditions
+                if get_text(condition, "status") == "True"
+            ),
+            "",
         ),
-        since=time(manifest, "status.conditions[type=RecommendationProvided].lastTransitionTime"),
+        since=get_time(manifest, "status.conditions[type=RecommendationProvided].lastTransitionTime"),
     )
 
 
-def _sets(manifest: Json) -> tuple[str, ...]:
+def _list_controlled_resources(manifest: Json) -> tuple[str, ...]:
     """Return the resources that it controls in any container. A container without a policy is controlled in both."""
-    policies: Sequence[Json] = items(manifest, "spec.resourcePolicy.containerPolicies")
-    if not any(text(policy, "containerName") == "*" for policy in policies):
+    policies: Sequence[Json] = get_items(manifest, "spec.resourcePolicy.containerPolicies")
+    if not any(get_text(policy, "containerName") == "*" for policy in policies):
         return RESOURCES
     controlled = {
         resource
         for policy in policies
-        if text(policy, "mode") != "Off"
-        for resource in (words(policy, "controlledResources") or RESOURCES)
+        if get_text(policy, "mode") != "Off"
+        for resource in (get_strings(policy, "controlledResources") or RESOURCES)
     }
     return tuple(resource for resource in RESOURCES if resource in controlled)

@@ -9,7 +9,7 @@ import durationpy
 from pydantic import BeforeValidator
 
 from bot.core.json_values import Json
-from bot.core.objects.quantity import quantity
+from bot.core.objects.quantity import parse_quantity
 
 _SHARE: Final = re.compile(r"(\d{1,5})%?", re.ASCII)
 _RATE: Final = re.compile(r"(\d{1,6})(%?)/(.+)", re.ASCII)
@@ -42,14 +42,14 @@ class UsageTarget:
                 raise ValueError("must be more than 0%")
             return cls(share=int(share[1]), unitless=int(share[1]) > 100 and "%" not in text)
         try:
-            known = quantity(text) > 0
+            valid = parse_quantity(text) > 0
         except ValueError:
-            known = False
-        if not known:
+            valid = False
+        if not valid:
             raise ValueError("must be a share of the request such as 80%, an amount such as 500m or 1Gi, or `off`")
         return cls(amount=text)
 
-    def metric(self, resource: str) -> Json:
+    def to_metric(self, resource: str) -> Json:
         """Return the metric of a HorizontalPodAutoscaler that aims at this."""
         target: Json = (
             {"type": "Utilization", "averageUtilization": self.share}
@@ -78,7 +78,7 @@ class Rate:
         parts = _RATE.fullmatch(text)
         if parts is None or not int(parts[1]):
             raise ValueError("must be pods in a time, such as 1/m or 10%/5m, or `never`")
-        period = _time(parts[3] if parts[3][0].isdigit() else f"1{parts[3]}")
+        period = _parse_duration(parts[3] if parts[3][0].isdigit() else f"1{parts[3]}")
         if not timedelta(seconds=1) <= period <= _LONGEST_PERIOD:
             raise ValueError("must have a period from 1s to 30m")
         return cls(int(parts[1]), bool(parts[2]), int(period.total_seconds()))
@@ -95,33 +95,33 @@ class Rate:
         }
 
 
-def _time(text: str) -> timedelta:
+def _parse_duration(text: str) -> timedelta:
     try:
         return durationpy.from_str(text)
     except (durationpy.DurationError, OverflowError) as error:
         raise ValueError("must have a time such as 30s or 5m") from error
 
 
-def _target(value: object) -> object:
+def _parse_target(value: object) -> object:
     return UsageTarget.parse(value) if isinstance(value, str) else value
 
 
-def _rate(value: object) -> object:
+def _parse_rate(value: object) -> object:
     return Rate.parse(value) if isinstance(value, str) else value
 
 
-def _wait(value: object) -> object:
+def _parse_wait(value: object) -> object:
     if not isinstance(value, str):
         return value
-    wait = timedelta() if value == "0" else _time(value)
+    wait = timedelta() if value == "0" else _parse_duration(value)
     if not timedelta() <= wait <= _LONGEST_WAIT:
         raise ValueError("must be a time from 0s to 1h")
     return wait
 
 
-Target = Annotated[UsageTarget, BeforeValidator(_target)]
+Target = Annotated[UsageTarget, BeforeValidator(_parse_target)]
 """`80%`, `80` (the same), `500m`, `1Gi`, `off`."""
-AtMost = Annotated[Rate, BeforeValidator(_rate)]
+AtMost = Annotated[Rate, BeforeValidator(_parse_rate)]
 """`1/m` (a minute), `10%/5m`, `never`."""
-Wait = Annotated[timedelta, BeforeValidator(_wait)]
+Wait = Annotated[timedelta, BeforeValidator(_parse_wait)]
 """A time from nothing to an hour: `0s`, `5m`."""

@@ -7,13 +7,13 @@ from dataclasses import dataclass
 from difflib import SequenceMatcher
 from typing import Final, TypeAlias
 
-from bot.core.config_files.entries import BYTE_ORDER_MARK, Entry
-from bot.core.config_files.formats import entries_of
-from bot.core.config_files.lines import BREAK, line_numbers
+from bot.core.config_files.entries import BYTE_ORDER_MARK, FileEntry
+from bot.core.config_files.formats import read_entries
+from bot.core.config_files.lines import BREAK, build_line_lookup
 from bot.core.errors import Stale
 
 _LINE: Final = re.compile(r"(?:\r\n|\r|\n)[^\r\n]*+")
-_Keys: TypeAlias = Sequence[tuple[int, Entry]]
+_Keys: TypeAlias = Sequence[tuple[int, FileEntry]]
 _MOST_COMPARED: Final = 2_000  # lines: beyond it, all between the first and the last difference is one change
 
 
@@ -49,54 +49,64 @@ class ChangedSince(Stale):
     """Others changed the same lines again. `expected` and `found` are both sides, and may hold secrets."""
 
     def __init__(self, name: str, change: LineChange, found: Sequence[str]) -> None:
-        where = f"`{change.near}`" if change.near else f"line {change.new_line}"
-        super().__init__(f"{name} was changed again near {where}.", hint="Compare both versions, then edit the file.")
+        location = f"`{change.near}`" if change.near else f"line {change.new_line}"
+        super().__init__(
+            f"{name} was changed again near {location}.", hint="Compare both versions, then edit the file."
+        )
         self.expected = change.new_lines
         self.found = tuple(line.lstrip("\r\n") for line in found)
 
 
-def changed_lines(name: str, before: str, after: str) -> tuple[LineChange, ...]:
+def diff_lines(name: str, before: str, after: str) -> tuple[LineChange, ...]:
     """Return what differs between two texts of one file, from top to bottom."""
     if before.startswith(BYTE_ORDER_MARK) and after.startswith(BYTE_ORDER_MARK):
         before, after = before[1:], after[1:]
-    old, new = _lines(before, after), _lines(after, before)
-    keys = _keys(name, after)
-    return tuple(_change(old, new, keys, *places) for places in differences(old, new))
+    old, new = _split_lines(before, after), _split_lines(after, before)
+    keys = _index_keys(name, after)
+    return tuple(_build_change(old, new, keys, *places) for places in find_differences(old, new))
 
 
 def restore(name: str, text: str, changes: Sequence[LineChange]) -> str:
     """Return the text as it was before these changes; what others changed elsewhere stays. Raises ChangedSince."""
-    brought = any(each.new_line == 1 and each.new.lstrip("\r\n").startswith(BYTE_ORDER_MARK) for each in changes)
-    marked = text.startswith(BYTE_ORDER_MARK) and not brought
+    adds_mark = any(each.new_line == 1 and each.new.lstrip("\r\n").startswith(BYTE_ORDER_MARK) for each in changes)
+    marked = text.startswith(BYTE_ORDER_MARK) and not adds_mark
     body = text[marked:]
-    lines = _lines(body, "".join(change.old + change.new for change in changes))
-    keys = _keys(name, body)
-    former: list[str] = []
-    kept: list[tuple[range, range]] = []  # the indexes of the other lines, in the present and in the former text
+    lines = _split_lines(body, "".join(change.old + change.new for change in changes))
+    keys = _index_keys(name, body)
+    previous_lines: list[str] = []
+    unchanged_ranges: list[
+        tuple[range, range]
+    ] = []  # the indexes of the other lines, in the present and in the former text
     done = 0
     for change in changes:
         new = _LINE.findall(change.new)
-        start = _place(keys, lines, change, new)
+        start = _locate_change(keys, lines, change, new)
         if start is None or start < done:
-            there = change.new_line - 1
-            raise ChangedSince(name, change, lines[there : there + max(len(new), 1)])
-        kept.append((range(done, start), range(len(former), len(former) + start - done)))
-        former += lines[done:start] + _LINE.findall(change.old)
+            recorded = change.new_line - 1
+            raise ChangedSince(name, change, lines[recorded : recorded + max(len(new), 1)])
+        unchanged_ranges.append((range(done, start), range(len(previous_lines), len(previous_lines) + start - done)))
+        previous_lines += lines[done:start] + _LINE.findall(change.old)
         done = start + len(new)
-    kept.append((range(done, len(lines)), range(len(former), len(former) + len(lines) - done)))
-    restored = BREAK.sub("", "".join(former + lines[done:]), count=1)
-    if changes and len(lines) != changes[0].total and not _fits(keys, _keys(name, restored), kept):
+    unchanged_ranges.append(
+        (range(done, len(lines)), range(len(previous_lines), len(previous_lines) + len(lines) - done))
+    )
+    restored = BREAK.sub("", "".join(previous_lines + lines[done:]), count=1)
+    if (
+        changes
+        and len(lines) != changes[0].total
+        and not _is_restore_safe(keys, _index_keys(name, restored), unchanged_ranges)
+    ):
         raise ChangedSince(name, changes[0], ())
     return text[:marked] + restored
 
 
-def _lines(text: str, other: str) -> list[str]:
+def _split_lines(text: str, other: str) -> list[str]:
     """The lines of a text, each with the break before it. The first gets that of the second, or one of another text."""
     first = BREAK.search(text) or BREAK.search(other)
     return _LINE.findall((first[0] if first else "\n") + text)
 
 
-def differences(old: Sequence[str], new: Sequence[str]) -> Iterator[tuple[int, int, int, int]]:
+def find_differences(old: Sequence[str], new: Sequence[str]) -> Iterator[tuple[int, int, int, int]]:
     """Yield the ranges of lines that differ: from and to in the old text, from and to in the new one."""
     shortest = min(len(old), len(new))
     top = next((at for at in range(shortest) if old[at] != new[at]), shortest)
@@ -111,16 +121,16 @@ def differences(old: Sequence[str], new: Sequence[str]) -> Iterator[tuple[int, i
             yield old_from, old_to, new_from, new_to
 
 
-def _keys(name: str, text: str) -> _Keys:
+def _index_keys(name: str, text: str) -> _Keys:
     """All keys with the indexes of their lines."""
-    line = line_numbers(text)
-    return [(line(entry.at) - 1, entry) for entry in entries_of(name, text) if entry.name]
+    line = build_line_lookup(text)
+    return [(line(entry.at) - 1, entry) for entry in read_entries(name, text) if entry.name]
 
 
-def _change(old: Sequence[str], new: Sequence[str], keys: _Keys, *places: int) -> LineChange:
+def _build_change(old: Sequence[str], new: Sequence[str], keys: _Keys, *places: int) -> LineChange:
     """Anchor lines to the first property in them, else to the last one above, else to the first below."""
     old_from, old_to, new_from, new_to = places
-    first = bisect_left(keys, new_from, key=_index)
+    first = bisect_left(keys, new_from, key=_get_line_index)
     inside = first < len(keys) and keys[first][0] < new_to
     index, near = keys[first if inside else max(first - 1, 0)] if keys else (0, None)
     return LineChange(
@@ -135,7 +145,7 @@ def _change(old: Sequence[str], new: Sequence[str], keys: _Keys, *places: int) -
     )
 
 
-def _place(keys: _Keys, lines: Sequence[str], change: LineChange, new: Sequence[str]) -> int | None:
+def _locate_change(keys: _Keys, lines: Sequence[str], change: LineChange, new: Sequence[str]) -> int | None:
     """The index of the first line of a change in the present text."""
     recorded = change.new_line - 1
     if change.near:
@@ -146,19 +156,19 @@ def _place(keys: _Keys, lines: Sequence[str], change: LineChange, new: Sequence[
         places = everywhere if len(everywhere) == 1 else [recorded]
     else:
         places = [recorded] if len(lines) == change.total else []
-    there = [at for at in places if 0 <= at <= len(lines) and lines[at : at + len(new)] == new]
-    return min(there, key=lambda at: abs(at - recorded), default=None)
+    matches = [at for at in places if 0 <= at <= len(lines) and lines[at : at + len(new)] == new]
+    return min(matches, key=lambda at: abs(at - recorded), default=None)
 
 
-def _fits(present: _Keys, former: _Keys, kept: Sequence[tuple[range, range]]) -> bool:
+def _is_restore_safe(present: _Keys, previous: _Keys, unchanged_ranges: Sequence[tuple[range, range]]) -> bool:
     """Whether the other lines still mean the same, and set no property that the restored lines set too."""
-    now = {index for lines, _ in kept for index in lines}
-    then = {index for _, lines in kept for index in lines}
+    now = {index for lines, _ in unchanged_ranges for index in lines}
+    then = {index for _, lines in unchanged_ranges for index in lines}
     values = [entry.value for index, entry in present if index in now and entry.value]
-    others = [entry for index, entry in former if index in then and entry.value]
-    restored = {(entry.name, entry.document) for index, entry in former if index not in then and entry.value}
+    others = [entry for index, entry in previous if index in then and entry.value]
+    restored = {(entry.name, entry.document) for index, entry in previous if index not in then and entry.value}
     return values == [entry.value for entry in others] and not any((e.name, e.document) in restored for e in others)
 
 
-def _index(key: tuple[int, Entry]) -> int:
+def _get_line_index(key: tuple[int, FileEntry]) -> int:
     return key[0]

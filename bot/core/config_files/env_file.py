@@ -4,8 +4,22 @@ import re
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from bot.core.config_files.entries import Entry, Impossible, Kind, Malformed, Problem, Splice, bound
-from bot.core.config_files.lines import below_relatives, line_numbers, new_line, pasted_spaces, without_lines
+from bot.core.config_files.entries import (
+    FileEntry,
+    FileProblem,
+    Malformed,
+    Splice,
+    UnsupportedEdit,
+    ValueKind,
+    check_limits,
+)
+from bot.core.config_files.lines import (
+    build_line_lookup,
+    find_insertion_point,
+    find_pasted_spaces,
+    insert_line,
+    remove_lines,
+)
 
 _LINE: Final = re.compile(
     r"""[ \t]*+(?:(?:\#[^\r\n]*+)?(?=[\r\n]|\Z)|"""
@@ -23,23 +37,25 @@ _ESCAPE: Final = re.compile(r"\\([\\\"$`n])")
 _NEEDS_ESCAPE: Final = re.compile(r"[\\\"`]|\$(?!\{\w+\})")
 
 
-def read(text: str) -> Sequence[Entry]:
+def read(text: str) -> Sequence[FileEntry]:
     """Return all variables with their values. Raises Malformed for quotes that do not fit."""
-    entries: list[Entry] = []
-    for found in _lines(text):
-        if name := found["key"]:
-            bound(name, found.start("key"), len(entries), 0)
-            value = _decoded(found["value"])
-            entries.append(Entry(name, Kind.TEXT, value, found.start("key"), *found.span("value")))
+    entries: list[FileEntry] = []
+    for match in _match_lines(text):
+        if name := match["key"]:
+            check_limits(name, match.start("key"), len(entries), 0)
+            value = _decode(match["value"])
+            entries.append(FileEntry(name, ValueKind.TEXT, value, match.start("key"), *match.span("value")))
     return entries
 
 
-def kind(value: str) -> Kind:
+def infer_kind(value: str) -> ValueKind:
     """Return the text kind: this format has no other types."""
-    return Kind.TEXT
+    return ValueKind.TEXT
 
 
-def spellings(text: str, entries: Sequence[Entry], entry: Entry, value: str, kind: Kind) -> Iterator[str]:
+def spell_value(
+    text: str, entries: Sequence[FileEntry], entry: FileEntry, value: str, kind: ValueKind
+) -> Iterator[str]:
     """Yield the value in the quotes of the present one, then in others. Without quotes only what needs none.
 
     Where the present value would need quotes and has none, the program takes lines literally (`docker --env-file`).
@@ -47,48 +63,50 @@ def spellings(text: str, entries: Sequence[Entry], entry: Entry, value: str, kin
     source = text[entry.start : entry.end]
     if source[:1] not in ("'", '"') and not _BARE.fullmatch(source):
         yield value
-    yield from _spelled(value, source[:1])
+    yield from _encode_variants(value, source[:1])
 
 
-def add(text: str, entries: Sequence[Entry], document: int, name: str, value: str, kind: Kind) -> Iterator[Splice]:
+def add(
+    text: str, entries: Sequence[FileEntry], document: int, name: str, value: str, kind: ValueKind
+) -> Iterator[Splice]:
     """Write a new line below the last one."""
     if not _NAME.fullmatch(name):
-        raise Impossible("This is not a valid variable name.", "Use letters, digits and `_`.")
-    at, _ = below_relatives(text, entries, name)
-    yield new_line(text, at, f"{name}={next(_spelled(value))}")
+        raise UnsupportedEdit("This is not a valid variable name.", "Use letters, digits and `_`.")
+    at, _ = find_insertion_point(text, entries, name)
+    yield insert_line(text, at, f"{name}={next(_encode_variants(value))}")
 
 
-def remove(text: str, entries: Sequence[Entry], entry: Entry) -> Splice:
+def remove(text: str, entries: Sequence[FileEntry], entry: FileEntry) -> Splice:
     """Remove the lines of a variable."""
-    return without_lines(text, entry.at, entry.end)
+    return remove_lines(text, entry.at, entry.end)
 
 
-def problems(text: str) -> Iterator[Problem]:
+def find_problems(text: str) -> Iterator[FileProblem]:
     """Yield each line that is neither a variable nor a comment. A name alone takes its value from outside."""
-    yield from pasted_spaces(text)
-    line = line_numbers(text)
-    for found in _lines(text):
-        if found["unknown"] and not _NAME_ALONE.fullmatch(found["unknown"]):
-            cure = "Correct the line, or put `#` before it."
-            yield Problem(line(found.start("unknown")), "This is neither `KEY=value` nor a comment.", cure)
+    yield from find_pasted_spaces(text)
+    line = build_line_lookup(text)
+    for match in _match_lines(text):
+        if match["unknown"] and not _NAME_ALONE.fullmatch(match["unknown"]):
+            hint = "Correct the line, or put `#` before it."
+            yield FileProblem(line(match.start("unknown")), "This is neither `KEY=value` nor a comment.", hint)
 
 
-def _lines(text: str) -> Iterator[re.Match[str]]:
+def _match_lines(text: str) -> Iterator[re.Match[str]]:
     """Each line with its continuation. Stops at wrong quotes: after them nobody knows what is quoted."""
-    for found in _LINE.finditer(text):
-        if found["unknown"] and (key := _WRONG_QUOTES.match(found["unknown"])):
-            cure = "Put the whole value between two quotes of one kind."
-            raise Malformed(found.start("unknown"), f"The quotes of `{key[1]}` are wrong.", cure)
-        yield found
+    for match in _LINE.finditer(text):
+        if match["unknown"] and (key := _WRONG_QUOTES.match(match["unknown"])):
+            hint = "Put the whole value between two quotes of one kind."
+            raise Malformed(match.start("unknown"), f"The quotes of `{key[1]}` are wrong.", hint)
+        yield match
 
 
-def _decoded(source: str) -> str:
+def _decode(source: str) -> str:
     if source[:1] == '"':
-        return _ESCAPE.sub(lambda found: "\n" if found[1] == "n" else found[1], source[1:-1])
+        return _ESCAPE.sub(lambda match: "\n" if match[1] == "n" else match[1], source[1:-1])
     return source[1:-1] if source[:1] == "'" else source
 
 
-def _spelled(value: str, quote: str = "") -> Iterator[str]:
+def _encode_variants(value: str, quote: str = "") -> Iterator[str]:
     if quote not in ("'", '"') and _BARE.fullmatch(value):
         yield value
     double = '"' + _NEEDS_ESCAPE.sub(r"\\\g<0>", value) + '"'

@@ -5,9 +5,9 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import Final
 
 from bot.core.config_files import env_file, ini_file, json_file, nginx_file, properties_file, toml_file, yaml_file
-from bot.core.config_files.entries import LARGEST, Entry, Format, Malformed, Problem
+from bot.core.config_files.entries import MAX_FILE_SIZE, FileEntry, FileProblem, Format, Malformed
 
-LAST_COUNTS: Final[tuple[Format, ...]] = (properties_file, env_file)
+LAST_KEY_WINS: Final[tuple[Format, ...]] = (properties_file, env_file)
 """Formats in which the last of several equal keys is the one that programs use."""
 
 _FORMATS: Final[dict[str, Format]] = {
@@ -31,32 +31,32 @@ _NO_NGINX: Final = re.compile(r"^[ \t]*\}[ \t]*;", re.MULTILINE)  # BIND ends bl
 _NO_INI: Final = re.compile(r"^(?:[ \t]*<\w|(?:global|defaults|frontend|backend)\b[^=\r\n]*$)", re.MULTILINE)
 
 
-def format_of(name: str, text: str) -> Format | None:
+def detect_format(name: str, text: str) -> Format | None:
     """Return the format in which single properties can be read and changed, if it is known."""
-    ending = "env" if name.startswith(".env.") else name.rpartition(".")[2].lower()
-    found = _FORMATS.get(ending)
-    if found is ini_file and (name.lower() == "nginx.conf" or not _is_ini(text)):
+    extension = "env" if name.startswith(".env.") else name.rpartition(".")[2].lower()
+    file_format = _FORMATS.get(extension)
+    if file_format is ini_file and (name.lower() == "nginx.conf" or not _is_ini(text)):
         return None
-    return found
+    return file_format
 
 
-def entries_of(name: str, text: str) -> Sequence[Entry]:
+def read_entries(name: str, text: str) -> Sequence[FileEntry]:
     """Return the entries of a text; none if it cannot be read."""
-    found = format_of(name, text) if len(text) <= LARGEST else None
+    file_format = detect_format(name, text) if len(text) <= MAX_FILE_SIZE else None
     try:
-        return found.read(text) if found else ()
+        return file_format.read(text) if file_format else ()
     except Malformed:
         return ()
 
 
-def checker_of(name: str, text: str) -> Callable[[str], Iterator[Problem]] | None:
+def find_checker(name: str, text: str) -> Callable[[str], Iterator[FileProblem]] | None:
     """Return the function that finds what is wrong in a file, if its format is known."""
     plain = name.lower().removesuffix(".template")
     has_blocks = plain.endswith(".conf") and _has_blocks(text)
     if plain == "nginx.conf" or (has_blocks and _DIRECTIVE.search(text) and not _NO_NGINX.search(text)):
-        return nginx_file.problems
-    found = format_of(name, text)
-    return found.problems if found else None
+        return nginx_file.find_problems
+    file_format = detect_format(name, text)
+    return file_format.find_problems if file_format else None
 
 
 def _is_ini(text: str) -> bool:

@@ -6,83 +6,83 @@ from collections.abc import Callable, Iterator, Sequence
 from itertools import takewhile
 from typing import Final
 
-from bot.core.config_files.entries import Entry, Problem, Splice
+from bot.core.config_files.entries import FileEntry, FileProblem, Splice
 
 _PASTED_SPACE: Final = re.compile("(?:^|[\r\n])[ \t]*+[\\w.-]++[ \t]*+[=:][ \t]*+[\xa0\u2007\u202f\u200b\u2060]")
 BREAK: Final = re.compile(r"\r\n|\r|\n")
 
 
-def line_numbers(text: str) -> Callable[[int], int]:
+def build_line_lookup(text: str) -> Callable[[int], int]:
     """Return a function that tells the line, counted from 1, of a place in the text."""
-    starts = [found.end() for found in BREAK.finditer(text)]
+    starts = [match.end() for match in BREAK.finditer(text)]
     return lambda at: bisect_right(starts, at) + 1
 
 
-def line_start(text: str, at: int) -> int:
+def find_line_start(text: str, at: int) -> int:
     """Return where the line begins that holds a place."""
     return max(text.rfind("\n", 0, at), text.rfind("\r", 0, at)) + 1
 
 
-def line_end(text: str, at: int) -> int:
+def find_line_end(text: str, at: int) -> int:
     """Return where the line ends that holds a place, before its line break."""
-    found = BREAK.search(text, at)
-    return found.start() if found else len(text)
+    match = BREAK.search(text, at)
+    return match.start() if match else len(text)
 
 
-def next_line(text: str, at: int) -> int:
+def find_next_line(text: str, at: int) -> int:
     """Return where the next line begins, or the end of the text."""
-    found = BREAK.search(text, at)
-    return found.end() if found else len(text)
+    match = BREAK.search(text, at)
+    return match.end() if match else len(text)
 
 
-def previous_line(text: str, at: int) -> int:
+def find_previous_line(text: str, at: int) -> int:
     """Return where the line above begins, for the start of a line."""
-    return line_start(text, at - len(_break_before(text, at)))
+    return find_line_start(text, at - len(_find_break_before(text, at)))
 
 
-def new_line(text: str, at: int, line: str) -> Splice:
+def insert_line(text: str, at: int, line: str) -> Splice:
     """Insert a line at the start of another, or at the end of the text. A last line without a break keeps none."""
-    newline = _break_before(text, at) or _first_break(text)
+    newline = _find_break_before(text, at) or _find_first_break(text)
     line = BREAK.sub(lambda _: newline, line)
-    if at == len(text) and at > line_start(text, at):
+    if at == len(text) and at > find_line_start(text, at):
         return Splice(at, at, newline + line)
     return Splice(at, at, line + newline)
 
 
-def without_lines(text: str, start: int, end: int) -> Splice:
+def remove_lines(text: str, start: int, end: int) -> Splice:
     """Remove the whole lines that a range touches. A missing final line break stays missing."""
-    start, end = line_start(text, start), next_line(text, end)
-    if end == len(text) and end > line_start(text, end):
-        start -= len(_break_before(text, start))
+    start, end = find_line_start(text, start), find_next_line(text, end)
+    if end == len(text) and end > find_line_start(text, end):
+        start -= len(_find_break_before(text, start))
     return Splice(start, end, "")
 
 
-def below_relatives(text: str, entries: Sequence[Entry], name: str) -> tuple[int, str]:
+def find_insertion_point(text: str, entries: Sequence[FileEntry], name: str) -> tuple[int, str]:
     """Return the line below the key that shares the longest dotted beginning with a new one, and its separator."""
     if not entries:
         return len(text), "="
-    nearest = max(entries, key=lambda entry: (_shared(entry.name, name), entry.at))
+    nearest = max(entries, key=lambda entry: (_count_shared_parts(entry.name, name), entry.at))
     separator = re.search(r"[ \t]*[=:][ \t]*\Z|[ \t]+\Z", text[max(nearest.at, nearest.start - 20) : nearest.start])
-    return next_line(text, nearest.end), separator[0] if separator else "="
+    return find_next_line(text, nearest.end), separator[0] if separator else "="
 
 
-def pasted_spaces(text: str) -> Iterator[Problem]:
+def find_pasted_spaces(text: str) -> Iterator[FileProblem]:
     """Yield each invisible character before a value, which programs take for a part of it."""
-    for found in _PASTED_SPACE.finditer(text):
+    for match in _PASTED_SPACE.finditer(text):
         message = "An invisible character is before this value."
-        yield Problem(line_numbers(text)(found.end()), message, "Replace it by a normal space.")
+        yield FileProblem(build_line_lookup(text)(match.end()), message, "Replace it by a normal space.")
 
 
-def _shared(name: str, other: str) -> int:
-    same = takewhile(lambda pair: pair[0] == pair[1], zip(name.split("."), other.split("."), strict=False))
-    return sum(1 for _ in same)
+def _count_shared_parts(name: str, other: str) -> int:
+    shared = takewhile(lambda pair: pair[0] == pair[1], zip(name.split("."), other.split("."), strict=False))
+    return sum(1 for _ in shared)
 
 
-def _break_before(text: str, at: int) -> str:
-    found = re.search(r"(\r\n|\r|\n)\Z", text[max(at - 2, 0) : at])
-    return found[0] if found else ""
+def _find_break_before(text: str, at: int) -> str:
+    match = re.search(r"(\r\n|\r|\n)\Z", text[max(at - 2, 0) : at])
+    return match[0] if match else ""
 
 
-def _first_break(text: str) -> str:
-    found = BREAK.search(text)
-    return found[0] if found else "\n"
+def _find_first_break(text: str) -> str:
+    match = BREAK.search(text)
+    return match[0] if match else "\n"

@@ -4,46 +4,48 @@ import re
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from bot.core.config_files.entries import Entry, Impossible, Kind, Problem, Splice
-from bot.core.config_files.lines import line_end, line_numbers, line_start, without_lines
+from bot.core.config_files.entries import FileEntry, FileProblem, Splice, UnsupportedEdit, ValueKind
+from bot.core.config_files.lines import build_line_lookup, find_line_end, find_line_start, remove_lines
 
 _COMMENT: Final = re.compile("[#/]")
 _COMMA: Final = re.compile(r"\s*,\s*")
 _REST_OF_LINE: Final = re.compile(r"[ \t]*,?[ \t]*(?:(?:#|//).*)?")
 
 
-def home(entries: Sequence[Entry], document: int, name: str) -> tuple[int, list[str]]:
+def find_parent_mapping(entries: Sequence[FileEntry], document: int, name: str) -> tuple[int, list[str]]:
     """Return the innermost mapping that a new name leads to, and the keys to write there.
 
     The rest of the name is one key if the mapping has keys with dots already, as Spring allows. Raises Impossible.
     """
-    around = [
+    ancestors = [
         (index, entry)
         for index, entry in enumerate(entries)
-        if entry.document == document and name.startswith(_beginning(entry))
+        if entry.document == document and name.startswith(_build_prefix(entry))
     ]
-    index, mapping = max((each for each in around if _can_hold(each[1])), key=_length, default=(-1, None))
+    index, mapping = max(
+        (each for each in ancestors if _can_contain_keys(each[1])), key=_measure_name, default=(-1, None)
+    )
     if mapping is None:
-        raise Impossible("The file does not hold keys with values.")
-    rest = name.removeprefix(_beginning(mapping))
+        raise UnsupportedEdit("The file does not hold keys with values.")
+    rest = name.removeprefix(_build_prefix(mapping))
     if "[" in rest:
-        raise Impossible("Items cannot be added to a list.")
-    if any("." in child.name.removeprefix(_beginning(mapping)) for child in children(entries, index)):
+        raise UnsupportedEdit("Items cannot be added to a list.")
+    if any("." in child.name.removeprefix(_build_prefix(mapping)) for child in list_children(entries, index)):
         return index, [rest]
-    for _, entry in around:
-        if not _can_hold(entry):
-            raise Impossible(f"`{entry.name}` has a value of its own.")
+    for _, entry in ancestors:
+        if not _can_contain_keys(entry):
+            raise UnsupportedEdit(f"`{entry.name}` has a value of its own.")
     return index, rest.split(".")
 
 
-def children(entries: Sequence[Entry], index: int) -> list[Entry]:
+def list_children(entries: Sequence[FileEntry], index: int) -> list[FileEntry]:
     """Return the entries directly inside a collection."""
     return [entry for entry in entries if entry.parent == index]
 
 
-def emptied(text: str, entries: Sequence[Entry], entry: Entry) -> Entry:
+def find_removal_root(text: str, entries: Sequence[FileEntry], entry: FileEntry) -> FileEntry:
     """Return the outermost mapping that would be empty without an entry and holds no comment; else the entry itself."""
-    while entry.parent >= 0 and len(children(entries, entry.parent)) == 1:
+    while entry.parent >= 0 and len(list_children(entries, entry.parent)) == 1:
         parent = entries[entry.parent]
         rest = text[parent.at : entry.at] + text[entry.end : parent.end]
         if parent.parent < 0 or parent.name.endswith("]") or _COMMENT.search(rest):
@@ -52,48 +54,50 @@ def emptied(text: str, entries: Sequence[Entry], entry: Entry) -> Entry:
     return entry
 
 
-def add_in_braces(text: str, entries: Sequence[Entry], index: int, pair: tuple[str, str], separator: str) -> Splice:
+def add_in_braces(text: str, entries: Sequence[FileEntry], index: int, pair: tuple[str, str], separator: str) -> Splice:
     """Write a key and its value after the last ones, spaced like them."""
-    others = children(entries, index)
-    if not others:
+    siblings = list_children(entries, index)
+    if not siblings:
         at = entries[index].start + 1
         return Splice(at, at, separator.join(pair))
-    last = others[-1]
+    last = siblings[-1]
     before = text[entries[index].start + 1 : last.at]
     gap = before[len(before.rstrip()) :] or separator[len(separator.rstrip()) :]
     return Splice(last.end, last.end, f",{gap}{separator.join(pair)}")
 
 
-def remove_in_braces(text: str, entries: Sequence[Entry], entry: Entry) -> Splice:
+def remove_in_braces(text: str, entries: Sequence[FileEntry], entry: FileEntry) -> Splice:
     """Remove an entry with its comma, and with its lines if nothing else is on them."""
-    others = children(entries, entry.parent)
-    place = others.index(entry)
-    if entry is others[-1] and place > 0 and _COMMA.fullmatch(text, others[place - 1].end, entry.at):
-        return Splice(others[place - 1].end, entry.end, "")
-    alone = not text[line_start(text, entry.at) : entry.at].strip()
-    if alone and _REST_OF_LINE.fullmatch(text, entry.end, line_end(text, entry.end)):
-        return without_lines(text, entry.at, entry.end)
-    return Splice(entry.at, entry.end if entry is others[-1] else others[place + 1].at, "")
+    siblings = list_children(entries, entry.parent)
+    place = siblings.index(entry)
+    if entry is siblings[-1] and place > 0 and _COMMA.fullmatch(text, siblings[place - 1].end, entry.at):
+        return Splice(siblings[place - 1].end, entry.end, "")
+    starts_line = not text[find_line_start(text, entry.at) : entry.at].strip()
+    if starts_line and _REST_OF_LINE.fullmatch(text, entry.end, find_line_end(text, entry.end)):
+        return remove_lines(text, entry.at, entry.end)
+    return Splice(entry.at, entry.end if entry is siblings[-1] else siblings[place + 1].at, "")
 
 
-def repeated(text: str, entries: Sequence[Entry]) -> Iterator[Problem]:
+def find_duplicate_keys(text: str, entries: Sequence[FileEntry]) -> Iterator[FileProblem]:
     """Yield each key that its mapping has already."""
-    line = line_numbers(text)
+    line = build_line_lookup(text)
     first: dict[tuple[int, int, str], int] = {}
     for entry in entries:
         at = first.setdefault((entry.document, entry.parent, entry.name), entry.at)
         if at != entry.at:
-            yield Problem(line(entry.at), f"`{entry.name}` is on line {line(at)} already.", "Remove one of the two.")
+            yield FileProblem(
+                line(entry.at), f"`{entry.name}` is on line {line(at)} already.", "Remove one of the two."
+            )
 
 
-def _beginning(entry: Entry) -> str:
+def _build_prefix(entry: FileEntry) -> str:
     return f"{entry.name}." if entry.name else ""
 
 
-def _can_hold(entry: Entry) -> bool:
+def _can_contain_keys(entry: FileEntry) -> bool:
     """Tell whether keys can be written inside. YAML's `key:` without a value may still become a mapping."""
-    return entry.kind is Kind.MAPPING or (entry.kind is Kind.NOTHING and entry.start == entry.end)
+    return entry.kind is ValueKind.MAPPING or (entry.kind is ValueKind.NOTHING and entry.start == entry.end)
 
 
-def _length(each: tuple[int, Entry]) -> int:
+def _measure_name(each: tuple[int, FileEntry]) -> int:
     return len(each[1].name)

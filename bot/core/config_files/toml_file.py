@@ -8,17 +8,24 @@ from dataclasses import dataclass, field, replace
 from typing import Final
 
 from bot.core.config_files.entries import (
-    DEEPEST,
-    Entry,
-    Impossible,
-    Kind,
+    MAX_DEPTH,
+    FileEntry,
+    FileProblem,
     Malformed,
-    Problem,
     Splice,
-    bound,
-    plain_name,
+    UnsupportedEdit,
+    ValueKind,
+    check_limits,
+    normalize_name,
 )
-from bot.core.config_files.lines import below_relatives, line_start, new_line, next_line, previous_line, without_lines
+from bot.core.config_files.lines import (
+    find_insertion_point,
+    find_line_start,
+    find_next_line,
+    find_previous_line,
+    insert_line,
+    remove_lines,
+)
 from bot.core.config_files.nested import add_in_braces, remove_in_braces
 
 _GAP: Final = re.compile(r"(?:[ \t\r\n]++|#[^\r\n]*+)*+")
@@ -40,7 +47,7 @@ _DATE: Final = re.compile(r"\d{4}-\d\d-\d\d(?:[Tt ]\d\d:\d\d:\d\d\S*)?|\d\d:\d\d
 _PLACE: Final = re.compile(r" \(at (?:line (\d+), column (\d+)|end of document)\)$")
 # The standard library's time grows with the square of a key's parts.
 _DEEP_KEY: Final = re.compile(
-    rf"""(?:\A|[\r\n,\[{{])[ \t]*+(?:(?:[\w-]++|"[^"\r\n]*+"|'[^'\r\n]*+')[ \t]*+\.[ \t]*+){{{DEEPEST}}}"""
+    rf"""(?:\A|[\r\n,\[{{])[ \t]*+(?:(?:[\w-]++|"[^"\r\n]*+"|'[^'\r\n]*+')[ \t]*+\.[ \t]*+){{{MAX_DEPTH}}}"""
 )
 _ERRORS: Final = (
     ("Invalid value", "A value is missing or has no quotes.", "Put text in double quotes."),
@@ -55,97 +62,101 @@ _ERRORS: Final = (
 )
 
 
-def read(text: str) -> Sequence[Entry]:
+def read(text: str) -> Sequence[FileEntry]:
     """Return tables and keys. Raises Malformed."""
-    if found := _DEEP_KEY.search(text):
-        raise Malformed(found.end(), f"This key has more than {DEEPEST} parts.", "Shorten it.")
+    if match := _DEEP_KEY.search(text):
+        raise Malformed(match.end(), f"This key has more than {MAX_DEPTH} parts.", "Shorten it.")
     try:
         tomllib.loads(text)
     except tomllib.TOMLDecodeError as error:
-        raise _malformed(text, str(error)) from error
+        raise _translate_error(text, str(error)) from error
     except (ValueError, RecursionError) as error:
         raise Malformed(0, "The file holds a number that is too long, or too many brackets.") from error
     return _Reader(text).read()
 
 
-def kind(value: str) -> Kind:
+def infer_kind(value: str) -> ValueKind:
     """Return what a value is without quotes."""
     if value in ("true", "false"):
-        return Kind.BOOLEAN
+        return ValueKind.BOOLEAN
     if _DATE.fullmatch(value):
-        return Kind.DATE
-    return Kind.NUMBER if _NUMBER.fullmatch(value) else Kind.TEXT
+        return ValueKind.DATE
+    return ValueKind.NUMBER if _NUMBER.fullmatch(value) else ValueKind.TEXT
 
 
-def spellings(text: str, entries: Sequence[Entry], entry: Entry, value: str, kind: Kind) -> Iterator[str]:
+def spell_value(
+    text: str, entries: Sequence[FileEntry], entry: FileEntry, value: str, kind: ValueKind
+) -> Iterator[str]:
     """Yield the value in the quotes of the present one, if they are enough."""
-    if kind is Kind.TEXT and entry.quote == "'" and not re.search(r"['\x00-\x1f\x7f]", value):
+    if kind is ValueKind.TEXT and entry.quote == "'" and not re.search(r"['\x00-\x1f\x7f]", value):
         yield f"'{value}'"
-    yield _spelled(value, kind)
+    yield _encode(value, kind)
 
 
-def add(text: str, entries: Sequence[Entry], document: int, name: str, value: str, kind: Kind) -> Iterator[Splice]:
+def add(
+    text: str, entries: Sequence[FileEntry], document: int, name: str, value: str, kind: ValueKind
+) -> Iterator[Splice]:
     """Write a new key at the end of the innermost table that its name leads to."""
-    name = plain_name(name)
-    around = [
+    name = normalize_name(name)
+    ancestors = [
         (index, entry)
         for index, entry in enumerate(entries)
-        if entry.kind is Kind.MAPPING and name.startswith(f"{entry.name}.")
+        if entry.kind is ValueKind.MAPPING and name.startswith(f"{entry.name}.")
     ]
-    index, table = max(around, key=lambda each: len(each[1].name), default=(-1, None))
+    index, table = max(ancestors, key=lambda each: len(each[1].name), default=(-1, None))
     rest = name.removeprefix(f"{table.name}." if table else "")
     if "[" in rest:
-        raise Impossible("Items cannot be added to a list.")
-    key = ".".join(part if _BARE_KEY.fullmatch(part) else _spelled(part, Kind.TEXT) for part in rest.split("."))
+        raise UnsupportedEdit("Items cannot be added to a list.")
+    key = ".".join(part if _BARE_KEY.fullmatch(part) else _encode(part, ValueKind.TEXT) for part in rest.split("."))
     keys = [entry for entry in entries if not _is_header(entry) and not entry.name.endswith("]")]
-    separator = below_relatives(text, keys, name)[1] if keys else " = "
+    separator = find_insertion_point(text, keys, name)[1] if keys else " = "
     if table and not _is_header(table):
-        yield add_in_braces(text, entries, index, (key, _spelled(value, kind)), separator)
+        yield add_in_braces(text, entries, index, (key, _encode(value, kind)), separator)
     else:
-        yield new_line(text, _end_of_table(text, entries, index), f"{key}{separator}{_spelled(value, kind)}")
+        yield insert_line(text, _find_table_end(text, entries, index), f"{key}{separator}{_encode(value, kind)}")
 
 
-def remove(text: str, entries: Sequence[Entry], entry: Entry) -> Splice:
+def remove(text: str, entries: Sequence[FileEntry], entry: FileEntry) -> Splice:
     """Remove the lines of a key, or its part of an inline table."""
     in_braces = entry.parent >= 0 and not _is_header(entries[entry.parent])
-    return remove_in_braces(text, entries, entry) if in_braces else without_lines(text, entry.at, entry.end)
+    return remove_in_braces(text, entries, entry) if in_braces else remove_lines(text, entry.at, entry.end)
 
 
-def problems(text: str) -> Iterator[Problem]:
+def find_problems(text: str) -> Iterator[FileProblem]:
     """Yield nothing: reading finds the first problem."""
     read(text)
     yield from ()
 
 
-def _is_header(entry: Entry) -> bool:
-    return entry.kind is Kind.MAPPING and not entry.quote
+def _is_header(entry: FileEntry) -> bool:
+    return entry.kind is ValueKind.MAPPING and not entry.quote
 
 
-def _end_of_table(text: str, entries: Sequence[Entry], index: int) -> int:
+def _find_table_end(text: str, entries: Sequence[FileEntry], index: int) -> int:
     """The line below the last key of a table. Keys outside all tables go above the first, and above its comments."""
     keys = [entry for entry in entries if entry.parent == index and not _is_header(entry)]
     if keys or index >= 0:
-        return next_line(text, (keys or [entries[index]])[-1].end)
-    at = line_start(text, entries[0].at) if entries else len(text)
-    while entries and at and text[previous_line(text, at) : at].lstrip().startswith("#"):
-        at = previous_line(text, at)
+        return find_next_line(text, (keys or [entries[index]])[-1].end)
+    at = find_line_start(text, entries[0].at) if entries else len(text)
+    while entries and at and text[find_previous_line(text, at) : at].lstrip().startswith("#"):
+        at = find_previous_line(text, at)
     return at
 
 
-def _spelled(value: str, kind: Kind) -> str:
-    return json.dumps(value, ensure_ascii=False).replace("\x7f", "\\u007f") if kind is Kind.TEXT else value
+def _encode(value: str, kind: ValueKind) -> str:
+    return json.dumps(value, ensure_ascii=False).replace("\x7f", "\\u007f") if kind is ValueKind.TEXT else value
 
 
-def _malformed(text: str, error: str) -> Malformed:
+def _translate_error(text: str, error: str) -> Malformed:
     """Point to the place that the standard library names at the end of its sentence."""
     place = _PLACE.search(error)
     at = len(text)
     if place and place[1]:
-        starts = [0, *(found.end() for found in re.finditer("\n", text))]
+        starts = [0, *(match.end() for match in re.finditer("\n", text))]
         at = starts[int(place[1]) - 1] + int(place[2]) - 1
-    for words, message, cure in _ERRORS:
+    for words, message, hint in _ERRORS:
         if words in error:
-            return Malformed(at, message, cure)
+            return Malformed(at, message, hint)
     return Malformed(at, f"{_PLACE.sub('', error)}.", "Correct this line.")
 
 
@@ -154,104 +165,104 @@ class _Reader:
     """Finds the places of values in a text that is known to be valid."""
 
     text: str
-    entries: list[Entry] = field(default_factory=list)
+    entries: list[FileEntry] = field(default_factory=list)
     _at: int = 0
     _tables: dict[str, int] = field(default_factory=dict)  # how many `[[name]]` there are of each name
 
-    def read(self) -> Sequence[Entry]:
+    def read(self) -> Sequence[FileEntry]:
         table = -1
-        while self._gap() < len(self.text):
+        while self._skip_gap() < len(self.text):
             if self.text.startswith("[", self._at):
-                table = self._header()
+                table = self._read_header()
             else:
-                self._pair(table, 0)
+                self._read_pair(table, 0)
         return self.entries
 
-    def _header(self) -> int:
+    def _read_header(self) -> int:
         start = self._at
         many = self.text.startswith("[[", start)
         self._at += 2 if many else 1
-        *around, last = self._keys()
+        *parents, last = self._read_keys()
         name = ""
-        for key in around:
-            name = self._newest(f"{name}.{key}" if name else key)
+        for key in parents:
+            name = self._add_table_index(f"{name}.{key}" if name else key)
         name = f"{name}.{last}" if name else last
         if many:
             self._tables[name] = self._tables.get(name, 0) + 1
         self._at += 2 if many else 1
-        bound(name, start, len(self.entries), 0)
-        self.entries.append(Entry(self._newest(name), Kind.MAPPING, "", start, self._at, self._at))
+        check_limits(name, start, len(self.entries), 0)
+        self.entries.append(FileEntry(self._add_table_index(name), ValueKind.MAPPING, "", start, self._at, self._at))
         return len(self.entries) - 1
 
-    def _newest(self, name: str) -> str:
+    def _add_table_index(self, name: str) -> str:
         return f"{name}[{self._tables[name] - 1}]" if name in self._tables else name
 
-    def _keys(self) -> list[str]:
+    def _read_keys(self) -> list[str]:
         keys = []
-        while found := _KEY.match(self.text, self._at):
-            keys.append(_key(found[1]))
-            self._at = found.end()
+        while match := _KEY.match(self.text, self._at):
+            keys.append(_decode_key(match[1]))
+            self._at = match.end()
             if not self.text.startswith(".", self._at):
                 break
             self._at += 1
         return keys
 
-    def _pair(self, parent: int, depth: int) -> None:
+    def _read_pair(self, parent: int, depth: int) -> None:
         start = self._at
-        name = ".".join(self._keys())
+        name = ".".join(self._read_keys())
         self._at += 1
-        self._gap()
-        around = self.entries[parent].name if parent >= 0 else ""
-        self._value(f"{around}.{name}" if around else name, start, parent, depth)
+        self._skip_gap()
+        parent_name = self.entries[parent].name if parent >= 0 else ""
+        self._read_value(f"{parent_name}.{name}" if parent_name else name, start, parent, depth)
 
-    def _value(self, name: str, key: int, parent: int, depth: int) -> None:
-        bound(name, key, len(self.entries), depth)
+    def _read_value(self, name: str, key: int, parent: int, depth: int) -> None:
+        check_limits(name, key, len(self.entries), depth)
         index, start = len(self.entries), self._at
         opening = self.text[start]
         if opening in "[{":
-            collection = Kind.MAPPING if opening == "{" else Kind.LIST
-            self.entries.append(Entry(name, collection, "", key, start, start, parent, quote=opening))
-            self._items(index, depth)
+            collection = ValueKind.MAPPING if opening == "{" else ValueKind.LIST
+            self.entries.append(FileEntry(name, collection, "", key, start, start, parent, quote=opening))
+            self._read_items(index, depth)
             self.entries[index] = replace(self.entries[index], end=self._at)
             return
         if opening in "\"'":
-            text = _text(self._match(_STRING))
-            self.entries.append(Entry(name, Kind.TEXT, text, key, start, self._at, parent, quote=opening))
+            text = _decode_string(self._consume(_STRING))
+            self.entries.append(FileEntry(name, ValueKind.TEXT, text, key, start, self._at, parent, quote=opening))
         else:
-            word = self._match(_BARE)
-            self.entries.append(Entry(name, kind(word), word, key, start, self._at, parent))
+            word = self._consume(_BARE)
+            self.entries.append(FileEntry(name, infer_kind(word), word, key, start, self._at, parent))
 
-    def _items(self, index: int, depth: int) -> None:
-        around = self.entries[index]
+    def _read_items(self, index: int, depth: int) -> None:
+        parent = self.entries[index]
         self._at += 1
         count = 0
-        while self.text[self._gap()] not in "]}":
-            if around.kind is Kind.LIST:
-                self._value(f"{around.name}[{count}]", self._at, index, depth + 1)
+        while self.text[self._skip_gap()] not in "]}":
+            if parent.kind is ValueKind.LIST:
+                self._read_value(f"{parent.name}[{count}]", self._at, index, depth + 1)
             else:
-                self._pair(index, depth + 1)
+                self._read_pair(index, depth + 1)
             count += 1
-            if self.text[self._gap()] == ",":
+            if self.text[self._skip_gap()] == ",":
                 self._at += 1
         self._at += 1
 
-    def _gap(self) -> int:
-        self._match(_GAP)
+    def _skip_gap(self) -> int:
+        self._consume(_GAP)
         return self._at
 
-    def _match(self, pattern: re.Pattern[str]) -> str:
-        found = pattern.match(self.text, self._at)
-        self._at = found.end() if found else self._at
-        return found[0] if found else ""
+    def _consume(self, pattern: re.Pattern[str]) -> str:
+        match = pattern.match(self.text, self._at)
+        self._at = match.end() if match else self._at
+        return match[0] if match else ""
 
 
-def _key(source: str) -> str:
+def _decode_key(source: str) -> str:
     if "\\" in source:
         return next(iter(tomllib.loads(f"{source} = 0")))
     return source[1:-1] if source[0] in "\"'" else source
 
 
-def _text(source: str) -> str:
+def _decode_string(source: str) -> str:
     if "\\" in source or source.startswith(('"""', "'''")):
         return str(tomllib.loads(f"value = {source}")["value"])
     return source[1:-1]

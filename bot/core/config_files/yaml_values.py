@@ -15,11 +15,11 @@ from bot.core.json_values import JsonValue
 
 Path: TypeAlias = tuple[str | int, ...]
 
-_SHOWN: Final = 40  # characters of a key or tag that an error repeats
+_MAX_QUOTED_LENGTH: Final = 40  # characters of a key or tag that an error repeats
 
 
 @dataclass(frozen=True, slots=True)
-class Limits:
+class YamlLimits:
     """The largest text that is read: `size` in bytes, `depth` in nested collections, `nodes` in keys and values."""
 
     size: int
@@ -37,31 +37,31 @@ class BadYaml(Exception):
 
 
 @dataclass(frozen=True, slots=True)
-class Document:
+class YamlDocument:
     """A value, the line on which it begins, and the line of each part of it by its path."""
 
     value: JsonValue
     lines: Mapping[Path, int]
     start: int = 1
 
-    def line(self, path: Path) -> int:
+    def find_line(self, path: Path) -> int:
         """The line of a part, or of the nearest thing around it that the text has."""
         while path and path not in self.lines:
             path = path[:-1]
         return self.lines.get(path, 1)
 
 
-def documents(raw: bytes, limits: Limits, scalar: Callable[[str], JsonValue]) -> Iterator[Document]:
-    """Yield each document. `scalar` returns the value of a word without quotes. Raises BadYaml."""
+def parse_documents(raw: bytes, limits: YamlLimits, parse_scalar: Callable[[str], JsonValue]) -> Iterator[YamlDocument]:
+    """Yield each document. `parse_scalar` returns the value of a word without quotes. Raises BadYaml."""
     if len(raw) > limits.size:
         raise BadYaml(0, f"the file is larger than {limits.size // 1024} KiB")
     try:
         text = raw.decode("utf-8-sig")
     except UnicodeDecodeError as error:
         raise BadYaml(raw.count(b"\n", 0, error.start) + 1, "this is not UTF-8 text") from error
-    builder = _Builder(yaml.parse(text, Loader=yaml.CSafeLoader), limits, scalar)
+    builder = _Builder(yaml.parse(text, Loader=yaml.CSafeLoader), limits, parse_scalar)
     try:
-        yield from builder.documents()
+        yield from builder.read_documents()
     except yaml.MarkedYAMLError as error:
         mark = error.problem_mark or error.context_mark
         raise BadYaml(mark.line + 1 if mark else 0, f"this is not YAML: {error.problem or error.context}") from error
@@ -75,69 +75,71 @@ class _Builder:
     """Values from YAML's events. Each collection is entered at most so deep, so recursion is bounded."""
 
     events: Iterator[yaml.Event]
-    limits: Limits
-    scalar: Callable[[str], JsonValue]
+    limits: YamlLimits
+    parse_scalar: Callable[[str], JsonValue]
     _lines: dict[Path, int] = field(default_factory=dict)
     _nodes: int = 0
 
-    def documents(self) -> Iterator[Document]:
+    def read_documents(self) -> Iterator[YamlDocument]:
         next(self.events)  # the stream begins
         while not isinstance(start := next(self.events), yaml.StreamEndEvent):
             self._lines = {}
-            value = self._value(next(self.events), ())
+            value = self._read_value(next(self.events), ())
             next(self.events)  # the document ends
-            yield Document(value, self._lines, _line(start))
+            yield YamlDocument(value, self._lines, _get_line(start))
 
-    def _value(self, event: yaml.Event, path: Path) -> JsonValue:
-        self._bound(event, path)
-        self._lines.setdefault(path, _line(event))
+    def _read_value(self, event: yaml.Event, path: Path) -> JsonValue:
+        self._check_limits(event, path)
+        self._lines.setdefault(path, _get_line(event))
         match event:
             case yaml.MappingStartEvent():
-                return self._mapping(path)
+                return self._read_mapping(path)
             case yaml.SequenceStartEvent():
-                return self._sequence(path)
+                return self._read_sequence(path)
             case yaml.ScalarEvent():
-                return self.scalar(event.value) if event.implicit[0] else event.value  # quoted, or a block
+                return self.parse_scalar(event.value) if event.implicit[0] else event.value  # quoted, or a block
             case _:
-                raise BadYaml(_line(event), "this YAML is not supported")
+                raise BadYaml(_get_line(event), "this YAML is not supported")
 
-    def _mapping(self, path: Path) -> JsonValue:
-        found: dict[str, JsonValue] = {}
+    def _read_mapping(self, path: Path) -> JsonValue:
+        values: dict[str, JsonValue] = {}
         while not isinstance(event := next(self.events), yaml.MappingEndEvent):
-            self._bound(event, path)
+            self._check_limits(event, path)
             if not isinstance(event, yaml.ScalarEvent):
-                raise BadYaml(_line(event), "a key must be a word")
+                raise BadYaml(_get_line(event), "a key must be a word")
             key = event.value
             if key == "<<":
-                raise BadYaml(_line(event), "`<<` merges are not supported; write the keys out")
-            if key in found:
+                raise BadYaml(_get_line(event), "`<<` merges are not supported; write the keys out")
+            if key in values:
                 first = self._lines[*path, key]
-                raise BadYaml(_line(event), f"`{_short(key)}` appears twice; first on line {first}")
-            self._lines[*path, key] = _line(event)
-            found[key] = self._value(next(self.events), (*path, key))
-        return found
+                raise BadYaml(_get_line(event), f"`{_truncate(key)}` appears twice; first on line {first}")
+            self._lines[*path, key] = _get_line(event)
+            values[key] = self._read_value(next(self.events), (*path, key))
+        return values
 
-    def _sequence(self, path: Path) -> JsonValue:
-        found: list[JsonValue] = []
+    def _read_sequence(self, path: Path) -> JsonValue:
+        values: list[JsonValue] = []
         while not isinstance(event := next(self.events), yaml.SequenceEndEvent):
-            found.append(self._value(event, (*path, len(found))))
-        return found
+            values.append(self._read_value(event, (*path, len(values))))
+        return values
 
-    def _bound(self, event: yaml.Event, path: Path) -> None:
+    def _check_limits(self, event: yaml.Event, path: Path) -> None:
         self._nodes += 1
         if self._nodes > self.limits.nodes:
-            raise BadYaml(_line(event), f"the file holds more than {self.limits.nodes} things")
+            raise BadYaml(_get_line(event), f"the file holds more than {self.limits.nodes} things")
         if len(path) > self.limits.depth:
-            raise BadYaml(_line(event), f"this is nested more than {self.limits.depth} deep")
+            raise BadYaml(_get_line(event), f"this is nested more than {self.limits.depth} deep")
         if isinstance(event, yaml.AliasEvent) or getattr(event, "anchor", None) is not None:
-            raise BadYaml(_line(event), "anchors (&) and aliases (*) are not supported; put a literal `*` in quotes")
+            raise BadYaml(
+                _get_line(event), "anchors (&) and aliases (*) are not supported; put a literal `*` in quotes"
+            )
         if (tag := getattr(event, "tag", None)) is not None:
-            raise BadYaml(_line(event), f"the tag {_short(tag)} is not supported")
+            raise BadYaml(_get_line(event), f"the tag {_truncate(tag)} is not supported")
 
 
-def _line(event: yaml.Event) -> int:
+def _get_line(event: yaml.Event) -> int:
     return event.start_mark.line + 1 if event.start_mark else 0
 
 
-def _short(text: str) -> str:
-    return text if len(text) <= _SHOWN else f"{text[: _SHOWN - 1]}…"
+def _truncate(text: str) -> str:
+    return text if len(text) <= _MAX_QUOTED_LENGTH else f"{text[: _MAX_QUOTED_LENGTH - 1]}…"

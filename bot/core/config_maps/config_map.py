@@ -6,10 +6,10 @@ from dataclasses import dataclass
 from typing import Final, Self
 
 from bot.core.config_files import editor
-from bot.core.config_files.formats import format_of
-from bot.core.config_files.opened import WhichDocument
+from bot.core.config_files.formats import detect_format
+from bot.core.config_files.opened import AmbiguousDocument
 from bot.core.errors import Refused
-from bot.core.json_values import Json, pick
+from bot.core.json_values import Json, get_path
 from bot.core.plan import ObjectRef, Place
 
 _INDEX: Final = re.compile(r"\[\d+\]$")
@@ -26,11 +26,11 @@ class ConfigMap:
     manifest: Json
 
     @classmethod
-    def of(cls, ref: ObjectRef, manifest: Json) -> Self:
-        data = pick(manifest, "data")
+    def from_manifest(cls, ref: ObjectRef, manifest: Json) -> Self:
+        data = get_path(manifest, "data")
         return cls(
             ref,
-            str(pick(manifest, "metadata.uid") or ""),
+            str(get_path(manifest, "metadata.uid") or ""),
             {key: str(text) for key, text in data.items()} if isinstance(data, Mapping) else {},
             manifest.get("immutable") is True,
             manifest,
@@ -43,19 +43,19 @@ class ConfigMap:
     @property
     def files(self) -> tuple[str, ...]:
         """The keys whose texts have properties that can be read and changed."""
-        return tuple(key for key, text in self.data.items() if "." in key and format_of(key, text))
+        return tuple(key for key, text in self.data.items() if "." in key and detect_format(key, text))
 
     @property
     def binary(self) -> tuple[str, ...]:
         """The keys whose values are no text."""
-        found = pick(self.manifest, "binaryData")
-        return tuple(found) if isinstance(found, Mapping) else ()
+        binary_data = get_path(self.manifest, "binaryData")
+        return tuple(binary_data) if isinstance(binary_data, Mapping) else ()
 
-    def values(self) -> Iterator[tuple[str, str]]:
+    def list_values(self) -> Iterator[tuple[str, str]]:
         """Yield each setting with its value: properties where a file has any, else the whole text."""
         for key, text in self.data.items():
             try:
-                inside = editor.properties(key, text) if key in self.files else ()
+                inside = editor.list_properties(key, text) if key in self.files else ()
             except Refused:
                 inside = ()
             if inside:
@@ -63,9 +63,9 @@ class ConfigMap:
             else:
                 yield key, text
 
-    def setting_names(self) -> tuple[str, ...]:
+    def list_setting_names(self) -> tuple[str, ...]:
         """Return its keys and the properties in its files, as far as they can be read."""
-        return tuple(dict.fromkeys([*self.data, *(name for name, _ in self.values())]))
+        return tuple(dict.fromkeys([*self.data, *(name for name, _ in self.list_values())]))
 
 
 @dataclass(frozen=True, slots=True)
@@ -84,7 +84,7 @@ class Setting:
         return f"{self.config_map.name}/{f'{self.file}{document}:' if self.file else ''}{self.key}"
 
     @property
-    def where(self) -> str:
+    def location(self) -> str:
         """Where it is, for people: `feature-flags.properties of myapp-config`."""
         document = f" (document {self.document})" if self.document else ""
         return f"{self.file}{document} of {self.config_map.name}" if self.file else self.config_map.name
@@ -94,15 +94,15 @@ class Setting:
         """Its present value; None where it is not there. Raises as `editor.find` does."""
         if not self.file:
             return self.config_map.data.get(self.key)
-        found = editor.find(self.file, self.config_map.data[self.file], self.key, self.document)
-        return found.value if found else None
+        file_property = editor.find_property(self.file, self.config_map.data[self.file], self.key, self.document)
+        return file_property.value if file_property else None
 
 
-def config_map_ref(place: Place, name: str) -> ObjectRef:
+def build_config_map_ref(place: Place, name: str) -> ObjectRef:
     return ObjectRef(place.cluster, "v1", "ConfigMap", "configmaps", place.namespace, name)
 
 
-def settings(config_maps: Sequence[ConfigMap], name: str) -> tuple[Setting, ...]:
+def find_settings(config_maps: Sequence[ConfigMap], name: str) -> tuple[Setting, ...]:
     """Return the settings that a name means: several if it is in several places, none if it is nowhere.
 
     `config-map/` and `file:` before the name choose; what is named in full is returned also if it is not there yet.
@@ -113,18 +113,18 @@ def settings(config_maps: Sequence[ConfigMap], name: str) -> tuple[Setting, ...]
         config_maps, name = (chosen,), name.removeprefix(f"{chosen.name}/")
     file, colon, key = name.partition(":")
     file, _, document = file.partition("#")
-    if colon and key and (homes := [one for one in config_maps if file in one.files]):
-        return tuple(Setting(one, key, file, document) for one in homes)
+    if colon and key and (containing := [one for one in config_maps if file in one.files]):
+        return tuple(Setting(config_map, key, file, document) for config_map in containing)
     if chosen:
         return (Setting(chosen, name),)
     refused: list[Refused] = []
-    found = [setting for one in config_maps for setting in _in(one, name, refused)]
-    if refused and not found:
+    matches = [setting for one in config_maps for setting in _find_in_config_map(one, name, refused)]
+    if refused and not matches:
         raise refused[0]
-    return tuple(found)
+    return tuple(matches)
 
 
-def _in(config_map: ConfigMap, name: str, refused: list[Refused]) -> Iterator[Setting]:
+def _find_in_config_map(config_map: ConfigMap, name: str, refused: list[Refused]) -> Iterator[Setting]:
     if name in config_map.data:
         yield Setting(config_map, name)
     last = _INDEX.sub("", name.rpartition(".")[2])
@@ -133,10 +133,10 @@ def _in(config_map: ConfigMap, name: str, refused: list[Refused]) -> Iterator[Se
         if last not in text:
             continue
         try:
-            if editor.find(file, text, name):
+            if editor.find_property(file, text, name):
                 yield Setting(config_map, name, file)
-        except WhichDocument as several:
-            for document in several.documents:
+        except AmbiguousDocument as ambiguity:
+            for document in ambiguity.documents:
                 yield Setting(config_map, name, file, str(document.number))
         except Refused as error:
             refused.append(error)

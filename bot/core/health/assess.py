@@ -19,39 +19,39 @@ from bot.core.health.rules import (
     storage,
     workloads,
 )
-from bot.core.health.snapshots.cluster import ClusterSnapshot, Facts
+from bot.core.health.snapshots.cluster import ClusterIndex, ClusterSnapshot
 
-_FAMILIES: Final[tuple[Callable[[Facts], Iterator[Problem]], ...]] = (
-    pods.pod_problems,
-    endings.undeleted_pods,
-    endings.evicted_pods,
-    workloads.stuck_rollouts,
-    workloads.missing_replicas,
-    workloads.refused_pods,
-    jobs.failed_jobs,
-    jobs.failed_cron_jobs,
-    jobs.missed_runs,
-    jobs.long_jobs,
-    jobs.suspended_cron_jobs,
-    nodes.lost_nodes,
-    nodes.short_nodes,
-    nodes.cordoned_nodes,
-    storage.unbound_claims,
-    storage.unfinished_resizes,
-    autoscalers.maxed_autoscalers,
-    autoscalers.broken_autoscalers,
-    namespaces.full_quotas,
-    namespaces.unhealthy_budgets,
-    namespaces.blocking_budgets,
-    network.idle_services,
-    network.broken_ingresses,
-    network.unaddressed,
-    certificates.expiring_certificates,
-    certificates.unissued_certificates,
-    api_versions.deprecated_apis,
+_DETECTORS: Final[tuple[Callable[[ClusterIndex], Iterator[Problem]], ...]] = (
+    pods.find_pod_problems,
+    endings.find_stuck_terminating_pods,
+    endings.find_evicted_pods,
+    workloads.find_stuck_rollouts,
+    workloads.find_missing_replicas,
+    workloads.find_refused_pods,
+    jobs.find_failed_jobs,
+    jobs.find_failed_cron_jobs,
+    jobs.find_missed_runs,
+    jobs.find_long_jobs,
+    jobs.find_suspended_cron_jobs,
+    nodes.find_unready_nodes,
+    nodes.find_nodes_under_pressure,
+    nodes.find_cordoned_nodes,
+    storage.find_unbound_claims,
+    storage.find_unfinished_resizes,
+    autoscalers.find_maxed_autoscalers,
+    autoscalers.find_broken_autoscalers,
+    namespaces.find_full_quotas,
+    namespaces.find_unhealthy_budgets,
+    namespaces.find_blocking_budgets,
+    network.find_services_without_endpoints,
+    network.find_broken_ingresses,
+    network.find_missing_addresses,
+    certificates.find_expiring_certificates,
+    certificates.find_unissued_certificates,
+    api_versions.find_deprecated_apis,
 )
 
-NEEDS: Final[Mapping[Rule, tuple[str, ...]]] = {
+REQUIRED_LISTS: Final[Mapping[Rule, tuple[str, ...]]] = {
     Rule.NODE_NOT_READY: ("nodes",),
     Rule.NODE_PRESSURE: ("nodes",),
     Rule.NODE_CORDONED: ("nodes",),
@@ -88,7 +88,7 @@ NEEDS: Final[Mapping[Rule, tuple[str, ...]]] = {
 }
 """The lists of a `ClusterSnapshot` without which a rule says nothing."""
 
-_SYSTEM: Final = frozenset({"kube-system", "kube-public", "kube-node-lease"})
+_SYSTEM_NAMESPACES: Final = frozenset({"kube-system", "kube-public", "kube-node-lease"})
 
 
 @dataclass(frozen=True, slots=True)
@@ -103,51 +103,53 @@ class Assessment:
     pending: tuple[Problem, ...]
     unassessed: Mapping[Rule, tuple[str, ...]]
 
-    def within(self, namespaces: Collection[str]) -> Self:
+    def filter_by_namespaces(self, namespaces: Collection[str]) -> Self:
         """Return what concerns these namespaces: their own problems, and those of the cluster."""
-        seen = {"", *namespaces}
+        included = {"", *namespaces}
         return replace(
             self,
-            problems=tuple(one for one in self.problems if one.subject.place.namespace in seen),
-            pending=tuple(one for one in self.pending if one.subject.place.namespace in seen),
+            problems=tuple(problem for problem in self.problems if problem.subject.place.namespace in included),
+            pending=tuple(problem for problem in self.pending if problem.subject.place.namespace in included),
         )
 
-    def about(self, subjects: Collection[Subject]) -> Self:
+    def filter_by_subjects(self, subjects: Collection[Subject]) -> Self:
         """Return the problems of these objects, without merely informational ones about nodes."""
 
-        def concerns(one: Problem) -> bool:
-            return one.subject in subjects and (one.severity > Severity.INFO or bool(one.subject.place.namespace))
+        def is_relevant(problem: Problem) -> bool:
+            return problem.subject in subjects and (
+                problem.severity > Severity.INFO or bool(problem.subject.place.namespace)
+            )
 
         return replace(
-            self, problems=tuple(filter(concerns, self.problems)), pending=tuple(filter(concerns, self.pending))
+            self, problems=tuple(filter(is_relevant, self.problems)), pending=tuple(filter(is_relevant, self.pending))
         )
 
 
-def assess(snapshot: ClusterSnapshot, now: datetime) -> Assessment:
+def assess_cluster(snapshot: ClusterSnapshot, now: datetime) -> Assessment:
     """Apply every rule to a cluster."""
-    facts = Facts(snapshot, now)
+    index = ClusterIndex(snapshot, now)
     unassessed = {
         rule: missing
-        for rule, needs in NEEDS.items()
+        for rule, needs in REQUIRED_LISTS.items()
         if (missing := tuple(need for need in needs if getattr(snapshot, need) is None))
     }
-    found = [
+    problems = [
         problem
-        for family in _FAMILIES
-        for problem in family(facts)
-        if problem.rule not in unassessed and not _ignored(facts, problem)
+        for detector in _DETECTORS
+        for problem in detector(index)
+        if problem.rule not in unassessed and not _is_ignored(index, problem)
     ]
     return Assessment(
-        problems=tuple(problem for problem in found if problem.counts(now)),
-        pending=tuple(problem for problem in found if not problem.counts(now)),
+        problems=tuple(problem for problem in problems if problem.is_due(now)),
+        pending=tuple(problem for problem in problems if not problem.is_due(now)),
         unassessed=unassessed,
     )
 
 
-def _ignored(facts: Facts, problem: Problem) -> bool:
+def _is_ignored(index: ClusterIndex, problem: Problem) -> bool:
     """Return whether a problem is silenced by an annotation, or is only a remark about a system component."""
     place = problem.subject.place
-    if problem.severity is Severity.INFO and place.namespace in _SYSTEM:
+    if problem.severity is Severity.INFO and place.namespace in _SYSTEM_NAMESPACES:
         return True
-    asked = facts.ignores(problem.subject)
-    return bool({"*", problem.rule.value} & {word.strip() for word in asked.split(",")})
+    annotation = index.get_ignored_rules(problem.subject)
+    return bool({"*", problem.rule.value} & {word.strip() for word in annotation.split(",")})

@@ -8,11 +8,11 @@ from typing import Final
 from bot.core.health.assess import Assessment
 from bot.core.health.problem import Problem, Rule, Severity, Subject
 
-_PATTERN: Final = 3  # this many workloads with the same cause are reported together
-_MOST_NAMED: Final = 5
-_LOST: Final = ("node.kubernetes.io/unreachable", "node.kubernetes.io/not-ready")
+_MIN_SHARED_CAUSE: Final = 3  # this many workloads with the same cause are reported together
+_MAX_NAMES: Final = 5
+_LOST_NODE_TAINTS: Final = ("node.kubernetes.io/unreachable", "node.kubernetes.io/not-ready")
 
-_EFFECTS: Final = frozenset({Rule.ROLLOUT_STUCK, Rule.UNAVAILABLE, Rule.NO_ENDPOINTS, Rule.BUDGET_UNHEALTHY})
+_SYMPTOM_RULES: Final = frozenset({Rule.ROLLOUT_STUCK, Rule.UNAVAILABLE, Rule.NO_ENDPOINTS, Rule.BUDGET_UNHEALTHY})
 
 
 @dataclass(frozen=True, slots=True)
@@ -39,50 +39,50 @@ class ProblemGroup:
         return tuple(dict.fromkeys(problem.line for problem in self.problems))
 
 
-def grouped(assessment: Assessment) -> tuple[ProblemGroup, ...]:
+def group_problems(assessment: Assessment) -> tuple[ProblemGroup, ...]:
     """Return what is wrong, the worst first and then the oldest."""
-    counting, pending = _by_subject(assessment.problems), _by_subject(assessment.pending)
+    due, pending = _index_by_subject(assessment.problems), _index_by_subject(assessment.pending)
     groups = [
         ProblemGroup(
             subject,
             max(problem.severity for problem in problems),
-            tuple(sorted((*problems, *_explaining(pending[subject], problems)), key=_cause_first)),
+            tuple(sorted((*problems, *_find_pending_causes(pending[subject], problems)), key=_rank_cause_first)),
         )
-        for subject, problems in counting.items()
+        for subject, problems in due.items()
     ]
     lost = [problem for problem in (*assessment.problems, *assessment.pending) if problem.rule is Rule.NODE_NOT_READY]
-    return tuple(sorted(_by_shared_cause(_by_node(groups, lost)), key=_worst_first))
+    return tuple(sorted(_group_by_shared_cause(_group_by_lost_node(groups, lost)), key=_rank_worst_first))
 
 
-def _by_subject(problems: Iterable[Problem]) -> defaultdict[Subject, list[Problem]]:
-    found: defaultdict[Subject, list[Problem]] = defaultdict(list)
+def _index_by_subject(problems: Iterable[Problem]) -> defaultdict[Subject, list[Problem]]:
+    by_subject: defaultdict[Subject, list[Problem]] = defaultdict(list)
     for problem in problems:
-        found[problem.subject].append(problem)
-    return found
+        by_subject[problem.subject].append(problem)
+    return by_subject
 
 
-def _explaining(pending: Iterable[Problem], counting: Iterable[Problem]) -> Iterator[Problem]:
+def _find_pending_causes(pending: Iterable[Problem], due: Iterable[Problem]) -> Iterator[Problem]:
     """Yield pending problems that explain a due one, such as a crash when no pod is ready."""
-    effects = [problem.rule.rank for problem in counting if problem.rule in _EFFECTS]
+    effects = [problem.rule.rank for problem in due if problem.rule in _SYMPTOM_RULES]
     return (problem for problem in pending if effects and problem.rule.rank < max(effects))
 
 
-def _cause_first(problem: Problem) -> tuple[bool, int]:
+def _rank_cause_first(problem: Problem) -> tuple[bool, int]:
     return problem.severity is Severity.INFO, problem.rule.rank
 
 
-def _worst_first(group: ProblemGroup) -> tuple[int, float, Subject]:
+def _rank_worst_first(group: ProblemGroup) -> tuple[int, float, Subject]:
     since = group.main.since
     return -group.severity, since.timestamp() if since else 0.0, group.subject
 
 
-def _by_node(groups: Sequence[ProblemGroup], lost: Sequence[Problem]) -> Iterator[ProblemGroup]:
+def _group_by_lost_node(groups: Sequence[ProblemGroup], lost: Sequence[Problem]) -> Iterator[ProblemGroup]:
     """Put workloads that are in trouble because of a lost node below that node."""
     own = {group.subject: group.problems for group in groups}
     nodes = {problem.subject.name: problem for problem in lost}
     below: defaultdict[str, list[ProblemGroup]] = defaultdict(list)
     for group in groups:
-        if name := _lost_under(group, nodes.keys()):
+        if name := _find_lost_node(group, nodes.keys()):
             below[name].append(group)
         elif group.subject not in {problem.subject for problem in lost}:
             yield group
@@ -91,41 +91,41 @@ def _by_node(groups: Sequence[ProblemGroup], lost: Sequence[Problem]) -> Iterato
         if below[name]:
             problems = tuple(dict.fromkeys((problem, *problems)))
         if problems:
-            yield _causing(problem.subject, problems, below[name])
+            yield _build_cause_group(problem.subject, problems, below[name])
 
 
-def _lost_under(group: ProblemGroup, lost: Set[str]) -> str:
+def _find_lost_node(group: ProblemGroup, lost: Set[str]) -> str:
     """Return the lost node that explains all of a workload's pods in trouble, "" where none does.
 
     Pods that look for a new node count too, if the scheduler names the lost one among its reasons.
     """
-    nodes = frozenset().union(*(problem.nodes for problem in group.problems))
-    waits = any(mark in problem.sentence for problem in group.problems for mark in _LOST)
+    nodes = frozenset().union(*(problem.list_node_usage for problem in group.problems))
+    waits = any(mark in problem.sentence for problem in group.problems for mark in _LOST_NODE_TAINTS)
     if not lost or not nodes or not nodes <= (lost | ({""} if waits else set())):
         return ""
     return min(nodes - {""}, default=min(lost))
 
 
-def _by_shared_cause(groups: Iterable[ProblemGroup]) -> Iterator[ProblemGroup]:
+def _group_by_shared_cause(groups: Iterable[ProblemGroup]) -> Iterator[ProblemGroup]:
     """Group workloads that fail on the same registry, quota or missing Secret."""
     sharing: defaultdict[Subject, list[ProblemGroup]] = defaultdict(list)
     for group in groups:
-        if group.main.shared is None:
+        if group.main.shared_cause is None:
             yield group
         else:
-            sharing[group.main.shared].append(group)
+            sharing[group.main.shared_cause].append(group)
     for shared, caused in sharing.items():
-        if len(caused) < _PATTERN:
+        if len(caused) < _MIN_SHARED_CAUSE:
             yield from caused
             continue
         first = min((group.main for group in caused), key=lambda problem: (problem.since is None, problem.since))
-        names = [group.subject.name for group in sorted(caused, key=_worst_first)]
-        more = f" and {len(names) - _MOST_NAMED} more" if len(names) > _MOST_NAMED else ""
-        together = f"{', '.join(names[:_MOST_NAMED])}{more} have the same problem with {shared.kind} {shared.name}."
-        main = replace(first, subject=shared, sentence=f"{together} {first.sentence}")
-        yield _causing(shared, [main], caused)
+        names = [group.subject.name for group in sorted(caused, key=_rank_worst_first)]
+        more = f" and {len(names) - _MAX_NAMES} more" if len(names) > _MAX_NAMES else ""
+        summary = f"{', '.join(names[:_MAX_NAMES])}{more} have the same problem with {shared.kind} {shared.name}."
+        main = replace(first, subject=shared, sentence=f"{summary} {first.sentence}")
+        yield _build_cause_group(shared, [main], caused)
 
 
-def _causing(subject: Subject, problems: Sequence[Problem], caused: Sequence[ProblemGroup]) -> ProblemGroup:
+def _build_cause_group(subject: Subject, problems: Sequence[Problem], caused: Sequence[ProblemGroup]) -> ProblemGroup:
     severity = max((*(problem.severity for problem in problems), *(group.severity for group in caused)))
-    return ProblemGroup(subject, severity, tuple(problems), tuple(sorted(caused, key=_worst_first)))
+    return ProblemGroup(subject, severity, tuple(problems), tuple(sorted(caused, key=_rank_worst_first)))

@@ -81,10 +81,10 @@ class Problem:
     """One thing that is wrong with one subject, by one rule.
 
     `title` fits a headline ("image cannot be pulled"), `sentence` explains it. `since` is read from the objects' own
-    times, None where they keep none; it counts once it has lasted for `hold`. `values` are what the rule looked at,
+    times, None where they keep none; it counts once it has lasted for `pending_for`. `values` are what the rule looked at,
     as names and texts. `command` is the next step without the place, which `line` adds.
 
-    `pods` are the pods that it was seen on and `nodes` the nodes under them, "" for a pod without one. `shared` is what
+    `list_pod_usage` are the pods that it was seen on and `list_node_usage` the nodes under them, "" for a pod without one. `shared_cause` is what
     others may fail on too: a registry, a missing Secret.
     """
 
@@ -95,18 +95,18 @@ class Problem:
     sentence: str
     command: str
     since: datetime | None
-    hold: timedelta = timedelta()
+    pending_for: timedelta = timedelta()
     values: tuple[tuple[str, str], ...] = ()
-    pods: tuple[str, ...] = ()
-    nodes: frozenset[str] = frozenset()
-    shared: Subject | None = None
+    list_pod_usage: tuple[str, ...] = ()
+    list_node_usage: frozenset[str] = frozenset()
+    shared_cause: Subject | None = None
 
     @property
     def due(self) -> datetime | None:
         """When its hold time is over; None if its start is unknown, in which case it counts at once."""
-        return None if self.since is None else self.since + self.hold
+        return None if self.since is None else self.since + self.pending_for
 
-    def counts(self, now: datetime) -> bool:
+    def is_due(self, now: datetime) -> bool:
         """Tell whether it has lasted long enough."""
         return self.due is None or self.due <= now
 

@@ -7,27 +7,27 @@ from typing import Final, TypeVar
 
 from bot.core.cluster import Reader, Right, ServedKind
 from bot.core.command import list_
-from bot.core.errors import Forbidden, Judge, NotFound, TimedOut, Unavailable
-from bot.core.health.snapshots.autoscalers import autoscaler_snapshot
+from bot.core.errors import Forbidden, NotFound, RefusedBy, TimedOut, Unavailable
+from bot.core.health.snapshots.autoscalers import parse_autoscaler_snapshot
 from bot.core.health.snapshots.cluster import ClusterSnapshot
-from bot.core.health.snapshots.jobs import cron_job_snapshot, job_snapshot
-from bot.core.health.snapshots.namespaces import budget_snapshot, namespace_snapshot, quota_snapshot
+from bot.core.health.snapshots.jobs import parse_cron_job_snapshot, parse_job_snapshot
+from bot.core.health.snapshots.namespaces import parse_budget_snapshot, parse_namespace_snapshot, parse_quota_snapshot
 from bot.core.health.snapshots.network import (
-    certificate_snapshot,
-    endpoints_snapshot,
-    ingress_snapshot,
-    service_snapshot,
+    parse_certificate_snapshot,
+    parse_endpoints_snapshot,
+    parse_ingress_snapshot,
+    parse_service_snapshot,
 )
-from bot.core.health.snapshots.nodes import node_snapshot
-from bot.core.health.snapshots.storage import claim_snapshot
-from bot.core.health.snapshots.workloads import workload_snapshot
+from bot.core.health.snapshots.nodes import parse_node_snapshot
+from bot.core.health.snapshots.storage import parse_claim_snapshot
+from bot.core.health.snapshots.workloads import build_workload_snapshot
 from bot.core.json_values import Json
 from bot.core.pod import Pod
-from bot.core.workload import Kind
+from bot.core.workload import WorkloadKind
 
 T = TypeVar("T")
 
-_WITHIN: Final = timedelta(seconds=15)
+_READ_TIMEOUT: Final = timedelta(seconds=15)
 _KINDS: Final = {
     "nodes": "v1 Node",
     "namespaces": "v1 Namespace",
@@ -42,47 +42,49 @@ _KINDS: Final = {
     "ingresses": "networking.k8s.io/v1 Ingress",
     "certificates": "cert-manager.io/v1 Certificate",
 }
-_OF_THE_CLUSTER: Final = frozenset({"nodes", "namespaces"})
-_ORDINARY: Final = (
+_CLUSTER_SCOPED: Final = frozenset({"nodes", "namespaces"})
+_ROUTINE_EVENT_REASONS: Final = (
     *("Scheduled", "Pulling", "Pulled", "Created", "Started", "Killing"),
     *("SuccessfulCreate", "SuccessfulDelete", "ScalingReplicaSet"),
 )
 """Reasons of events that no rule reads, and that most events have."""
 
 
-def _right(resource: str) -> Right:
+def _build_list_right(resource: str) -> Right:
     group, slash, _ = _KINDS[resource].split()[0].partition("/")
     return list_(f"{resource}.{group}" if slash else resource)
 
 
-SEEN: Final[tuple[Right, ...]] = (
-    *(list_(kind.full_name) for kind in Kind),
+SNAPSHOT_RIGHTS: Final[tuple[Right, ...]] = (
+    *(list_(kind.full_name) for kind in WorkloadKind),
     list_("pods"),
-    *(_right(resource) for resource in _KINDS),
+    *(_build_list_right(resource) for resource in _KINDS),
     list_("events"),
 )
 """The rights that `read_snapshot` uses."""
 
 
-async def read_snapshot(reader: Reader, namespace: str | None, known: Sequence[Pod] | None = None) -> ClusterSnapshot:
+async def read_snapshot(
+    reader: Reader, namespace: str | None, watched_pods: Sequence[Pod] | None = None
+) -> ClusterSnapshot:
     """Return a cluster, or one namespace of it with the nodes, as far as it may be read.
 
-    Its pods are not asked for where they are `known`.
+    Its pods are not asked for where they are `watched_pods`.
 
     Raises Unavailable where the cluster does not answer, and Forbidden where its workloads or pods may not be read:
     nothing can be said then.
     """
     try:
-        async with asyncio.timeout(_WITHIN.total_seconds()):
-            return await _read(reader, namespace, known)
+        async with asyncio.timeout(_READ_TIMEOUT.total_seconds()):
+            return await _read_all_lists(reader, namespace, watched_pods)
     except TimeoutError:
-        raise TimedOut(f"{reader.cluster} did not answer within {_WITHIN.seconds} s.") from None
+        raise TimedOut(f"{reader.cluster} did not answer within {_READ_TIMEOUT.seconds} s.") from None
 
 
-async def _read(reader: Reader, namespace: str | None, known: Sequence[Pod] | None) -> ClusterSnapshot:
+async def _read_all_lists(reader: Reader, namespace: str | None, watched_pods: Sequence[Pod] | None) -> ClusterSnapshot:
     failed: list[Unavailable] = []
 
-    async def readable(lists: Awaitable[Sequence[T]]) -> Sequence[T] | None:
+    async def read_or_none(lists: Awaitable[Sequence[T]]) -> Sequence[T] | None:
         """Return None for a list that could not be read, and an empty one where the cluster has no such kind."""
         try:
             return await lists
@@ -96,39 +98,39 @@ async def _read(reader: Reader, namespace: str | None, known: Sequence[Pod] | No
 
     async with asyncio.TaskGroup() as group:
 
-        def start(lists: Awaitable[Sequence[T]]) -> "asyncio.Task[Sequence[T] | None]":
-            return group.create_task(readable(lists))
+        def start_read(lists: Awaitable[Sequence[T]]) -> "asyncio.Task[Sequence[T] | None]":
+            return group.create_task(read_or_none(lists))
 
-        def each(resource: str, make: Callable[[Json], T]) -> "asyncio.Task[Sequence[T] | None]":
+        def start_list(resource: str, convert: Callable[[Json], T]) -> "asyncio.Task[Sequence[T] | None]":
             version, kind = _KINDS[resource].split()
-            served = ServedKind(version, kind, resource, kind.lower(), (), resource not in _OF_THE_CLUSTER, ("list",))
-            return start(reader.objects.each(served, namespace, make))
+            served = ServedKind(version, kind, resource, kind.lower(), (), resource not in _CLUSTER_SCOPED, ("list",))
+            return start_read(reader.objects.map_objects(served, namespace, convert))
 
-        workloads = start(reader.workloads.list(namespace))
-        events = start(reader.events.list(namespace, without=_ORDINARY))
-        listed = start(reader.pods.list_compact(namespace)) if known is None else None
-        jobs = each("jobs", job_snapshot)
-        cron_jobs = each("cronjobs", cron_job_snapshot)
-        nodes = each("nodes", node_snapshot)
-        namespaces = each("namespaces", namespace_snapshot)
-        claims = each("persistentvolumeclaims", claim_snapshot)
-        autoscalers = each("horizontalpodautoscalers", autoscaler_snapshot)
-        quotas = each("resourcequotas", quota_snapshot)
-        budgets = each("poddisruptionbudgets", budget_snapshot)
-        services = each("services", service_snapshot)
-        endpoints = each("endpointslices", endpoints_snapshot)
-        ingresses = each("ingresses", ingress_snapshot)
-        certificates = each("certificates", certificate_snapshot)
-    found, pods = workloads.result(), listed.result() if listed else known
-    if found is None or pods is None:
-        raise failed[0] if failed else _denied(reader.cluster, namespace)
+        workloads = start_read(reader.workloads.list(namespace))
+        events = start_read(reader.events.list(namespace, skip_reasons=_ROUTINE_EVENT_REASONS))
+        pod_task = start_read(reader.pods.list_compact(namespace)) if watched_pods is None else None
+        jobs = start_list("jobs", parse_job_snapshot)
+        cron_jobs = start_list("cronjobs", parse_cron_job_snapshot)
+        nodes = start_list("nodes", parse_node_snapshot)
+        namespaces = start_list("namespaces", parse_namespace_snapshot)
+        claims = start_list("persistentvolumeclaims", parse_claim_snapshot)
+        autoscalers = start_list("horizontalpodautoscalers", parse_autoscaler_snapshot)
+        quotas = start_list("resourcequotas", parse_quota_snapshot)
+        budgets = start_list("poddisruptionbudgets", parse_budget_snapshot)
+        services = start_list("services", parse_service_snapshot)
+        endpoints = start_list("endpointslices", parse_endpoints_snapshot)
+        ingresses = start_list("ingresses", parse_ingress_snapshot)
+        certificates = start_list("certificates", parse_certificate_snapshot)
+    workload_list, pods = workloads.result(), pod_task.result() if pod_task else watched_pods
+    if workload_list is None or pods is None:
+        raise failed[0] if failed else _build_denied_error(reader.cluster, namespace)
     return ClusterSnapshot(
         cluster=reader.cluster,
-        pods=pods,
-        workloads=[workload_snapshot(item) for item in found],
+        list_pod_usage=pods,
+        workloads=[build_workload_snapshot(item) for item in workload_list],
         jobs=jobs.result(),
         cron_jobs=cron_jobs.result(),
-        nodes=nodes.result(),
+        list_node_usage=nodes.result(),
         namespaces=namespaces.result(),
         claims=claims.result(),
         autoscalers=autoscalers.result(),
@@ -142,6 +144,6 @@ async def _read(reader: Reader, namespace: str | None, known: Sequence[Pod] | No
     )
 
 
-def _denied(cluster: str, namespace: str | None) -> Forbidden:
-    where = f"{cluster}/{namespace}" if namespace else f"all of {cluster}"
-    return Forbidden(f"The workloads and pods of {where} may not be listed.", judge=Judge.CLUSTER)
+def _build_denied_error(cluster: str, namespace: str | None) -> Forbidden:
+    place_text = f"{cluster}/{namespace}" if namespace else f"all of {cluster}"
+    return Forbidden(f"The workloads and pods of {place_text} may not be listed.", refused_by=RefusedBy.CLUSTER)

@@ -7,9 +7,9 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Final
 
-from bot.core.json_values import Json, items, mapping, number, pick, text
+from bot.core.json_values import Json, get_int, get_items, get_mapping, get_path, get_text
 from bot.core.manifests.fields import REPLICAS
-from bot.core.plan import ClusterWrite, Followed, ObjectRef
+from bot.core.plan import ClusterWrite, FollowTarget, ObjectRef
 from bot.core.reply import Note, Tone
 from bot.core.workload import WORKLOAD_API_VERSIONS, Workload
 
@@ -40,16 +40,16 @@ class ObjectWrite:
 
     @property
     def dangerous(self) -> bool:
-        return bool(self._danger())
+        return bool(self._describe_danger())
 
     @property
     def notes(self) -> tuple[Note, ...]:
         """What is dangerous about it."""
-        danger = self._danger() if self.after else ""
+        danger = self._describe_danger() if self.after else ""
         return (Note(f"{self.ref} {danger}.", Tone.WARN),) if danger else ()
 
-    def _danger(self) -> str:
-        before, after = _pod(self.before), _pod(self.after)
+    def _describe_danger(self) -> str:
+        before, after = _get_pod_spec(self.before), _get_pod_spec(self.after)
         if not self.after:
             return "is deleted"
         if after and not self.before:
@@ -58,34 +58,36 @@ class ObjectWrite:
             name
             for name, of_pod, of_containers in _DANGERS
             if any(before.get(key) != after.get(key) for key in of_pod)
-            or any(_each(before, key) != _each(after, key) for key in of_containers)
+            or any(
+                _collect_container_field(before, key) != _collect_container_field(after, key) for key in of_containers
+            )
         ]
         if changed:
             return f"changes its {' and '.join(changed)}"
-        replicas = number(self.after, REPLICAS)
-        if replicas >= number(self.before, REPLICAS):
+        replicas = get_int(self.after, REPLICAS)
+        if replicas >= get_int(self.before, REPLICAS):
             return ""
-        if pick(self.after, "spec.persistentVolumeClaimRetentionPolicy.whenScaled") == "Delete":
+        if get_path(self.after, "spec.persistentVolumeClaimRetentionPolicy.whenScaled") == "Delete":
             return "deletes the volumes of the pods that it removes"
         return "" if replicas else "stops all its pods"
 
 
-def followed(writes: Sequence[ObjectWrite]) -> tuple[Followed, ...]:
+def list_follow_targets(writes: Sequence[ObjectWrite]) -> tuple[FollowTarget, ...]:
     """Return what is watched to its end: the workloads whose spec changes, or else a single new Job."""
-    changed = [one for one in writes if one.after and one.before.get("spec") != one.after.get("spec")]
-    workloads = [one.ref for one in changed if one.ref.api_version in WORKLOAD_API_VERSIONS]
-    jobs = [one.ref for one in changed if one.ref.kind == "Job" and not one.before]
-    return tuple(map(Followed, workloads or (jobs if len(jobs) == 1 else ())))
+    changed = [write for write in writes if write.after and write.before.get("spec") != write.after.get("spec")]
+    workloads = [object_write.ref for object_write in changed if object_write.ref.api_version in WORKLOAD_API_VERSIONS]
+    jobs = [object_write.ref for object_write in changed if object_write.ref.kind == "Job" and not object_write.before]
+    return tuple(map(FollowTarget, workloads or (jobs if len(jobs) == 1 else ())))
 
 
-def _pod(manifest: Json) -> Json:
-    return mapping(manifest, "spec.template.spec") or mapping(manifest, "spec.jobTemplate.spec.template.spec")
+def _get_pod_spec(manifest: Json) -> Json:
+    return get_mapping(manifest, "spec.template.spec") or get_mapping(manifest, "spec.jobTemplate.spec.template.spec")
 
 
-def _each(pod: Json, key: str) -> Json:
+def _collect_container_field(pod: Json, key: str) -> Json:
     """Return one field of all containers that set it, by their names."""
     containers: list[Json] = [
-        {**one, "hostPorts": [port["hostPort"] for port in items(one, "ports") if "hostPort" in port]}
-        for one in (*items(pod, "containers"), *items(pod, "initContainers"))
+        {**container, "hostPorts": [port["hostPort"] for port in get_items(container, "ports") if "hostPort" in port]}
+        for container in (*get_items(pod, "containers"), *get_items(pod, "initContainers"))
     ]
-    return {text(one, "name"): one[key] for one in containers if one.get(key)}
+    return {get_text(container, "name"): container[key] for container in containers if container.get(key)}

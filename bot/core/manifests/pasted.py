@@ -37,9 +37,9 @@ def refuse_odd_spaces(text: str) -> None:
             continue
         block = _BLOCK_START.fullmatch(line)
         block_indent = len(block[1]) if block else None
-        if found := _ODD_SPACE.match(line):
-            name = f"{unicodedata.name(found[1]).lower()} (U+{ord(found[1]):04X})"
-            raise BadYaml(number, f"column {found.end()} holds the character {name}, but YAML takes only plain spaces")
+        if match := _ODD_SPACE.match(line):
+            name = f"{unicodedata.name(match[1]).lower()} (U+{ord(match[1]):04X})"
+            raise BadYaml(number, f"column {match.end()} holds the character {name}, but YAML takes only plain spaces")
 
 
 def explain_error(text: str, error: BadYaml) -> str:

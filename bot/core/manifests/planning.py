@@ -6,12 +6,12 @@ from dataclasses import replace
 
 from bot.core.command import Context
 from bot.core.config_maps import former
-from bot.core.config_maps.uses import config_uses
-from bot.core.errors import Forbidden, Judge, NotFound
-from bot.core.json_values import Json, mapping
-from bot.core.listing import counted
-from bot.core.manifests.effects import ObjectWrite, followed
-from bot.core.manifests.fields import changed_fields
+from bot.core.config_maps.uses import list_config_uses
+from bot.core.errors import Forbidden, NotFound, RefusedBy
+from bot.core.json_values import Json, get_mapping
+from bot.core.listing import pluralize
+from bot.core.manifests.effects import ObjectWrite, list_follow_targets
+from bot.core.manifests.fields import diff_fields
 from bot.core.manifests.guest import RECORDS, read_record
 from bot.core.plan import ACTION_ID, FieldChange, ObjectChange, ObjectRef, Place, Plan, Risk
 from bot.core.reply import Note
@@ -25,79 +25,100 @@ CREATED = "manifest"
 async def read_live(ctx: Context, ref: ObjectRef) -> Json:
     """Return an object, empty if it does not exist. Raises Forbidden where the policy allows no apply."""
     command = ctx.registry.find("apply")
-    ruling = ctx.permissions.ruling(command, Place(ref.cluster, ref.namespace or "*")) if command else None
-    if ruling and not ruling.allowed:
-        where = f"is in {ref.place}" if ref.namespace else "belongs to the whole cluster"
+    permission = ctx.permissions.permission_for(command, Place(ref.cluster, ref.namespace or "*")) if command else None
+    if permission and not permission.allowed:
+        location = f"is in {ref.place}" if ref.namespace else "belongs to the whole cluster"
         at = (ref.cluster, ref.namespace)
-        raise Forbidden(f"{ref} {where}. {ruling.words}", judge=Judge.POLICY, hint=ruling.way_out, at=at)
+        raise Forbidden(
+            f"{ref} {location}. {permission.words}", refused_by=RefusedBy.POLICY, hint=permission.hint, at=at
+        )
     try:
         return await ctx.reader.objects.get(ref)
     except NotFound:
         return {}
 
 
-def named(refs: Sequence[ObjectRef]) -> str:
+def describe_refs(refs: Sequence[ObjectRef]) -> str:
     """Return one or two objects by name, and more by their number."""
-    return " and ".join(map(str, refs)) if len(refs) <= 2 else counted(len(refs), "object")
+    return " and ".join(map(str, refs)) if len(refs) <= 2 else pluralize(len(refs), "object")
 
 
-async def plan_of(ctx: Context, writes: Sequence[ObjectWrite], summary: str, done: str, notes: Sequence[Note]) -> Plan:
+async def build_plan(
+    ctx: Context, writes: Sequence[ObjectWrite], summary: str, done: str, notes: Sequence[Note]
+) -> Plan:
     """Return the plan of these writes, with the former values for an undo."""
-    namespaces = sorted({one.ref.namespace for one in writes if one.ref.kind == "ConfigMap"})
+    namespaces = sorted({write.ref.namespace for write in writes if write.ref.kind == "ConfigMap"})
     lists = await asyncio.gather(*map(ctx.reader.workloads.list, namespaces))
-    writes = [replace(one, users=tuple(it for some in lists for it in some if _uses(it, one))) for one in writes]
-    secret = any(former.holds_secret(*change) for one in writes for change in _texts(one))
-    stored = () if secret or not all(one.after for one in writes) else tuple(map(_former, writes))
+    writes = [
+        replace(
+            write,
+            users=tuple(workload for workloads in lists for workload in workloads if _uses_config_map(workload, write)),
+        )
+        for write in writes
+    ]
+    secret = any(former.would_store_secret(*change) for write in writes for change in _list_changed_texts(write))
+    stored = () if secret or not all(write.after for write in writes) else tuple(map(_build_undo_change, writes))
     dangerous = tuple(write.ref for write in writes if write.dangerous)
     return Plan(
         summary=summary,
-        steps=tuple(one.write for one in writes),
+        steps=tuple(write.write for write in writes),
         risk=Risk.DANGER if dangerous else Risk.CHANGE,
-        follow=followed(writes),
+        follow=list_follow_targets(writes),
         notes=(
-            *(note for one in writes for note in one.notes),
+            *(note for write in writes for note in write.notes),
             *notes,
-            *_not_restarted(ctx, writes),
+            *_warn_stale_pods(ctx, writes),
             *((NO_UNDO,) if secret else ()),
         ),
         done=done,
         undo=f"apply --undo {ACTION_ID} {ctx.at()}" if stored else "",
-        former=stored,
+        previous_values=stored,
         dangerous=dangerous,
     )
 
 
-def _uses(workload: Workload, one: ObjectWrite) -> bool:
-    reads = one.ref.kind == "ConfigMap" and any(use.config_map == one.ref.name for use in config_uses(workload))
-    return reads and workload.place == one.ref.place
+def _uses_config_map(workload: Workload, write: ObjectWrite) -> bool:
+    reads = write.ref.kind == "ConfigMap" and any(
+        use.config_map == write.ref.name for use in list_config_uses(workload)
+    )
+    return reads and workload.place == write.ref.place
 
 
-def _not_restarted(ctx: Context, writes: Sequence[ObjectWrite]) -> Iterator[Note]:
+def _warn_stale_pods(ctx: Context, writes: Sequence[ObjectWrite]) -> Iterator[Note]:
     """Name the workloads whose running pods keep the old values of a ConfigMap, as they do after `kubectl apply`."""
-    rolled = {one.ref for one in writes if mapping(one.before, "spec.template") != mapping(one.after, "spec.template")}
-    for one in writes:
-        keys = [key for key, _, _ in _texts(one)]
-        for workload in one.users:
-            fixed = [use for use in config_uses(workload) if use.config_map == one.ref.name and not use.follows]
-            if workload.ref not in rolled and any(use.reads(key) for use in fixed for key in keys):
+    rolled = {
+        write.ref
+        for write in writes
+        if get_mapping(write.before, "spec.template") != get_mapping(write.after, "spec.template")
+    }
+    for write in writes:
+        keys = [key for key, _, _ in _list_changed_texts(write)]
+        for workload in write.users:
+            fixed = [
+                use for use in list_config_uses(workload) if use.config_map == write.ref.name and not use.updates_live
+            ]
+            if workload.ref not in rolled and any(use.reads_key(key) for use in fixed for key in keys):
                 restart = f"{ctx.prefix} restart {workload.label} in {workload.place}"
-                yield Note(f"{workload.label} keeps the old values of {one.ref} until `{restart}`.")
+                yield Note(f"{workload.label} keeps the old values of {write.ref} until `{restart}`.")
 
 
-def _texts(one: ObjectWrite) -> Iterator[tuple[str, str | None, str | None]]:
+def _list_changed_texts(write: ObjectWrite) -> Iterator[tuple[str, str | None, str | None]]:
     """Yield each key that changes in an existing ConfigMap, with its text before and after."""
-    old, new = ({key: str(it) for key, it in mapping(side, "data").items()} for side in (one.before, one.after))
-    if one.before and one.after:
+    old, new = (
+        {key: str(value) for key, value in get_mapping(side, "data").items()} for side in (write.before, write.after)
+    )
+    if write.before and write.after:
         yield from ((key, old.get(key), new.get(key)) for key in sorted({*old, *new}) if old.get(key) != new.get(key))
 
 
-def _former(one: ObjectWrite) -> ObjectChange:
-    if not one.before:
-        return ObjectChange(one.ref, (FieldChange(CREATED, None, one.write.body),))
-    lines = (field for change in _texts(one) for field in former.former(*change))
-    others = (field for field in changed_fields(one.before, one.after) if not field.path.startswith("data."))
+def _build_undo_change(write: ObjectWrite) -> ObjectChange:
+    if not write.before:
+        return ObjectChange(write.ref, (FieldChange(CREATED, None, write.write.body),))
+    lines = (field for change in _list_changed_texts(write) for field in former.build_undo_fields(*change))
+    others = (field for field in diff_fields(write.before, write.after) if not field.path.startswith("data."))
     # As objects, not as texts: so a secret in them is found, and then nothing is stored.
     records = (
-        FieldChange(name, read_record(one.before, path), read_record(one.after, path)) for name, path in RECORDS.items()
+        FieldChange(name, read_record(write.before, path), read_record(write.after, path))
+        for name, path in RECORDS.items()
     )
-    return ObjectChange(one.ref, (*lines, *others, *(record for record in records if record.before != record.after)))
+    return ObjectChange(write.ref, (*lines, *others, *(record for record in records if record.before != record.after)))

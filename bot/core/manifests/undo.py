@@ -8,15 +8,22 @@ from bot.core.command import Context
 from bot.core.config_files.changes import ChangedSince
 from bot.core.config_maps import former
 from bot.core.errors import Choice, NotFound, Refused
-from bot.core.json_values import Json, mapping, pick, split_path, text
+from bot.core.json_values import Json, get_mapping, get_path, get_text, split_path
 from bot.core.ledger import ActionRecord
 from bot.core.manifests.effects import ObjectWrite
-from bot.core.manifests.fields import BOOKKEEPING, REPLICAS, changed_fields, json_patch, still_holds, unchanged
+from bot.core.manifests.fields import (
+    BOOKKEEPING,
+    REPLICAS,
+    build_json_patch,
+    build_precondition,
+    diff_fields,
+    has_expected_value,
+)
 from bot.core.manifests.guest import RECORDS, encode_record, read_record
-from bot.core.manifests.planning import CREATED, named, plan_of, read_live
+from bot.core.manifests.planning import CREATED, build_plan, describe_refs, read_live
 from bot.core.objects.diff import ACTION_ANNOTATION
-from bot.core.objects.managed_fields import CONTROLLERS, OURSELVES, describe_fields, edits
-from bot.core.plan import ClusterWrite, FieldChange, ObjectChange, ObjectRef, PatchType, Plan, Risk, TakenBack, Verb
+from bot.core.objects.managed_fields import CONTROLLERS, OWN_FIELD_MANAGER, describe_fields, list_edits
+from bot.core.plan import ClusterWrite, FieldChange, ObjectChange, ObjectRef, PatchType, Plan, Risk, UndoInfo, Verb
 from bot.core.reply import Note, Tone
 
 _SIZE = "spec.resources.requests.storage"
@@ -29,104 +36,126 @@ async def plan_undo(ctx: Context, change: ActionRecord, only: str = "", *, delet
 
     Raises Refused where a field was changed again since, and without `delete` where objects would be deleted.
     """
-    if "apply" not in (change.command, change.makes) or change.place.cluster != ctx.place.cluster or not change.wrote:
+    if (
+        "apply" not in (change.command, change.equivalent_command)
+        or change.place.cluster != ctx.place.cluster
+        or not change.wrote
+    ):
         raise NotFound(f"`{change.id}` is not an apply that ran on {ctx.place.cluster}.", hint="Nothing was changed.")
-    meant = [one for one in change.former if only in ("", str(one.ref))]
-    if not meant:
-        why = f"did not change `{only}`" if change.former else "stored no former values"
-        raise Refused(f"That apply {why}.", hint="Nothing was changed.")
-    found = await asyncio.gather(*(_back(ctx, change, one) for one in meant))
+    selected = [value for value in change.previous_values if only in ("", str(value.ref))]
+    if not selected:
+        reason = f"did not change `{only}`" if change.previous_values else "stored no former values"
+        raise Refused(f"That apply {reason}.", hint="Nothing was changed.")
+    undo_writes = await asyncio.gather(*(_plan_object_undo(ctx, change, object_change) for object_change in selected))
     # What pods read is restored before the pods, and deleted after them.
-    writes = [one for one in found if one and one.after] + [one for one in reversed(found) if one and not one.after]
-    grown = [one.ref for one in meant if any(field.path == _SIZE for field in one.fields)]
+    writes = [write for write in undo_writes if write and write.after] + [
+        write for write in reversed(undo_writes) if write and not write.after
+    ]
+    grown = [
+        object_change.ref for object_change in selected if any(field.path == _SIZE for field in object_change.fields)
+    ]
     notes = [Note(f"{ref} keeps its size: a volume cannot shrink.", Tone.WARN) for ref in grown]
     if not writes:
         return Plan("No change: nothing of that apply is left to undo", (), Risk.CHANGE, notes=tuple(notes))
-    if deleted := [one.ref for one in writes if not one.after]:
+    if deleted := [write.ref for write in writes if not write.after]:
         data = " The data on a claim's volume may be lost." if any("Claim" in ref.kind for ref in deleted) else ""
         warning = f"The undo deletes what the apply created: {', '.join(map(str, deleted))}.{data}"
         if not delete:
             line = f"apply --undo {change.id}{f' --only {only}' if only else ''} --delete {ctx.at()}"
             raise Refused(warning, hint="Nothing was changed yet.", choices=[Choice("Delete and undo", line)])
         notes.append(Note(warning, Tone.WARN))
-    what = f"@{change.actor.name}'s {'undo' if change.takes_back else 'apply'} of {named([one.ref for one in writes])}"
-    plan = await plan_of(ctx, writes, f"Undo {what}", f"{what} is undone", notes)
-    return replace(plan, takes_back=TakenBack(change.id, "apply"))
+    description = f"@{change.actor.name}'s {'undo' if change.undoes else 'apply'} of {describe_refs([write.ref for write in writes])}"
+    plan = await build_plan(ctx, writes, f"Undo {description}", f"{description} is undone", notes)
+    return replace(plan, undoes=UndoInfo(change.id, "apply"))
 
 
-async def _back(ctx: Context, change: ActionRecord, made: ObjectChange) -> ObjectWrite | None:
+async def _plan_object_undo(ctx: Context, change: ActionRecord, object_change: ObjectChange) -> ObjectWrite | None:
     """Return the write that takes one object back; None where it is as it was before."""
-    ref, live = made.ref, await read_live(ctx, made.ref)
-    if made.fields[0].path == CREATED:
-        there = live and not pick(live, "metadata.deletionTimestamp")
-        return await _delete(ctx, change, ref, live, mapping(made.fields[0].after)) if there else None
+    ref, live = object_change.ref, await read_live(ctx, object_change.ref)
+    if object_change.fields[0].path == CREATED:
+        exists = live and not get_path(live, "metadata.deletionTimestamp")
+        return (
+            await _plan_deletion(ctx, change, ref, live, get_mapping(object_change.fields[0].after)) if exists else None
+        )
     if not live:
-        raise _changed_since(ctx, change, ref, "It was deleted.")
-    lines = [field for field in made.fields if field.path.startswith("data.")]
-    left = [one for one in made.fields if one.path not in (_SIZE, *RECORDS) and pick(live, one.path) != one.before]
-    others = [field for field in left if field not in lines]
-    if moved := [field.path for field in others if not still_holds(live, field)]:
-        raise _changed_since(ctx, change, ref, _differs(moved))
-    data = {key: str(value) for key, value in mapping(live, "data").items()}
+        raise _build_changed_error(ctx, change, ref, "It was deleted.")
+    lines = [field for field in object_change.fields if field.path.startswith("data.")]
+    remaining = [
+        field
+        for field in object_change.fields
+        if field.path not in (_SIZE, *RECORDS) and get_path(live, field.path) != field.before
+    ]
+    others = [field for field in remaining if field not in lines]
+    if differing := [field.path for field in others if not has_expected_value(live, field)]:
+        raise _build_changed_error(ctx, change, ref, _describe_differences(differing))
+    data = {key: str(value) for key, value in get_mapping(live, "data").items()}
     try:
-        texts = list(former.restored([field for field in lines if field in left], data))
+        texts = list(former.restore_texts([field for field in lines if field in remaining], data))
     except (ChangedSince, Refused) as error:
-        raise _changed_since(ctx, change, ref, error.message) from None
+        raise _build_changed_error(ctx, change, ref, error.message) from None
     fields = [
-        *(FieldChange(former.data_path(key), data.get(key), old) for key, old in texts),
+        *(FieldChange(former.build_data_path(key), data.get(key), old) for key, old in texts),
         *(FieldChange(field.path, field.after, field.before) for field in others),
     ]
     if not fields:
         return None
     fields += [
-        FieldChange(RECORDS[field.path], None, encode_record(mapping(field.before)))
-        for field in made.fields
+        FieldChange(RECORDS[field.path], None, encode_record(get_mapping(field.before)))
+        for field in object_change.fields
         if field.path in RECORDS and read_record(live, RECORDS[field.path]) == field.after
     ]
-    if (body := json_patch(live, fields)) is None:
-        raise _changed_since(ctx, change, ref, _differs([field.path for field in fields]))
-    expects = unchanged(live, {}, *(field.path for field in fields))
+    if (body := build_json_patch(live, fields)) is None:
+        raise _build_changed_error(ctx, change, ref, _describe_differences([field.path for field in fields]))
+    expects = build_precondition(live, {}, *(field.path for field in fields))
     write = ClusterWrite(ref, Verb.PATCH, body, PatchType.JSON, expects)
     return ObjectWrite(write, live, await ctx.dry_run(write))
 
 
-async def _delete(ctx: Context, change: ActionRecord, ref: ObjectRef, live: Json, body: Json) -> ObjectWrite:
+async def _plan_deletion(ctx: Context, change: ActionRecord, ref: ObjectRef, live: Json, body: Json) -> ObjectWrite:
     """Return the deletion of an object, if it is still what its manifest made, apart from its replicas."""
-    if not text(live, f'metadata.annotations."{ACTION_ANNOTATION}"'):
-        raise _changed_since(ctx, change, ref, "Another tool has replaced it.")
-    expects = unchanged(live, {})
-    again = await ctx.dry_run(ClusterWrite(ref, Verb.APPLY, body, PatchType.APPLY, expects, force=True))
-    changed = (field.path for field in changed_fields(live, again))
-    if moved := [path for path in (*changed, *_list_additions(again)) if path != REPLICAS]:
-        raise _changed_since(ctx, change, ref, _differs(moved))
+    if not get_text(live, f'metadata.annotations."{ACTION_ANNOTATION}"'):
+        raise _build_changed_error(ctx, change, ref, "Another tool has replaced it.")
+    expects = build_precondition(live, {})
+    reapplied = await ctx.dry_run(ClusterWrite(ref, Verb.APPLY, body, PatchType.APPLY, expects, force=True))
+    changed = (field.path for field in diff_fields(live, reapplied))
+    if differing := [path for path in (*changed, *_list_additions(reapplied)) if path != REPLICAS]:
+        raise _build_changed_error(ctx, change, ref, _describe_differences(differing))
     return ObjectWrite(ClusterWrite(ref, Verb.DELETE, {}, None, expects), live, {})
 
 
 def _list_additions(applied: Json) -> list[str]:
     """Return the fields that people and their tools have set in an object beyond the manifest that we applied."""
-    writers = [edit for edit in edits(applied) if edit.wanted and edit.manager not in CONTROLLERS]
-    ours = {path for edit in writers if (edit.manager, edit.operation) == (OURSELVES, "Apply") for path in edit.fields}
+    writers = [edit for edit in list_edits(applied) if edit.is_intentional and edit.manager not in CONTROLLERS]
+    own_paths = {
+        path
+        for edit in writers
+        if (edit.manager, edit.operation) == (OWN_FIELD_MANAGER, "Apply")
+        for path in edit.fields
+    }
     added = []
-    for path in (path for edit in writers for path in edit.fields if path not in ours):
+    for path in (path for edit in writers for path in edit.fields if path not in own_paths):
         name = str(split_path(path)[-1])
         # A manager keeps the mapping or list that it has created, also when its entries are gone.
-        emptied = name in ("metadata", "annotations", "labels", "data", "env") or pick(applied, path) in ({}, [])
+        is_container = name in ("metadata", "annotations", "labels", "data", "env") or get_path(applied, path) in (
+            {},
+            [],
+        )
         by_storage = name.startswith(("volume.kubernetes.io/", "volume.beta.kubernetes.io/"))
-        if not emptied and not by_storage and name not in (*_NO_EDITS, "finalizers"):
+        if not is_container and not by_storage and name not in (*_NO_EDITS, "finalizers"):
             added.append(path)
     return added
 
 
-def _differs(paths: Sequence[str]) -> str:
+def _describe_differences(paths: Sequence[str]) -> str:
     keys = [path.replace('"', "") for path in dict.fromkeys(paths) if path.startswith("data.")]
     others = describe_fields([path for path in paths if not path.startswith("data.")])
     return f"It differs in: {', '.join(filter(None, (*keys, others)))}."
 
 
-def _changed_since(ctx: Context, change: ActionRecord, ref: ObjectRef, how: str) -> Refused:
-    others = [one.ref for one in change.former if one.ref != ref]
+def _build_changed_error(ctx: Context, change: ActionRecord, ref: ObjectRef, detail: str) -> Refused:
+    others = [value.ref for value in change.previous_values if value.ref != ref]
     return Refused(
-        f"{ref} was changed after that apply. {how}",
+        f"{ref} was changed after that apply. {detail}",
         hint="Nothing was changed.",
         choices=[Choice(f"Undo {one}", f"apply --undo {change.id} --only {one} {ctx.at()}") for one in others[:10]],
     )

@@ -5,27 +5,34 @@ in JSON values; `lines` in typed lines. `known` removes values that are known al
 docs/secrets.md has the rules for people.
 """
 
-from bot.core.masking.known import without
+from bot.core.masking.known import remove_secrets
 from bot.core.masking.lines import redact_line
-from bot.core.masking.names import secretive
-from bot.core.masking.objects import copies, discloses, hidden_words, masked, masked_object, secrets_in
-from bot.core.masking.text import MASK, hidden, hidden_value, holds_secret, secret_parts
+from bot.core.masking.names import is_secret_name
+from bot.core.masking.objects import (
+    collect_secrets,
+    has_secrets,
+    is_object_copy,
+    redact_command,
+    redact_json,
+    redact_object,
+)
+from bot.core.masking.text import MASK, contains_secret, find_secret_spans, hidden, redact_value
 from bot.core.masking.values import is_secret
 
 __all__ = [
     "MASK",
-    "copies",
-    "discloses",
+    "collect_secrets",
+    "contains_secret",
+    "find_secret_spans",
+    "has_secrets",
     "hidden",
-    "hidden_value",
-    "hidden_words",
-    "holds_secret",
+    "is_object_copy",
     "is_secret",
-    "masked",
-    "masked_object",
+    "is_secret_name",
+    "redact_command",
+    "redact_json",
     "redact_line",
-    "secret_parts",
-    "secretive",
-    "secrets_in",
-    "without",
+    "redact_object",
+    "redact_value",
+    "remove_secrets",
 ]

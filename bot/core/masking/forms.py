@@ -7,9 +7,9 @@ import re
 from collections.abc import Iterator
 from typing import Final, TypeAlias
 
-from bot.core.masking.values import is_secret, is_stand_in
+from bot.core.masking.values import is_placeholder, is_secret
 
-Span: TypeAlias = tuple[int, int]
+TextSpan: TypeAlias = tuple[int, int]
 
 _PRIVATE_KEY: Final = re.compile(
     r"-----BEGIN [A-Z0-9 ]{0,30}PRIVATE KEY[A-Z ]{0,10}-----.*?(?:-----END [A-Z0-9 ]{0,50}-----|\Z)", re.DOTALL
@@ -87,15 +87,15 @@ _PLACES: Final = (
 )
 
 
-def find_forms(text: str, lowered: str) -> Iterator[Span]:
+def find_secret_patterns(text: str, lowered: str) -> Iterator[TextSpan]:
     """Yield where a text has private keys, well-known tokens, and passwords in addresses and commands."""
     if "-----begin" in lowered:
-        yield from (found.span() for found in _PRIVATE_KEY.finditer(text))
+        yield from (match.span() for match in _PRIVATE_KEY.finditer(text))
     if _LONG_WORD.search(text):
-        yield from (found.span() for found in _TOKEN.finditer(text) if "xxxxxx" not in found[0].lower())
+        yield from (match.span() for match in _TOKEN.finditer(text) if "xxxxxx" not in match[0].lower())
     for mark, pattern in _PLACES:
         if mark in lowered:
-            for found in re.finditer(pattern, text, re.MULTILINE):
-                value = found["value"]
-                if not is_stand_in(value) or is_secret("password", value):  # a reference may have a default
-                    yield found.span("value")
+            for match in re.finditer(pattern, text, re.MULTILINE):
+                value = match["value"]
+                if not is_placeholder(value) or is_secret("password", value):  # a reference may have a default
+                    yield match.span("value")

@@ -3,8 +3,8 @@
 from typing import Final
 
 from bot.core.errors import UsageError
-from bot.core.masking.text import MASK, hidden, hidden_value
-from bot.core.text.tokenizer import Token, plain, quote, words
+from bot.core.masking.text import MASK, hidden, redact_value
+from bot.core.text.tokenizer import Token, normalize_text, quote, tokenize
 
 _PLACE_WORDS: Final = frozenset({"in", "on", "to"})
 
@@ -12,31 +12,31 @@ _PLACE_WORDS: Final = frozenset({"in", "on", "to"})
 def redact_line(line: str) -> str:
     """Return a typed line with its secrets redacted; the very same text if it has none."""
     try:
-        tokens = words(line)
+        tokens = tokenize(line)
     except UsageError:
         return _cut_at_secret(line)
-    shown: list[str] = []
-    found = after_secret = False
+    redacted: list[str] = []
+    has_secret = after_secret = False
     for token in tokens:
         text = _redact_word(token)
         if text != token.text:
-            found = after_secret = True
+            has_secret = after_secret = True
             name, equals, _ = token.text.partition("=")
-            shown.append(f"{name}={MASK}" if equals and text.startswith(f"{name}=") and " " not in name else MASK)
+            redacted.append(f"{name}={MASK}" if equals and text.startswith(f"{name}=") and " " not in name else MASK)
         elif not after_secret or token.is_value or text.startswith("-") or text in _PLACE_WORDS:
             after_secret = False  # other words after a secret may be the rest of it, typed without quotes
-            shown.append(quote(text) if token.quoted else text)
+            redacted.append(quote(text) if token.quoted else text)
     # Some secrets take two words: `--password x`. A value in quotes or after `=` was judged already.
-    if found:
-        return hidden(" ".join(shown))
-    loose = " ".join(_blank_value(token) for token in tokens)
-    return line if hidden(loose) == loose else _cut_at_secret(loose)
+    if has_secret:
+        return hidden(" ".join(redacted))
+    blanked = " ".join(_blank_value(token) for token in tokens)
+    return line if hidden(blanked) == blanked else _cut_at_secret(blanked)
 
 
 def _redact_word(token: Token) -> str:
     name, equals, value = token.text.partition("=")
     if equals and not any(mark in name for mark in " ?@"):
-        return f"{hidden(name)}={hidden_value(name, value)}"
+        return f"{hidden(name)}={redact_value(name, value)}"
     return hidden(token.text)
 
 
@@ -47,6 +47,6 @@ def _blank_value(token: Token) -> str:
 
 def _cut_at_secret(line: str) -> str:
     """Return a line whose words are not clear up to its first secret, or all of it if it has none."""
-    text = plain(line)
-    shown = hidden(text)
-    return line if shown == text else shown[: shown.index(MASK) + len(MASK)]
+    text = normalize_text(line)
+    redacted = hidden(text)
+    return line if redacted == text else redacted[: redacted.index(MASK) + len(MASK)]

@@ -6,7 +6,7 @@ from functools import lru_cache
 from typing import Final
 
 
-class Promise(Enum):
+class NameClass(Enum):
     """What a name promises."""
 
     NOTHING = auto()
@@ -47,12 +47,12 @@ _BEFORE_ROUND: Final = _read_words(
 )
 _AFTER_VERB: Final = _read_words("through thru rate ratio fail threshold mark score grade percent percentage headers")
 # After the secret word, these say which secret it is or how it is written.
-_WHICH: Final = _read_words(
+_QUALIFIERS: Final = _read_words(
     "value data string base b hex hash plain old new current previous primary secondary default prod production "
     "staging dev test txt json yaml yml properties env conf ini toml xml pem"
 )
 # After the secret word, these make the setting one about a secret.
-_ABOUT: Final = _read_words(
+_METADATA_WORDS: Final = _read_words(
     "name names ref refs path file files dir directory location mount volume url uri endpoint host port address "
     "type types kind format class method mode scheme strategy provider backend source store storage engine driver "
     "cache bucket profile "
@@ -68,54 +68,62 @@ _ABOUT: Final = _read_words(
 )
 
 
-def secretive(name: str) -> bool:
+def is_secret_name(name: str) -> bool:
     """Return whether a name suggests a secret value: DB_PASSWORD, apiKey and jwt.secret do, secretName does not."""
-    return judge_name(name) in (Promise.TOKEN, Promise.PASSWORD)
+    return classify_name(name) in (NameClass.TOKEN, NameClass.PASSWORD)
 
 
-def judge_name(name: str) -> Promise:
+def classify_name(name: str) -> NameClass:
     """Return what a name promises. Its last word about secrets decides, together with the words after it."""
     name = name[-_LONGEST:]
-    return _judge_words(name) if STEM.search(name.lower()) else Promise.NOTHING
+    return _classify_words(name) if STEM.search(name.lower()) else NameClass.NOTHING
 
 
 @lru_cache(maxsize=2048)
-def _judge_words(name: str) -> Promise:
-    prefix, _, own = name.rpartition("/")
-    words = [word.lower() for word in _WORDS.findall(own)]
-    if not words or words[0] in _SWITCHES or own in _PROXIES or "checksum" in name.lower():
-        return Promise.NOTHING
+def _classify_words(name: str) -> NameClass:
+    prefix, _, base_name = name.rpartition("/")
+    words = [word.lower() for word in _WORDS.findall(base_name)]
+    if not words or words[0] in _SWITCHES or base_name in _PROXIES or "checksum" in name.lower():
+        return NameClass.NOTHING
     if "".join(words).endswith("basicauthuserinfo"):  # Kafka's `user:password`
-        return Promise.PASSWORD
-    promises = list(map(_judge_word, ["", *words], words, [*words[1:], ""]))
-    sure = [at for at, promise in enumerate(promises) if promise in (Promise.TOKEN, Promise.PASSWORD)]
-    if not sure:
-        last = next((at for at in reversed(range(len(words))) if words[at] not in _WHICH), 0)
-        return promises[last] if _PUBLIC.isdisjoint(words) else Promise.NOTHING
-    at = sure[-1]
-    if after := [word for word in words[at + 1 :] if word not in _WHICH]:
-        promise = _judge_ending(words[at], promises[at], after)
-        return Promise.OBJECT if promise is Promise.TOKEN and words[at] == "secret" and "." in prefix else promise
+        return NameClass.PASSWORD
+    name_classes = list(map(_classify_word, ["", *words], words, [*words[1:], ""]))
+    secret_indexes = [
+        at for at, name_class in enumerate(name_classes) if name_class in (NameClass.TOKEN, NameClass.PASSWORD)
+    ]
+    if not secret_indexes:
+        last = next((at for at in reversed(range(len(words))) if words[at] not in _QUALIFIERS), 0)
+        return name_classes[last] if _PUBLIC.isdisjoint(words) else NameClass.NOTHING
+    at = secret_indexes[-1]
+    if after := [word for word in words[at + 1 :] if word not in _QUALIFIERS]:
+        name_class = _classify_suffix(words[at], name_classes[at], after)
+        return (
+            NameClass.OBJECT
+            if name_class is NameClass.TOKEN and words[at] == "secret" and "." in prefix
+            else name_class
+        )
     # An annotation such as `nginx.ingress.kubernetes.io/auth-secret` names a Secret.
-    names_object = "." in prefix or own.endswith("auth-secret") or (at > 0 and words[at - 1] in _OBJECTS)
-    return Promise.OBJECT if words[at] == "secret" and names_object else promises[at]
+    names_object = "." in prefix or base_name.endswith("auth-secret") or (at > 0 and words[at - 1] in _OBJECTS)
+    return NameClass.OBJECT if words[at] == "secret" and names_object else name_classes[at]
 
 
-def _judge_word(before: str, word: str, after: str) -> Promise:
+def _classify_word(before: str, word: str, after: str) -> NameClass:
     if word == "pass" and (before in _BEFORE_ROUND or after in _AFTER_VERB):
-        return Promise.MAYBE
+        return NameClass.MAYBE
     if _PASSWORD.fullmatch(word):
-        return Promise.PASSWORD
+        return NameClass.PASSWORD
     if _TOKEN.fullmatch(word) or _KEY.fullmatch(word) or _KEY.fullmatch(before + word):
-        return Promise.TOKEN
-    return Promise.MAYBE if _MAYBE.fullmatch(word) else Promise.NOTHING
+        return NameClass.TOKEN
+    return NameClass.MAYBE if _MAYBE.fullmatch(word) else NameClass.NOTHING
 
 
-def _judge_ending(word: str, promise: Promise, after: list[str]) -> Promise:
+def _classify_suffix(word: str, name_class: NameClass, after: list[str]) -> NameClass:
     """Judge a name that goes on after its secret word: `DB_PASSWORD_REPLICA`, `TOKEN_ISSUER`, `VAULT_SECRET_ID`."""
     if after[-1] in ("id", "key") and "public" not in after:
-        return Promise.MAYBE
-    if after[-1] in _ABOUT or "public" in after:
-        return Promise.NOTHING
-    chosen = promise is Promise.PASSWORD or (len(after) == 1 and word not in ("token", "jwt"))  # tokens are generated
-    return promise if chosen and _ABOUT.isdisjoint(after) else Promise.MAYBE
+        return NameClass.MAYBE
+    if after[-1] in _METADATA_WORDS or "public" in after:
+        return NameClass.NOTHING
+    chosen = name_class is NameClass.PASSWORD or (
+        len(after) == 1 and word not in ("token", "jwt")
+    )  # tokens are generated
+    return name_class if chosen and _METADATA_WORDS.isdisjoint(after) else NameClass.MAYBE

@@ -9,9 +9,9 @@ from itertools import accumulate, pairwise
 from typing import Final
 
 from bot.core.json_values import Json, JsonValue
-from bot.core.masking.forms import find_forms
-from bot.core.masking.names import Promise, judge_name
-from bot.core.masking.text import MASK, lower_ascii, redact_text
+from bot.core.masking.forms import find_secret_patterns
+from bot.core.masking.names import NameClass, classify_name
+from bot.core.masking.text import MASK, lower_ascii, redact_and_collect
 from bot.core.masking.values import is_secret
 
 # Copies of the whole object as it was applied, Secret values included.
@@ -20,84 +20,88 @@ _COPIES: Final = re.compile(r"last-applied|last-handled|objectset\.rio\.cattle\.
 _WORD: Final = re.compile(r"[a-z]{0,10}|.{0,4}|\*+", re.DOTALL)
 
 
-def hidden_words(words: Sequence[str]) -> str:
+def redact_command(words: Sequence[str]) -> str:
     """A command line in one line, with `--password=x` and `--password x` hidden."""
-    return " ".join(_hidden_words(words, set()))
+    return " ".join(_redact_words(words, set()))
 
 
-def masked(value: JsonValue) -> JsonValue:
+def redact_json(value: JsonValue) -> JsonValue:
     """A JSON value with everything hidden that looks like a secret, and without copies of applied objects."""
-    return _masked(value, set())
+    return _redact_json(value, set())
 
 
-def masked_object(value: Json) -> dict[str, JsonValue]:
+def redact_object(value: Json) -> dict[str, JsonValue]:
     """Redact an object, including pairs such as `{name: DB_PASSWORD, value: …}` and all of `stringData`."""
-    return _masked_object(value, set())
+    return _redact_object(value, set())
 
 
-def discloses(value: JsonValue) -> bool:
+def has_secrets(value: JsonValue) -> bool:
     """Whether `masked` would hide anything of a value."""
-    return json.dumps(masked(value)) != json.dumps(value, default=list)
+    return json.dumps(redact_json(value)) != json.dumps(value, default=list)
 
 
-def secrets_in(*objects: JsonValue) -> frozenset[str]:
+def collect_secrets(*objects: JsonValue) -> frozenset[str]:
     """Return the values that `masked` hides in these objects, and those of Secrets, except for ordinary words."""
-    found: set[str] = set()
+    secrets: set[str] = set()
     for value in objects:
         if isinstance(value, Mapping) and isinstance(metadata := value.get("metadata"), Mapping):
             # managedFields are half of an object, and hold only the names of fields.
-            _masked({**value, "metadata": {**metadata, "managedFields": None}}, found)
+            _redact_json({**value, "metadata": {**metadata, "managedFields": None}}, secrets)
         else:
-            _masked(value, found)
-    return frozenset(one for secret in found if not _WORD.fullmatch(one := secret.strip()))
+            _redact_json(value, secrets)
+    return frozenset(stripped for secret in secrets if not _WORD.fullmatch(stripped := secret.strip()))
 
 
-def copies(annotation: str) -> bool:
+def is_object_copy(annotation: str) -> bool:
     """Whether an annotation holds a copy of the whole object."""
     return _COPIES.search(annotation) is not None
 
 
-def _masked(value: JsonValue, found: set[str]) -> JsonValue:
+def _redact_json(value: JsonValue, secrets: set[str]) -> JsonValue:
     if isinstance(value, str):
-        return redact_text(value, found)
+        return redact_and_collect(value, secrets)
     if isinstance(value, Mapping):
-        return _masked_object(value, found)
+        return _redact_object(value, secrets)
     if isinstance(value, Sequence):
         if value and all(isinstance(item, str) for item in value):
-            return _hidden_words([str(item) for item in value], found)
-        return [_masked(item, found) for item in value]
+            return _redact_words([str(item) for item in value], secrets)
+        return [_redact_json(item, secrets) for item in value]
     return value
 
 
-def _masked_object(value: Json, found: set[str]) -> dict[str, JsonValue]:
+def _redact_object(value: Json, secrets: set[str]) -> dict[str, JsonValue]:
     name = value.get("name")
     of_secret = value.get("kind") == "Secret"
     return {
-        key: _masked_item(name if key == "value" and isinstance(name, str) else key, item, found, of_secret=of_secret)
+        key: _redact_item(name if key == "value" and isinstance(name, str) else key, item, secrets, of_secret=of_secret)
         for key, item in value.items()
-        if not copies(key)
+        if not is_object_copy(key)
     }
 
 
-def _masked_item(key: str, item: JsonValue, found: set[str], *, of_secret: bool) -> JsonValue:
+def _redact_item(key: str, item: JsonValue, secrets: set[str], *, of_secret: bool) -> JsonValue:
     if isinstance(item, str | int) and is_secret(key, str(item)):
-        return _hide(item, found)
+        return _mask_value(item, secrets)
     if (key == "stringData" or (of_secret and key == "data")) and isinstance(item, Mapping):
-        return {name: _hide(_decoded(each) if key == "data" else each, found) for name, each in item.items()}
+        return {
+            name: _mask_value(_decode_base64(each) if key == "data" else each, secrets) for name, each in item.items()
+        }
     if isinstance(item, Mapping) and isinstance(inner := item.get("value"), str) and is_secret(key, inner):
-        return _masked({**item, "value": _hide(inner, found)}, found)
-    if isinstance(item, list | tuple) and judge_name(key) is not Promise.NOTHING:
-        item = [_hide(entry, found) if isinstance(entry, str) and is_secret(key, entry) else entry for entry in item]
-    return _masked(item, found)
+        return _redact_json({**item, "value": _mask_value(inner, secrets)}, secrets)
+    if isinstance(item, list | tuple) and classify_name(key) is not NameClass.NOTHING:
+        item = [
+            _mask_value(entry, secrets) if isinstance(entry, str) and is_secret(key, entry) else entry for entry in item
+        ]
+    return _redact_json(item, secrets)
 
 
-def _hide(value: JsonValue, found: set[str]) -> str:
+def _mask_value(value: JsonValue, secrets: set[str]) -> str:
     if isinstance(value, str):
-        found.add(value)
+        secrets.add(value)
     return MASK
 
 
-def _decoded(value: JsonValue) -> JsonValue:
+def _decode_base64(value: JsonValue) -> JsonValue:
     """Decode a Secret's value. Binary data stays in base64."""
     try:
         return base64.b64decode(str(value), validate=True).decode()
@@ -105,22 +109,22 @@ def _decoded(value: JsonValue) -> JsonValue:
         return value
 
 
-def _hidden_words(words: Sequence[str], found: set[str]) -> list[str]:
+def _redact_words(words: Sequence[str], secrets: set[str]) -> list[str]:
     """Redact the words of a command line, including the whole word after a flag such as `--password`."""
-    shown = [_redact_word(before, word, found) for before, word in pairwise(("", *words))]
-    line = " ".join(shown)  # `redis-cli`, `-a`, `…` are three words
-    starts = sorted(start for start, _ in find_forms(line, lower_ascii(line)))
-    for index, end in enumerate(accumulate(len(word) + 1 for word in tuple(shown))):
+    redacted = [_redact_word(before, word, secrets) for before, word in pairwise(("", *words))]
+    line = " ".join(redacted)  # `redis-cli`, `-a`, `…` are three words
+    starts = sorted(start for start, _ in find_secret_patterns(line, lower_ascii(line)))
+    for index, end in enumerate(accumulate(len(word) + 1 for word in tuple(redacted))):
         while starts and starts[0] < end:
             starts.pop(0)
-            shown[index] = _hide(words[index], found)
-    return shown
+            redacted[index] = _mask_value(words[index], secrets)
+    return redacted
 
 
-def _redact_word(before: str, word: str, found: set[str]) -> str:
+def _redact_word(before: str, word: str, secrets: set[str]) -> str:
     if before.startswith("-") and "=" not in before and not word.startswith("--") and is_secret(before, word):
-        return _hide(word, found)
+        return _mask_value(word, secrets)
     flag, _, value = word.partition("=")
     if flag.startswith("-") and " " not in flag and is_secret(flag, value):
-        return f"{flag}={_hide(value, found)}"
-    return redact_text(word, found)
+        return f"{flag}={_mask_value(value, secrets)}"
+    return redact_and_collect(word, secrets)

@@ -7,9 +7,9 @@ import re
 from collections.abc import Iterator
 from typing import Final
 
-from bot.core.masking.forms import Span
-from bot.core.masking.names import STEM, Promise, judge_name, secretive
-from bot.core.masking.values import is_secret, is_stand_in, looks_generated
+from bot.core.masking.forms import TextSpan
+from bot.core.masking.names import STEM, NameClass, classify_name, is_secret_name
+from bot.core.masking.values import is_placeholder, is_secret, looks_generated
 
 _BEFORE: Final = 120  # characters that are read before a name
 _AFTER: Final = 600
@@ -85,15 +85,15 @@ _FALLBACK: Final = re.compile(
 _NSSWITCH: Final = re.compile(r"(?:files|compat|sss)\b")
 
 
-def find_settings(text: str, lowered: str) -> Iterator[Span]:
+def find_settings(text: str, lowered: str) -> Iterator[TextSpan]:
     """Yield where the secret values of named settings are, with their quotes."""
     at = 0
     while stem := STEM.search(lowered, at):
         lead = text[max(0, stem.start() - _BEFORE) : stem.start()].rpartition("\n")[2]
-        length = _match_end(_NAME, lead[::-1], 0)
-        start, at = stem.start() - length, _match_end(_NAME, text, stem.start())
+        length = _find_match_end(_NAME, lead[::-1], 0)
+        start, at = stem.start() - length, _find_match_end(_NAME, text, stem.start())
         name = text[start:at]
-        if judge_name(name) is not Promise.NOTHING:
+        if classify_name(name) is not NameClass.NOTHING:
             yield from _read_children(text, name, at)
             lead = lead[: len(lead) - length]
             yield from _read_fallback(text, name, start - len(lead), at)
@@ -104,7 +104,7 @@ def find_settings(text: str, lowered: str) -> Iterator[Span]:
                 at = span[1]
 
 
-def _find_values(text: str, lead: str, name: str, at: int) -> Iterator[Span]:
+def _find_values(text: str, lead: str, name: str, at: int) -> Iterator[TextSpan]:
     """Yield the secrets that follow a name. `lead` is its line before it, and `at` is where it ends."""
     limit = at + _AFTER
     if _TAG.search(lead) and (element := _ELEMENT.match(text, at, limit)):
@@ -131,9 +131,9 @@ def _find_values(text: str, lead: str, name: str, at: int) -> Iterator[Span]:
         yield from _read_value(text, name, space.end(), _BARE)
 
 
-def _read_fallback(text: str, name: str, line: int, at: int) -> Iterator[Span]:
+def _read_fallback(text: str, name: str, line: int, at: int) -> Iterator[TextSpan]:
     """Yield the secret default of a lookup that has this name, or that is assigned to it. The name ends `at`."""
-    for lookup in _LOOKUP.finditer(text, line, _match_end(_REST, text, at, _GUESSED)):
+    for lookup in _LOOKUP.finditer(text, line, _find_match_end(_REST, text, at, _GUESSED)):
         fallback = _FALLBACK.match(text, lookup.end())
         if not fallback or fallback.start("value") < at:
             continue
@@ -148,15 +148,15 @@ def _starts_next_item(lead: str, field: str) -> bool:
     return row is not None and not row["indent"].strip() and start.startswith(f"{row['indent'][2:]}- value")
 
 
-def _read_siblings(text: str, lead: str, name: str, start: int) -> Iterator[Span]:
+def _read_siblings(text: str, lead: str, name: str, start: int) -> Iterator[TextSpan]:
     """Yield the secret `value` of the mapping whose `name` begins here, in whatever order its fields are."""
     first = max(0, start - _AFTER)
     if before := _VALUE_BEFORE.search(text, first, start):
         yield from _read_value(text, name, before.start("value"), _IN_LIST)
-    if not (own := _NAME_ROW.fullmatch(lead)):
+    if not (name_row := _NAME_ROW.fullmatch(lead)):
         return
-    column, line = len(own["indent"]), start - len(lead)
-    above = [] if "-" in own["indent"] else list(_FIELD_ROW.finditer(text, first, line))
+    column, line = len(name_row["indent"]), start - len(lead)
+    above = [] if "-" in name_row["indent"] else list(_FIELD_ROW.finditer(text, first, line))
     below = _FIELD_ROW.finditer(text, start, start + _AFTER)
     for rows, upwards in ((reversed(above), True), (below, False)):
         for row in rows:
@@ -172,9 +172,9 @@ def _read_siblings(text: str, lead: str, name: str, start: int) -> Iterator[Span
                 break
 
 
-def _read_parts(text: str, lead: str, name: str, at: int) -> list[Span] | None:
+def _read_parts(text: str, lead: str, name: str, at: int) -> list[TextSpan] | None:
     """Return the secrets of a value that has parts: a list, or several lines. None for any other."""
-    if (items := _LIST.match(text, at)) and not is_stand_in(items[0][:_AFTER]):
+    if (items := _LIST.match(text, at)) and not is_placeholder(items[0][:_AFTER]):
         parts = _LIST_ITEM.finditer(text, *items.span())
         return [part.span() for part in parts if is_secret(name, part[0].strip("\"'\\ "))]
     if (string := _LONG_STRING.match(text, at)) and "\n" in string["text"]:
@@ -187,12 +187,12 @@ def _read_parts(text: str, lead: str, name: str, at: int) -> list[Span] | None:
     return None
 
 
-def _read_assigned(text: str, lead: str, name: str, sign: re.Match[str]) -> Iterator[Span]:
+def _read_assigned(text: str, lead: str, name: str, sign: re.Match[str]) -> Iterator[TextSpan]:
     """Yield the secrets after `=` or `:`. What stands before the name says where a value without quotes ends."""
     at, colon = sign.end(), sign["sign"].strip() == ":"
     quoted = _QUOTED.match(text, at, at + _AFTER) is not None
-    tight = sign["sign"] == ":" and not quoted and text[at : at + 1].strip()
-    if tight and ("/" in name or lead.endswith(":") or not _is_guess(text, at)):
+    unspaced = sign["sign"] == ":" and not quoted and text[at : at + 1].strip()
+    if unspaced and ("/" in name or lead.endswith(":") or not _looks_like_credential(text, at)):
         return  # an image, an address or an ARN
     if sign["sign"].startswith("= ") and lead.strip():
         return  # an empty value, and then the next word
@@ -202,30 +202,34 @@ def _read_assigned(text: str, lead: str, name: str, sign: re.Match[str]) -> Iter
         elif not (name == "passwd" and _NSSWITCH.match(text, at)):
             yield from _read_value(text, name, at, _REST)
     elif not colon:
-        ending = _IN_QUERY if lead.endswith(("?", "&", "&amp;")) else _IN_CONNECTION if lead.endswith(";") else _BARE
-        yield from _read_value(text, name, at, ending)
+        value_pattern = (
+            _IN_QUERY if lead.endswith(("?", "&", "&amp;")) else _IN_CONNECTION if lead.endswith(";") else _BARE
+        )
+        yield from _read_value(text, name, at, value_pattern)
     elif "{" in lead and lead.rstrip("\"'\\ ").endswith(("{", ",")):
         yield from _read_value(text, name, at, _IN_BRACES)
-    elif quoted or _is_guess(text, at):  # in a sentence a colon says little: "anonymous token: unexpected status"
+    elif quoted or _looks_like_credential(
+        text, at
+    ):  # in a sentence a colon says little: "anonymous token: unexpected status"
         yield from _read_value(text, name, at, _BARE)
 
 
-def _read_value(text: str, name: str, at: int, ending: re.Pattern[str]) -> Iterator[Span]:
-    """Yield the value that begins here if it is a secret. `ending` matches one without quotes."""
+def _read_value(text: str, name: str, at: int, value_pattern: re.Pattern[str]) -> Iterator[TextSpan]:
+    """Yield the value that begins here if it is a secret. `value_pattern` matches one without quotes."""
     limit = at + _AFTER
     quoted = _QUOTED.match(text, at, limit)
-    found = quoted or ending.match(text, at, limit)
-    if found is None:
+    match = quoted or value_pattern.match(text, at, limit)
+    if match is None:
         return
-    value = found[0].strip("\"'\\") if quoted else _ANCHOR.sub("", _COMMENT.sub("", found[0])).rstrip("\"',; ")
+    value = match[0].strip("\"'\\") if quoted else _ANCHOR.sub("", _COMMENT.sub("", match[0])).rstrip("\"',; ")
     if is_secret(name, value) and (quoted or not _ALIAS.fullmatch(value)):
-        yield at, _match_end(_REST, text, at) if ending is _REST or found.end() == limit else found.end()
+        yield at, _find_match_end(_REST, text, at) if value_pattern is _REST or match.end() == limit else match.end()
 
 
-def _read_block(text: str, name: str, header: re.Match[str], indent: int) -> Iterator[Span]:
+def _read_block(text: str, name: str, header: re.Match[str], indent: int) -> Iterator[TextSpan]:
     """Yield the secret lines below a YAML key: its text, or the items of its list."""
     literal, at = header[0].startswith(("|", ">")), header.end()
-    if literal and not secretive(name):
+    if literal and not is_secret_name(name):
         return
     while row := _ROW.match(text, at):
         at, value = row.end(), row["value"].strip()
@@ -238,7 +242,7 @@ def _read_block(text: str, name: str, header: re.Match[str], indent: int) -> Ite
         yield row.span("value")
 
 
-def _read_children(text: str, name: str, at: int) -> Iterator[Span]:
+def _read_children(text: str, name: str, at: int) -> Iterator[TextSpan]:
     """Yield the secrets of a YAML mapping, judged by their full names: `db` below `credentials` is `credentials.db`."""
     if not (first := _FIRST_CHILD.match(text, at, at + _AFTER)):
         return
@@ -256,29 +260,31 @@ def _read_children(text: str, name: str, at: int) -> Iterator[Span]:
 
 def _is_directive(text: str, lead: str, name: str, at: int) -> bool:
     """Return whether the word after a name and a space is its value, as in `requirepass x`, rather than prose."""
-    word = text[at : _match_end(_BARE, text, at, _AFTER)]
+    word = text[at : _find_match_end(_BARE, text, at, _AFTER)]
     if name.startswith("-") or name in _DIRECTIVES or _SETTER.search(lead):
         return not word.startswith("-")
     if "/" in name or not word:
         return False
     plain = name.lower() in _PLAIN_WORDS
-    password = judge_name(name) is Promise.PASSWORD
+    password = classify_name(name) is NameClass.PASSWORD
     if word[0] in "\"'":
         return password or (not plain and not lead.strip())
-    alone = _LINE_START.fullmatch(lead) and not text[at + len(word) : _match_end(_REST, text, at, _AFTER)].strip()
-    if alone and (name.isupper() or "-" not in name) and (not plain or (password and lead.isspace())):
+    whole_line = (
+        _LINE_START.fullmatch(lead) and not text[at + len(word) : _find_match_end(_REST, text, at, _AFTER)].strip()
+    )
+    if whole_line and (name.isupper() or "-" not in name) and (not plain or (password and lead.isspace())):
         return True
     # Not after what may be the name of an app: its version would be taken for a secret.
     app = name.islower() and "_" not in name and name != "password"
-    return not app and (password or not plain) and _is_guess(text, at)
+    return not app and (password or not plain) and _looks_like_credential(text, at)
 
 
-def _is_guess(text: str, at: int) -> bool:
+def _looks_like_credential(text: str, at: int) -> bool:
     """Return whether the word here is unlike prose: it mixes letters and digits."""
-    word = text[at : _match_end(_BARE, text, at, _GUESSED)].rstrip(".")
+    word = text[at : _find_match_end(_BARE, text, at, _GUESSED)].rstrip(".")
     return len(word) >= _SHORTEST_GUESS and (_GUESS.fullmatch(word) is not None or looks_generated(word, shortest=16))
 
 
-def _match_end(pattern: re.Pattern[str], text: str, at: int, most: int | None = None) -> int:
-    found = pattern.match(text, at, len(text) if most is None else at + most)
-    return found.end() if found else at
+def _find_match_end(pattern: re.Pattern[str], text: str, at: int, max_length: int | None = None) -> int:
+    match = pattern.match(text, at, len(text) if max_length is None else at + max_length)
+    return match.end() if match else at

@@ -4,7 +4,7 @@ import string
 from collections.abc import Iterator
 from typing import Final
 
-from bot.core.masking.forms import Span, find_forms
+from bot.core.masking.forms import TextSpan, find_secret_patterns
 from bot.core.masking.settings import find_settings
 from bot.core.masking.values import is_secret
 
@@ -16,25 +16,25 @@ _LOWER: Final = str.maketrans(string.ascii_uppercase, string.ascii_lowercase)
 
 def hidden(text: str) -> str:
     """Redact the secrets in a text: `password=…`, credentials in URLs, tokens, private keys."""
-    return redact_text(text, set())
+    return redact_and_collect(text, set())
 
 
-def hidden_value(name: str, value: str) -> str:
+def redact_value(name: str, value: str) -> str:
     """Redact a setting's value: all of it if it is a secret, else the secrets in it."""
     return MASK if is_secret(name, value) else hidden(value)
 
 
-def holds_secret(name: str, value: str) -> bool:
+def contains_secret(name: str, value: str) -> bool:
     """Return whether a setting's value is a secret or has one in it."""
-    return hidden_value(name, value) != value
+    return redact_value(name, value) != value
 
 
-def secret_parts(text: str) -> Iterator[Span]:
+def find_secret_spans(text: str) -> Iterator[TextSpan]:
     """Yield where the secrets of a text are, in order and without overlaps."""
     if len(text) < _SHORTEST:
         return
     lowered = lower_ascii(text)
-    spans = sorted((*find_forms(text, lowered), *find_settings(text, lowered)))
+    spans = sorted((*find_secret_patterns(text, lowered), *find_settings(text, lowered)))
     if not spans:
         return
     start, end = spans[0]
@@ -46,14 +46,14 @@ def secret_parts(text: str) -> Iterator[Span]:
     yield start, end
 
 
-def redact_text(text: str, found: set[str]) -> str:
-    """Redact the secrets in a text, and add them to `found`."""
-    shown, done = [], 0
-    for start, end in secret_parts(text):
-        found.add(text[start:end].rstrip(",; ").strip("\"'\\"))
-        shown += [text[done:start], MASK]
+def redact_and_collect(text: str, secrets: set[str]) -> str:
+    """Redact the secrets in a text, and add them to `secrets`."""
+    pieces, done = [], 0
+    for start, end in find_secret_spans(text):
+        secrets.add(text[start:end].rstrip(",; ").strip("\"'\\"))
+        pieces += [text[done:start], MASK]
         done = end
-    return "".join(shown) + text[done:]
+    return "".join(pieces) + text[done:]
 
 
 def lower_ascii(text: str) -> str:

@@ -4,9 +4,9 @@ import re
 from itertools import pairwise
 from typing import Final
 
-from bot.core.masking.names import Promise, judge_name
+from bot.core.masking.names import NameClass, classify_name
 
-_JUDGED: Final = 512  # characters of a value that are looked at
+_MAX_CHECKED_LENGTH: Final = 512  # characters of a value that are looked at
 _SHORTEST_PIN: Final = 3
 _SHORTEST_NUMERIC_TOKEN: Final = 6
 _CHANGES: Final = 3  # between letters and digits, in a generated value
@@ -18,8 +18,10 @@ _REFERENCE: Final = re.compile(
     r"|(?<![\w$])\${1,2}(?:[A-Z_][A-Z0-9_]*|[a-z_][a-z_.-]*|\d|[a-z]+[-_.:][\w.:-]+)(?![\w!#%*])"
     r"|^(?:%\w+%|@[\w.]+@|__\w+__|\{[A-Za-z_.]*\}|`[a-z]+ [^`]*`|\$[A-Za-z]+)$"
 )
-_BESIDE: Final = re.compile(r"[\w .:/@=,;&?\"'\\)}-]*")  # what may stand beside a reference, unlike `!`, `#` or `^`
-_ELSEWHERE: Final = re.compile(
+_AROUND_REFERENCE: Final = re.compile(
+    r"[\w .:/@=,;&?\"'\\)}-]*"
+)  # what may stand beside a reference, unlike `!`, `#` or `^`
+_EXTERNAL_REFERENCE: Final = re.compile(
     r"(?:vault|env|file|secret|secretref|ssm|sm|classpath|arn|ref\+\w+):\S|![A-Za-z]+ |ENC[\[(]|projects/[^/]+/secrets/"
     r"|(?:os|process|var|local|self|this|config|settings|secrets|env|args)\.[A-Za-z_]"
     r"|[A-Za-z_][\w.]*(?:\(\)|[(\[]\s*[\"'][\w./ -]+(?:[\"']|$))|[A-Za-z_]+(?:\.\w+)+[(\[]"
@@ -49,45 +51,47 @@ _PIECE: Final = re.compile(r"\d+|[A-Z]?[a-z]+|[A-Z]+(?![a-z])")
 
 def is_secret(name: str, value: str) -> bool:
     """Return whether a setting's whole value is a secret. `holds_secret` also looks inside the value."""
-    promise = judge_name(name)
-    if promise is Promise.NOTHING:
+    name_class = classify_name(name)
+    if name_class is NameClass.NOTHING:
         return False
-    value = value.strip()[:_JUDGED]
+    value = value.strip()[:_MAX_CHECKED_LENGTH]
     if "\n" in value:  # a file is a secret as a whole only if its name leaves no doubt
-        return promise in (Promise.TOKEN, Promise.PASSWORD)
+        return name_class in (NameClass.TOKEN, NameClass.PASSWORD)
     if default := _DEFAULT.fullmatch(value):
         value = default["default"]
-    if is_stand_in(value) or _CONSTANT.fullmatch(value) or _URL.fullmatch(value) or _is_path(value):
+    if is_placeholder(value) or _CONSTANT.fullmatch(value) or _URL.fullmatch(value) or _is_path(value):
         return False
-    match promise:
-        case Promise.PASSWORD:
+    match name_class:
+        case NameClass.PASSWORD:
             return not value.isdecimal() or len(value) >= _SHORTEST_PIN
-        case Promise.TOKEN if value.isdecimal():
+        case NameClass.TOKEN if value.isdecimal():
             return len(value) >= _SHORTEST_NUMERIC_TOKEN
-        case Promise.TOKEN:
+        case NameClass.TOKEN:
             return not _SENTENCE.fullmatch(value) or looks_generated(value) or "secret" in name.lower()
-        case Promise.OBJECT:
+        case NameClass.OBJECT:
             return not _OBJECT_NAME.fullmatch(value) or looks_generated(value, shortest=16)
         case _:
             login = name.lower().endswith("auth") and _LOGIN.fullmatch(value) is not None
             return login or (" " not in value.replace(", ", ",") and looks_generated(value))
 
 
-def is_stand_in(value: str) -> bool:
+def is_placeholder(value: str) -> bool:
     """Return whether a value is empty, or a reference or placeholder that stands for a secret."""
-    if not value or _PLACEHOLDER.fullmatch(value) or _ELSEWHERE.match(value):
+    if not value or _PLACEHOLDER.fullmatch(value) or _EXTERNAL_REFERENCE.match(value):
         return True
     if _VARIABLE.fullmatch(value) and _SECRET_WORD.search(value):
         return True
     rest, references = _REFERENCE.subn(" ", value)
-    return references > 0 and not looks_generated(rest) and (" " in value or _BESIDE.fullmatch(rest) is not None)
+    return (
+        references > 0 and not looks_generated(rest) and (" " in value or _AROUND_REFERENCE.fullmatch(rest) is not None)
+    )
 
 
 def looks_generated(value: str, shortest: int = 10) -> bool:
     """Return whether a value has a part that is random characters rather than words."""
     if len(value) < shortest:
         return False
-    return _UUID.search(value) is not None or any(map(_is_random, _RUN.findall(value[:_JUDGED])))
+    return _UUID.search(value) is not None or any(map(_is_random, _RUN.findall(value[:_MAX_CHECKED_LENGTH])))
 
 
 def _is_random(run: str) -> bool:

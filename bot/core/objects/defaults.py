@@ -9,8 +9,8 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Final
 
-from bot.core.json_values import Json, JsonValue, items, pick, split_path, text, words
-from bot.core.masking import discloses
+from bot.core.json_values import Json, JsonValue, get_items, get_path, get_strings, get_text, split_path
+from bot.core.masking import has_secrets
 from bot.core.plan import Absent, Change, ObjectChange, Plan, Preview, Verb
 
 _POD: Final = r".*\.template\.spec"
@@ -94,70 +94,70 @@ def hide_defaults(plan: Plan, preview: Preview) -> Preview:
 
 def _is_creation(step: Change) -> bool:
     # A body with a secret is not stored. Without it nothing tells what was asked for, so all is shown.
-    return isinstance(step.expects, Absent) and bool(step.body) and not discloses(step.body)
+    return isinstance(step.expects, Absent) and bool(step.body) and not has_secrets(step.body)
 
 
 def _hide_in_object(change: ObjectChange, write: Change) -> ObjectChange:
     fields = []
     for field in change.fields:
         *parents, key = map(str, split_path(field.path))
-        asked = pick(write.body, field.path)
-        kept = _hide_in_mapping(".".join(parents), {key: field.after}, {key: asked}, write)
-        if key in kept:
-            fields.append(replace(field, after=kept[key]))
+        requested = get_path(write.body, field.path)
+        visible = _hide_in_mapping(".".join(parents), {key: field.after}, {key: requested}, write)
+        if key in visible:
+            fields.append(replace(field, after=visible[key]))
     return replace(change, fields=tuple(fields)) if fields else change
 
 
-def _hide_in_mapping(path: str, written: Json, asked: Json, write: Change) -> Json:
-    """Return the fields to show of the mapping at `path`. `asked` is the same mapping in the request."""
-    defaults = _list_defaults(path, written)
+def _hide_in_mapping(path: str, stored: Json, requested: Json, write: Change) -> Json:
+    """Return the fields to show of the mapping at `path`. `requested` is the same mapping in the request."""
+    defaults = _list_defaults(path, stored)
     generated = _GENERATED.get(write.target.kind)
-    kept: dict[str, JsonValue] = {}
-    for key, value in written.items():
-        inner, wanted = f"{path}.{key}".lstrip("."), asked.get(key)
+    visible: dict[str, JsonValue] = {}
+    for key, value in stored.items():
+        inner, requested_value = f"{path}.{key}".lstrip("."), requested.get(key)
         # A Job is copied from its CronJob, whose template has got the defaults already.
-        unasked = wanted is None or (write.verb is Verb.CREATE and wanted == value)
-        if unasked and key in defaults and defaults[key] == value:
+        unrequested = requested_value is None or (write.verb is Verb.CREATE and requested_value == value)
+        if unrequested and key in defaults and defaults[key] == value:
             continue
-        if unasked and generated and generated.fullmatch(inner) and "None" not in (value, *words(value)):
+        if unrequested and generated and generated.fullmatch(inner) and "None" not in (value, *get_strings(value)):
             continue
-        shown = _hide_in_value(inner, value, wanted, write)
-        if shown != {} or value == {}:
-            kept[key] = shown
-    return kept
+        visible_value = _hide_in_value(inner, value, requested_value, write)
+        if visible_value != {} or value == {}:
+            visible[key] = visible_value
+    return visible
 
 
-def _hide_in_value(path: str, value: JsonValue, asked: JsonValue, write: Change) -> JsonValue:
+def _hide_in_value(path: str, value: JsonValue, requested: JsonValue, write: Change) -> JsonValue:
     if isinstance(value, Mapping):
-        return _hide_in_mapping(path, value, asked if isinstance(asked, Mapping) else {}, write)
-    if not items(value):
+        return _hide_in_mapping(path, value, requested if isinstance(requested, Mapping) else {}, write)
+    if not get_items(value):
         return value
     return [
-        _hide_in_mapping(path, item, _find_asked_item(item, position, items(asked)), write)
-        for position, item in enumerate(items(value))
+        _hide_in_mapping(path, item, _find_requested_item(item, position, get_items(requested)), write)
+        for position, item in enumerate(get_items(value))
     ]
 
 
-def _find_asked_item(item: Json, position: int, asked: Sequence[Json]) -> Json:
+def _find_requested_item(item: Json, position: int, requested: Sequence[Json]) -> Json:
     """Return the requested item of a list: by name if it has one, because admission may have put others before it."""
     if "name" in item:
-        return next((candidate for candidate in asked if candidate.get("name") == item["name"]), {})
-    return asked[position] if position < len(asked) else {}
+        return next((candidate for candidate in requested if candidate.get("name") == item["name"]), {})
+    return requested[position] if position < len(requested) else {}
 
 
-def _list_defaults(path: str, written: Json) -> Json:
+def _list_defaults(path: str, stored: Json) -> Json:
     defaults: dict[str, JsonValue] = {}
     for pattern, values in _DEFAULTS.items():
         if re.fullmatch(pattern, path):
-            defaults |= {key: value for key, value in values.items() if key in written and written[key] == value}
+            defaults |= {key: value for key, value in values.items() if key in stored and stored[key] == value}
     if re.fullmatch(_CONTAINER, path):
-        image = text(written, "image")
+        image = get_text(stored, "image")
         floating = "@" not in image and image.rpartition("/")[2].partition(":")[2] in ("", "latest")
         defaults["imagePullPolicy"] = "Always" if floating else "IfNotPresent"
     elif re.fullmatch(_POD, path):
-        defaults["serviceAccount"] = written.get("serviceAccountName")
+        defaults["serviceAccount"] = stored.get("serviceAccountName")
     elif path == "spec.ports":
-        defaults["targetPort"] = written.get("port")
+        defaults["targetPort"] = stored.get("port")
     return defaults
 
 

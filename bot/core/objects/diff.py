@@ -8,11 +8,11 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Final
 
-from bot.core.json_values import Json, JsonValue, pick, split_path
-from bot.core.masking import MASK, masked, masked_object, secretive
-from bot.core.objects.text_lines import is_lines, line_changes, lines_of, of_files
+from bot.core.json_values import Json, JsonValue, get_path, split_path
+from bot.core.masking import MASK, is_secret_name, redact_json, redact_object
+from bot.core.objects.text_lines import are_multiline_texts, diff_text_lines, is_line_block, split_line_block
 from bot.core.plan import FieldChange, ObjectChange, ObjectRef
-from bot.core.reply import Diff, Sign
+from bot.core.reply import Diff, DiffSign
 
 ACTION_ANNOTATION: Final = "steersman.dev/action-id"
 """Rides on every write that can carry an annotation: after a crash the object itself says what happened."""
@@ -36,7 +36,7 @@ _NOISE: Final = frozenset(
 # Maps that may contain ignored keys: compared key by key, even if one side is missing.
 _MAPS: Final = ("metadata", "metadata.annotations", "metadata.labels")
 # Under these parents a field's own name says what it is. Any other is named: it tells the container or the variable.
-_OBVIOUS: Final = ("", "spec", "data")
+_UNLABELED_PARENTS: Final = ("", "spec", "data")
 # Strings that YAML reads as strings without quotes: words, images, quantities.
 _PLAIN: Final = re.compile(r"[A-Za-z_/][\w./@+-]*(:[\w./@+-]+)*( [\w./@+-]+)*|\d+([numkMGTPE]|[KMGTPE]i|%|s)", re.ASCII)
 _SPECIAL: Final = frozenset({"true", "false", "null", "yes", "no", "on", "off", "y", "n"})
@@ -45,59 +45,59 @@ _SPECIAL: Final = frozenset({"true", "false", "null", "yes", "no", "on", "off", 
 _LIST_KEYS: Final = ("name", "containerPort", "port", "mountPath", "ip", "type", "key", "resource.name")
 
 
-def changes(before: Json | None, after: Json | None) -> tuple[FieldChange, ...]:
+def diff_objects(before: Json | None, after: Json | None) -> tuple[FieldChange, ...]:
     """The fields that differ, in the order of their paths. None stands for "does not exist".
 
     What looks like a secret is hidden in them: they are shown, and kept in the ledger.
     """
-    found = _walk("", before or {}, after or {})
+    raw_changes = _diff_values("", before or {}, after or {})
     if "Secret" in {(before or {}).get("kind"), (after or {}).get("kind")}:
-        return tuple(map(_of_secret, found))
-    return tuple(shown for change in found for shown in _shown(change))
+        return tuple(map(_redact_secret_change, raw_changes))
+    return tuple(redacted for change in raw_changes for redacted in _redact_for_display(change))
 
 
-def bare(ref: ObjectRef) -> Json:
+def build_empty_object(ref: ObjectRef) -> Json:
     """Return what a new object is compared with, so that its diff does not repeat its title."""
     metadata = {"name": ref.name, "namespace": ref.namespace or None}
     return {"apiVersion": ref.api_version, "kind": ref.kind, "metadata": metadata}
 
 
-def removed(manifest: Json | None) -> tuple[FieldChange, ...]:
+def diff_deletion(manifest: Json | None) -> tuple[FieldChange, ...]:
     """Return what a deletion loses: the object's data or spec. Nothing for a pod, whose controller has the spec."""
     if manifest is None or manifest.get("kind") == "Pod":
         return ()
-    kept = {key: manifest[key] for key in ("kind", "data", "spec") if key in manifest}
-    return changes(kept, {"kind": manifest.get("kind")})
+    content = {key: manifest[key] for key in ("kind", "data", "spec") if key in manifest}
+    return diff_objects(content, {"kind": manifest.get("kind")})
 
 
-def lines(change: ObjectChange) -> Diff:
+def render_diff(change: ObjectChange) -> Diff:
     """An object's change as people read it: `- image: v1` / `+ image: v2`, with where it stands if it is not clear."""
-    parents = {_parent(field.path) for field in change.fields}
-    shown: list[tuple[Sign, str]] = []
+    parents = {_get_parent_path(field.path) for field in change.fields}
+    diff_rows: list[tuple[DiffSign, str]] = []
     last = ""
     for field in change.fields:
-        parent, key = _parent(field.path), _leaf(field.path)
-        if is_lines(field.before) or is_lines(field.after):
+        parent, key = _get_parent_path(field.path), _get_last_key(field.path)
+        if is_line_block(field.before) or is_line_block(field.after):
             if field.path != last:
-                shown.append((Sign.WHERE, key))
+                diff_rows.append((DiffSign.WHERE, key))
                 last = field.path
-            shown.extend((Sign.GONE, line) for line in lines_of(field.before))
-            shown.extend((Sign.NEW, line) for line in lines_of(field.after))
+            diff_rows.extend((DiffSign.GONE, line) for line in split_line_block(field.before))
+            diff_rows.extend((DiffSign.NEW, line) for line in split_line_block(field.after))
             continue
-        if (len(parents) > 1 or parent not in _OBVIOUS) and parent != last:
-            shown.append((Sign.WHERE, parent or "object"))
+        if (len(parents) > 1 or parent not in _UNLABELED_PARENTS) and parent != last:
+            diff_rows.append((DiffSign.WHERE, parent or "object"))
             last = parent
-        shown.extend((Sign.GONE, line) for line in _render(key, field.before))
-        shown.extend((Sign.NEW, line) for line in _render(key, field.after))
-    return Diff(str(change.ref), tuple(shown))
+        diff_rows.extend((DiffSign.GONE, line) for line in _render_field(key, field.before))
+        diff_rows.extend((DiffSign.NEW, line) for line in _render_field(key, field.after))
+    return Diff(str(change.ref), tuple(diff_rows))
 
 
 def parse_diffs(audit_lines: Sequence[str]) -> tuple[Diff, ...]:
     """Read the diffs of an audit record (`Proposal.diff`): a title, then lines that begin with their sign."""
-    diffs: list[tuple[str, list[tuple[Sign, str]]]] = []
+    diffs: list[tuple[str, list[tuple[DiffSign, str]]]] = []
     for line in audit_lines:
-        if diffs and line[:1] in tuple(Sign):
-            diffs[-1][1].append((Sign(line[0]), line[2:]))
+        if diffs and line[:1] in tuple(DiffSign):
+            diffs[-1][1].append((DiffSign(line[0]), line[2:]))
         else:
             diffs.append((line, []))
     return tuple(Diff(title, tuple(signed)) for title, signed in diffs)
@@ -105,44 +105,44 @@ def parse_diffs(audit_lines: Sequence[str]) -> tuple[Diff, ...]:
 
 def looks_secret(kind: str, change: FieldChange) -> bool:
     """Return whether the values of a change of this kind of object are hidden from people, and so never stored."""
-    return (_of_secret if kind == "Secret" else _discreet)(change) != change
+    return (_redact_secret_change if kind == "Secret" else _redact_change)(change) != change
 
 
-def yaml_lines(value: JsonValue, indent: int = 0) -> Iterator[str]:
+def render_yaml_lines(value: JsonValue, indent: int = 0) -> Iterator[str]:
     """A JSON value as block YAML. Strings are quoted wherever YAML could read them as something else."""
     pad = "  " * indent
     if isinstance(value, Mapping) and value:
         for key, item in value.items():
-            yield from _yaml_item(f"{pad}{_scalar(str(key))}:", item, indent + 1)
+            yield from _render_yaml_item(f"{pad}{_format_scalar(str(key))}:", item, indent + 1)
     elif isinstance(value, Sequence) and not isinstance(value, str) and value:
         for item in value:
-            first, *rest = yaml_lines(item, indent + 1)
+            first, *rest = render_yaml_lines(item, indent + 1)
             yield f"{pad}- {first.lstrip()}"
             yield from rest
     else:
-        yield f"{pad}{_scalar(value)}"
+        yield f"{pad}{_format_scalar(value)}"
 
 
-def _walk(path: str, before: JsonValue, after: JsonValue) -> Iterator[FieldChange]:
+def _diff_values(path: str, before: JsonValue, after: JsonValue) -> Iterator[FieldChange]:
     if path in _NOISE or before == after:
         return
     if path.endswith(_MAPS) or path == "data":
         before, after = before or {}, after or {}
     if isinstance(before, Mapping) and isinstance(after, Mapping):
         for key in dict.fromkeys([*before, *after]):
-            yield from _walk(_join(path, key), before.get(key), after.get(key))
+            yield from _diff_values(_join_path(path, key), before.get(key), after.get(key))
         return
-    if _keyed(before) and _keyed(after) and (key := _shared_key(before, after)):
-        old, new = _by_key(before, key), _by_key(after, key)
+    if _is_mapping_list(before) and _is_mapping_list(after) and (key := _find_merge_key(before, after)):
+        old, new = _index_by_key(before, key), _index_by_key(after, key)
         for name in dict.fromkeys([*old, *new]):
-            yield from _walk(f"{path}[{key}={name}]", old.get(name), new.get(name))
+            yield from _diff_values(f"{path}[{key}={name}]", old.get(name), new.get(name))
         return
     # Absent and empty are the same to the API: {} and [] come and go with defaulting.
-    if not (_empty(before) and _empty(after)):
+    if not (_is_empty(before) and _is_empty(after)):
         yield FieldChange(path, before, after)
 
 
-def _keyed(value: JsonValue) -> bool:
+def _is_mapping_list(value: JsonValue) -> bool:
     return (
         isinstance(value, Sequence)
         and not isinstance(value, str)
@@ -151,31 +151,31 @@ def _keyed(value: JsonValue) -> bool:
     )
 
 
-def _shared_key(before: JsonValue, after: JsonValue) -> str:
+def _find_merge_key(before: JsonValue, after: JsonValue) -> str:
     items = [item for side in (before, after) if isinstance(side, Sequence) for item in side]
     for key in _LIST_KEYS:
-        if all(pick(item, key) is not None for item in items) and all(
-            len(_by_key(side, key)) == len(side) for side in (before, after) if isinstance(side, Sequence)
+        if all(get_path(item, key) is not None for item in items) and all(
+            len(_index_by_key(side, key)) == len(side) for side in (before, after) if isinstance(side, Sequence)
         ):
             return key
     return ""
 
 
-def _by_key(value: JsonValue, key: str) -> dict[str, JsonValue]:
+def _index_by_key(value: JsonValue, key: str) -> dict[str, JsonValue]:
     items = value if isinstance(value, Sequence) and not isinstance(value, str) else ()
-    return {str(pick(item, key)): item for item in items if isinstance(item, Mapping)}
+    return {str(get_path(item, key)): item for item in items if isinstance(item, Mapping)}
 
 
-def _empty(value: JsonValue) -> bool:
+def _is_empty(value: JsonValue) -> bool:
     return value is None or (isinstance(value, Mapping | Sequence) and not isinstance(value, str) and not value)
 
 
-def _join(path: str, key: str) -> str:
+def _join_path(path: str, key: str) -> str:
     step = f'"{key}"' if any(mark in key for mark in '.["/') else key
     return f"{path}.{step}" if path else step
 
 
-def _split(path: str) -> tuple[str, str]:
+def _split_last_step(path: str) -> tuple[str, str]:
     """A path's parent and its last step; dots inside quotes and brackets do not split."""
     quoted = False
     depth = 0
@@ -192,62 +192,68 @@ def _split(path: str) -> tuple[str, str]:
     return (path[:cut], path[cut + 1 :]) if cut else ("", path)
 
 
-def _parent(path: str) -> str:
-    return _split(path)[0]
+def _get_parent_path(path: str) -> str:
+    return _split_last_step(path)[0]
 
 
-def _leaf(path: str) -> str:
-    return _split(path)[1].replace('"', "")
+def _get_last_key(path: str) -> str:
+    return _split_last_step(path)[1].replace('"', "")
 
 
-def _of_secret(change: FieldChange) -> FieldChange:
-    return _veiled(change, MASK, MASK) if change.path.startswith(("data", "stringData")) else _discreet(change)
+def _redact_secret_change(change: FieldChange) -> FieldChange:
+    return (
+        _replace_values(change, MASK, MASK)
+        if change.path.startswith(("data", "stringData"))
+        else _redact_change(change)
+    )
 
 
-def _shown(change: FieldChange) -> Iterator[FieldChange]:
+def _redact_for_display(change: FieldChange) -> Iterator[FieldChange]:
     """Redact a change for display. For a file in a ConfigMap, keep only the lines that differ."""
-    parent, key = _split(change.path)
-    if parent == "data" and of_files(change.before, change.after) and not secretive(key):
+    parent, key = _split_last_step(change.path)
+    if parent == "data" and are_multiline_texts(change.before, change.after) and not is_secret_name(key):
         before, after = (None if side is None else str(side) for side in (change.before, change.after))
-        yield from line_changes(change.path, before, after)
+        yield from diff_text_lines(change.path, before, after)
     else:
-        yield _discreet(change)
+        yield _redact_change(change)
 
 
-def _discreet(change: FieldChange) -> FieldChange:
-    return _veiled(change, _seen(change.path, change.before), _seen(change.path, change.after))
+def _redact_change(change: FieldChange) -> FieldChange:
+    return _replace_values(
+        change, _redact_at_path(change.path, change.before), _redact_at_path(change.path, change.after)
+    )
 
 
-def _veiled(change: FieldChange, before: JsonValue, after: JsonValue) -> FieldChange:
+def _replace_values(change: FieldChange, before: JsonValue, after: JsonValue) -> FieldChange:
     """Replace a change's values with redacted ones, and mark them if they now look equal."""
     if before == after and isinstance(before, str) and None not in (change.before, change.after):
         before, after = f"{before} (before)", f"{after} (after)"
     return FieldChange(change.path, None if change.before is None else before, None if change.after is None else after)
 
 
-def _seen(path: str, value: JsonValue) -> JsonValue:
+def _redact_at_path(path: str, value: JsonValue) -> JsonValue:
     """Redact a value according to its path, such as `value` under `[name=DB_PASSWORD]`."""
     *above, last = split_path(path) or [""]
     if isinstance(last, tuple):
-        return masked(value)
-    beside = dict([above[-1]]) if above and isinstance(above[-1], tuple) else {}
-    return masked_object({**beside, last: value}).get(last, MASK)
+        return redact_json(value)
+    siblings = dict([above[-1]]) if above and isinstance(above[-1], tuple) else {}
+    return redact_object({**siblings, last: value}).get(last, MASK)
 
 
-def _render(key: str, value: JsonValue) -> Iterator[str]:
+def _render_field(key: str, value: JsonValue) -> Iterator[str]:
     if value is not None:
-        yield from _yaml_item(f"{key}:", value, 1)
+        yield from _render_yaml_item(f"{key}:", value, 1)
 
 
-def _yaml_item(head: str, value: JsonValue, indent: int) -> Iterator[str]:
-    if _empty(value) or not isinstance(value, Mapping | Sequence) or isinstance(value, str):
-        yield f"{head} {_scalar(value)}"
+def _render_yaml_item(head: str, value: JsonValue, indent: int) -> Iterator[str]:
+    if _is_empty(value) or not isinstance(value, Mapping | Sequence) or isinstance(value, str):
+        yield f"{head} {_format_scalar(value)}"
         return
     yield head
-    yield from yaml_lines(value, indent)
+    yield from render_yaml_lines(value, indent)
 
 
-def _scalar(value: JsonValue) -> str:
+def _format_scalar(value: JsonValue) -> str:
     if isinstance(value, str) and _PLAIN.fullmatch(value) and value.lower() not in _SPECIAL:
         return value
     return json.dumps(value, ensure_ascii=False)

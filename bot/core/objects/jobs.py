@@ -4,7 +4,7 @@ from datetime import datetime
 from typing import Final
 
 from bot.core.cluster import Reader, ServedKind
-from bot.core.json_values import Json, mapping, pick, text
+from bot.core.json_values import Json, get_mapping, get_path, get_text
 from bot.core.plan import ObjectRef
 from bot.core.pod import Pod
 
@@ -13,14 +13,19 @@ CRON_JOBS: Final = ServedKind("batch/v1", "CronJob", "cronjobs", "cronjob", ("cj
 _LONGEST: Final = 63  # the pods of a Job carry its name as a label
 
 
-def run_of(cron_job: Json, ref: ObjectRef, now: datetime) -> tuple[ObjectRef, Json]:
+def build_manual_job(cron_job: Json, ref: ObjectRef, now: datetime) -> tuple[ObjectRef, Json]:
     """Return the Job that runs a CronJob once, as `kubectl create job --from` makes it; its name has the time."""
-    stamp = now.strftime("-%m%d-%H%M%S")
-    name = f"{ref.name[: _LONGEST - len(stamp)]}{stamp}"
-    template = mapping(cron_job, "spec.jobTemplate")
-    metadata = mapping(template, "metadata")
-    labels = {"labels": dict(mapping(metadata, "labels"))} if mapping(metadata, "labels") else {}
-    owner = {"apiVersion": ref.api_version, "kind": ref.kind, "name": ref.name, "uid": text(cron_job, "metadata.uid")}
+    suffix = now.strftime("-%m%d-%H%M%S")
+    name = f"{ref.name[: _LONGEST - len(suffix)]}{suffix}"
+    template = get_mapping(cron_job, "spec.jobTemplate")
+    metadata = get_mapping(template, "metadata")
+    labels = {"labels": dict(get_mapping(metadata, "labels"))} if get_mapping(metadata, "labels") else {}
+    owner = {
+        "apiVersion": ref.api_version,
+        "kind": ref.kind,
+        "name": ref.name,
+        "uid": get_text(cron_job, "metadata.uid"),
+    }
     body: Json = {
         "apiVersion": JOBS.api_version,
         "kind": JOBS.kind,
@@ -28,10 +33,10 @@ def run_of(cron_job: Json, ref: ObjectRef, now: datetime) -> tuple[ObjectRef, Js
             "name": name,
             "namespace": ref.namespace,
             **labels,
-            "annotations": {"cronjob.kubernetes.io/instantiate": "manual", **mapping(metadata, "annotations")},
+            "annotations": {"cronjob.kubernetes.io/instantiate": "manual", **get_mapping(metadata, "annotations")},
             "ownerReferences": [{**owner, "controller": True}],
         },
-        "spec": mapping(template, "spec"),
+        "spec": get_mapping(template, "spec"),
     }
     return JOBS.ref(ref.cluster, ref.namespace, name), body
 
@@ -39,10 +44,13 @@ def run_of(cron_job: Json, ref: ObjectRef, now: datetime) -> tuple[ObjectRef, Js
 def keeps_run(cron_job: Json, *, succeeded: bool) -> bool:
     """Tell whether a run that ended this way stays, with its logs."""
     limit = "successfulJobsHistoryLimit" if succeeded else "failedJobsHistoryLimit"
-    return 0 not in (pick(cron_job, f"spec.{limit}"), pick(cron_job, "spec.jobTemplate.spec.ttlSecondsAfterFinished"))
+    return 0 not in (
+        get_path(cron_job, f"spec.{limit}"),
+        get_path(cron_job, "spec.jobTemplate.spec.ttlSecondsAfterFinished"),
+    )
 
 
-async def pods_of(reader: Reader, namespace: str, job: str) -> tuple[Pod, ...]:
+async def list_job_pods(reader: Reader, namespace: str, job: str) -> tuple[Pod, ...]:
     """Return the pods of a Job, the newest last."""
     pods = await reader.pods.list(namespace, f"batch.kubernetes.io/job-name={job}")
     return tuple(sorted(pods, key=lambda pod: pod.created))

@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 from dataclasses import dataclass
 
-from bot.core.json_values import Json, items, mapping, text, words
+from bot.core.json_values import Json, get_items, get_mapping, get_strings, get_text
 
 
 @dataclass(frozen=True, slots=True)
@@ -14,7 +14,7 @@ class Requirement:
     operator: str
     values: frozenset[str]
 
-    def holds(self, labels: Mapping[str, str]) -> bool:
+    def matches(self, labels: Mapping[str, str]) -> bool:
         """Tell whether labels meet it (metav1.LabelSelectorRequirement). An operator that is not known matches none."""
         match self.operator:
             case "In":
@@ -29,12 +29,15 @@ class Requirement:
                 return False
 
 
-def requirements(selector: Json) -> tuple[Requirement, ...]:
+def parse_requirements(selector: Json) -> tuple[Requirement, ...]:
     """Return the terms of a label selector (metav1.LabelSelector). An empty one has none, and so selects all."""
     return (
-        *(Requirement(key, "In", frozenset({text(value)})) for key, value in mapping(selector, "matchLabels").items()),
         *(
-            Requirement(text(item, "key"), text(item, "operator"), frozenset(words(item, "values")))
-            for item in items(selector, "matchExpressions")
+            Requirement(key, "In", frozenset({get_text(value)}))
+            for key, value in get_mapping(selector, "matchLabels").items()
+        ),
+        *(
+            Requirement(get_text(item, "key"), get_text(item, "operator"), frozenset(get_strings(item, "values")))
+            for item in get_items(selector, "matchExpressions")
         ),
     )

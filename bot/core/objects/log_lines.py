@@ -7,22 +7,22 @@ from bot.core.masking import hidden
 _LONGEST: Final = 1_000
 
 
-def newest_lines(log: str, most: int) -> str:
-    """Return the last whole lines of a log, at most `most` characters; where that is too few, long lines are shortened.
+def keep_newest_lines(log: str, max_length: int) -> str:
+    """Return the last whole lines of a log, at most `max_length` characters; where that is too few, long lines are shortened.
 
     A line is redacted before it is shortened, because half a token would not be recognised.
     """
-    if len(log) <= most:
+    if len(log) <= max_length:
         return log
-    kept: list[str] = []
+    lines: list[str] = []
     for line in reversed(log.rstrip("\n").split("\n")):
-        short = line if len(line) <= _LONGEST else _shortened(line)
-        most -= len(short) + 1
-        if most < 0 and kept:
+        short = line if len(line) <= _LONGEST else _truncate_line(line)
+        max_length -= len(short) + 1
+        if max_length < 0 and lines:
             break
-        kept.append(short)
-    return "".join(f"{line}\n" for line in reversed(kept))
+        lines.append(short)
+    return "".join(f"{line}\n" for line in reversed(lines))
 
 
-def _shortened(line: str) -> str:
+def _truncate_line(line: str) -> str:
     return f"{hidden(line[: 2 * _LONGEST])[:_LONGEST]}… ({len(line):,} characters)"

@@ -6,7 +6,7 @@ from typing import Final, TypeVar
 from bot.core.cluster import Reader, ServedKind
 from bot.core.errors import Choice, Forbidden, NotFound, SteersmanError
 from bot.core.reply import Note, Tone
-from bot.core.text.suggest import did_you_mean, nearest
+from bot.core.text.suggest import find_nearest, format_did_you_mean
 
 T = TypeVar("T")
 
@@ -20,15 +20,15 @@ class PermittedReads:
     def __init__(self) -> None:
         self._refusals: dict[str, Forbidden] = {}
 
-    async def get(self, reading: Awaitable[T], otherwise: T) -> T:
-        """Return what was read; `otherwise` where it may not be, or the cluster does not serve it. Outages raise."""
+    async def get(self, reading: Awaitable[T], default: T) -> T:
+        """Return what was read; `default` where it may not be, or the cluster does not serve it. Outages raise."""
         try:
             return await reading
         except Forbidden as error:
             self.add(error)
         except NotFound:
             pass
-        return otherwise
+        return default
 
     def add(self, *refusals: Forbidden) -> None:
         """Remember what was refused elsewhere."""
@@ -43,18 +43,18 @@ class PermittedReads:
         return (Note(" ".join(filter(None, (NOT_EVERYTHING, *self._refusals, hint))), Tone.WARN),)
 
 
-async def not_found(
+async def suggest_similar_names(
     reader: Reader, kind: ServedKind, namespace: str, name: str, error: NotFound, line: Callable[[str], str]
 ) -> NotFound:
     """Return a NotFound error with similar names; `line` builds the command for each suggestion."""
     hint = error.hint
     try:
-        near = nearest(name, await reader.objects.names(kind, namespace if kind.namespaced else ""))
+        similar = find_nearest(name, await reader.objects.list_names(kind, namespace if kind.namespaced else ""))
     except Forbidden:
-        near, hint = (), ""  # the hint is to list them
+        similar, hint = (), ""  # the hint is to list them
     except SteersmanError:
         return error
-    choices = [Choice(other, line(other)) for other in near]
+    choices = [Choice(other, line(other)) for other in similar]
     place = f"in {reader.cluster}/{namespace}" if kind.namespaced else f"on {reader.cluster}"
     message = f"There is no {kind.singular or kind.kind.lower()} `{name}` {place}."
-    return NotFound(message, hint=did_you_mean(near) or hint, choices=choices)
+    return NotFound(message, hint=format_did_you_mean(similar) or hint, choices=choices)

@@ -7,7 +7,7 @@ from datetime import datetime
 from functools import lru_cache
 from typing import Final
 
-from bot.core.json_values import Json, JsonValue, items, mapping, split_path, text, time
+from bot.core.json_values import Json, JsonValue, get_items, get_mapping, get_text, get_time, split_path
 from bot.core.objects.diff import ACTION_ANNOTATION
 
 _MOST: Final = 4
@@ -28,20 +28,20 @@ _TOOLS: Final = (
 )
 CONTROLLERS: Final = frozenset({"kube-controller-manager", "kube-scheduler", "kubelet"})
 """These write status, replicas and bookkeeping: no change that a person made."""
-FORCING: Final = frozenset({"Argo CD", "Flux", "Flux (Helm)"})
+FORCING_TOOLS: Final = frozenset({"Argo CD", "Flux", "Flux (Helm)"})
 """These overwrite a field that another manager owns; other appliers stop at it."""
-OURSELVES: Final = "steersman"
+OWN_FIELD_MANAGER: Final = "steersman"
 """The field manager of our own writes."""
-_OUR_MARK: Final = f'metadata.annotations."{ACTION_ANNOTATION}"'
+_ACTION_ANNOTATION_PATH: Final = f'metadata.annotations."{ACTION_ANNOTATION}"'
 
 # Readable names for pod template fields, most important first.
-_TELLING: Final = ("image", "replicas", "env", "envFrom", "command", "args", "resources", "readinessProbe")
+_RANKED_FIELDS: Final = ("image", "replicas", "env", "envFrom", "command", "args", "resources", "readinessProbe")
 _PLAIN: Final = {"envFrom": "environment", "readinessProbe": "readiness probe", "livenessProbe": "liveness probe"}
 
 
 @dataclass(frozen=True, slots=True)
 class FieldsEdit:
-    """What one writer holds of an object. `fields` are paths as `plan.pick` reads them; `subresource` "" = the whole.
+    """What one writer holds of an object. `fields` are paths as `plan.get_path` reads them; `subresource` "" = the whole.
 
     `at` is the time of its last write. managedFields do not say which fields that write changed.
     """
@@ -53,7 +53,7 @@ class FieldsEdit:
     fields: tuple[str, ...]
 
     @property
-    def who(self) -> str:
+    def tool_name(self) -> str:
         """The writer as people call it: "kubectl edit", "Argo CD", "an autoscaler"."""
         match self.manager, self.subresource, self.operation:
             case "kube-controller-manager", "scale", _:
@@ -65,34 +65,34 @@ class FieldsEdit:
             case "kubectl", _, "Apply":
                 return "kubectl apply"
             case manager, _, _:
-                return tool(manager)
+                return name_tool(manager)
 
     @property
-    def how(self) -> str:
+    def method(self) -> str:
         """Server-side apply or an update, and through which subresource."""
-        way = "server-side apply" if self.operation == "Apply" else "update"
-        return f"{way} of {self.subresource}" if self.subresource else way
+        operation = "server-side apply" if self.operation == "Apply" else "update"
+        return f"{operation} of {self.subresource}" if self.subresource else operation
 
     @property
-    def wanted(self) -> bool:
+    def is_intentional(self) -> bool:
         """Tell whether a person or an autoscaler made the change: neither a status nor a controller's bookkeeping."""
         return self.subresource != "status" and (self.manager not in CONTROLLERS or self.subresource == "scale")
 
 
-def edits(manifest: Json) -> tuple[FieldsEdit, ...]:
+def list_edits(manifest: Json) -> tuple[FieldsEdit, ...]:
     """The writers of an object, the newest first; those without a time last. What cannot be read is left out."""
-    found = [_edit(entry) for entry in items(manifest, "metadata.managedFields")]
-    return tuple(sorted(found, key=lambda edit: edit.at.timestamp() if edit.at else 0.0, reverse=True))
+    parsed = [_parse_edit(entry) for entry in get_items(manifest, "metadata.managedFields")]
+    return tuple(sorted(parsed, key=lambda edit: edit.at.timestamp() if edit.at else 0.0, reverse=True))
 
 
-def list_appliers(manifest: Json, ours: str) -> tuple[str, ...]:
-    """Return the other tools that apply this object server-side, by their readable names. `ours` is our own manager."""
-    appliers = (edit for edit in edits(manifest) if edit.operation == "Apply" and edit.wanted)
-    return tuple(edit.who for edit in appliers if edit.manager != ours)
+def list_appliers(manifest: Json, own_manager: str) -> tuple[str, ...]:
+    """Return the other tools that apply this object server-side, by their readable names. `own_manager` is our own manager."""
+    appliers = (edit for edit in list_edits(manifest) if edit.operation == "Apply" and edit.is_intentional)
+    return tuple(edit.tool_name for edit in appliers if edit.manager != own_manager)
 
 
 @lru_cache(maxsize=256)
-def tool(manager: str) -> str:
+def name_tool(manager: str) -> str:
     """`kubectl-set` → `kubectl set`: kubectl names its managers after its commands; other tools name themselves."""
     if manager.startswith("kubectl-"):
         return manager.replace("-client-side-", "-").replace("-", " ")
@@ -101,56 +101,56 @@ def tool(manager: str) -> str:
 
 def describe_fields(fields: Sequence[str]) -> str:
     """Fields for people, the most telling first: "image of web, env FOO of web, replicas and 12 more"."""
-    ranked = sorted(enumerate(fields), key=lambda pair: (_rank(pair[1]), pair[0]))
-    names = list(dict.fromkeys(_name(path) for _, path in ranked))
+    ranked = sorted(enumerate(fields), key=lambda pair: (_rank_path(pair[1]), pair[0]))
+    names = list(dict.fromkeys(_describe_path(path) for _, path in ranked))
     more = len(names) - _MOST
     return ", ".join(names[:_MOST]) + (f" and {more} more" if more > 0 else "")
 
 
-def _edit(entry: Json) -> FieldsEdit:
+def _parse_edit(entry: Json) -> FieldsEdit:
     return FieldsEdit(
-        text(entry, "manager"),
-        text(entry, "operation"),
-        text(entry, "subresource"),
-        time(entry, "time"),
-        tuple(path for path in _paths("", mapping(entry, "fieldsV1")) if path != _OUR_MARK),
+        get_text(entry, "manager"),
+        get_text(entry, "operation"),
+        get_text(entry, "subresource"),
+        get_time(entry, "time"),
+        tuple(path for path in _list_paths("", get_mapping(entry, "fieldsV1")) if path != _ACTION_ANNOTATION_PATH),
     )
 
 
-def _paths(path: str, fields: Json) -> Iterator[str]:
+def _list_paths(path: str, fields: Json) -> Iterator[str]:
     """The leaves of a fieldsV1 tree (KEP-555): `f:` a field, `k:` the keys of a list item, `v:` a value of a set."""
     for mark, below in fields.items():
         kind, _, rest = mark.partition(":")
         if kind == "f":
             step = f'"{rest}"' if any(sign in rest for sign in '.["/') else rest
-            here = f"{path}.{step}" if path else step
+            child_path = f"{path}.{step}" if path else step
         elif kind == "k":
-            here = f"{path}{_selector(rest)}"
+            child_path = f"{path}{_format_item_key(rest)}"
         else:  # "." is the item itself, and a value or an index of a list adds nothing for people
             continue
-        deeper = list(_paths(here, below)) if isinstance(below, Mapping) else []
-        yield from deeper or [here]
+        deeper = list(_list_paths(child_path, below)) if isinstance(below, Mapping) else []
+        yield from deeper or [child_path]
 
 
-def _selector(keys: str) -> str:
+def _format_item_key(keys: str) -> str:
     try:
-        said: JsonValue = json.loads(keys)
+        key_values: JsonValue = json.loads(keys)
     except ValueError:
         return ""
-    if not isinstance(said, Mapping) or not said:
+    if not isinstance(key_values, Mapping) or not key_values:
         return ""
-    key = "name" if "name" in said else next(iter(said))
-    return f"[{key}={said[key]}]"
+    key = "name" if "name" in key_values else next(iter(key_values))
+    return f"[{key}={key_values[key]}]"
 
 
-def _rank(path: str) -> int:
+def _rank_path(path: str) -> int:
     steps = [step for step in split_path(path) if isinstance(step, str)]
     if steps[:1] == ["metadata"]:
-        return len(_TELLING) + 1
-    return next((rank for rank, key in enumerate(_TELLING) if key in steps), len(_TELLING))
+        return len(_RANKED_FIELDS) + 1
+    return next((rank for rank, key in enumerate(_RANKED_FIELDS) if key in steps), len(_RANKED_FIELDS))
 
 
-def _name(path: str) -> str:
+def _describe_path(path: str) -> str:
     """`spec.template.spec.containers[name=web].env[name=FOO].value` → "env FOO of web"."""
     steps = split_path(path)
     names = [step for step in steps if isinstance(step, str) and step not in ("spec", "template")]

@@ -2,8 +2,8 @@
 
 from typing import Final
 
-from bot.core.json_values import Json, items, mapping, pick, text
-from bot.core.workload import Owner, Reverts
+from bot.core.json_values import Json, get_items, get_mapping, get_path, get_text
+from bot.core.workload import Owner, RevertTrigger
 
 _TRACKING: Final = "argocd.argoproj.io/tracking-id"
 _ARGO_LABEL: Final = "argocd.argoproj.io/instance"
@@ -19,23 +19,23 @@ def find_owner(api_version: str, kind: str, metadata: Json) -> Owner | None:
     beside a field manager of Argo CD. A tracking id that names another object came along with a copy, and operators
     copy the labels of their own objects to what they make of them.
     """
-    labels, annotations = mapping(metadata, "labels"), mapping(metadata, "annotations")
+    labels, annotations = get_mapping(metadata, "labels"), get_mapping(metadata, "annotations")
     tracking, group = str(annotations.get(_TRACKING, "")), api_version.rpartition("/")[0]
-    if tracking.endswith(f":{group}/{kind}:{text(metadata, 'namespace')}/{text(metadata, 'name')}"):
-        return Owner("Argo CD", tracking.partition(":")[0], Reverts.SYNC)
+    if tracking.endswith(f":{group}/{kind}:{get_text(metadata, 'namespace')}/{get_text(metadata, 'name')}"):
+        return Owner("Argo CD", tracking.partition(":")[0], RevertTrigger.SYNC)
     if operator := _find_operator(metadata):
         return operator
     if application := labels.get(_ARGO_LABEL):
-        return Owner("Argo CD", str(application), Reverts.SYNC)
-    argo = any(text(entry, "manager").startswith("argocd") for entry in items(metadata, "managedFields"))
+        return Owner("Argo CD", str(application), RevertTrigger.SYNC)
+    argo = any(get_text(entry, "manager").startswith("argocd") for entry in get_items(metadata, "managedFields"))
     if argo and (application := labels.get(_INSTANCE)):
-        return Owner("Argo CD", str(application), Reverts.SYNC)
+        return Owner("Argo CD", str(application), RevertTrigger.SYNC)
     if flux := _find_flux(labels, {**labels, **annotations}):
         return flux
     if labels.get("app.kubernetes.io/managed-by") == "Helm" and (
         release := annotations.get("meta.helm.sh/release-name")
     ):
-        return Owner("Helm", str(release), Reverts.UPGRADE)
+        return Owner("Helm", str(release), RevertTrigger.UPGRADE)
     return None
 
 
@@ -45,23 +45,25 @@ def _find_operator(metadata: Json) -> Owner | None:
     The kinds of Kubernetes itself have groups without a dot or of k8s.io: such an owner only takes the object along
     when it is deleted.
     """
-    for reference in sorted(items(metadata, "ownerReferences"), key=lambda entry: not pick(entry, "controller")):
-        group, slash, _ = text(reference, "apiVersion").partition("/")
+    for reference in sorted(
+        get_items(metadata, "ownerReferences"), key=lambda entry: not get_path(entry, "controller")
+    ):
+        group, slash, _ = get_text(reference, "apiVersion").partition("/")
         if slash and "." in group and not group.endswith(".k8s.io"):
-            return Owner(text(reference, "kind"), text(reference, "name"), Reverts.OPERATOR)
+            return Owner(get_text(reference, "kind"), get_text(reference, "name"), RevertTrigger.OPERATOR)
     return None
 
 
 def _find_flux(labels: Json, marks: Json) -> Owner | None:
     """Return Flux's Kustomization or Helm release, unless the object opts out by a label or an annotation."""
-    out = marks.get(f"{_KUSTOMIZE}/reconcile") == "disabled" or marks.get(f"{_KUSTOMIZE}/ssa") in {
+    opted_out = marks.get(f"{_KUSTOMIZE}/reconcile") == "disabled" or marks.get(f"{_KUSTOMIZE}/ssa") in {
         "IfNotPresent",
         "Ignore",
     }
-    if (source := labels.get(f"{_KUSTOMIZE}/name")) and not out:
-        return Owner("Flux", str(source), Reverts.SYNC)
+    if (source := labels.get(f"{_KUSTOMIZE}/name")) and not opted_out:
+        return Owner("Flux", str(source), RevertTrigger.SYNC)
     if release := labels.get(f"{_HELM}/name"):
         # Drift detection is off by default; whether it is on, only the HelmRelease says.
         undetected = marks.get(f"{_HELM}/driftDetection") == "disabled"
-        return Owner("Flux", str(release), Reverts.UPGRADE if undetected else Reverts.DRIFT)
+        return Owner("Flux", str(release), RevertTrigger.UPGRADE if undetected else RevertTrigger.DRIFT)
     return None

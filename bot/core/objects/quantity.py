@@ -10,7 +10,7 @@ _BINARY: Final = {"Ki": 10, "Mi": 20, "Gi": 30, "Ti": 40, "Pi": 50, "Ei": 60}
 _LONGEST: Final = 64
 
 
-def quantity(text: str) -> Fraction:
+def parse_quantity(text: str) -> Fraction:
     """The value in base units (cores, bytes). Raises ValueError for an invalid quantity."""
     match = _FORM.fullmatch(text) if len(text) <= _LONGEST and text.isascii() else None
     if match is None:

@@ -2,51 +2,55 @@
 
 from collections.abc import Iterator, Sequence
 
-from bot.core.config_files.changes import changed_lines
+from bot.core.config_files.changes import diff_lines
 from bot.core.config_files.lines import BREAK
 from bot.core.json_values import JsonValue
 from bot.core.masking import hidden
 from bot.core.plan import FieldChange
 
 
-def of_files(before: JsonValue, after: JsonValue) -> bool:
+def are_multiline_texts(before: JsonValue, after: JsonValue) -> bool:
     """Return whether both values are text (or one is absent), and at least one has several lines."""
     sides = [side for side in (before, after) if side is not None]
     return all(isinstance(side, str) for side in sides) and any(BREAK.search(str(side)) for side in sides)
 
 
-def line_changes(path: str, before: str | None, after: str | None) -> Iterator[FieldChange]:
-    """Yield a change for each group of neighbouring lines. Their texts begin with a line break (`is_lines`)."""
+def diff_text_lines(path: str, before: str | None, after: str | None) -> Iterator[FieldChange]:
+    """Yield a change for each group of neighbouring lines. Their texts begin with a line break (`is_line_block`)."""
     if before is None or after is None:
-        whole = [
-            None if side is None else _joined(BREAK.split(hidden(side).rstrip("\r\n"))) for side in (before, after)
+        blocks = [
+            None if side is None else _join_line_block(BREAK.split(hidden(side).rstrip("\r\n")))
+            for side in (before, after)
         ]
-        yield FieldChange(path, *whole)
+        yield FieldChange(path, *blocks)
         return
-    rows, shown = (BREAK.split(before), BREAK.split(after)), (BREAK.split(hidden(before)), BREAK.split(hidden(after)))
-    if [len(each) for each in rows] != [len(each) for each in shown]:  # a private key has become one line
-        before, after, rows = hidden(before), hidden(after), shown
+    rows, redacted = (
+        (BREAK.split(before), BREAK.split(after)),
+        (BREAK.split(hidden(before)), BREAK.split(hidden(after))),
+    )
+    if [len(each) for each in rows] != [len(each) for each in redacted]:  # a private key has become one line
+        before, after, rows = hidden(before), hidden(after), redacted
     if before == after:
         yield FieldChange(path, "\n*** (before)", "\n*** (after)")
         return
-    found = changed_lines("", before, after)
-    for change in found:
-        old = shown[0][change.old_line - 1 : change.old_line - 1 + len(change.old_lines)]
-        new = shown[1][change.new_line - 1 : change.new_line - 1 + len(change.new_lines)]
+    changes = diff_lines("", before, after)
+    for change in changes:
+        old = redacted[0][change.old_line - 1 : change.old_line - 1 + len(change.old_lines)]
+        new = redacted[1][change.new_line - 1 : change.new_line - 1 + len(change.new_lines)]
         if old == new:
             old, new = [f"{line} (before)" for line in old], [f"{line} (after)" for line in new]
-        yield FieldChange(path, _joined(old), _joined(new))
+        yield FieldChange(path, _join_line_block(old), _join_line_block(new))
 
 
-def is_lines(value: JsonValue) -> bool:
-    """Return whether a value is a part of a text, as `line_changes` makes it."""
+def is_line_block(value: JsonValue) -> bool:
+    """Return whether a value is a part of a text, as `diff_text_lines` makes it."""
     return isinstance(value, str) and value.startswith("\n")
 
 
-def lines_of(value: JsonValue) -> list[str]:
+def split_line_block(value: JsonValue) -> list[str]:
     """Return the lines of such a value; none for None."""
     return value[1:].split("\n") if isinstance(value, str) else []
 
 
-def _joined(lines: Sequence[str]) -> str | None:
+def _join_line_block(lines: Sequence[str]) -> str | None:
     return "".join(f"\n{line}" for line in lines) or None

@@ -3,13 +3,13 @@
 from collections.abc import Mapping
 
 from bot.core.json_values import Json, JsonValue
-from bot.core.masking import masked_object
+from bot.core.masking import redact_object
 
 
-def written(manifest: Json) -> dict[str, JsonValue]:
+def prepare_for_display(manifest: Json) -> dict[str, JsonValue]:
     """Return the object without its field managers and with everything hidden that looks like a secret."""
-    shown = masked_object(manifest)
-    metadata = shown.get("metadata")
+    redacted = redact_object(manifest)
+    metadata = redacted.get("metadata")
     if isinstance(metadata, Mapping):
-        shown["metadata"] = {key: value for key, value in metadata.items() if key != "managedFields"}
-    return shown
+        redacted["metadata"] = {key: value for key, value in metadata.items() if key != "managedFields"}
+    return redacted

@@ -12,36 +12,36 @@ from typing import Final, TypeAlias
 import click
 from pydantic import ValidationError
 
-from bot.core.args import KIND_WORDS, Args, ClusterArgs, Where, name_cluster
+from bot.core.args import KIND_WORDS, Args, ClusterArgs, TypedPlace, name_cluster
 from bot.core.command import Command
 from bot.core.errors import Choice, HelpWanted, UsageError
 from bot.core.parsing import place_words
 from bot.core.parsing.conflicts import check_assignments, check_exclusions
-from bot.core.parsing.place_lists import scope_as_options
+from bot.core.parsing.place_lists import rewrite_place_lists
 from bot.core.parsing.usage import (
     CLUSTER,
     EVERYWHERE,
     HELP,
     NAMESPACE,
     Parameter,
-    line,
-    parameters,
-    place_parameters,
-    usage,
+    format_line,
+    format_usage,
+    list_parameters,
+    list_place_parameters,
 )
-from bot.core.text.suggest import did_you_mean, listed, nearest
-from bot.core.text.tokenizer import Token, short, visible
+from bot.core.text.suggest import find_nearest, format_did_you_mean, join_names
+from bot.core.text.tokenizer import Token, shorten, strip_invisible
 
 _LITERAL: Final = "\0"  # marks a word that click must not read as an option; never in typed text
 _NUMBER: Final = re.compile(r"-\d")
 _DIGITS: Final = re.compile(r"[0-9]+")
 _EQUALS: Final = re.compile(r"(--?[A-Za-z][A-Za-z-]*)=(.*)", re.DOTALL)
 _ONE_DASH: Final = re.compile(r"-[A-Za-z][A-Za-z-]+")
-_END: Final = ".,!?…"  # a sentence's end, not a name's: phones write a full stop for two spaces
+_END_MARKS: Final = ".,!?…"  # a sentence's end, not a name's: phones write a full stop for two spaces
 _MOST_NAMED: Final = 3  # how many surplus words an error lists
 
-_Said: TypeAlias = dict[Parameter, tuple[str, ...]]
-_Values: TypeAlias = dict[str, str | bool | tuple[str, ...]]
+_OptionValues: TypeAlias = dict[Parameter, tuple[str, ...]]
+_FieldValues: TypeAlias = dict[str, str | bool | tuple[str, ...]]
 
 
 class ArgumentParser:
@@ -49,37 +49,37 @@ class ArgumentParser:
 
     def __init__(self, command: Command, prefix: str, names: Container[str]) -> None:
         """`names` are those of all commands. Raises ValueError where two options have one spelling."""
-        own = parameters(command.args)
+        own_parameters = list_parameters(command.args)
         self.command = command
-        self._names = names
-        self.usage = usage(command, prefix)
-        self.positional = tuple(parameter for parameter in own if parameter.positional)
+        self._command_names = names
+        self.usage = format_usage(command, prefix)
+        self.positional = tuple(parameter for parameter in own_parameters if parameter.positional)
         self.options = (
-            *(parameter for parameter in own if not parameter.positional),
-            *place_parameters(command.args),
+            *(parameter for parameter in own_parameters if not parameter.positional),
+            *list_place_parameters(command.args),
             HELP,
         )
         self.spellings = {spelling: option for option in self.options for spelling in option.spellings}
         counts = Counter(spelling for option in self.options for spelling in option.spellings)
-        if twice := [spelling for spelling, count in counts.items() if count > 1]:
-            raise ValueError(f"two options of `{command.name}` are called {listed(twice)}")
+        if duplicates := [spelling for spelling, count in counts.items() if count > 1]:
+            raise ValueError(f"two options of `{command.name}` are called {join_names(duplicates)}")
 
     @cached_property
-    def _click(self) -> click.Command:
+    def _click_command(self) -> click.Command:
         return click.Command(
             self.command.name,
             params=[
-                *(_option(f"option{at}", option) for at, option in enumerate(self.options)),
+                *(_build_click_option(f"option{at}", option) for at, option in enumerate(self.options)),
                 click.Argument(["words"], nargs=-1, type=click.UNPROCESSED),
             ],
             add_help_option=False,
         )
 
-    def line(self, args: Args) -> str:
+    def format_line(self, args: Args) -> str:
         """The canonical line that says these arguments, without the place."""
-        return line(self.command, args, self._names)
+        return format_line(self.command, args, self._command_names)
 
-    def read(self, words: Sequence[Token]) -> Args:
+    def parse(self, words: Sequence[Token]) -> Args:
         """Parse the words after the command's name into arguments.
 
         Raises:
@@ -88,79 +88,83 @@ class ArgumentParser:
 
         """
         try:
-            return self._read(words)
+            return self._parse_words(words)
         except click.NoSuchOption as error:
-            refused = self._no_option(error.option_name, words)
+            refusal = self._explain_unknown_option(error.option_name, words)
         except UsageError as error:
-            refused = error
-        refused.usage = self.usage
-        raise refused from None
+            refusal = error
+        refusal.usage = self.usage
+        raise refusal from None
 
-    def choices_after(self, words: Sequence[Token]) -> tuple[str, ...]:
+    def list_next_choices(self, words: Sequence[Token]) -> tuple[str, ...]:
         """The closed choices of the positional that comes next."""
         try:
-            at = len(self._cut(words)[0])
+            at = len(self._split_options(words)[0])
         except (click.NoSuchOption, UsageError):
             return ()
         return self.positional[at].choices if at < len(self.positional) else ()
 
-    def _read(self, words: Sequence[Token]) -> Args:
-        loose, said = self._cut(scope_as_options(words, self.spellings))
-        if HELP in said:
+    def _parse_words(self, words: Sequence[Token]) -> Args:
+        positionals, option_values = self._split_options(rewrite_place_lists(words, self.spellings))
+        if HELP in option_values:
             raise HelpWanted(self.command.name)
-        counts = any(parameter.number for parameter in self.positional)
+        takes_number = any(parameter.number for parameter in self.positional)
         rest, places = place_words.extract_places(
-            loose,
-            number_wanted=counts,
-            schedule_wanted=self.command.args.takes_schedule,
-            values_wanted=any("=" in parameter.metavar for parameter in self.positional),
+            positionals,
+            takes_number=takes_number,
+            takes_schedule=self.command.args.takes_schedule,
+            takes_values=any("=" in parameter.metavar for parameter in self.positional),
         )
-        where = self._where(said, places)
+        where = self._build_place(option_values, places)
         if any(parameter.metavar.lower() == "name=value" for parameter in self.positional):
             check_assignments(rest, words[-1:])
-        texting = any(not option.flag for option in said)
-        return self._validated(self._assigned(rest, texting=texting) | _values(said), where)
+        has_value_option = any(not option.flag for option in option_values)
+        return self._validate_args(
+            self._assign_positionals(rest, has_value_option=has_value_option) | _to_field_values(option_values), where
+        )
 
-    def _cut(self, words: Sequence[Token]) -> tuple[list[Token], _Said]:
+    def _split_options(self, words: Sequence[Token]) -> tuple[list[Token], _OptionValues]:
         """Split the words into positionals and option values. A flag gives one empty text per use."""
-        argv = list(self._argv(words))
+        argv = list(self._build_argv(words))
         # click needs longer than all the rest, so it is asked only where there is an option that it may know.
         first = next((word for word in argv if word.startswith("-")), "").partition("=")[0]
         if not first:
-            return list(map(_loose, argv)), {}
+            return list(map(_to_positional_token, argv)), {}
         if first.startswith("--") and first != "--" and first not in self.spellings:
             raise click.NoSuchOption(first)
         try:
-            found = self._click.make_context(self.command.name, argv).params
+            params = self._click_command.make_context(self.command.name, argv).params
         except click.BadOptionUsage as error:
             raise UsageError(f"`{error.option_name}` needs a value.") from None
-        said: _Said = {}
+        option_values: _OptionValues = {}
         for at, option in enumerate(self.options):
-            given = found[f"option{at}"]
-            if given:
-                said[option] = ("",) * given if option.flag else tuple(_value(option, value) for value in given)
-                if len(said[option]) > 1 and not option.repeated:
+            values = params[f"option{at}"]
+            if values:
+                option_values[option] = (
+                    ("",) * values if option.flag else tuple(_check_option_value(option, value) for value in values)
+                )
+                if len(option_values[option]) > 1 and not option.repeated:
                     raise UsageError(f"`{option.name}` is given twice.", field=option.field)
-        return [_loose(word) for word in found["words"]], said
+        return [_to_positional_token(word) for word in params["words"]], option_values
 
-    def _argv(self, words: Sequence[Token]) -> Iterator[str]:
+    def _build_argv(self, words: Sequence[Token]) -> Iterator[str]:
         """Return the words for click, with literals marked so that they are not read as options."""
         literal = False
         for at, word in enumerate(words):
             before = None if literal or not at or words[at - 1].quoted else self._find_option(words[at - 1].text)
-            kept = word.quoted or (word.is_value and (before is None or before.flag))
-            typed = word.text if kept or at < len(words) - 1 else _unended(word.text)
-            assigned = None if literal or word.quoted else _EQUALS.fullmatch(typed)
+            is_verbatim = word.quoted or (word.is_value and (before is None or before.flag))
+            typed = word.text if is_verbatim or at < len(words) - 1 else _strip_end_marks(word.text)
+            assignment = None if literal or word.quoted else _EQUALS.fullmatch(typed)
             if before and before.free_text and (not typed.startswith("-") or _NUMBER.match(typed)):
                 yield _LITERAL + (word.typed or word.text)
             elif literal or word.quoted or _NUMBER.match(typed):
                 yield _LITERAL + typed
             elif typed == "--":
                 literal = True
-            elif assigned and (option := self.spellings.get(name := self._dashed(assigned[1]))):
+            elif assignment and (option := self.spellings.get(name := self._fix_single_dash(assignment[1]))):
                 if option.flag:
                     raise UsageError(f"`{name}` is a switch and takes no value.", field=option.field)
-                value = (word.typed or word.text).partition("=")[2] if option.free_text else assigned[2]
+                value = (word.typed or word.text).partition("=")[2] if option.free_text else assignment[2]
                 yield from (name, _LITERAL + value)
             elif (
                 typed.lower() == "to"
@@ -172,28 +176,28 @@ class ArgumentParser:
             elif (
                 typed.lower() == "from"
                 and (source := self.spellings.get("--from"))
-                and (source.required or _names_target(words[at + 2 :]))
+                and (source.required or _has_target_place(words[at + 2 :]))
             ):
                 yield "--from"
             elif typed == "--to" and typed not in self.spellings:
                 yield "to"  # `--to prod`: the place
             else:
-                yield self._dashed(typed)
+                yield self._fix_single_dash(typed)
 
     def _find_option(self, word: str) -> Parameter | None:
-        return self.spellings.get(self._dashed(word))
+        return self.spellings.get(self._fix_single_dash(word))
 
-    def _dashed(self, word: str) -> str:
+    def _fix_single_dash(self, word: str) -> str:
         """`-namespace` is meant as `--namespace`, never as `-n amespace`."""
         return f"-{word}" if _ONE_DASH.fullmatch(word) and f"-{word}" in self.spellings else word
 
-    def _where(self, said: _Said, places: Sequence[str]) -> Where:
-        cluster, namespace = (said.pop(option, ("",))[0] for option in (CLUSTER, NAMESPACE))
-        everywhere = bool(said.pop(EVERYWHERE, ()))
-        cluster, *named = (name_cluster(name) if " " in name.strip() else name for name in (cluster, *places))
-        return place_words.where(self.command.args, cluster, namespace, named, everywhere)
+    def _build_place(self, option_values: _OptionValues, places: Sequence[str]) -> TypedPlace:
+        cluster, namespace = (option_values.pop(option, ("",))[0] for option in (CLUSTER, NAMESPACE))
+        everywhere = bool(option_values.pop(EVERYWHERE, ()))
+        cluster, *place_names = (name_cluster(name) if " " in name.strip() else name for name in (cluster, *places))
+        return place_words.build_typed_place(self.command.args, cluster, namespace, place_names, everywhere)
 
-    def _assigned(self, words: Sequence[Token], *, texting: bool) -> _Values:
+    def _assign_positionals(self, words: Sequence[Token], *, has_value_option: bool) -> _FieldValues:
         texts = [word.text for word in words]
         slots = self.positional
         if len(texts) == len(slots) + 1 and slots and slots[0].workload and texts[0].lower() in KIND_WORDS:
@@ -205,116 +209,122 @@ class ArgumentParser:
             and "=" not in texts[1]
         ):
             texts[:2] = ["/".join(texts[:2])]  # `expand pvc data 30Gi`
-        many = bool(slots) and slots[-1].repeated
-        if len(texts) > len(slots) and not many:
-            extra = [short(text) for text in texts[len(slots) :][:_MOST_NAMED]]
-            takes = " ".join(slot.form for slot in slots) or "nothing more"
+        is_repeated = bool(slots) and slots[-1].repeated
+        if len(texts) > len(slots) and not is_repeated:
+            extra = [shorten(text) for text in texts[len(slots) :][:_MOST_NAMED]]
+            expected = " ".join(slot.usage_text for slot in slots) or "nothing more"
             raise UsageError(
-                f"`{self.command.name}` takes {takes}. Remove {listed(extra)}.",
-                hint="Put text with spaces in double quotes." if texting else "",
+                f"`{self.command.name}` takes {expected}. Remove {join_names(extra)}.",
+                hint="Put text with spaces in double quotes." if has_value_option else "",
             )
-        values: _Values = dict(zip((slot.field for slot in slots), texts, strict=False))
-        if many and len(texts) >= len(slots):
+        values: _FieldValues = dict(zip((slot.field for slot in slots), texts, strict=False))
+        if is_repeated and len(texts) >= len(slots):
             values[slots[-1].field] = tuple(texts[len(slots) - 1 :])
         return values
 
-    def _validated(self, values: _Values, where: Where) -> Args:
+    def _validate_args(self, values: _FieldValues, where: TypedPlace) -> Args:
         missing = [
             option for option in (*self.positional, *self.options) if option.required and option.field not in values
         ]
         if missing:
             raise UsageError(
-                f"`{self.command.name}` needs {listed([option.name for option in missing])}.", field=missing[0].field
+                f"`{self.command.name}` needs {join_names([option.name for option in missing])}.",
+                field=missing[0].field,
             )
         check_exclusions((*self.positional, *self.options), values)
         model = self.command.args
-        place: Mapping[str, Where] = {"where": where} if model.takes_cluster else {}
+        place: Mapping[str, TypedPlace] = {"where": where} if model.takes_cluster else {}
         try:
             return model.model_validate({**values, **place})
         except ValidationError as error:
-            raise self._misfit(error, values) from None
+            raise self._explain_invalid_value(error, values) from None
 
-    def _misfit(self, error: ValidationError, values: _Values) -> UsageError:
+    def _explain_invalid_value(self, error: ValidationError, values: _FieldValues) -> UsageError:
         """Explain an invalid value in one sentence, using the most specific of a union's errors."""
-        details = min(error.errors(include_url=False, include_input=False), key=lambda each: _RANK.get(each["type"], 9))
+        details = min(
+            error.errors(include_url=False, include_input=False),
+            key=lambda candidate: _ERROR_RANKS.get(candidate["type"], 9),
+        )
         field, *inside = details["loc"] or ("",)
-        parameter = next((each for each in (*self.positional, *self.options) if each.field == field), None)
+        parameter = next(
+            (candidate for candidate in (*self.positional, *self.options) if candidate.field == field), None
+        )
         if parameter is None:  # the model as a whole complains
             return UsageError(f"`{self.command.name}` cannot be read: it {details.get('ctx', {}).get('error', '')}.")
         value = values[parameter.field]
         item = value[inside[0]] if isinstance(value, tuple) and inside and isinstance(inside[0], int) else value
-        near = nearest(str(item), parameter.choices)
+        suggestions = find_nearest(str(item), parameter.choices)
         match details["type"]:
             case "value_error":
-                why = str(details["ctx"]["error"])
+                reason = str(details["ctx"]["error"])
             case "literal_error" | "enum":
-                why = f"must be {listed(parameter.choices, 'or')}"
+                reason = f"must be {join_names(parameter.choices, 'or')}"
             case "int_parsing" | "int_from_float" | "int_parsing_size":
-                why = "must be a whole number" if not _DIGITS.fullmatch(str(item)) else "is far too large"
+                reason = "must be a whole number" if not _DIGITS.fullmatch(str(item)) else "is far too large"
             case _:
-                why = "has the wrong format"
+                reason = "has the wrong format"
         return UsageError(
-            f"`{short(visible(str(item)))}` is not valid for {parameter.name}: it {why}."
+            f"`{shorten(strip_invisible(str(item)))}` is not valid for {parameter.name}: it {reason}."
             if item
-            else f"`{parameter.name}` {why}.",
-            hint=did_you_mean(near),
-            suggestions=near,
+            else f"`{parameter.name}` {reason}.",
+            hint=format_did_you_mean(suggestions),
+            suggestions=suggestions,
             field=parameter.field,
         )
 
-    def _no_option(self, name: str, words: Sequence[Token]) -> UsageError:
+    def _explain_unknown_option(self, name: str, words: Sequence[Token]) -> UsageError:
         command = self.command.name
-        for option, why in _PLACELESS.items():
+        for option, reason in _MISSING_PLACE_REASONS.items():
             if name in option.spellings:
-                return UsageError(f"`{command}` has no `{name}`: it {why}.", field="where")
+                return UsageError(f"`{command}` has no `{name}`: it {reason}.", field="where")
         long = [spelling.removeprefix("--") for spelling in self.spellings if spelling.startswith("--")]
-        near = tuple(f"--{found}" for found in nearest(name.lstrip("-"), long))
+        suggestions = tuple(f"--{option_name}" for option_name in find_nearest(name.lstrip("-"), long))
         return UsageError(
-            f"`{command}` has no option `{short(name)}`. {did_you_mean(near)}".strip(),
-            suggestions=near,
-            choices=self._mended(name, near[0], words) if near else (),
+            f"`{command}` has no option `{shorten(name)}`. {format_did_you_mean(suggestions)}".strip(),
+            suggestions=suggestions,
+            choices=self._suggest_corrected_line(name, suggestions[0], words) if suggestions else (),
         )
 
-    def _mended(self, wrong: str, right: str, words: Sequence[Token]) -> tuple[Choice, ...]:
+    def _suggest_corrected_line(self, wrong: str, right: str, words: Sequence[Token]) -> tuple[Choice, ...]:
         """The line with the nearest option in place of the wrong one, if that would run."""
         pattern = re.compile(rf"{re.escape(wrong)}(?=$|=)")
-        mended = [word if word.quoted else Token(pattern.sub(right, word.text, count=1)) for word in words]
+        corrected = [word if word.quoted else Token(pattern.sub(right, word.text, count=1)) for word in words]
         try:
-            args = self._read(mended)
+            args = self._parse_words(corrected)
         except (click.NoSuchOption, UsageError, HelpWanted):
             return ()
-        runs = self.line(args) + place_words.place_options(where_of(args))
-        return (Choice(runs, runs),)
+        full_line = self.format_line(args) + place_words.format_place_options(get_typed_place(args))
+        return (Choice(full_line, full_line),)
 
 
-def _names_target(words: Sequence[Token]) -> bool:
+def _has_target_place(words: Sequence[Token]) -> bool:
     """Return whether `to …` follows, in which case `from …` is not the place to change."""
     return any(not word.quoted and word.text.lower() in ("to", "--to") for word in words[:-1])
 
 
-def where_of(args: Args) -> Where:
+def get_typed_place(args: Args) -> TypedPlace:
     """The place as said; empty for a command that takes none."""
-    return args.where if isinstance(args, ClusterArgs) else Where()
+    return args.where if isinstance(args, ClusterArgs) else TypedPlace()
 
 
-_PLACELESS: Final = {
+_MISSING_PLACE_REASONS: Final = {
     NAMESPACE: "takes no namespace",
     CLUSTER: "takes no place",
     EVERYWHERE: "is about one place at a time",
 }
 
 # Ranks pydantic's errors for a union: our own messages first, plain type errors last.
-_RANK: Final = {"value_error": 0, "literal_error": 1, "enum": 1, "is_instance_of": 8, "none_required": 9}
+_ERROR_RANKS: Final = {"value_error": 0, "literal_error": 1, "enum": 1, "is_instance_of": 8, "none_required": 9}
 
 
-def _option(name: str, parameter: Parameter) -> click.Option:
+def _build_click_option(name: str, parameter: Parameter) -> click.Option:
     """Build a click option that collects every occurrence, so that we can report duplicates."""
     if parameter.flag:
         return click.Option([name, *parameter.spellings], count=True)
     return click.Option([name, *parameter.spellings], multiple=True, type=click.UNPROCESSED)
 
 
-def _value(option: Parameter, value: str) -> str:
+def _check_option_value(option: Parameter, value: str) -> str:
     if value.startswith("-") and value != "-":  # unmarked: the next option, which click takes for the value
         raise UsageError(f"`{option.name}` needs a value.", field=option.field)
     if value == _LITERAL:
@@ -322,17 +332,18 @@ def _value(option: Parameter, value: str) -> str:
     return value.removeprefix(_LITERAL)
 
 
-def _values(said: _Said) -> _Values:
+def _to_field_values(option_values: _OptionValues) -> _FieldValues:
     return {
-        option.field: True if option.flag else given if option.repeated else given[0] for option, given in said.items()
+        option.field: True if option.flag else values if option.repeated else values[0]
+        for option, values in option_values.items()
     }
 
 
-def _loose(word: str) -> Token:
+def _to_positional_token(word: str) -> Token:
     if word.startswith(_LITERAL):
         return Token(word.removeprefix(_LITERAL), quoted=True)
-    return Token(word) if Token(word).is_value else Token(_unended(word))
+    return Token(word) if Token(word).is_value else Token(_strip_end_marks(word))
 
 
-def _unended(word: str) -> str:
-    return word.rstrip(_END) or word
+def _strip_end_marks(word: str) -> str:
+    return word.rstrip(_END_MARKS) or word

@@ -4,14 +4,14 @@ from collections.abc import Container, Sequence
 
 from bot.core.errors import UsageError
 from bot.core.parsing.usage import Parameter
-from bot.core.text.tokenizer import Token, short
+from bot.core.text.tokenizer import Token, shorten
 
 
 def check_exclusions(parameters: Sequence[Parameter], fields: Container[str]) -> None:
     """Raise UsageError if one of the given `fields` excludes another."""
-    given = {parameter.field: parameter for parameter in parameters if parameter.field in fields}
-    for parameter in given.values():
-        if other := next((given[field] for field in parameter.excludes if field in given), None):
+    present = {parameter.field: parameter for parameter in parameters if parameter.field in fields}
+    for parameter in present.values():
+        if other := next((present[field] for field in parameter.excludes if field in present), None):
             raise UsageError(
                 f"`{parameter.name}` cannot be combined with `{other.name}`.",
                 hint="Remove one of the two.",
@@ -32,11 +32,11 @@ def check_assignments(words: Sequence[Token], last: Sequence[Token]) -> None:
             continue
         if not word.quoted and value.endswith((",", ";")) and word.text not in ends_line:
             raise UsageError(
-                f"I cannot tell whether the last `{value[-1]}` belongs to the value of `{short(name)}`.",
-                hint=f'Remove it, or put the value in quotes to keep it: `{short(name)}="…{value[-1]}"`.',
+                f"I cannot tell whether the last `{value[-1]}` belongs to the value of `{shorten(name)}`.",
+                hint=f'Remove it, or put the value in quotes to keep it: `{shorten(name)}="…{value[-1]}"`.',
                 field="values",
             )
         if values.setdefault(name, value) != value:
             raise UsageError(
-                f"`{short(name)}` is given twice, with different values.", hint="Keep one.", field="values"
+                f"`{shorten(name)}` is given twice, with different values.", hint="Keep one.", field="values"
             )

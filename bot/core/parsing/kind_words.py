@@ -11,15 +11,15 @@ from bot.core.parsing.object_args import JOB_WORDS, POD_WORDS, ObjectName, PodRe
 
 
 @dataclass(frozen=True, slots=True)
-class OfKind:
+class KindPrefix:
     """Marks an argument that may begin with one of these `words` for its kind. The command gets the name alone.
 
-    With `others`, the argument's type judges another kind; without, it is refused.
+    With `allows_other_kinds`, the argument's type judges another kind; without, it is refused.
     """
 
     noun: str
     words: tuple[str, ...]
-    others: bool = False
+    allows_other_kinds: bool = False
 
     def __get_pydantic_core_schema__(self, source: object, handler: GetCoreSchemaHandler) -> CoreSchema:
         """Remove the kind before the argument's type reads it."""
@@ -31,21 +31,23 @@ class OfKind:
         kind, _, name = value.partition("/")
         if kind.lower() in self.words:
             return name
-        if self.others:
+        if self.allows_other_kinds:
             return value
         raise ValueError(f"must be a {self.noun}, written as `name` or `{self.words[0]}/name`")
 
 
 ClaimName = Annotated[
-    ObjectName, OfKind("volume claim", ("pvc", "pvcs", "persistentvolumeclaim", "persistentvolumeclaims"))
+    ObjectName, KindPrefix("volume claim", ("pvc", "pvcs", "persistentvolumeclaim", "persistentvolumeclaims"))
 ]
-CronJobName = Annotated[ObjectName, OfKind("CronJob", ("cronjob", "cronjobs", "cj", "cronjob.batch", "cronjobs.batch"))]
-NodeName = Annotated[ObjectName, OfKind("node", ("node", "nodes", "no"))]
-SecretName = Annotated[ObjectName, OfKind("Secret", ("secret", "secrets"))]
+CronJobName = Annotated[
+    ObjectName, KindPrefix("CronJob", ("cronjob", "cronjobs", "cj", "cronjob.batch", "cronjobs.batch"))
+]
+NodeName = Annotated[ObjectName, KindPrefix("node", ("node", "nodes", "no"))]
+SecretName = Annotated[ObjectName, KindPrefix("Secret", ("secret", "secrets"))]
 
 
 def list_kind_words(field: FieldInfo) -> tuple[str, ...]:
     """Return the words for a kind that may stand before this argument as a word of their own."""
     if PodRef in get_args(field.annotation):
         return (*POD_WORDS, *JOB_WORDS)
-    return next((mark.words for mark in field.metadata if isinstance(mark, OfKind)), ())
+    return next((mark.words for mark in field.metadata if isinstance(mark, KindPrefix)), ())

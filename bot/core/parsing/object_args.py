@@ -13,40 +13,40 @@ _KIND: Final = re.compile(r"[A-Za-z][A-Za-z0-9]*(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?
 # A path segment, the loosest rule for object names. Roles have colons (`system:node`).
 _NAME: Final = re.compile(r"[A-Za-z0-9][A-Za-z0-9._:-]*", re.ASCII)
 _SELECTOR: Final = re.compile(r"[A-Za-z0-9._/=!,() -]+", re.ASCII)
-_LONGEST: Final = 253
+_MAX_NAME_LENGTH: Final = 253
 POD_WORDS: Final = frozenset({"pod", "pods", "po"})
 JOB_WORDS: Final = frozenset({"job", "jobs", "jobs.batch", "job.batch"})
 
 
-def _kind(text: str) -> str:
-    if len(text) > _LONGEST or not _KIND.fullmatch(text):
+def _validate_kind(text: str) -> str:
+    if len(text) > _MAX_NAME_LENGTH or not _KIND.fullmatch(text):
         raise ValueError("is not a kind such as `pods`, `ingress` or `certificates.cert-manager.io`")
     return text
 
 
-def _name(text: str) -> str:
-    if len(text) > _LONGEST or not _NAME.fullmatch(text):
+def _validate_name(text: str) -> str:
+    if len(text) > _MAX_NAME_LENGTH or not _NAME.fullmatch(text):
         raise ValueError("must be letters, digits, dashes, dots and colons, with a letter or digit first")
     return text
 
 
-def _selector(text: str) -> str:
+def _validate_selector(text: str) -> str:
     if not _SELECTOR.fullmatch(text) or not text.strip(" ,"):
         raise ValueError("is not a label selector such as `app=web,tier!=cache`")
     return text
 
 
-def _kinds(text: str) -> str:
+def _validate_kinds(text: str) -> str:
     for kind in text.split(","):
-        _kind(kind)
+        _validate_kind(kind)
     return text
 
 
-KindWords = Annotated[str, AfterValidator(_kinds)]
+KindWords = Annotated[str, AfterValidator(_validate_kinds)]
 """Kinds as kubectl takes them: plural, singular, short name, Kind or `plural.group`, several with commas between."""
-ObjectName = Annotated[str, AfterValidator(_name)]
+ObjectName = Annotated[str, AfterValidator(_validate_name)]
 """The name of an object of any kind. Never empty: an empty one would address the whole collection."""
-Selector = Annotated[str, AfterValidator(_selector)]
+Selector = Annotated[str, AfterValidator(_validate_selector)]
 """A label selector; its grammar is judged by the API server."""
 
 
@@ -66,7 +66,7 @@ class KindAndName:
         kind, slash, name = text.partition("/")
         if not slash:
             raise ValueError("must be an app, or a kind and a name such as `ingress/web`")
-        ref = cls(_kind(kind), _name(name))
+        ref = cls(_validate_kind(kind), _validate_name(name))
         if kind.lower() in KIND_WORDS:
             raise ValueError("must be the name of a workload, in small letters, digits and dashes")
         return ref
@@ -93,10 +93,10 @@ class PodRef(KindAndName):
         """Raises ValueError with a sentence."""
         kind, _, name = text.partition("/")
         if kind.lower() in JOB_WORDS:
-            return cls("job", _name(name))
+            return cls("job", _validate_name(name))
         if kind.lower() not in POD_WORDS:
             raise ValueError("must be an app, or one of deploy/…, sts/…, ds/…, pod/…, job/…")
-        return cls("pod", _name(name))
+        return cls("pod", _validate_name(name))
 
 
 class ObjectArgs(PlaceArgs):
@@ -107,7 +107,7 @@ class ObjectArgs(PlaceArgs):
 
     @model_validator(mode="before")
     @classmethod
-    def _join(cls, values: object) -> object:
+    def _join_kind_and_name(cls, values: object) -> object:
         """`ingress web` is `ingress/web` in two words."""
         if isinstance(values, dict) and "/" in str(values.get("app", "")) and values.get("name"):
             raise ValueError(f"takes one object, and `{values['name']}` is one word too many")

@@ -5,55 +5,55 @@ from collections.abc import Container, Iterable, Sequence
 from typing import Final
 
 from bot.core.parsing.place_words import PREPOSITIONS
-from bot.core.schedules.typed import in_schedule, says_when
+from bot.core.schedules.typed import is_day_or_time, is_schedule_word
 from bot.core.text.tokenizer import Token
 
 _AND: Final = frozenset({"and", "&"})
 
 
-def scope_as_options(words: Sequence[Token], options: Container[str]) -> Sequence[Token]:
+def rewrite_place_lists(words: Sequence[Token], options: Container[str]) -> Sequence[Token]:
     """Return a line with `on dev, stage and prod` as `on dev --also stage --also prod`, `for myapp` as `--app myapp`.
 
     `this week` becomes `--week`. A command without these options keeps its line.
     """
     if "--also" not in options:
         return words
-    out: list[Token] = []
+    rewritten: list[Token] = []
     rest = deque(words)
     while rest:
         word = rest.popleft()
-        said = "" if word.quoted else word.text.lower()
-        if said == "for" and rest:
-            out += (*([Token("--app")] if "--app" in options else ()), rest.popleft())
-        elif said in ("week", "weekly") and "--week" in options:
-            if out and out[-1].text.lower() in ("this", "last", "past"):
-                out.pop()
-            out.append(Token("--week"))
-        elif rest and _says_where(word, rest[0]):
-            first, *more = _listed(rest)
-            out += (word, first, *_also(more))
-        elif said in _AND and len(rest) > 1 and _says_where(rest[0], rest[1]):  # `on dev and on prod`
+        text = "" if word.quoted else word.text.lower()
+        if text == "for" and rest:
+            rewritten += (*([Token("--app")] if "--app" in options else ()), rest.popleft())
+        elif text in ("week", "weekly") and "--week" in options:
+            if rewritten and rewritten[-1].text.lower() in ("this", "last", "past"):
+                rewritten.pop()
+            rewritten.append(Token("--week"))
+        elif rest and _starts_place(word, rest[0]):
+            first, *more = _take_place_list(rest)
+            rewritten += (word, first, *_build_also_options(more))
+        elif text in _AND and len(rest) > 1 and _starts_place(rest[0], rest[1]):  # `on dev and on prod`
             rest.popleft()
-            out += _also(_listed(rest))
+            rewritten += _build_also_options(_take_place_list(rest))
         else:
-            out.append(word)
-    return out
+            rewritten.append(word)
+    return rewritten
 
 
-def _says_where(word: Token, place: Token) -> bool:
-    return not word.quoted and word.text.lower() in PREPOSITIONS and not says_when(place.text)
+def _starts_place(word: Token, place: Token) -> bool:
+    return not word.quoted and word.text.lower() in PREPOSITIONS and not is_day_or_time(place.text)
 
 
-def _also(places: Iterable[Token]) -> list[Token]:
+def _build_also_options(places: Iterable[Token]) -> list[Token]:
     return [token for place in places for token in (Token("--also"), place)]
 
 
-def _listed(rest: deque[Token]) -> list[Token]:
+def _take_place_list(rest: deque[Token]) -> list[Token]:
     """Take the places of a list from the beginning of the words: `dev, stage and prod`."""
     word = rest.popleft()
     places = [Token(name) for name in word.text.split(",") if name] or [word]
-    goes_on = word.text.endswith(",")
-    if len(rest) > 1 and rest[0].text.lower() in _AND and not in_schedule(rest[1].text):
+    continues = word.text.endswith(",")
+    if len(rest) > 1 and rest[0].text.lower() in _AND and not is_schedule_word(rest[1].text):
         rest.popleft()
-        goes_on = True
-    return [*places, *_listed(rest)] if goes_on and rest and not in_schedule(rest[0].text) else places
+        continues = True
+    return [*places, *_take_place_list(rest)] if continues and rest and not is_schedule_word(rest[0].text) else places

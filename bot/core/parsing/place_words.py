@@ -7,11 +7,11 @@ import re
 from collections.abc import Collection, Sequence
 from typing import Final
 
-from bot.core.args import Args, Where, cluster_name, label
+from bot.core.args import Args, TypedPlace, cluster_name, label
 from bot.core.errors import NotFound, UsageError
-from bot.core.schedules.typed import says_when
-from bot.core.text.suggest import listed
-from bot.core.text.tokenizer import Token, quote, short
+from bot.core.schedules.typed import is_day_or_time
+from bot.core.text.suggest import join_names
+from bot.core.text.tokenizer import Token, quote, shorten
 
 PREPOSITIONS: Final = frozenset({"to", "in", "on", "at", "from", "into"})
 
@@ -19,53 +19,55 @@ _BEFORE_TIMES: Final = frozenset({"at", "on", "to"})  # monday to friday
 _MOST_NAMED: Final = 3  # places that an error repeats; a place has two names at most
 # The @ of an image digest never marks a place, even if the digest is too short.
 _DIGEST: Final = r"(?!sha(?:256|512):|[a-z0-9]+:[0-9A-Fa-f]{32,}$)"
-_AT: Final = re.compile(rf"(?P<word>[^@]+)@{_DIGEST}(?P<place>[A-Za-z0-9][-A-Za-z0-9_./:@]*)", re.ASCII)
+_AT_PLACE: Final = re.compile(rf"(?P<word>[^@]+)@{_DIGEST}(?P<place>[A-Za-z0-9][-A-Za-z0-9_./:@]*)", re.ASCII)
 
 
 class UnknownPlace(NotFound):
-    """`word` was said as a place, and is none; `known` are the names that it could be."""
+    """`word` was said as a place, and is none; `known_names` are the names that it could be."""
 
-    def __init__(self, word: str, known: Sequence[str], message: str, *, hint: str) -> None:
+    def __init__(self, word: str, known_names: Sequence[str], message: str, *, hint: str) -> None:
         super().__init__(message, hint=hint)
         self.word = word
-        self.known = tuple(known)
+        self.known_names = tuple(known_names)
 
 
 def extract_places(
-    words: Sequence[Token], *, number_wanted: bool, schedule_wanted: bool = False, values_wanted: bool = False
+    words: Sequence[Token], *, takes_number: bool, takes_schedule: bool = False, takes_values: bool = False
 ) -> tuple[tuple[Token, ...], tuple[str, ...]]:
     """Split the words of a line into arguments and places.
 
-    With `number_wanted`, `to 5` says how many, not where; with `schedule_wanted`, `on monday at 9:00` says when; with
-    `values_wanted`, `mail=me@example.com` is a value. Raises UsageError for a preposition with nothing behind it.
+    With `takes_number`, `to 5` says how many, not where; with `takes_schedule`, `on monday at 9:00` says when; with
+    `takes_values`, `mail=me@example.com` is a value. Raises UsageError for a preposition with nothing behind it.
     """
     rest: list[Token] = []
     places: list[str] = []
-    coming = iter(words)
-    for word in coming:
+    remaining = iter(words)
+    for word in remaining:
         if not word.quoted and word.text.lower() in PREPOSITIONS:
-            place = next(coming, Token(""))
+            place = next(remaining, Token(""))
             if not place.text:
                 raise UsageError(
                     f"`{word.text}` needs a place.",
                     hint=f"Name a cluster or a namespace after it: `{word.text} prod`.",
                     field="where",
                 )
-            if number_wanted and word.text.lower() == "to" and place.text.lstrip("-").isdecimal():
+            if takes_number and word.text.lower() == "to" and place.text.lstrip("-").isdecimal():
                 rest.append(place)
-            elif schedule_wanted and word.text.lower() in _BEFORE_TIMES and says_when(place.text):
+            elif takes_schedule and word.text.lower() in _BEFORE_TIMES and is_day_or_time(place.text):
                 rest += (word, place)
             else:
                 places.append(place.text)
-        elif not word.quoted and not (values_wanted and "=" in word.text) and (found := _AT.fullmatch(word.text)):
-            rest.append(Token(found["word"]))
-            places.append(found["place"])
+        elif not word.quoted and not (takes_values and "=" in word.text) and (match := _AT_PLACE.fullmatch(word.text)):
+            rest.append(Token(match["word"]))
+            places.append(match["place"])
         else:
             rest.append(word)
     return tuple(rest), tuple(places)
 
 
-def where(model: type[Args], cluster: str, namespace: str, words: Sequence[str], everywhere: bool) -> Where:
+def build_typed_place(
+    model: type[Args], cluster: str, namespace: str, words: Sequence[str], everywhere: bool
+) -> TypedPlace:
     """The place that options and words say together.
 
     Raises UsageError where a name is malformed, or where they say more places than the command takes.
@@ -74,10 +76,12 @@ def where(model: type[Args], cluster: str, namespace: str, words: Sequence[str],
         try:
             check(text) if text else None
         except ValueError as error:
-            raise UsageError(f"`{short(text)}` is not a valid place: it {error}.", field="where") from error
-    said = tuple(dict.fromkeys(word for word in words if not (cluster and namespace and word in (cluster, namespace))))
-    _agree(model, cluster, namespace, said, everywhere)
-    return Where(cluster, namespace, said, everywhere)
+            raise UsageError(f"`{shorten(text)}` is not a valid place: it {error}.", field="where") from error
+    place_words = tuple(
+        dict.fromkeys(word for word in words if not (cluster and namespace and word in (cluster, namespace)))
+    )
+    _check_single_place(model, cluster, namespace, place_words, everywhere)
+    return TypedPlace(cluster, namespace, place_words, everywhere)
 
 
 def split_place(word: str, clusters: Collection[str]) -> tuple[str, str]:
@@ -89,12 +93,12 @@ def split_place(word: str, clusters: Collection[str]) -> tuple[str, str]:
     cluster, slash, namespace = word.rpartition("/")
     if word in clusters or not slash:
         return word, ""
-    if cluster in clusters or word.count("/") not in {known.count("/") for known in clusters}:
+    if cluster in clusters or word.count("/") not in {name.count("/") for name in clusters}:
         return cluster, namespace
     return word, ""
 
 
-def place_options(place: Where) -> str:
+def format_place_options(place: TypedPlace) -> str:
     """The words for a place, for the end of a line."""
     return "".join(
         (
@@ -106,16 +110,18 @@ def place_options(place: Where) -> str:
     )
 
 
-def literal(text: str) -> str:
+def quote_literal(text: str) -> str:
     """Quote the text if needed, so that it is one word and is not read as a place."""
-    return f'"{text}"' if text.lower() in PREPOSITIONS or _AT.fullmatch(text) else quote(text)
+    return f'"{text}"' if text.lower() in PREPOSITIONS or _AT_PLACE.fullmatch(text) else quote(text)
 
 
-def _agree(model: type[Args], cluster: str, namespace: str, words: Sequence[str], everywhere: bool) -> None:
+def _check_single_place(
+    model: type[Args], cluster: str, namespace: str, words: Sequence[str], everywhere: bool
+) -> None:
     """Refuse what cannot be one place, whatever the names turn out to mean."""
     names = [name for name in (cluster, namespace, *words) if name]
     if names and not model.takes_cluster:
-        raise UsageError(f"This command takes no place, but you gave {listed(names[:_MOST_NAMED])}.", field="where")
+        raise UsageError(f"This command takes no place, but you gave {join_names(names[:_MOST_NAMED])}.", field="where")
     if namespace and everywhere:
         raise UsageError(
             f"`-A` means all namespaces, and `{namespace}` is one of them.",
@@ -126,7 +132,7 @@ def _agree(model: type[Args], cluster: str, namespace: str, words: Sequence[str]
     plain = {name for name in names if "/" not in name}
     if len(plain) > (1 if everywhere or not model.takes_namespace else 2):
         raise UsageError(
-            f"The place is given several times: {listed(list(dict.fromkeys(names))[:_MOST_NAMED])}.",
+            f"The place is given several times: {join_names(list(dict.fromkeys(names))[:_MOST_NAMED])}.",
             hint="Say one.",
             field="where",
         )

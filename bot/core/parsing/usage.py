@@ -14,7 +14,7 @@ from pydantic.fields import FieldInfo
 from bot.core.args import AppRef, Arg, Args, ChangeArgs, Opt
 from bot.core.command import Command
 from bot.core.parsing.kind_words import list_kind_words
-from bot.core.parsing.place_words import literal
+from bot.core.parsing.place_words import quote_literal
 from bot.core.text.tokenizer import quote
 
 
@@ -50,14 +50,14 @@ class Parameter:
         return self.spellings[0] if self.spellings else f"<{self.metavar}>"
 
     @property
-    def form(self) -> str:
+    def usage_text(self) -> str:
         """How usage shows it: `<app>`, `[version]`, `[--current <n>]`, `[command…]`."""
         more = "…" if self.repeated else ""
         if self.flag:
             return f"[{self.name}]"
         if self.spellings:
-            shown = f"{self.name} <{self.metavar}>{more}"
-            return shown if self.required else f"[{shown}]"
+            text = f"{self.name} <{self.metavar}>{more}"
+            return text if self.required else f"[{text}]"
         return f"<{self.metavar}{more}>" if self.required else f"[{self.metavar}{more}]"
 
 
@@ -68,29 +68,37 @@ EVERYWHERE: Final = Parameter(
 )
 HELP: Final = Parameter("help", "", "what this command does", ("--help", "-h"), flag=True)
 
-_NAMES: Final = frozenset({"check", "file", "group", "id", "kind/name", "person", "place", "time", "v1", "v2", "zone"})
+_NAME_METAVARS: Final = frozenset(
+    {"check", "file", "group", "id", "kind/name", "person", "place", "time", "v1", "v2", "zone"}
+)
 """How usage shows options that take a name and no free text. A full stop after a name ends the sentence."""
 
 
 @cache
-def parameters(model: type[Args]) -> tuple[Parameter, ...]:
+def list_parameters(model: type[Args]) -> tuple[Parameter, ...]:
     """Return a model's fields without the place: positionals first, the options common to all changes last."""
-    found = [_parameter(name, info) for name, info in model.model_fields.items() if name != "where"]
-    return tuple(sorted(found, key=lambda one: (bool(one.spellings), one.field in ChangeArgs.model_fields)))
+    unsorted = [_build_parameter(name, info) for name, info in model.model_fields.items() if name != "where"]
+    return tuple(
+        sorted(unsorted, key=lambda parameter: (bool(parameter.spellings), parameter.field in ChangeArgs.model_fields))
+    )
 
 
-def place_parameters(model: type[Args]) -> tuple[Parameter, ...]:
+def list_place_parameters(model: type[Args]) -> tuple[Parameter, ...]:
     """The options that say where, as far as the command takes them."""
-    taken = ((CLUSTER, model.takes_cluster), (NAMESPACE, model.takes_namespace), (EVERYWHERE, model.takes_everywhere))
-    return tuple(parameter for parameter, takes in taken if takes)
+    candidates = (
+        (CLUSTER, model.takes_cluster),
+        (NAMESPACE, model.takes_namespace),
+        (EVERYWHERE, model.takes_everywhere),
+    )
+    return tuple(parameter for parameter, takes in candidates if takes)
 
 
-def summary(command: Command) -> str:
+def get_summary(command: Command) -> str:
     """The first line of the model's docstring."""
     return (command.args.__doc__ or "").strip().partition("\n")[0]
 
 
-def usage(command: Command, prefix: str = "/k8s") -> str:
+def format_usage(command: Command, prefix: str = "/k8s") -> str:
     """`/k8s scale <app> <replicas> [--current <n>] [in <place>]`."""
     model = command.args
     place = (
@@ -102,49 +110,51 @@ def usage(command: Command, prefix: str = "/k8s") -> str:
         if model.takes_cluster
         else ()
     )
-    forms = (parameter.form for parameter in parameters(model) if parameter.field != "dry_run")  # help lists it
+    forms = (
+        parameter.usage_text for parameter in list_parameters(model) if parameter.field != "dry_run"
+    )  # help lists it
     return " ".join((prefix, command.name, *forms, *place))
 
 
-def line(command: Command, args: Args, names: Container[str] = ()) -> str:
+def format_line(command: Command, args: Args, names: Container[str] = ()) -> str:
     """The command line that says these arguments, without the place; the grammar reads it back as the same.
 
     `names` are those of all commands: `top "nodes"`, the app, is not `top nodes`, the command.
     """
-    first, *more = _said(args) or [""]
+    first, *more = _format_arguments(args) or [""]
     if f"{command.name} {first}".lower() in names:
         first = f'"{first}"'
     return " ".join(filter(None, (command.name, first, *more)))
 
 
-def _said(args: Args) -> list[str]:
-    said: list[str] = []
-    for parameter in parameters(type(args)):
+def _format_arguments(args: Args) -> list[str]:
+    words: list[str] = []
+    for parameter in list_parameters(type(args)):
         value: object = getattr(args, parameter.field)
         if not parameter.required and value == type(args).model_fields[parameter.field].default:
             continue
         for item in value if isinstance(value, tuple) else (value,):
             if parameter.flag:
-                said.append(parameter.name)
+                words.append(parameter.name)
             elif parameter.spellings:
-                said.append(f"{parameter.name} {quote(_text(item))}")
+                words.append(f"{parameter.name} {quote(_format_value(item))}")
             else:
-                text = _text(item)
-                said.append(literal(text) if quote(text) == text else quote(text))
-    return said
+                text = _format_value(item)
+                words.append(quote_literal(text) if quote(text) == text else quote(text))
+    return words
 
 
-def _text(value: object) -> str:
+def _format_value(value: object) -> str:
     if isinstance(value, Enum):
         return str(value.value)
     return durationpy.to_str(value) if isinstance(value, timedelta) else str(value)
 
 
-def _parameter(field: str, info: FieldInfo) -> Parameter:
+def _build_parameter(field: str, info: FieldInfo) -> Parameter:
     mark = next((mark for mark in info.metadata if isinstance(mark, Arg)), Arg())
-    kind = _bare(info.annotation)
+    kind = _unwrap_annotation(info.annotation)
     repeated = get_origin(kind) is tuple
-    item = _bare(get_args(kind)[0]) if repeated else kind
+    item = _unwrap_annotation(get_args(kind)[0]) if repeated else kind
     option = isinstance(mark, Opt) or (not info.is_required() and type(mark) is Arg and mark not in info.metadata)
     dashed = field.rstrip("_").replace("_", "-")  # `for_`: `for` is a Python keyword
     metavar = mark.metavar or ("n" if option and item is int else dashed)
@@ -158,8 +168,8 @@ def _parameter(field: str, info: FieldInfo) -> Parameter:
         item is bool,
         item is int,
         item is AppRef,
-        _choices(item),
-        item is str and metavar not in _NAMES and _is_unchecked(info),
+        _list_choices(item),
+        item is str and metavar not in _NAME_METAVARS and _is_unchecked(info),
         list_kind_words(info),
         mark.excludes if isinstance(mark, Opt) else (),
     )
@@ -172,17 +182,17 @@ def _is_unchecked(info: FieldInfo) -> bool:
     )
 
 
-def _bare(annotation: object) -> object:
+def _unwrap_annotation(annotation: object) -> object:
     """The type inside `Annotated` and `… | None`."""
     while True:
         origin = get_origin(annotation)
-        some = [inner for inner in get_args(annotation) if inner is not NoneType]
-        if origin is not Annotated and (origin not in (Union, UnionType) or len(some) != 1):
+        members = [inner for inner in get_args(annotation) if inner is not NoneType]
+        if origin is not Annotated and (origin not in (Union, UnionType) or len(members) != 1):
             return annotation
-        annotation = some[0]
+        annotation = members[0]
 
 
-def _choices(kind: object) -> tuple[str, ...]:
+def _list_choices(kind: object) -> tuple[str, ...]:
     if get_origin(kind) is Literal:
         return tuple(str(choice) for choice in get_args(kind))
     return tuple(str(choice.value) for choice in kind) if isinstance(kind, type) and issubclass(kind, Enum) else ()

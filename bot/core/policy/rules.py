@@ -23,7 +23,7 @@ Constrained impersonation takes keys with a prefix only (`validateExtra` in the 
 """
 OBSERVER: Final = "observer"
 """The role of the work that has no person behind it."""
-THE_OBSERVER: Final = Impersonated(f"{GROUP_PREFIX}{OBSERVER}", (f"{GROUP_PREFIX}{OBSERVER}",))
+OBSERVER_IDENTITY: Final = Impersonated(f"{GROUP_PREFIX}{OBSERVER}", (f"{GROUP_PREFIX}{OBSERVER}",))
 """The identity that reads clusters when no person asks."""
 NOBODY: Final = "nobody"
 """The role, in `Mode.ROLE`, of a person without one: no cluster lets the bot impersonate it."""
@@ -99,12 +99,12 @@ class Role:
 
     def covers(self, command: Command) -> bool:
         if is_secret_command(command):
-            return matches([pattern for pattern in self.commands if pattern.startswith("secret")], command.name)
+            return matches_any([pattern for pattern in self.commands if pattern.startswith("secret")], command.name)
         match command:
             case Query():
-                return self.reads or command.open_to_all or matches(self.commands, command.name)
+                return self.reads or command.open_to_all or matches_any(self.commands, command.name)
             case Action():
-                return matches(self.commands, command.name)
+                return matches_any(self.commands, command.name)
             case Decision():
                 return True
             case _:
@@ -125,22 +125,22 @@ class Grant:
     line: int = field(default=0, compare=False)
 
     @property
-    def where(self) -> str:
+    def scope_text(self) -> str:
         """Its clusters and namespaces in words."""
         clusters, namespaces = ", ".join(self.clusters), ", ".join(self.namespaces)
         if "*" in self.namespaces:
             return "everywhere" if "*" in self.clusters else clusters
         return f"{namespaces} on {'every cluster' if '*' in self.clusters else clusters}"
 
-    def holds_at(self, place: Place) -> bool:
+    def covers_place(self, place: Place) -> bool:
         """Return whether it covers a place. For a whole cluster, any one namespace is enough."""
-        return matches(self.clusters, place.cluster) and (
-            not place.namespace or matches(self.namespaces, place.namespace)
+        return matches_any(self.clusters, place.cluster) and (
+            not place.namespace or matches_any(self.namespaces, place.namespace)
         )
 
 
 @dataclass(frozen=True, slots=True)
-class Consent:
+class ApprovalRule:
     """A required approval: `quorum` of these people (ids), never the requester, `within` a time.
 
     `groups` are the names of the groups that the people were named by, for reading. `reason` requires that the
@@ -159,14 +159,14 @@ class Consent:
 class Gate:
     """A confirmation or approval that a granted action needs if all of the gate's conditions match.
 
-    Without a `consent` the requester confirms. Every gate with a consent that matches must be satisfied. `exempt` are
+    Without a `approval_rule` the requester confirms. Every gate with a consent that matches must be satisfied. `exempt` are
     the people who are exempt from it. `line` is where the policy's file says so; 0 where it came from no file.
     """
 
     clusters: tuple[str, ...] = ("*",)
     commands: tuple[str, ...] = ("*",)
     from_risk: Risk = Risk.LOW
-    consent: Consent | None = None
+    approval_rule: ApprovalRule | None = None
     reason: str = ""
     environments: tuple[Environment, ...] = tuple(Environment)
     namespaces: tuple[str, ...] = ("*",)
@@ -176,7 +176,7 @@ class Gate:
 
 
 @dataclass(frozen=True, slots=True)
-class Glass:
+class BreakGlassRule:
     """These people may use break-glass here: act at once where others would have to approve, or where a lock stands."""
 
     people: tuple[str, ...]
@@ -184,11 +184,11 @@ class Glass:
     namespaces: tuple[str, ...] = ("*",)
     line: int = field(default=0, compare=False)
 
-    def opens_for(self, actor_id: str, place: Place) -> bool:
+    def allows(self, actor_id: str, place: Place) -> bool:
         return (
             actor_id in self.people
-            and matches(self.clusters, place.cluster)
-            and matches(self.namespaces, place.namespace)
+            and matches_any(self.clusters, place.cluster)
+            and matches_any(self.namespaces, place.namespace)
         )
 
 
@@ -215,7 +215,7 @@ class AlertRule:
 
     channel: str
     place: Place
-    least: Severity
+    min_severity: Severity
     mention: str = ""
 
 
@@ -227,7 +227,7 @@ class AppRule:
     namespace: str
 
 
-def matches(patterns: Sequence[str], name: str) -> bool:
+def matches_any(patterns: Sequence[str], name: str) -> bool:
     """Return whether the name matches any of the patterns (`*`, `web-*`)."""
     return "*" in patterns or any(fnmatchcase(name, pattern) for pattern in patterns)
 
@@ -237,6 +237,6 @@ def widen_place(place: Place) -> Place:
     return Place(place.cluster, place.namespace or "*")
 
 
-def least_risk(command: Command) -> Risk:
+def get_min_risk(command: Command) -> Risk:
     """The risk of a command before it is planned: its plan may be more dangerous, never less."""
     return command.risk if isinstance(command, Action) else Risk.LOW

@@ -5,7 +5,7 @@ from dataclasses import replace
 from typing import TypeAlias
 
 from bot.core.policy.engine import Policy
-from bot.core.policy.rules import Consent
+from bot.core.policy.rules import ApprovalRule
 
 Ids: TypeAlias = tuple[str, ...]
 
@@ -26,32 +26,36 @@ def with_members(policy: Policy, members: Mapping[str, frozenset[str]]) -> Polic
         )
         for group in policy.user_groups
     )
-    within = {group.id: group.members for group in groups}
+    members_by_group = {group.id: group.members for group in groups}
 
-    def people(ids: Ids) -> Ids:
-        return tuple(dict.fromkeys(person for one in ids for person in within.get(one, (one,))))
+    def expand_groups(ids: Ids) -> Ids:
+        return tuple(dict.fromkeys(person for one in ids for person in members_by_group.get(one, (one,))))
 
-    return replace(map_people(policy, people), user_groups=groups)
+    return replace(map_people(policy, expand_groups), user_groups=groups)
 
 
-def widest(policy: Policy) -> Policy:
+def with_everyone_in_groups(policy: Policy) -> Policy:
     """Return the policy as if every person were in every user group, so that rights suffice for later members too."""
     everybody = frozenset(person.id for person in policy.people)
     return with_members(policy, {group.id: everybody for group in policy.user_groups})
 
 
-def map_people(policy: Policy, people: Callable[[Ids], Ids]) -> Policy:
-    """Return the policy with `people` applied to every list of ids in its rules."""
+def map_people(policy: Policy, map_ids: Callable[[Ids], Ids]) -> Policy:
+    """Return the policy with `map_ids` applied to every list of ids in its rules."""
 
-    def consent(said: Consent) -> Consent:
-        return replace(said, approvers=people(said.approvers), undo_alone=people(said.undo_alone))
+    def map_approval_rule(rule: ApprovalRule) -> ApprovalRule:
+        return replace(rule, approvers=map_ids(rule.approvers), undo_alone=map_ids(rule.undo_alone))
 
     return replace(
         policy,
-        grants=tuple(replace(grant, people=people(grant.people)) for grant in policy.grants),
+        grants=tuple(replace(grant, people=map_ids(grant.people)) for grant in policy.grants),
         gates=tuple(
-            replace(gate, exempt=people(gate.exempt), consent=consent(gate.consent) if gate.consent else None)
+            replace(
+                gate,
+                exempt=map_ids(gate.exempt),
+                approval_rule=map_approval_rule(gate.approval_rule) if gate.approval_rule else None,
+            )
             for gate in policy.gates
         ),
-        glass=tuple(replace(glass, people=people(glass.people)) for glass in policy.glass),
+        break_glass=tuple(replace(rule, people=map_ids(rule.people)) for rule in policy.break_glass),
     )

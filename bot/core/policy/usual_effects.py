@@ -8,10 +8,10 @@ from typing import Final
 
 from bot.core.command import Action
 
-_CONFIGURES: Final = ("rollout restart", "env set")
-_CHANGES_PODS: Final = ("deploy", "env set", "resources", "rollout restart")
+_CONFIG_EFFECTS: Final = ("rollout restart", "env set")
+_POD_EFFECTS: Final = ("deploy", "env set", "resources", "rollout restart")
 
-ALWAYS_MAKES: Final = {
+ALWAYS_GATED_AS: Final = {
     "autoscale": ("scale",),
     "config copy": ("config set", "config unset", "config edit"),
     "config edit": ("config set", "config unset"),
@@ -25,20 +25,20 @@ ALWAYS_MAKES: Final = {
 }
 """The commands whose gates every plan of a command meets."""
 
-MAY_MAKE: Final = {
-    "apply": (*_CHANGES_PODS, "scale", "autoscale", "config set", "expand", "job run"),
+SOMETIMES_GATED_AS: Final = {
+    "apply": (*_POD_EFFECTS, "scale", "autoscale", "config set", "expand", "job run"),
     "check fix": ("resources", "scale", "rollout restart"),
-    "config copy": _CONFIGURES,
-    "config edit": _CONFIGURES,
-    "config set": _CONFIGURES,
-    "config undo": _CONFIGURES,
-    "config unset": _CONFIGURES,
-    "delete": ("scale", "autoscale", "config set", *_CONFIGURES),
+    "config copy": _CONFIG_EFFECTS,
+    "config edit": _CONFIG_EFFECTS,
+    "config set": _CONFIG_EFFECTS,
+    "config undo": _CONFIG_EFFECTS,
+    "config unset": _CONFIG_EFFECTS,
+    "delete": ("scale", "autoscale", "config set", *_CONFIG_EFFECTS),
     "drain": ("cordon", "delete", "rollout restart"),
-    "rollout undo": _CHANGES_PODS,
-    "secret set": _CONFIGURES,
-    "secret unset": _CONFIGURES,
-    "undo": (*_CHANGES_PODS, "scale", "autoscale", "config set"),
+    "rollout undo": _POD_EFFECTS,
+    "secret set": _CONFIG_EFFECTS,
+    "secret unset": _CONFIG_EFFECTS,
+    "undo": (*_POD_EFFECTS, "scale", "autoscale", "config set"),
 }
 """Those that some of its plans meet."""
 
@@ -52,6 +52,6 @@ CONCERNS_NO_APP: Final = frozenset({"freeze", "unfreeze"})
 """Those whose plans never meet the gate of an app."""
 
 
-def find_needed(action: Action, makes: str) -> Action:
+def find_required_command(action: Action, equivalent_command: str) -> Action:
     """Return the command that a role must cover for a plan that makes another's change. A version needs no other."""
-    return replace(action, name=makes) if makes not in ("", "deploy") else action
+    return replace(action, name=equivalent_command) if equivalent_command not in ("", "deploy") else action

@@ -8,7 +8,7 @@ from bot.core.command import Command, CommandRegistry
 from bot.core.people import Actor
 from bot.core.plan import Place
 from bot.core.policy.engine import Policy
-from bot.core.policy.rules import Grant, matches
+from bot.core.policy.rules import Grant, matches_any
 
 _ALL: Final = "*"
 
@@ -27,29 +27,29 @@ class Visibility:
     def covers(self, place: Place) -> bool:
         """Tell whether all of a place may be read. A whole cluster takes a grant for all its namespaces."""
         patterns = self.list_namespaces(place.cluster)
-        return _ALL in patterns or (bool(place.namespace) and matches(patterns, place.namespace))
+        return _ALL in patterns or (bool(place.namespace) and matches_any(patterns, place.namespace))
 
     def overlaps(self, place: Place) -> bool:
         """Tell whether any of a place may be read: a freeze of a cluster concerns each of its namespaces."""
-        return any(grant.holds_at(place) for grant in self.grants)
+        return any(grant.covers_place(place) for grant in self.grants)
 
     def list_namespaces(self, cluster: str) -> tuple[str, ...]:
         """Return the names and patterns of the namespaces that may be read on a cluster."""
-        grants = (grant for grant in self.grants if matches(grant.clusters, cluster))
+        grants = (grant for grant in self.grants if matches_any(grant.clusters, cluster))
         return tuple(dict.fromkeys(pattern for grant in grants for pattern in grant.namespaces))
 
-    def narrow(self, places: tuple[Place, ...]) -> tuple[Place, ...]:
+    def narrow_places(self, places: tuple[Place, ...]) -> tuple[Place, ...]:
         """Return what may be read of these places, or of all if none is given, as patterns for a `Span`."""
         if not places:
             pairs = (pair for grant in self.grants for pair in product(grant.clusters, grant.namespaces))
             return tuple(dict.fromkeys(Place(*pair) for pair in pairs))
-        found: list[Place] = []
+        visible: list[Place] = []
         for place in places:
             if self.covers(place):
-                found.append(place)
+                visible.append(place)
             elif not place.namespace:
-                found += (Place(place.cluster, pattern) for pattern in self.list_namespaces(place.cluster))
-        return tuple(dict.fromkeys(found))
+                visible += (Place(place.cluster, pattern) for pattern in self.list_namespaces(place.cluster))
+        return tuple(dict.fromkeys(visible))
 
 
 def find_visibility(
@@ -59,7 +59,9 @@ def find_visibility(
 
     A command that needs no cluster right is about no place, so being allowed to run it opens none.
     """
-    commands = [known for known in (registry.find("audit"), command) if known is not None and known.needs]
+    commands = [
+        candidate for candidate in (registry.find("audit"), command) if candidate is not None and candidate.needs
+    ]
     roles = {role.name for role in policy.roles if any(map(role.covers, commands))}
     grants = tuple(grant for grant in policy.grants if actor.id in grant.people and grant.role in roles)
     return Visibility(actor, grants)

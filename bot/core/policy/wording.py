@@ -8,37 +8,37 @@ from typing import Final, assert_never
 from bot.core.command import Action, Command
 from bot.core.people import Actor
 from bot.core.plan import EVERY_APP, Effect, Place, Risk
-from bot.core.policy.engine import Ask, Confirm, Deny, Policy, PolicyDecision, some
-from bot.core.policy.rules import Consent, Environment, Gate, Glass, least_risk
-from bot.core.policy.usual_effects import ALWAYS_MAKES, CONCERNS_NO_APP, MAY_MAKE, MAY_NEED_OTHERS
+from bot.core.policy.engine import Confirm, Deny, NeedsApproval, Policy, PolicyDecision, join_first_names
+from bot.core.policy.rules import ApprovalRule, BreakGlassRule, Environment, Gate, get_min_risk
+from bot.core.policy.usual_effects import ALWAYS_GATED_AS, CONCERNS_NO_APP, MAY_NEED_OTHERS, SOMETIMES_GATED_AS
 from bot.core.rights import writes_to_cluster
-from bot.core.text.suggest import listed
+from bot.core.text.suggest import join_names
 
 _UNITS: Final = ((86400, "d"), (3600, "h"), (60, "min"), (1, "s"))
 
 
-def terms(decision: Confirm | Ask) -> str:
+def describe_condition(decision: Confirm | NeedsApproval) -> str:
     """`once confirmed`, or `once another person approves: @bob or @dave, within 30 min`."""
     match decision:
         case Confirm():
             return "once confirmed"
-        case Ask(approvers):
-            alone = len(decision.consents) == 1 and decision.consents[0].quorum == 1
-            who = "another person approves" if alone else "others approve"
-            why = ", and with a `--reason`" if decision.wants_reason else ""
-            return f"once {who}: {approvers}, within {lasting(decision.within)}{why}"
+        case NeedsApproval(approvers):
+            needs_one_approver = len(decision.approval_rules) == 1 and decision.approval_rules[0].quorum == 1
+            approvers_text = "another person approves" if needs_one_approver else "others approve"
+            reason_clause = ", and with a `--reason`" if decision.needs_reason else ""
+            return f"once {approvers_text}: {approvers}, within {format_duration(decision.timeout)}{reason_clause}"
         case _:
             assert_never(decision)
 
 
-def bypass_options(
+def list_bypass_options(
     policy: Policy, actor: Actor, command: Command, place: Place, risk: Risk, names: Sequence[str] = ()
 ) -> tuple[str, ...]:
     """Return how a person may act without the approval that they need; each finishes a sentence "at once …"."""
     if not _needs_others(policy.decide(actor, command, place, risk, names=names)):
         return ()
-    back = policy.decide(actor, command, place, risk, names=names, restores=True)
-    undo = () if _needs_others(back) else ("back to the last good revision",)
+    undo_decision = policy.decide(actor, command, place, risk, names=names, restores=True)
+    undo = () if _needs_others(undo_decision) else ("back to the last good revision",)
     return (*undo, "in an emergency, with `--break-glass`") if policy.may_break_glass(actor, place) else undo
 
 
@@ -46,27 +46,35 @@ def describe_stricter_changes(
     policy: Policy, actor: Actor, command: Command, place: Place, names: Sequence[str] = ()
 ) -> tuple[str, ...]:
     """Return the conditions that only some plans of a command meet, because they make another command's change."""
-    effect = Effect(place, tuple(names), least_risk(command), ALWAYS_MAKES.get(command.name, ()))
+    effect = Effect(place, tuple(names), get_min_risk(command), ALWAYS_GATED_AS.get(command.name, ()))
     usual = policy.decide(actor, command, place, effect.risk, names=names)
     stricter: dict[str, list[str]] = {}
-    for other in MAY_MAKE.get(command.name, ()) if place.namespace and not isinstance(usual, Deny) else ():
-        made = replace(effect, gates_of=(*effect.gates_of, other))
-        if (decision := policy.decide(actor, command, place, effect.risk, effects=(made,))) != usual:
-            words = terms(decision) if isinstance(decision, Confirm | Ask) else "nobody could approve it"
-            stricter.setdefault(words, []).append(other)
-    return tuple(f"where it does what {listed(others, 'or')} does: {words}" for words, others in stricter.items())
+    for other in SOMETIMES_GATED_AS.get(command.name, ()) if place.namespace and not isinstance(usual, Deny) else ():
+        other_effect = replace(effect, also_gated_as=(*effect.also_gated_as, other))
+        if (decision := policy.decide(actor, command, place, effect.risk, effects=(other_effect,))) != usual:
+            condition = (
+                describe_condition(decision)
+                if isinstance(decision, Confirm | NeedsApproval)
+                else "nobody could approve it"
+            )
+            stricter.setdefault(condition, []).append(other)
+    return tuple(
+        f"where it does what {join_names(others, 'or')} does: {condition}" for condition, others in stricter.items()
+    )
 
 
-def describe_unknown(policy: Policy, actor: Actor, command: Command, place: Place, names: Sequence[str] = ()) -> str:
+def describe_caveats(policy: Policy, actor: Actor, command: Command, place: Place, names: Sequence[str] = ()) -> str:
     """Say what only a plan can tell; "" if no plan of the command is judged more strictly than the usual one."""
     if not isinstance(command, Action):
         return ""
-    made = tuple(name for gate in policy.gates for name in gate.commands) if writes_to_cluster(command) else ()
-    worst = Effect(place, () if command.name in CONCERNS_NO_APP else (EVERY_APP,), Risk.DANGER, made)
+    gated_commands = (
+        tuple(name for gate in policy.gates for name in gate.commands) if writes_to_cluster(command) else ()
+    )
+    worst = Effect(place, () if command.name in CONCERNS_NO_APP else (EVERY_APP,), Risk.DANGER, gated_commands)
     usual = policy.decide(actor, command, place, command.risk, names=names)
     strictest = policy.decide(actor, command, place, worst.risk, effects=(worst,))
     # Without a namespace, a refusal may be about the grant for all of them, which is a question of its own.
-    gated = strictest != usual and (not isinstance(strictest, Deny) or strictest.unmet)
+    gated = strictest != usual and (not isinstance(strictest, Deny) or strictest.lacks_approvers)
     caveats = ["Further gates may apply, by what is changed, the apps that use it and the risk."] if gated else []
     if command.name in MAY_NEED_OTHERS:
         caveats.append("Except for a version, it also takes the role for the change that it makes.")
@@ -74,60 +82,64 @@ def describe_unknown(policy: Policy, actor: Actor, command: Command, place: Plac
 
 
 def _needs_others(decision: PolicyDecision) -> bool:
-    return isinstance(decision, Ask) or (isinstance(decision, Deny) and decision.unmet)
+    return isinstance(decision, NeedsApproval) or (isinstance(decision, Deny) and decision.lacks_approvers)
 
 
-def gate_words(gate: Gate, policy: Policy) -> str:
+def describe_gate(gate: Gate, policy: Policy) -> str:
     """Return what a gate requires and who is exempt: `@bob or @dave approves within 30 min; not asked of @shipit`."""
-    exempt = f"not asked of {people(gate.exempt, policy)}" if gate.exempt else ""
-    if gate.consent is None:
-        return _joined("the requester confirms", exempt)
-    alone = gate.consent.undo_alone
-    undo = f"back to the last good revision without it: {people(alone, policy)}" if alone else ""
-    return _joined(_consent_words(gate.consent, policy), exempt, undo)
+    exempt = f"not asked of {format_people(gate.exempt, policy)}" if gate.exempt else ""
+    if gate.approval_rule is None:
+        return _join_clauses("the requester confirms", exempt)
+    undo_exempt = gate.approval_rule.undo_alone
+    undo = f"back to the last good revision without it: {format_people(undo_exempt, policy)}" if undo_exempt else ""
+    return _join_clauses(_describe_approval_rule(gate.approval_rule, policy), exempt, undo)
 
 
-def gate_reach(gate: Gate) -> str:
+def describe_gate_scope(gate: Gate) -> str:
     """Describe what a gate applies to: `production, app payments, from risk danger`; `everything`."""
-    named = (
+    conditions = (
         ("", gate.environments if set(gate.environments) < set(Environment) else ()),
         ("on ", gate.clusters),
         ("in ", gate.namespaces),
         ("commands ", gate.commands),
         ("apps ", gate.apps),
     )
-    said = [f"{word}{', '.join(values)}" for word, values in named if values and "*" not in values]
+    phrases = [f"{word}{', '.join(values)}" for word, values in conditions if values and "*" not in values]
     risk = [f"from risk {gate.from_risk.name.lower()}"] if gate.from_risk > Risk.LOW else []
-    return ", ".join([*said, *risk]) or "everything"
+    return ", ".join([*phrases, *risk]) or "everything"
 
 
-def glass_words(glass: Glass, policy: Policy) -> str:
+def describe_break_glass(rule: BreakGlassRule, policy: Policy) -> str:
     """`@dave may use break-glass on prod, in every namespace`."""
-    where = "in every namespace" if "*" in glass.namespaces else f"in {', '.join(glass.namespaces)}"
-    on = "on every cluster" if "*" in glass.clusters else f"on {', '.join(glass.clusters)}"
-    return f"{people(glass.people, policy)} may use break-glass {on}, {where}"
+    where = "in every namespace" if "*" in rule.namespaces else f"in {', '.join(rule.namespaces)}"
+    on = "on every cluster" if "*" in rule.clusters else f"on {', '.join(rule.clusters)}"
+    return f"{format_people(rule.people, policy)} may use break-glass {on}, {where}"
 
 
-def people(ids: Sequence[str], policy: Policy) -> str:
+def format_people(ids: Sequence[str], policy: Policy) -> str:
     """Their names, `@bob or @dave`; of many the first, and how many more."""
-    return some(policy.called(ids)) or "nobody"
+    return join_first_names(policy.format_names(ids)) or "nobody"
 
 
-def lasting(length: timedelta) -> str:
+def format_duration(duration: timedelta) -> str:
     """A duration to the second, as it was set: `30 min`, `1 h 30 min`, `7 d`."""
-    left, said = int(length.total_seconds()), []
+    remaining, phrases = int(duration.total_seconds()), []
     for size, unit in _UNITS:
-        count, left = divmod(left, size)
-        said += [f"{count} {unit}"] if count else []
-    return " ".join(said) or "0 s"
+        count, remaining = divmod(remaining, size)
+        phrases += [f"{count} {unit}"] if count else []
+    return " ".join(phrases) or "0 s"
 
 
-def _consent_words(consent: Consent, policy: Policy) -> str:
-    who = people(consent.approvers, policy)
-    approve = f"{consent.quorum} of {who} approve" if consent.quorum > 1 else f"{who} approves"
-    why = ", and the requester says why" if consent.reason else ""
-    return f"{approve} within {lasting(consent.within)}{why}"
+def _describe_approval_rule(approval_rule: ApprovalRule, policy: Policy) -> str:
+    approvers_text = format_people(approval_rule.approvers, policy)
+    approve = (
+        f"{approval_rule.quorum} of {approvers_text} approve"
+        if approval_rule.quorum > 1
+        else f"{approvers_text} approves"
+    )
+    reason_clause = ", and the requester says why" if approval_rule.reason else ""
+    return f"{approve} within {format_duration(approval_rule.within)}{reason_clause}"
 
 
-def _joined(*words: str) -> str:
-    return "; ".join(word for word in words if word)
+def _join_clauses(*clauses: str) -> str:
+    return "; ".join(word for word in clauses if word)

@@ -9,30 +9,32 @@ from weakref import WeakValueDictionary
 class FairShares:
     """Limits one person to a quarter of the slots, and one channel to half. `waiting` counts requests without one."""
 
-    def __init__(self, places: int) -> None:
-        self._of_person = max(1, places // 4)
-        self._of_channel = max(1, places // 2)
+    def __init__(self, slots: int) -> None:
+        self._person_limit = max(1, slots // 4)
+        self._channel_limit = max(1, slots // 2)
         # Each lives as long as somebody holds or awaits it.
-        self._gates: WeakValueDictionary[tuple[str, str], asyncio.Semaphore] = WeakValueDictionary()
+        self._semaphores: WeakValueDictionary[tuple[str, str], asyncio.Semaphore] = WeakValueDictionary()
         self.waiting = 0
 
     @asynccontextmanager
-    async def place(self, person: str, channel: str) -> AsyncIterator[None]:
+    async def acquire_slot(self, person: str, channel: str) -> AsyncIterator[None]:
         """Wait for a slot and hold it during the block; first come, first served."""
-        of_person = self._gate("person", person, self._of_person)
-        of_channel = self._gate("channel", channel or person, self._of_channel)  # a form has no channel
+        person_semaphore = self._get_semaphore("person", person, self._person_limit)
+        channel_semaphore = self._get_semaphore(
+            "channel", channel or person, self._channel_limit
+        )  # a form has no channel
         self.waiting += 1
         entered = False
         try:
-            async with of_person, of_channel:
+            async with person_semaphore, channel_semaphore:
                 self.waiting -= 1
                 entered = True
                 yield
         finally:
             self.waiting -= not entered
 
-    def _gate(self, kind: str, name: str, places: int) -> asyncio.Semaphore:
-        gate = self._gates.get((kind, name))
-        if gate is None:
-            gate = self._gates[kind, name] = asyncio.Semaphore(places)
-        return gate
+    def _get_semaphore(self, kind: str, name: str, slots: int) -> asyncio.Semaphore:
+        semaphore = self._semaphores.get((kind, name))
+        if semaphore is None:
+            semaphore = self._semaphores[kind, name] = asyncio.Semaphore(slots)
+        return semaphore

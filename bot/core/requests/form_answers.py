@@ -15,7 +15,7 @@ def takes_attachment(line: str) -> bool:
     return _APPLY.match(line) is not None
 
 
-def checked_answer(button: Button, text: str) -> str:
+def check_form_answer(button: Button, text: str) -> str:
     """Return the answer to a button's form as it is stored. Raises Refused for what is invalid or holds a secret."""
     if button.form == MANIFESTS_FORM:
         read_manifests(text)

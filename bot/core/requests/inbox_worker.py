@@ -15,36 +15,36 @@ from bot.core.message import Message, Outbox
 from bot.core.request import Conversation, Inbox, Request
 from bot.core.requests.fair_shares import FairShares
 
-_IDLE: Final = 0.5  # seconds between idle polls: another process may have accepted a request
-_STORE_AWAY: Final = 1.0
-_HELD_BACK: Final = 16
+_IDLE_POLL_SECONDS: Final = 0.5  # seconds between idle polls: another process may have accepted a request
+_STORE_RETRY_SECONDS: Final = 1.0
+_QUEUE_FACTOR: Final = 16
 """So many times what is answered at once may wait in this process for the share of its person or channel."""
 
 
 class RequestHandler(Protocol):
     """The pipeline, as far as a worker needs it."""
 
-    async def handle(self, request: Request, to: Conversation) -> bool: ...
+    async def handle(self, request: Request, conversation: Conversation) -> bool: ...
 
-    async def keep(self, to: Conversation) -> None: ...
+    async def run_maintenance(self, conversation: Conversation) -> None: ...
 
 
 @dataclass(frozen=True, slots=True)
-class Posting:
+class OutboxConversation:
     """A Conversation whose messages wait in the outbox until they are posted."""
 
     outbox: Outbox
-    said: Callable[[], None]
+    wake_outbox: Callable[[], None]
 
     async def post(self, message: Message) -> None:
         await self.outbox.post(message)
-        self.said()
+        self.wake_outbox()
 
 
 class InboxWorker:
-    """Works until it is cancelled; `keep_every` is in seconds, and several times shorter than a lease.
+    """Works until it is cancelled; `maintenance_interval` is in seconds, and several times shorter than a lease.
 
-    `said` is called when a message waits in the outbox. Errors go to `report`; one failing request does not stop the
+    `wake_outbox` is called when a message waits in the outbox. Errors go to `report`; one failing request does not stop the
     others.
     """
 
@@ -52,63 +52,63 @@ class InboxWorker:
         self,
         inbox: Inbox,
         outbox: Outbox,
-        road: RequestHandler,
+        handler: RequestHandler,
         clock: Clock,
         *,
-        at_once: int,
-        keep_every: float,
-        said: Callable[[], None],
+        concurrency: int,
+        maintenance_interval: float,
+        wake_outbox: Callable[[], None],
         report: Callable[[str, Exception], None],
     ) -> None:
         self._inbox = inbox
-        self._road = road
+        self._handler = handler
         self._clock = clock
-        self._at_once = at_once
-        self._keep_every = keep_every
-        self._posting = Posting(outbox, said)
+        self._concurrency = concurrency
+        self._maintenance_interval = maintenance_interval
+        self._conversation = OutboxConversation(outbox, wake_outbox)
         self._report = report
-        self._called = asyncio.Event()
-        self._in_hand: set[str] = set()  # the ids of the requests that are being answered
+        self._wake_event = asyncio.Event()
+        self._active_ids: set[str] = set()  # the ids of the requests that are being answered
         self._tasks: set[asyncio.Task[None]] = set()
         self._queued: dict[str, asyncio.Task[None]] = {}  # those that wait for their share, by request id
         self._dropped: list[str] = []  # claimed, and to be given back
         self._unrecorded: set[str] = set()  # answered, but not yet marked so in the store
-        self._shares = FairShares(at_once)
+        self._shares = FairShares(concurrency)
         self._draining = False
 
-    def call(self) -> None:
+    def wake(self) -> None:
         """Wake the worker: a request has arrived."""
-        self._called.set()
+        self._wake_event.set()
 
-    def begin(self, request: Request) -> None:
+    def start_answering(self, request: Request) -> None:
         """Start to answer a request that this process has claimed."""
-        self._in_hand.add(request.id)
-        task = asyncio.create_task(self._answer(request), name=f"answer {request.id}")
+        self._active_ids.add(request.id)
+        task = asyncio.create_task(self._answer_request(request), name=f"answer {request.id}")
         self._tasks.add(task)
         self._queued[request.id] = task
-        task.add_done_callback(self._answered)
+        task.add_done_callback(self._on_task_done)
 
-    async def drain(self, within: float) -> None:
+    async def drain(self, timeout: float) -> None:
         """Give back the requests that have not begun, and wait up to this many seconds for the others.
 
         A request that is cut off between its reply and its end would be answered again by the next process.
         """
         self._draining = True
         await asyncio.sleep(0)  # those that have a free share begin now
-        await self._give_back(list(self._queued.values()))
+        await self._cancel_and_release(list(self._queued.values()))
         if self._tasks:
-            await asyncio.wait(self._tasks, timeout=within)
+            await asyncio.wait(self._tasks, timeout=timeout)
 
     async def run(self) -> None:
         """Claim and answer requests until cancelled. Unanswered ones are released then."""
         try:
             async with asyncio.TaskGroup() as group:
-                group.create_task(self._patiently(self._claim), name="claim")
-                group.create_task(self._patiently(self._keep), name="keep")
+                group.create_task(self._repeat_forever(self._claim_requests), name="claim")
+                group.create_task(self._repeat_forever(self._run_maintenance), name="keep")
         finally:
-            await self._give_back(list(self._tasks))
+            await self._cancel_and_release(list(self._tasks))
 
-    async def _give_back(self, tasks: Sequence["asyncio.Task[None]"]) -> None:
+    async def _cancel_and_release(self, tasks: Sequence["asyncio.Task[None]"]) -> None:
         """Cancel these tasks, and release their requests in one transaction."""
         for task in tasks:
             task.cancel()
@@ -116,47 +116,47 @@ class InboxWorker:
         dropped, self._dropped = self._dropped, []
         if dropped:
             with suppress(StoreUnavailable):  # their leases run out
-                await self._inbox.give_back(*dropped)
+                await self._inbox.release(*dropped)
 
-    async def _patiently(self, step: Callable[[], Awaitable[None]]) -> None:
+    async def _repeat_forever(self, step: Callable[[], Awaitable[None]]) -> None:
         """Repeat a step for ever, and wait while the store is unavailable."""
         while True:
             try:
                 await step()
             except StoreUnavailable:
-                await self._clock.sleep(_STORE_AWAY)
+                await self._clock.sleep(_STORE_RETRY_SECONDS)
             except Exception as bug:  # noqa: BLE001 - the worker must go on after one failed read
                 self._report("worker", bug)
-                await self._clock.sleep(_STORE_AWAY)
+                await self._clock.sleep(_STORE_RETRY_SECONDS)
 
-    async def _claim(self) -> None:
-        self._called.clear()
+    async def _claim_requests(self) -> None:
+        self._wake_event.clear()
         answering = len(self._tasks) - self._shares.waiting
-        free = min(self._at_once - answering, self._at_once * _HELD_BACK - self._shares.waiting)
+        free = min(self._concurrency - answering, self._concurrency * _QUEUE_FACTOR - self._shares.waiting)
         free = 0 if self._draining else max(0, free)
         requests = await self._inbox.claim(free) if free else ()
         for request in requests:
-            if request.id in self._in_hand:
+            if request.id in self._active_ids:
                 continue  # its lease expired and we claimed it again; it is still running here
             if self._draining:
                 self._dropped.append(request.id)
             else:
-                self.begin(request)
+                self.start_answering(request)
         await asyncio.sleep(0)  # let requests over their share start waiting and free their slots
         if len(requests) < free or not free:
-            await sleep_or_wake(self._clock, _IDLE, self._called)
+            await sleep_or_wake(self._clock, _IDLE_POLL_SECONDS, self._wake_event)
 
-    async def _keep(self) -> None:
-        await self._inbox.renew_leases(frozenset(self._in_hand))
-        await self._road.keep(self._posting)
-        await self._clock.sleep(self._keep_every)
+    async def _run_maintenance(self) -> None:
+        await self._inbox.renew_leases(frozenset(self._active_ids))
+        await self._handler.run_maintenance(self._conversation)
+        await self._clock.sleep(self._maintenance_interval)
 
-    async def _answer(self, request: Request) -> None:
+    async def _answer_request(self, request: Request) -> None:
         try:
             # If this fails, the request is retried when its lease expires, which avoids a busy loop.
-            async with self._shares.place(request.actor_id, request.channel):
+            async with self._shares.acquire_slot(request.actor_id, request.channel):
                 self._queued.pop(request.id, None)
-                if request.id in self._unrecorded or await self._road.handle(request, self._posting):
+                if request.id in self._unrecorded or await self._handler.handle(request, self._conversation):
                     self._unrecorded.add(request.id)
                     await self._inbox.finish(request.id)
                     self._unrecorded.discard(request.id)
@@ -169,8 +169,8 @@ class InboxWorker:
         except Exception as bug:  # noqa: BLE001 - not even the failure could be said
             self._report(request.id, bug)
         finally:
-            self._in_hand.discard(request.id)
+            self._active_ids.discard(request.id)
 
-    def _answered(self, task: "asyncio.Task[None]") -> None:
+    def _on_task_done(self, task: "asyncio.Task[None]") -> None:
         self._tasks.discard(task)
-        self._called.set()  # a slot is free
+        self._wake_event.set()  # a slot is free

@@ -14,10 +14,10 @@ from bot.core.cluster import Clusters
 from bot.core.codec import dumps
 from bot.core.command import Action, CommandRegistry, Context, Decision, DecisionArgs
 from bot.core.errors import NotFound, SteersmanError, UsageError
-from bot.core.health.digest.subscribed import whole
+from bot.core.health.digest.subscribed import to_policy_place
 from bot.core.parsing.command_parser import CommandParser, Parsed
 from bot.core.parsing.free_text.interpretation import FreeTextInterpreter
-from bot.core.parsing.free_text.kubectl_options import is_mistyped_option, spell_dry_run
+from bot.core.parsing.free_text.kubectl_options import is_mistyped_option, normalize_dry_run
 from bot.core.parsing.free_text.marks import drop_quotation_marks
 from bot.core.parsing.free_text.results import Refuse, Run, Suggest, Unknown
 from bot.core.parsing.free_text.word_classifier import KnownNames, is_change
@@ -28,26 +28,26 @@ from bot.core.policy.engine import Policy
 from bot.core.reply import MANIFESTS_FORM, NO_MANIFESTS, SECRET_FORM, Button, Draft
 from bot.core.request import Request
 from bot.core.requests.deleted_apps import explain_deletion
-from bot.core.requests.form_answers import checked_answer
-from bot.core.requests.known_names import cluster_names, known_names
+from bot.core.requests.form_answers import check_form_answer
+from bot.core.requests.known_names import fetch_known_names, map_cluster_aliases
 from bot.core.requests.last_apps import LastApps
-from bot.core.requests.orders import require_direction, require_order, require_version
+from bot.core.requests.orders import require_direction, require_imperative, require_version
 from bot.core.requests.permissions import PolicyPermissions
 from bot.core.requests.scope import RequestScope
 from bot.core.requests.visible_records import restrict_records
-from bot.core.resolving.corrections import with_corrections
-from bot.core.resolving.place_resolver import PlaceQuery, Target, UnknownApp, resolve
+from bot.core.resolving.corrections import add_name_corrections
+from bot.core.resolving.place_resolver import PlaceQuery, ResolvedTarget, UnknownApp, resolve_target
 from bot.core.services import WritableServices
-from bot.core.text.suggest import did_you_mean
+from bot.core.text.suggest import format_did_you_mean
 from bot.core.text.tokenizer import quote_answer
 
-_MOST_WAITING: Final = 200
-_NAMES_WITHIN: Final = 5.0
+_MAX_PENDING: Final = 200
+_NAMES_TIMEOUT_SECONDS: Final = 5.0
 """Seconds to wait for the names of apps and namespaces, before a line is read without them."""
 
 
 @dataclass(frozen=True, slots=True)
-class Topic:
+class ThreadTopic:
     """A thread's place, and the default target for lines in it that name no app ("" for none)."""
 
     place: Place
@@ -55,7 +55,7 @@ class Topic:
 
 
 class RequestInterpreter:
-    """Reads requests; `within` bounds what is asked of the clusters to find an app."""
+    """Reads requests; `timeout` bounds what is asked of the clusters to find an app."""
 
     def __init__(
         self,
@@ -67,10 +67,10 @@ class RequestInterpreter:
         clock: Clock,
         *,
         prefix: str,
-        within: timedelta,
+        timeout: timedelta,
     ) -> None:
-        self.grammar = CommandParser(registry, prefix=prefix)
-        self._free_text = FreeTextInterpreter(self.grammar)
+        self.parser = CommandParser(registry, prefix=prefix)
+        self._free_text = FreeTextInterpreter(self.parser)
         self._last_apps = LastApps()
         self._registry = registry
         self._policy = policy
@@ -81,131 +81,142 @@ class RequestInterpreter:
         self._alerts = services.alerts
         self._clock = clock
         self._prefix = prefix
-        self._within = within
+        self._timeout = timeout
 
-    async def topic(self, request: Request) -> Topic | None:
+    async def find_topic(self, request: Request) -> ThreadTopic | None:
         """What the thread is about that something was said in: an action, or an alert."""
-        key = request.about.partition("~")[0]
+        key = request.thread_key.partition("~")[0]
         if not key:
             return None
-        if action := await self._ledger.told_of(key):
-            return Topic(action.place, next(iter(action.names), ""))
-        states = await asyncio.gather(*(self._alerts.state(cluster) for cluster in self._clusters.names))
-        alerts = (one for state in states for one in state.incidents)
-        alert = next((one for one in alerts if any(post.key == key and not post.summary for post in one.posts)), None)
+        if action := await self._ledger.find_action_by_message(key):
+            return ThreadTopic(action.place, next(iter(action.names), ""))
+        states = await asyncio.gather(*(self._alerts.get_state(cluster) for cluster in self._clusters.names))
+        alerts = (incident for state in states for incident in state.incidents)
+        alert = next(
+            (alert for alert in alerts if any(post.key == key and not post.summary for post in alert.posts)), None
+        )
         if alert is None:
             return None
-        about = alert.about
-        return Topic(about.place, about.label if about.label.partition("/")[0] in KIND_WORDS else alert.id)
+        subject = alert.subject
+        return ThreadTopic(subject.place, subject.label if subject.label.partition("/")[0] in KIND_WORDS else alert.id)
 
-    async def parsed(self, line: str, actor: Actor, request: Request, topic: Topic | None) -> Parsed:
+    async def parse_line(self, line: str, actor: Actor, request: Request, topic: ThreadTopic | None) -> Parsed:
         """Parse a line. Raises Ambiguous for a decision that is typed as a question or a quotation."""
-        parsed = await self._parse(drop_quotation_marks(self.grammar, line), actor, request, topic)
+        parsed = await self._parse_with_fallbacks(drop_quotation_marks(self.parser, line), actor, request, topic)
         if isinstance(parsed.command, Decision) and not request.button:
-            require_order(self.grammar, parsed, line, parsed.line)
+            require_imperative(self.parser, parsed, line, parsed.line)
         return parsed
 
-    async def _parse(self, line: str, actor: Actor, request: Request, topic: Topic | None) -> Parsed:
+    async def _parse_with_fallbacks(
+        self, line: str, actor: Actor, request: Request, topic: ThreadTopic | None
+    ) -> Parsed:
         """Parse a line: literally, else with its thread's app, else as free text."""
         try:
-            parsed = self.grammar.parse(line)
+            parsed = self.parser.parse(line)
         except UsageError as error:
-            if is_mistyped_option(self.grammar.words(line), error):
+            if is_mistyped_option(self.parser.split_words(line), error):
                 raise
-            again = self.grammar.parse_about(line, topic.name) if topic and topic.name else None
-            return again or await self._read_freely(line, actor, request, topic, error)
+            reparsed = self.parser.parse_with_app(line, topic.name) if topic and topic.name else None
+            return reparsed or await self._parse_free_text(line, actor, request, topic, error)
         if request.button:
             return parsed
-        if topic and topic.name and not parsed.where and parsed.args.names_incident and not _app(parsed):
-            return self.grammar.parse_about(line, topic.name) or parsed  # `silence 2h` there is not for the whole place
+        if topic and topic.name and not parsed.where and parsed.args.names_incident and not _get_named_app(parsed):
+            return (
+                self.parser.parse_with_app(line, topic.name) or parsed
+            )  # `silence 2h` there is not for the whole place
         if isinstance(parsed.args, DecisionArgs):
-            return await self._waiting(parsed, parsed.args.id.lower())
-        words, policy = self.grammar.words(line), self._policy()
-        if self._free_text.may_be_free_text(parsed, words, cluster_names(policy, policy.clusters_of(actor))):
+            return await self._redirect_to_approvals(parsed, parsed.args.id.lower())
+        words, policy = self.parser.split_words(line), self._policy()
+        if self._free_text.may_be_free_text(parsed, words, map_cluster_aliases(policy, policy.list_clusters(actor))):
             return await self._interpret_free_text(line, actor, request, topic, literal=parsed) or parsed
         return parsed
 
-    async def _waiting(self, parsed: Parsed, named: str) -> Parsed:
+    async def _redirect_to_approvals(self, parsed: Parsed, typed_name: str) -> Parsed:
         """Handle a decision. If it names an app instead of an action, show the app's requests for review first."""
-        waiting = await self._ledger.pending(_MOST_WAITING)
-        if named in [action.id for action in waiting] or not any(named in action.names for action in waiting):
+        pending = await self._ledger.list_pending(_MAX_PENDING)
+        if typed_name in [action.id for action in pending] or not any(typed_name in action.names for action in pending):
             return parsed
-        return self.grammar.parse(f"approvals {named}")
+        return self.parser.parse(f"approvals {typed_name}")
 
     async def resolve(
-        self, parsed: Parsed, actor: Actor, request: Request, line: str, topic: Topic | None
+        self, parsed: Parsed, actor: Actor, request: Request, line: str, topic: ThreadTopic | None
     ) -> tuple[Parsed, Context]:
         """Resolve the command and its target. In a thread, fall back to the thread's place and app.
 
         Raises Ambiguous, with a button, for a typed change that is no order.
         """
-        parsed, context = await self._resolved(parsed, actor, request, drop_quotation_marks(self.grammar, line), topic)
+        parsed, context = await self._resolve_with_fallbacks(
+            parsed, actor, request, drop_quotation_marks(self.parser, line), topic
+        )
         if context.target is not None:
             app = context.target
             self._last_apps.remember(actor.id, request.channel, app.name, app.place, context.now)
         if not request.button and is_change(parsed):
-            await require_version(self.grammar, parsed, line, context)
-            require_direction(self.grammar, parsed, line, context)
+            await require_version(self.parser, parsed, line, context)
+            require_direction(self.parser, parsed, line, context)
             # The button may be pressed outside the thread, and another app may be mentioned before that.
-            placed = parsed.line_at(context.place.cluster, context.place.namespace)
-            require_order(self.grammar, parsed, line, placed if context.target or topic else parsed.said)
+            full_line = parsed.format_line_at(context.place.cluster, context.place.namespace)
+            require_imperative(self.parser, parsed, line, full_line if context.target or topic else parsed.full_line)
         return parsed, context
 
-    async def _resolved(
-        self, parsed: Parsed, actor: Actor, request: Request, line: str, topic: Topic | None
+    async def _resolve_with_fallbacks(
+        self, parsed: Parsed, actor: Actor, request: Request, line: str, topic: ThreadTopic | None
     ) -> tuple[Parsed, Context]:
         now, thread = self._clock.now(), topic.place if topic else None
-        again: Parsed | None = None
-        wrong: SteersmanError
+        reparsed: Parsed | None = None
+        first_error: SteersmanError
         try:
-            return parsed, await self.context(parsed, actor, request.channel, now, thread)
+            return parsed, await self.build_context(parsed, actor, request.channel, now, thread)
         except UnknownPlace as error:
-            again, wrong = self.grammar.parse_to(line, error.word), with_corrections(self.grammar, parsed, error)
+            reparsed, first_error = (
+                self.parser.parse_with_to_option(line, error.word),
+                add_name_corrections(self.parser, parsed, error),
+            )
         except UnknownApp as error:
-            again = self.grammar.parse_about(line, topic.name) if topic and topic.name else None
-            wrong = with_corrections(self.grammar, parsed, error)
+            reparsed = self.parser.parse_with_app(line, topic.name) if topic and topic.name else None
+            first_error = add_name_corrections(self.parser, parsed, error)
         except UsageError as error:
             if not parsed.guessed:
                 raise
-            wrong = error
-        if again is None:
-            again = await self._read_freely(line, actor, request, topic, wrong, than=parsed)
+            first_error = error
+        if reparsed is None:
+            reparsed = await self._parse_free_text(line, actor, request, topic, first_error, failed_reading=parsed)
         try:
-            return again, await self.context(again, actor, request.channel, now, thread)
+            return reparsed, await self.build_context(reparsed, actor, request.channel, now, thread)
         except (UnknownPlace, UnknownApp) as error:
-            raise with_corrections(self.grammar, again, error) from None
+            raise add_name_corrections(self.parser, reparsed, error) from None
 
-    async def _read_freely(
+    async def _parse_free_text(
         self,
         line: str,
         actor: Actor,
         request: Request,
-        topic: Topic | None,
+        topic: ThreadTopic | None,
         error: SteersmanError,
         *,
-        than: Parsed | None = None,
+        failed_reading: Parsed | None = None,
     ) -> Parsed:
-        """Parse a line as free text. Raises `error` if there is no reading other `than` the one that failed."""
+        """Parse a line as free text. Raises `error` if there is no reading other `failed_reading` the one that failed."""
         # An error that offers something, or says which argument is wrong, is better than a guess.
-        helpful = bool(error.choices) or (isinstance(error, UsageError) and bool(error.field and error.usage))
-        found = await self._interpret_free_text(line, actor, request, topic, guess=not helpful)
-        if found is None or (than is not None and found.said == than.said):
+        is_helpful = bool(error.choices) or (isinstance(error, UsageError) and bool(error.field and error.usage))
+        reading = await self._interpret_free_text(line, actor, request, topic, guess=not is_helpful)
+        if reading is None or (failed_reading is not None and reading.full_line == failed_reading.full_line):
             raise error
-        return found
+        return reading
 
     async def _interpret_free_text(
         self,
         line: str,
         actor: Actor,
         request: Request,
-        topic: Topic | None,
+        topic: ThreadTopic | None,
         *,
         guess: bool = True,
         literal: Parsed | None = None,
     ) -> Parsed | None:
         """Return the command that free text means, or None. Raises a question with buttons, or a refusal."""
-        names = await self._names(actor, request, topic)
-        match self._free_text.interpret(self.grammar.words(line), names, guess=guess, literal=literal):
+        names = await self._fetch_known_names(actor, request, topic)
+        match self._free_text.interpret(self.parser.split_words(line), names, guess=guess, literal=literal):
             case Run(parsed):
                 return parsed
             case Suggest(error) | Refuse(error):
@@ -215,55 +226,59 @@ class RequestInterpreter:
             case other:
                 assert_never(other)
 
-    async def _names(self, actor: Actor, request: Request, topic: Topic | None) -> KnownNames:
+    async def _fetch_known_names(self, actor: Actor, request: Request, topic: ThreadTopic | None) -> KnownNames:
         """Return the names that this person may use, and their default app: the thread's, else the last one."""
         apps = self._registry.find("apps")
         if apps is None:
             return KnownNames()
         place = topic.place if topic else None
         scope = RequestScope(self._policy(), self._clusters, self._directory, actor, apps, request.channel, place)
-        names = await known_names(scope, _NAMES_WITHIN)
+        names = await fetch_known_names(scope, _NAMES_TIMEOUT_SECONDS)
         if topic and topic.name:
-            return replace(names, topic=topic.name)
+            return replace(names, default_app=topic.name)
         if last := self._last_apps.recall(actor.id, request.channel, self._clock.now()):
-            app, home = last
-            return replace(names, topic=app, topic_at=("--cluster", home.cluster, "--namespace", home.namespace))
+            app, app_place = last
+            return replace(
+                names,
+                default_app=app,
+                default_app_place=("--cluster", app_place.cluster, "--namespace", app_place.namespace),
+            )
         return names
 
-    async def said(self, request: Request) -> Button:
+    async def resolve_button(self, request: Request) -> Button:
         """Return the pressed button with its stored line. Typed text is treated as an unrestricted button."""
         if request.attachment:
-            form = Button("", spell_dry_run(request.text), form=MANIFESTS_FORM)
-            return await self._drafted(form, NO_MANIFESTS, replace(request, text=request.attachment))
+            form = Button("", normalize_dry_run(request.text), form=MANIFESTS_FORM)
+            return await self._store_draft(form, NO_MANIFESTS, replace(request, text=request.attachment))
         if not request.button:
-            return Button("", spell_dry_run(request.text))
-        button = await self._ledger.button(request.button)
+            return Button("", normalize_dry_run(request.text))
+        button = await self._ledger.get_button(request.button)
         if button.form in ("", SECRET_FORM) or not request.text.strip():
             return button
         if button.draft is not None:
-            return await self._drafted(button, button.draft, request)
+            return await self._store_draft(button, button.draft, request)
         return replace(button, line=f"{button.line} --{button.form} {quote_answer(request.text)}")
 
-    async def _drafted(self, button: Button, draft: Draft, request: Request) -> Button:
+    async def _store_draft(self, button: Button, draft: Draft, request: Request) -> Button:
         """Store the edited text for the requester, and name it in the line. Equal texts get the same name."""
-        edited = replace(draft, text=await asyncio.to_thread(checked_answer, button, request.text))
-        kept = replace(button, form="", draft=edited, only=request.actor_id)
-        [stored] = await self._ledger.store_buttons([kept], sha256(dumps(edited).encode()).hexdigest()[:12])
+        edited = replace(draft, text=await asyncio.to_thread(check_form_answer, button, request.text))
+        draft_button = replace(button, form="", draft=edited, only=request.actor_id)
+        [stored] = await self._ledger.store_buttons([draft_button], sha256(dumps(edited).encode()).hexdigest()[:12])
         return replace(button, line=f"{button.line} --draft {stored.id}")
 
-    async def context(
+    async def build_context(
         self, parsed: Parsed, actor: Actor, channel: str, now: datetime, thread: Place | None = None
     ) -> Context:
-        grounds = RequestScope(self._policy(), self._clusters, self._directory, actor, parsed.command, channel, thread)
-        async with asyncio.timeout(self._within.total_seconds()):
-            target = await self._target(parsed, grounds)
+        scope = RequestScope(self._policy(), self._clusters, self._directory, actor, parsed.command, channel, thread)
+        async with asyncio.timeout(self._timeout.total_seconds()):
+            target = await self._resolve_target(parsed, scope)
         context = Context(
             actor=actor,
-            identity=await self._directory.identity(actor, target.place.cluster),
+            identity=await self._directory.get_identity(actor, target.place.cluster),
             place=target.place,
             target=target.app,
-            reader=await grounds.reader(target.place.cluster),
-            everywhere=tuple([await grounds.reader(cluster) for cluster in grounds.clusters]),
+            reader=await scope.get_reader(target.place.cluster),
+            everywhere=tuple([await scope.get_reader(cluster) for cluster in scope.clusters]),
             services=self._services,
             permissions=PolicyPermissions(self._policy(), actor, self._registry),
             registry=self._registry,
@@ -271,68 +286,71 @@ class RequestInterpreter:
             prefix=self._prefix,
             channel=channel,
             identities=tuple(
-                [(cluster, await self._directory.identity(actor, cluster)) for cluster in grounds.clusters]
+                [(cluster, await self._directory.get_identity(actor, cluster)) for cluster in scope.clusters]
             ),
-            zone=await self._directory.zone(actor),
+            zone=await self._directory.get_time_zone(actor),
             incident=target.incident,
-            production=grounds.production(target.place.cluster),
+            production=scope.is_production(target.place.cluster),
         )
-        return restrict_records(context, grounds.policy, parsed.command)
+        return restrict_records(context, scope.policy, parsed.command)
 
-    async def _target(self, parsed: Parsed, grounds: RequestScope) -> Target:
+    async def _resolve_target(self, parsed: Parsed, scope: RequestScope) -> ResolvedTarget:
         """The place and the app, permitted by the policy; for a command that takes no place, where the channel is."""
         args = parsed.args
         if not isinstance(args, ClusterArgs):
-            return Target(grounds.default or Place(self._clusters.names[0], ""))
-        named = _app(parsed)
-        may_be_incident = args.names_incident and INCIDENT_ID.fullmatch(str(named)) is not None
-        if may_be_incident and (incident := await self._incident(str(named), grounds)):
-            grounds.permit(whole(incident.about.place))
-            return Target(incident.about.place, incident=incident)
-        wish = PlaceQuery(
+            return ResolvedTarget(scope.default_place or Place(self._clusters.names[0], ""))
+        app = _get_named_app(parsed)
+        may_be_incident = args.names_incident and INCIDENT_ID.fullmatch(str(app)) is not None
+        if may_be_incident and (incident := await self._find_incident(str(app), scope)):
+            scope.require_permission(to_policy_place(incident.subject.place))
+            return ResolvedTarget(incident.subject.place, incident=incident)
+        query = PlaceQuery(
             where=args.where,
-            app=named if isinstance(named, AppRef) else None,
+            app=app if isinstance(app, AppRef) else None,
             writes=isinstance(parsed.command, Action),
             namespaced=isinstance(args, PlaceArgs),
-            line_at=parsed.line_at,
+            format_line_at=parsed.format_line_at,
             cluster_is_whole=args.cluster_is_whole or self._asks_about_cluster(args.list_asked_words()),
             names_config_map=args.names_config_map,
         )
         try:
-            target = await resolve(wish, grounds)
+            target = await resolve_target(query, scope)
         except UnknownApp as error:
             if parsed.guessed:
-                raise self._unknown(error) from error
+                raise self._build_unknown_word_error(error) from error
             if may_be_incident:
                 hint = "It may have ended long ago. `alerts` lists those that are open."
-                raise NotFound(f"There is no alert `{named}`, and no app of that name.", hint=hint) from error
+                raise NotFound(f"There is no alert `{app}`, and no app of that name.", hint=hint) from error
             if not args.names_config_map:
-                await explain_deletion(error, grounds, self._ledger, self._clock.now())
+                await explain_deletion(error, scope, self._ledger, self._clock.now())
                 raise
-            target = await resolve(replace(wish, app=None), grounds)  # a ConfigMap that no workload reads
-        grounds.permit(target.place)
+            target = await resolve_target(replace(query, app=None), scope)  # a ConfigMap that no workload reads
+        scope.require_permission(target.place)
         return target
 
     def _asks_about_cluster(self, words: tuple[str, ...]) -> bool:
         """Tell whether words begin with a change for which `on prod` means the whole cluster."""
-        asked = self._registry.find(" ".join(words[:2]).lower()) or self._registry.find(" ".join(words[:1]).lower())
-        return isinstance(asked, Action) and (asked.args.cluster_is_whole or not asked.args.takes_namespace)
+        command = self._registry.find(" ".join(words[:2]).lower()) or self._registry.find(" ".join(words[:1]).lower())
+        return isinstance(command, Action) and (command.args.cluster_is_whole or not command.args.takes_namespace)
 
-    async def _incident(self, incident_id: str, grounds: RequestScope) -> Incident | None:
-        states = await asyncio.gather(*(self._alerts.state(cluster) for cluster in grounds.clusters))
-        return next((one for state in states for one in state.incidents if one.id == incident_id), None)
+    async def _find_incident(self, incident_id: str, scope: RequestScope) -> Incident | None:
+        states = await asyncio.gather(*(self._alerts.get_state(cluster) for cluster in scope.clusters))
+        return next((incident for state in states for incident in state.incidents if incident.id == incident_id), None)
 
-    def _unknown(self, error: UnknownApp) -> UsageError:
+    def _build_unknown_word_error(self, error: UnknownApp) -> UsageError:
         """Return the answer to a word that is neither a command nor an app."""
-        unknown = self.grammar.unknown(error.name, error.known)
-        if not error.hidden:
-            return unknown
+        usage_error = self.parser.explain_unknown_word(error.name, error.known_names)
+        if not error.may_be_hidden:
+            return usage_error
         message = " ".join(
-            filter(None, (f"There is no command `{error.name}`.", did_you_mean(unknown.suggestions), error.message))
+            filter(
+                None,
+                (f"There is no command `{error.name}`.", format_did_you_mean(usage_error.suggestions), error.message),
+            )
         )
-        return UsageError(message, hint=error.hint, suggestions=unknown.suggestions, choices=unknown.choices)
+        return UsageError(message, hint=error.hint, suggestions=usage_error.suggestions, choices=usage_error.choices)
 
 
-def _app(parsed: Parsed) -> object:
+def _get_named_app(parsed: Parsed) -> object:
     """The app that a line names; some commands take none, for some it is optional, or one of several things."""
     return getattr(parsed.args, "app", None)

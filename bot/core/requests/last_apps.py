@@ -7,8 +7,8 @@ from typing import Final
 
 from bot.core.plan import Place
 
-_REMEMBERED: Final = timedelta(minutes=30)
-_MOST: Final = 10_000
+_RETENTION: Final = timedelta(minutes=30)
+_MAX_ENTRIES: Final = 10_000
 
 
 @dataclass(slots=True)
@@ -20,10 +20,10 @@ class LastApps:
     def remember(self, person: str, channel: str, app: str, place: Place, now: datetime) -> None:
         self._apps[person, channel] = (app, place, now)
         self._apps.move_to_end((person, channel))
-        if len(self._apps) > _MOST:
+        if len(self._apps) > _MAX_ENTRIES:
             self._apps.popitem(last=False)
 
     def recall(self, person: str, channel: str, now: datetime) -> tuple[str, Place] | None:
         """The app and its place; None where none was mentioned for half an hour."""
         app, place, at = self._apps.get((person, channel), ("", Place("", ""), now))
-        return (app, place) if app and now - at < _REMEMBERED else None
+        return (app, place) if app and now - at < _RETENTION else None

@@ -4,19 +4,19 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import assert_never
 
-from bot.core.actions.approval_card import asking
-from bot.core.actions.approvals import add_vote, judged, may_review
+from bot.core.actions.approval_card import build_approval_card
+from bot.core.actions.approvals import add_vote, check_may_review, evaluate_policy
 from bot.core.actions.full_change import list_full_diffs
 from bot.core.args import AppArgs
-from bot.core.command import Action, Command, CommandRegistry, Holder, Ruling
+from bot.core.command import Action, Command, CommandRegistry, Holder, Permission
 from bot.core.errors import SteersmanError
-from bot.core.ledger import ActionRecord, Record
+from bot.core.ledger import ActionRecord, AuditRecord
 from bot.core.people import Actor
 from bot.core.plan import Place
-from bot.core.policy.engine import Allow, Ask, Confirm, Deny, Policy, PolicyDecision
-from bot.core.policy.rules import least_risk
-from bot.core.policy.usual_effects import CONCERNS_NO_APP, MAY_MAKE
-from bot.core.policy.wording import bypass_options, describe_stricter_changes, describe_unknown, terms
+from bot.core.policy.engine import Allow, Confirm, Deny, NeedsApproval, Policy, PolicyDecision
+from bot.core.policy.rules import get_min_risk
+from bot.core.policy.usual_effects import CONCERNS_NO_APP, SOMETIMES_GATED_AS
+from bot.core.policy.wording import describe_caveats, describe_condition, describe_stricter_changes, list_bypass_options
 from bot.core.reply import Diff, Reply
 
 
@@ -37,83 +37,92 @@ class PolicyPermissions:
         return tuple(group.name for group in self.policy.groups)
 
     def roles(self) -> tuple[tuple[str, str], ...]:
-        return self.policy.roles_of(self.actor)
+        return self.policy.list_roles(self.actor)
 
-    def ruling(self, command: Command, place: Place, app: str = "") -> Ruling:
+    def permission_for(self, command: Command, place: Place, app: str = "") -> Permission:
         if place.namespace == "*":  # it takes a grant for all namespaces, and meets the gates of each
             if denial := self.policy.check_grant(self.actor, command, place):
-                return Ruling(allowed=False, words=denial.reason, way_out=denial.way_out)
+                return Permission(allowed=False, words=denial.reason, hint=denial.hint)
             place = Place(place.cluster, "")
         names = (app,) if app and command.name not in CONCERNS_NO_APP else ()
-        match self._decision(command, place, names):
-            case Deny(reason, way_out, unmet):
-                risk = least_risk(command)
-                ways = bypass_options(self.policy, self.actor, command, place, risk, names) if unmet else ()
-                words = "; ".join(f"at once {way}" for way in ways)
-                return Ruling(allowed=bool(ways), words=words or reason, way_out="" if ways else way_out)
-            case Allow() | Confirm() | Ask() as decision:
-                words = "; ".join(self._terms(decision, command, place, names))
-                caveat = describe_unknown(self.policy, self.actor, command, place, names)
-                return Ruling(allowed=True, words=words, caveat=caveat)
+        match self._decide(command, place, names):
+            case Deny(reason, hint, lacks_approvers):
+                risk = get_min_risk(command)
+                bypasses = (
+                    list_bypass_options(self.policy, self.actor, command, place, risk, names) if lacks_approvers else ()
+                )
+                condition = "; ".join(f"at once {bypass}" for bypass in bypasses)
+                return Permission(allowed=bool(bypasses), words=condition or reason, hint="" if bypasses else hint)
+            case Allow() | Confirm() | NeedsApproval() as decision:
+                condition = "; ".join(self._describe_conditions(decision, command, place, names))
+                caveat = describe_caveats(self.policy, self.actor, command, place, names)
+                return Permission(allowed=True, words=condition, caveat=caveat)
             case other:
                 assert_never(other)
 
     def holders(self, command: Command, place: Place, app: str = "") -> tuple[Holder, ...]:
-        theirs = (
-            (person, grant, replace(self, actor=Actor(person.id, person.name)).ruling(command, place, app))
-            for person, grant in self.policy.holders(command, place)
+        permissions = (
+            (person, grant, replace(self, actor=Actor(person.id, person.name)).permission_for(command, place, app))
+            for person, grant in self.policy.list_permitted_people(command, place)
         )
         return tuple(
-            Holder(person.name, grant.role, ruling.words, person.id, ruling.caveat) for person, grant, ruling in theirs
+            Holder(person.name, grant.role, permission.words, person.id, permission.caveat)
+            for person, grant, permission in permissions
         )
 
-    def _decision(self, command: Command, place: Place, names: tuple[str, ...] = ()) -> PolicyDecision:
-        return self.policy.decide(self.actor, command, place, least_risk(command), names=names)
+    def _decide(self, command: Command, place: Place, names: tuple[str, ...] = ()) -> PolicyDecision:
+        return self.policy.decide(self.actor, command, place, get_min_risk(command), names=names)
 
-    def _terms(
-        self, decision: Allow | Confirm | Ask, command: Command, place: Place, names: tuple[str, ...]
+    def _describe_conditions(
+        self, decision: Allow | Confirm | NeedsApproval, command: Command, place: Place, names: tuple[str, ...]
     ) -> Iterator[str]:
         """Describe the condition, the ways to bypass it, and stricter conditions for other apps that it may concern."""
-        one_app = bool(names) and issubclass(command.args, AppArgs) and command.name not in MAY_MAKE
+        one_app = bool(names) and issubclass(command.args, AppArgs) and command.name not in SOMETIMES_GATED_AS
         stricter = {
-            pattern: differs
+            pattern: app_decision
             for gate in (() if one_app or command.name in CONCERNS_NO_APP else self.policy.gates)
             for pattern in gate.apps
-            if pattern != "*" and (differs := self._decision(command, place, (*names, pattern))) != decision
+            if pattern != "*" and (app_decision := self._decide(command, place, (*names, pattern))) != decision
         }
         by_effect = describe_stricter_changes(self.policy, self.actor, command, place, names)
         if not isinstance(decision, Allow):
-            yield f"{terms(decision)} ({decision.reason.rstrip('.')})" if decision.reason else terms(decision)
+            yield (
+                f"{describe_condition(decision)} ({decision.reason.rstrip('.')})"
+                if decision.reason
+                else describe_condition(decision)
+            )
         elif stricter or by_effect:
             yield "at once"
-        if isinstance(decision, Ask):
-            for way in bypass_options(self.policy, self.actor, command, place, least_risk(command), names):
-                yield f"at once {way}"
-        for app, differs in stricter.items():
-            yield f"{app}: {terms(differs) if isinstance(differs, Confirm | Ask) else 'nobody could approve it'}"
+        if isinstance(decision, NeedsApproval):
+            for bypass in list_bypass_options(self.policy, self.actor, command, place, get_min_risk(command), names):
+                yield f"at once {bypass}"
+        for app, app_decision in stricter.items():
+            yield f"{app}: {describe_condition(app_decision) if isinstance(app_decision, Confirm | NeedsApproval) else 'nobody could approve it'}"
         yield from by_effect
 
     def may_approve(self, action: ActionRecord) -> bool:
         command = self.registry.find(action.command)
         if not isinstance(command, Action):
             return False
-        ask = judged(action, command, self.policy)
+        decision = evaluate_policy(action, command, self.policy)
         try:
-            return isinstance(ask, Ask) and bool(add_vote(action, self.actor, ask, self.policy, action.created))
+            return isinstance(decision, NeedsApproval) and bool(
+                add_vote(action, self.actor, decision, self.policy, action.created)
+            )
         except SteersmanError:
             return False
 
-    def list_diffs(self, action: ActionRecord, entries: Sequence[Record]) -> tuple[Diff, ...]:
+    def list_diffs(self, action: ActionRecord, entries: Sequence[AuditRecord]) -> tuple[Diff, ...]:
         return list_full_diffs(action, entries)
 
     def card(self, action: ActionRecord) -> Reply:
-        return asking(action)
+        return build_approval_card(action)
 
     def may_review(self, action: ActionRecord) -> bool:
         command = self.registry.find(action.command)
         try:
             if isinstance(command, Action):
-                may_review(action, self.actor, command, self.policy)
+                check_may_review(action, self.actor, command, self.policy)
                 return True
         except SteersmanError:
             pass

@@ -4,11 +4,11 @@ from dataclasses import dataclass, field
 
 from bot.core.cluster import Clusters, Reader
 from bot.core.command import Command
-from bot.core.errors import Forbidden, Judge
+from bot.core.errors import Forbidden, RefusedBy
 from bot.core.people import Actor, Directory
 from bot.core.plan import Place
 from bot.core.policy.engine import Deny, Policy
-from bot.core.policy.rules import least_risk
+from bot.core.policy.rules import get_min_risk
 
 
 @dataclass(slots=True)
@@ -16,7 +16,7 @@ class RequestScope:
     """The `ResolverScope` of a request. It creates one reader per cluster, bound to the person."""
 
     policy: Policy
-    backends: Clusters
+    all_clusters: Clusters
     directory: Directory
     actor: Actor
     command: Command
@@ -26,33 +26,33 @@ class RequestScope:
 
     @property
     def clusters(self) -> tuple[str, ...]:
-        known = self.backends.names
-        return tuple(name for name in self.policy.clusters_of(self.actor, self.command) if name in known)
+        cluster_names = self.all_clusters.names
+        return tuple(name for name in self.policy.list_clusters(self.actor, self.command) if name in cluster_names)
 
     @property
-    def seen(self) -> tuple[str, ...]:
-        return tuple(name for name in self.policy.clusters_of(self.actor) if name in self.backends.names)
+    def visible_clusters(self) -> tuple[str, ...]:
+        return tuple(name for name in self.policy.list_clusters(self.actor) if name in self.all_clusters.names)
 
     @property
-    def default(self) -> Place | None:
-        return self.thread or self.policy.default_place(self.channel)
+    def default_place(self) -> Place | None:
+        return self.thread or self.policy.find_default_place(self.channel)
 
-    def home(self, app: str) -> str:
-        return self.policy.home(app)
+    def get_home_namespace(self, app: str) -> str:
+        return self.policy.find_app_namespace(app)
 
-    def production(self, cluster: str) -> bool:
-        return self.policy.production(cluster)
+    def is_production(self, cluster: str) -> bool:
+        return self.policy.is_production(cluster)
 
-    async def reader(self, cluster: str) -> Reader:
+    async def get_reader(self, cluster: str) -> Reader:
         if cluster not in self._readers:
-            identity = await self.directory.identity(self.actor, cluster)
-            reach = self.policy.reach(self.actor, cluster, self.command)
-            self._readers[cluster] = self.backends.reader(cluster, identity, reach)
+            identity = await self.directory.get_identity(self.actor, cluster)
+            visible_namespaces = self.policy.find_visible_namespaces(self.actor, cluster, self.command)
+            self._readers[cluster] = self.all_clusters.get_reader(cluster, identity, visible_namespaces)
         return self._readers[cluster]
 
-    def permit(self, place: Place) -> None:
-        match self.policy.decide(self.actor, self.command, place, least_risk(self.command)):
-            case Deny(reason, way_out, unmet=False):  # otherwise the plan may need no approval
-                raise Forbidden(reason, judge=Judge.POLICY, hint=way_out, at=(place.cluster, place.namespace))
+    def require_permission(self, place: Place) -> None:
+        match self.policy.decide(self.actor, self.command, place, get_min_risk(self.command)):
+            case Deny(reason, hint, lacks_approvers=False):  # otherwise the plan may need no approval
+                raise Forbidden(reason, refused_by=RefusedBy.POLICY, hint=hint, at=(place.cluster, place.namespace))
             case _:
                 return

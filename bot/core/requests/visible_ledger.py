@@ -7,7 +7,7 @@ from typing import Final
 from bot.core.actions.redacted_action import redact_action
 from bot.core.command import CommandRegistry, Permissions
 from bot.core.errors import NotFound
-from bot.core.ledger import NEWEST, ActionRecord, LedgerReader, Record, RevisionFate, Span
+from bot.core.ledger import NEWEST_RECORDS, ActionRecord, AuditQuery, AuditRecord, LedgerReader, RevisionRecord
 from bot.core.people import Actor
 from bot.core.plan import ObjectRef, Place
 from bot.core.policy.engine import Policy
@@ -26,68 +26,68 @@ class VisibleLedger:
     visibility: Visibility
     permissions: Permissions
 
-    async def records(self, span: Span = NEWEST) -> tuple[Record, ...]:
+    async def list_records(self, query: AuditQuery = NEWEST_RECORDS) -> tuple[AuditRecord, ...]:
         if self.visibility.is_unlimited:
-            return await self.ledger.records(span)
-        if span.action and (action := await self._find(span.action)) and self._takes_part(action):
-            return await self.ledger.records(span)
-        places = self.visibility.narrow(span.places)
-        found = await self.ledger.records(replace(span, places=places)) if places else ()
-        records = await self._withhold_details([record for record in found if self.visibility.covers(record.place)])
-        if own := await self._read_own_elsewhere(span):
+            return await self.ledger.list_records(query)
+        if query.action and (action := await self._find_action(query.action)) and self._is_participant(action):
+            return await self.ledger.list_records(query)
+        places = self.visibility.narrow_places(query.places)
+        at_places = await self.ledger.list_records(replace(query, places=places)) if places else ()
+        records = await self._withhold_details([record for record in at_places if self.visibility.covers(record.place)])
+        if own := await self._read_own_elsewhere(query):
             records = sorted((*records, *own), key=lambda record: record.at)
-        return tuple(records[-span.limit :])
+        return tuple(records[-query.limit :])
 
-    async def action(self, action_id: str) -> ActionRecord:
-        action = await self._find(action_id)
+    async def get_action(self, action_id: str) -> ActionRecord:
+        action = await self._find_action(action_id)
         if action is None or not self._may_see(action):
-            raise _report_unknown(action_id)
-        return self._trim(action)
+            raise _build_unknown_action_error(action_id)
+        return self._redact_partly_visible(action)
 
     async def require_decidable(self, action_id: str) -> None:
         """Raise NotFound for a decided action of others: the answer "this is done already" would quote it."""
-        action = await self.ledger.action(action_id)
-        if not (action.state.undecided or self._may_see_all(action) or self.permissions.may_review(action)):
-            raise _report_unknown(action_id)
+        action = await self.ledger.get_action(action_id)
+        if not (action.state.is_undecided or self._may_see_all(action) or self.permissions.may_review(action)):
+            raise _build_unknown_action_error(action_id)
 
-    async def changes(self, target: ObjectRef, newest: int = 0) -> tuple[ActionRecord, ...]:
-        return self._keep_visible(await self.ledger.changes(target, newest))
+    async def list_changes(self, target: ObjectRef, newest: int = 0) -> tuple[ActionRecord, ...]:
+        return self._filter_visible(await self.ledger.list_changes(target, newest))
 
-    async def told_of(self, key: str) -> ActionRecord | None:
-        action = await self.ledger.told_of(key)
-        return self._trim(action) if action and self._may_see(action) else None
+    async def find_action_by_message(self, key: str) -> ActionRecord | None:
+        action = await self.ledger.find_action_by_message(key)
+        return self._redact_partly_visible(action) if action and self._may_see(action) else None
 
-    async def pending(self, limit: int) -> tuple[ActionRecord, ...]:
-        return await self._read_first(self.ledger.pending, limit)
+    async def list_pending(self, limit: int) -> tuple[ActionRecord, ...]:
+        return await self._read_first(self.ledger.list_pending, limit)
 
-    async def unreviewed(self, limit: int) -> tuple[ActionRecord, ...]:
-        return await self._read_first(self.ledger.unreviewed, limit)
+    async def list_unreviewed(self, limit: int) -> tuple[ActionRecord, ...]:
+        return await self._read_first(self.ledger.list_unreviewed, limit)
 
-    async def fates(self, workload_uid: str) -> tuple[RevisionFate, ...]:
+    async def list_revision_records(self, workload_uid: str) -> tuple[RevisionRecord, ...]:
         """Only a person who has read a workload knows its uid."""
-        return await self.ledger.fates(workload_uid)
+        return await self.ledger.list_revision_records(workload_uid)
 
-    async def button(self, button_id: str) -> Button:
+    async def get_button(self, button_id: str) -> Button:
         """A button says itself who may press it."""
-        return await self.ledger.button(button_id)
+        return await self.ledger.get_button(button_id)
 
-    async def _read_own_elsewhere(self, span: Span) -> list[Record]:
+    async def _read_own_elsewhere(self, query: AuditQuery) -> list[AuditRecord]:
         """Return the person's own records at places that they may not read, and with `whole` those of their actions."""
         actor, covers = self.visibility.actor, self.visibility.covers
-        if span.actor.lower() not in ("", actor.id.lower(), actor.name.lower()):
+        if query.actor.lower() not in ("", actor.id.lower(), actor.name.lower()):
             return []
-        if span.places and all(map(covers, span.places)):
+        if query.places and all(map(covers, query.places)):
             return []
-        records = await self.ledger.records(replace(span, actor=actor.id))
+        records = await self.ledger.list_records(replace(query, actor=actor.id))
         actions = {record.action for record in records if record.action and record.actor.id == actor.id}
         own = (record for record in records if record.actor.id == actor.id or record.action in actions)
         return [record for record in own if not covers(record.place)]
 
-    async def _withhold_details(self, records: Sequence[Record]) -> list[Record]:
+    async def _withhold_details(self, records: Sequence[AuditRecord]) -> list[AuditRecord]:
         """Blank the records of actions on several objects, of which some are at places that may not be read."""
         withheld = set()
         for action_id in {record.action for record in records if _count_objects(record) > 1}:
-            if (action := await self._find(action_id)) and not self._may_see_all(action):
+            if (action := await self._find_action(action_id)) and not self._may_see_all(action):
                 withheld.add(action_id)
         return [
             replace(record, detail=_WITHHELD, diff=()) if record.action in withheld else record for record in records
@@ -100,21 +100,21 @@ class VisibleLedger:
         count = limit
         while True:
             actions = await read(count)
-            visible = self._keep_visible(actions)
+            visible = self._filter_visible(actions)
             if len(visible) >= limit or len(actions) < count:
                 return visible[:limit]
             count *= 4
 
-    async def _find(self, action_id: str) -> ActionRecord | None:
+    async def _find_action(self, action_id: str) -> ActionRecord | None:
         try:
-            return await self.ledger.action(action_id)
+            return await self.ledger.get_action(action_id)
         except NotFound:
             return None
 
-    def _keep_visible(self, actions: Sequence[ActionRecord]) -> tuple[ActionRecord, ...]:
-        return tuple(self._trim(action) for action in actions if self._may_see(action))
+    def _filter_visible(self, actions: Sequence[ActionRecord]) -> tuple[ActionRecord, ...]:
+        return tuple(self._redact_partly_visible(action) for action in actions if self._may_see(action))
 
-    def _trim(self, action: ActionRecord) -> ActionRecord:
+    def _redact_partly_visible(self, action: ActionRecord) -> ActionRecord:
         """Leave out the words of an action that is only partly visible. Undo still knows that it happened."""
         action = redact_action(action)  # an earlier version may have let a secret in
         if self._may_see_all(action):
@@ -122,16 +122,16 @@ class VisibleLedger:
         return replace(action, summary=f"{action.command} ({_WITHHELD})", result="", reason="")
 
     def _may_see(self, action: ActionRecord) -> bool:
-        return any(map(self.visibility.covers, _list_places(action))) or self._takes_part(action)
+        return any(map(self.visibility.covers, _list_places(action))) or self._is_participant(action)
 
     def _may_see_all(self, action: ActionRecord) -> bool:
-        return all(map(self.visibility.covers, _list_places(action))) or self._takes_part(action)
+        return all(map(self.visibility.covers, _list_places(action))) or self._is_participant(action)
 
-    def _takes_part(self, action: ActionRecord) -> bool:
+    def _is_participant(self, action: ActionRecord) -> bool:
         """Tell whether the person asked for an action, has approved it, or is asked to approve or review it."""
         return (
             self.visibility.actor.id in (action.actor.id, *(vote.actor.id for vote in action.votes))
-            or (action.state.undecided and self.permissions.may_approve(action))
+            or (action.state.is_undecided and self.permissions.may_approve(action))
             or (bool(action.break_glass) and self.permissions.may_review(action))
         )
 
@@ -141,7 +141,7 @@ def restrict_ledger(ledger: LedgerReader, policy: Policy, actor: Actor, registry
     return VisibleLedger(ledger, find_visibility(policy, actor, registry), PolicyPermissions(policy, actor, registry))
 
 
-def _report_unknown(action_id: str) -> NotFound:
+def _build_unknown_action_error(action_id: str) -> NotFound:
     hint = "It may have been answered, or it expired. Run the command again."
     return NotFound(f"There is no action `{action_id}`.", hint=hint)
 
@@ -150,6 +150,6 @@ def _list_places(action: ActionRecord) -> set[Place]:
     return {action.place, *(target.place for target in action.targets)}
 
 
-def _count_objects(record: Record) -> int:
+def _count_objects(record: AuditRecord) -> int:
     """Count the titles of a record's diff: the lines without a sign."""
     return sum(1 for line in record.diff if line and line[1:2] != " ")

@@ -8,8 +8,8 @@ from bot.core.alerts.incident import UNREACHABLE, AlertState, Incident
 from bot.core.alerts.settings import Setting
 from bot.core.alerts.store import AlertsReader
 from bot.core.command import Command, Context
-from bot.core.health.digest.subscribed import scope_of
-from bot.core.locks import ChangeLock, HoldsReader
+from bot.core.health.digest.subscribed import decode_scope
+from bot.core.locks import ChangeLock, LockReader
 from bot.core.plan import Place
 from bot.core.policy.engine import Policy
 from bot.core.policy.visibility import Visibility, find_visibility
@@ -26,7 +26,7 @@ def restrict_records(context: Context, policy: Policy, command: Command) -> Cont
     services = replace(
         context.services,
         ledger=VisibleLedger(context.ledger, visibility, context.permissions),
-        locks=_VisibleHolds(context.locks, visibility),
+        locks=_VisibleLocks(context.locks, visibility),
         subscriptions=_VisibleSubscriptions(context.subscriptions, visibility),
         alerts=_VisibleAlerts(context.alerts, visibility),
         samples=_VisibleSamples(context.samples, visibility),
@@ -35,15 +35,15 @@ def restrict_records(context: Context, policy: Policy, command: Command) -> Cont
 
 
 @dataclass(frozen=True, slots=True)
-class _VisibleHolds:
-    holds: HoldsReader
+class _VisibleLocks:
+    locks: LockReader
     visibility: Visibility
 
-    async def standing(self, clusters: Collection[str] = ()) -> tuple[ChangeLock, ...]:
+    async def list_active(self, clusters: Collection[str] = ()) -> tuple[ChangeLock, ...]:
         return tuple(
-            hold
-            for hold in await self.holds.standing(clusters)
-            if self.visibility.overlaps(hold.place) or hold.owner.id == self.visibility.actor.id
+            lock
+            for lock in await self.locks.list_active(clusters)
+            if self.visibility.overlaps(lock.place) or lock.owner.id == self.visibility.actor.id
         )
 
 
@@ -52,11 +52,11 @@ class _VisibleSubscriptions:
     subscriptions: SubscriptionsReader
     visibility: Visibility
 
-    async def standing(self) -> tuple[Subscription, ...]:
-        return tuple(filter(self._may_see, await self.subscriptions.standing()))
+    async def list_active(self) -> tuple[Subscription, ...]:
+        return tuple(filter(self._may_see, await self.subscriptions.list_active()))
 
     def _may_see(self, subscription: Subscription) -> bool:
-        scope = scope_of(subscription)
+        scope = decode_scope(subscription)
         may_read = self.visibility.covers if scope.app else self.visibility.overlaps  # the app may be anywhere in it
         return subscription.owner.id == self.visibility.actor.id or all(map(may_read, scope.places))
 
@@ -66,31 +66,31 @@ class _VisibleAlerts:
     alerts: AlertsReader
     visibility: Visibility
 
-    async def state(self, cluster: str) -> AlertState:
-        state, covers = await self.alerts.state(cluster), self.visibility.covers
+    async def get_state(self, cluster: str) -> AlertState:
+        state, covers = await self.alerts.get_state(cluster), self.visibility.covers
         incidents = tuple(
-            replace(incident, affects=tuple(about for about in incident.affects if covers(about.place)))
+            replace(incident, affects=tuple(subject for subject in incident.affects if covers(subject.place)))
             for incident in state.incidents
             if self._may_see(incident)
         )
         return replace(state, incidents=incidents)
 
-    async def settings(self) -> tuple[Setting, ...]:
+    async def list_settings(self) -> tuple[Setting, ...]:
         return tuple(
             setting
-            for setting in await self.alerts.settings()
+            for setting in await self.alerts.list_settings()
             if self.visibility.overlaps(setting.place) or setting.owner.id == self.visibility.actor.id
         )
 
-    async def posted(self, channel: str, since: datetime) -> int:
-        return await self.alerts.posted(channel, since)
+    async def count_posted(self, channel: str, since: datetime) -> int:
+        return await self.alerts.count_posted(channel, since)
 
     def _may_see(self, incident: Incident) -> bool:
         """An incident of the whole cluster is visible through what it affects; one that affects nothing, to all."""
-        if any(self.visibility.covers(about.place) for about in (incident.about, *incident.affects)):
+        if any(self.visibility.covers(subject.place) for subject in (incident.subject, *incident.affects)):
             return True
         concerns_all = not incident.affects or incident.main.rule == UNREACHABLE
-        return concerns_all and self.visibility.overlaps(incident.about.place)
+        return concerns_all and self.visibility.overlaps(incident.subject.place)
 
 
 @dataclass(frozen=True, slots=True)
@@ -98,13 +98,13 @@ class _VisibleSamples:
     samples: SamplesReader
     visibility: Visibility
 
-    async def hours(self, cluster: str, since: datetime) -> tuple[SampledHour, ...]:
-        hours = await self.samples.hours(cluster, since)
+    async def list_hours(self, cluster: str, since: datetime) -> tuple[SampledHour, ...]:
+        hours = await self.samples.list_hours(cluster, since)
         if self.visibility.covers(Place(cluster, "")):
             return hours
-        return tuple(map(self._trim, hours)) if self.visibility.overlaps(Place(cluster, "")) else ()
+        return tuple(map(self._filter_hour, hours)) if self.visibility.overlaps(Place(cluster, "")) else ()
 
-    def _trim(self, hour: SampledHour) -> SampledHour:
+    def _filter_hour(self, hour: SampledHour) -> SampledHour:
         def may_see(key: str) -> bool:
             return self.visibility.overlaps(Place(hour.cluster, key.partition("/")[0]))
 

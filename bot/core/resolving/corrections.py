@@ -2,34 +2,37 @@
 
 from dataclasses import replace
 
-from bot.core.args import AppRef, Where
+from bot.core.args import AppRef, TypedPlace
 from bot.core.errors import Choice, SteersmanError
 from bot.core.parsing.command_parser import CommandParser, Parsed
 from bot.core.parsing.place_words import UnknownPlace
 from bot.core.resolving.place_resolver import UnknownApp
-from bot.core.text.suggest import asked_about, nearest
+from bot.core.text.suggest import find_nearest, parse_suggested_names
 from bot.core.text.tokenizer import quote
 
 
-def with_corrections(grammar: CommandParser, parsed: Parsed, error: UnknownApp | UnknownPlace) -> SteersmanError:
+def add_name_corrections(parser: CommandParser, parsed: Parsed, error: UnknownApp | UnknownPlace) -> SteersmanError:
     """Add a choice for each near name, unless the error offers something already."""
     if error.choices:
         return error
     match error:
         case UnknownApp():
-            near = nearest(error.name, error.known)
-            meant = [grammar.changed(parsed, app=AppRef.parse(name)) for name in near]
+            suggestions = find_nearest(error.name, error.known_names)
+            corrected = [parser.replace_args(parsed, app=AppRef.parse(name)) for name in suggestions]
         case _:
-            near = nearest(error.word, error.known)
-            meant = [grammar.changed(parsed, where=_corrected(parsed.where, error.word, name)) for name in near]
-    error.choices = tuple(Choice(one.said, one.said) for one in meant)
+            suggestions = find_nearest(error.word, error.known_names)
+            corrected = [
+                parser.replace_args(parsed, where=_correct_place(parsed.where, error.word, name))
+                for name in suggestions
+            ]
+    error.choices = tuple(Choice(line.full_line, line.full_line) for line in corrected)
     return error
 
 
-def with_hinted(grammar: CommandParser, parsed: Parsed, error: SteersmanError) -> None:
+def add_hinted_choice(parser: CommandParser, parsed: Parsed, error: SteersmanError) -> None:
     """Add a choice with the first name that the hint asks about, in the place of the word that the message names."""
-    name = next(iter(asked_about(error.hint)), "")
-    words = [word.text for word in grammar.words(parsed.said)]
+    name = next(iter(parse_suggested_names(error.hint)), "")
+    words = [word.text for word in parser.split_words(parsed.full_line)]
     parts = [part for word in words for part in word.split("/")]
     wrong = next((part for part in parts if f"`{part}`" in error.message or f"'{part}'" in error.message), "")
     if name and wrong and not error.choices:
@@ -37,10 +40,13 @@ def with_hinted(grammar: CommandParser, parsed: Parsed, error: SteersmanError) -
         error.choices = (Choice(line := " ".join(right), line),)
 
 
-def _corrected(where: Where, wrong: str, right: str) -> Where:
-    def name(said: str) -> str:
-        return "/".join(right if part == wrong else part for part in said.split("/"))
+def _correct_place(where: TypedPlace, wrong: str, right: str) -> TypedPlace:
+    def replace_name(text: str) -> str:
+        return "/".join(right if part == wrong else part for part in text.split("/"))
 
     return replace(
-        where, cluster=name(where.cluster), namespace=name(where.namespace), words=tuple(map(name, where.words))
+        where,
+        cluster=replace_name(where.cluster),
+        namespace=replace_name(where.namespace),
+        words=tuple(map(replace_name, where.words)),
     )

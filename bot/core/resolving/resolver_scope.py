@@ -16,23 +16,23 @@ class ResolverScope(Protocol):
         ...
 
     @property
-    def seen(self) -> tuple[str, ...]:
+    def visible_clusters(self) -> tuple[str, ...]:
         """The clusters that the person may name. A forbidden command there gets a denial that says who may run it."""
         ...
 
     @property
-    def default(self) -> Place | None:
+    def default_place(self) -> Place | None:
         """The channel's default place."""
         ...
 
-    def home(self, app: str) -> str:
+    def get_home_namespace(self, app: str) -> str:
         """The namespace that the policy gives an app; "" where it says nothing."""
         ...
 
-    def reader(self, cluster: str) -> Awaitable[Reader]: ...
+    def get_reader(self, cluster: str) -> Awaitable[Reader]: ...
 
-    def production(self, cluster: str) -> bool: ...
+    def is_production(self, cluster: str) -> bool: ...
 
-    def permit(self, place: Place) -> None:
+    def require_permission(self, place: Place) -> None:
         """Raise `Forbidden` where the policy denies the command at this place."""
         ...

@@ -6,17 +6,17 @@ from datetime import datetime
 from enum import IntEnum
 from typing import Final
 
-from bot.core.image import version_of
+from bot.core.image import format_version
 from bot.core.ledger import ActionRecord
-from bot.core.objects.managed_fields import CONTROLLERS, OURSELVES, tool
+from bot.core.objects.managed_fields import CONTROLLERS, OWN_FIELD_MANAGER, name_tool
 from bot.core.reply import Tone
-from bot.core.rollouts.deploy_targets import obvious
-from bot.core.rollouts.status import status
-from bot.core.text.durations import ago
-from bot.core.workload import App, Container, Kind, Workload
+from bot.core.rollouts.deploy_targets import find_default_container
+from bot.core.rollouts.status import compute_rollout_status
+from bot.core.text.durations import format_ago
+from bot.core.workload import App, Container, Workload, WorkloadKind
 
 
-class Health(IntEnum):
+class WorkloadHealth(IntEnum):
     """A workload's health, ordered from best to worst. An app has the health of its worst workload."""
 
     UP = 0
@@ -30,37 +30,37 @@ class Health(IntEnum):
     DOWN = 7
 
     @property
-    def word(self) -> str:
+    def label(self) -> str:
         return _WORDS[self]
 
     @property
     def tone(self) -> Tone:
         match self:
-            case Health.UP:
+            case WorkloadHealth.UP:
                 return Tone.GOOD
-            case Health.STOPPED | Health.PAUSED:
+            case WorkloadHealth.STOPPED | WorkloadHealth.PAUSED:
                 return Tone.PLAIN
-            case Health.ROLLING:
+            case WorkloadHealth.ROLLING:
                 return Tone.WAIT
-            case Health.DEGRADED | Health.OUTDATED:
+            case WorkloadHealth.DEGRADED | WorkloadHealth.OUTDATED:
                 return Tone.WARN
-            case Health.STUCK | Health.DOWN:
+            case WorkloadHealth.STUCK | WorkloadHealth.DOWN:
                 return Tone.BAD
 
     @property
-    def fine(self) -> bool:
-        return self < Health.DEGRADED
+    def is_ok(self) -> bool:
+        return self < WorkloadHealth.DEGRADED
 
 
 _WORDS: Final = {
-    Health.UP: "up",
-    Health.STOPPED: "at 0 pods",
-    Health.PAUSED: "paused",
-    Health.OUTDATED: "not fully updated",
-    Health.ROLLING: "rolling out",
-    Health.DEGRADED: "degraded",
-    Health.STUCK: "stuck",
-    Health.DOWN: "down",
+    WorkloadHealth.UP: "up",
+    WorkloadHealth.STOPPED: "at 0 pods",
+    WorkloadHealth.PAUSED: "paused",
+    WorkloadHealth.OUTDATED: "not fully updated",
+    WorkloadHealth.ROLLING: "rolling out",
+    WorkloadHealth.DEGRADED: "degraded",
+    WorkloadHealth.STUCK: "stuck",
+    WorkloadHealth.DOWN: "down",
 }
 
 
@@ -75,101 +75,119 @@ class LastChange:
     """
 
     at: datetime
-    who: str
-    what: str = ""
+    author: str
+    summary: str = ""
     action: ActionRecord | None = None
 
-    def when(self, now: datetime) -> str:
-        return f"{ago(self.at, now)} by {self.who}"
+    def describe_origin(self, now: datetime) -> str:
+        return f"{format_ago(self.at, now)} by {self.author}"
 
-    def words(self, now: datetime) -> str:
-        return f"{self.when(now)}{f': {self.what}' if self.what else ''}"
+    def describe(self, now: datetime) -> str:
+        return f"{self.describe_origin(now)}{f': {self.summary}' if self.summary else ''}"
 
 
-def health(workload: Workload) -> Health:
+def assess_workload(workload: Workload) -> WorkloadHealth:
     """The word for one workload. Whether it rolls out is judged as `kubectl rollout status` does."""
-    now = status(workload)
-    if now.failed and workload.kind.has_deadline:
-        return Health.STUCK
+    rollout = compute_rollout_status(workload)
+    if rollout.failed and workload.kind.has_deadline:
+        return WorkloadHealth.STUCK
     if workload.replicas == 0 and workload.status.replicas == 0:
-        return Health.STOPPED
-    if not now.done and not _rolled_out_before(workload):
-        return Health.PAUSED if workload.paused else Health.ROLLING
+        return WorkloadHealth.STOPPED
+    if not rollout.done and not _was_rolled_out(workload):
+        return WorkloadHealth.PAUSED if workload.paused else WorkloadHealth.ROLLING
     if workload.status.ready < workload.replicas:
-        return Health.DEGRADED if workload.status.ready else Health.DOWN
+        return WorkloadHealth.DEGRADED if workload.status.ready else WorkloadHealth.DOWN
     if not workload.kind.has_replica_sets and workload.status.updated < workload.replicas:
-        return Health.OUTDATED
-    return Health.PAUSED if workload.paused else Health.UP
+        return WorkloadHealth.OUTDATED
+    return WorkloadHealth.PAUSED if workload.paused else WorkloadHealth.UP
 
 
-def app_health(app: App, stuck: Collection[str] = ()) -> Health:
+def assess_app(app: App, stuck: Collection[str] = ()) -> WorkloadHealth:
     """The app's health; `stuck` are the uids of workloads whose pods have a certain cause not to become ready."""
-    return max(Health.STUCK if workload.uid in stuck else health(workload) for workload in app.workloads)
+    return max(
+        WorkloadHealth.STUCK if workload.uid in stuck else assess_workload(workload) for workload in app.workloads
+    )
 
 
-def ready(app: App) -> str:
+def format_ready_count(app: App) -> str:
     """Ready of wanted pods, `3/3`, over all workloads."""
-    wanted = sum(workload.replicas for workload in app.workloads)
-    return f"{sum(workload.status.ready for workload in app.workloads)}/{wanted}"
+    desired = sum(workload.replicas for workload in app.workloads)
+    return f"{sum(workload.status.ready for workload in app.workloads)}/{desired}"
 
 
-def version(app: App) -> str:
+def format_app_version(app: App) -> str:
     """Return the workloads' desired version. If they differ, list a few versions or give their count."""
-    found = versions(app)
-    return ", ".join(found) if len(found) <= _MOST_VERSIONS else f"{len(found)} versions"
+    app_versions = list_app_versions(app)
+    return ", ".join(app_versions) if len(app_versions) <= _MOST_VERSIONS else f"{len(app_versions)} versions"
 
 
-def versions(app: App) -> tuple[str, ...]:
+def list_app_versions(app: App) -> tuple[str, ...]:
     """The different versions that the workloads are to run."""
-    return tuple(dict.fromkeys(version_of(main_container(workload, app.name).image) for workload in app.workloads))
+    return tuple(
+        dict.fromkeys(format_version(find_main_container(workload, app.name).image) for workload in app.workloads)
+    )
 
 
-def main_container(workload: Workload, app: str) -> Container:
+def find_main_container(workload: Workload, app: str) -> Container:
     """The container that a deploy would change, else the first."""
     if len(workload.containers) == 1:
         return workload.containers[0]
-    return obvious(workload, app) or next(container for container in workload.containers if not container.init)
+    return find_default_container(workload, app) or next(
+        container for container in workload.containers if not container.init
+    )
 
 
-def last_change(app: App, actions: Sequence[ActionRecord]) -> LastChange | None:
+def find_last_change(app: App, actions: Sequence[ActionRecord]) -> LastChange | None:
     """The newest of our own actions and of the writers that managedFields name; None where nothing is known.
 
     Actions are ordered by when they ran; those that never ran are ignored. Our own writes appear in both sources, and
     the ledger's record is preferred because it says more.
     """
-    acted = max(
-        (LastChange(action.ran, f"@{action.actor.name}", action.summary, action) for action in actions if action.wrote),
-        key=lambda change: change.at,
-        default=None,
-    )
-    edited = max(
+    own_change = max(
         (
-            LastChange(edit.at, tool(edit.manager))
-            for workload in app.workloads
-            for edit in workload.edits
-            if edit.at is not None and edit.manager not in CONTROLLERS and not (acted and edit.manager == OURSELVES)
+            LastChange(action.ran_at, f"@{action.actor.name}", action.summary, action)
+            for action in actions
+            if action.wrote
         ),
         key=lambda change: change.at,
         default=None,
     )
-    if acted is None or edited is None:
-        return acted or edited
-    return max(acted, edited, key=lambda change: change.at)
+    foreign_change = max(
+        (
+            LastChange(edit.at, name_tool(edit.manager))
+            for workload in app.workloads
+            for edit in workload.edits
+            if edit.at is not None
+            and edit.manager not in CONTROLLERS
+            and not (own_change and edit.manager == OWN_FIELD_MANAGER)
+        ),
+        key=lambda change: change.at,
+        default=None,
+    )
+    if own_change is None or foreign_change is None:
+        return own_change or foreign_change
+    return max(own_change, foreign_change, key=lambda change: change.at)
 
 
-def _rolled_out_before(workload: Workload) -> bool:
+def _was_rolled_out(workload: Workload) -> bool:
     """Whether the present template was rolled out once already, so that missing pods are a fault and no progress."""
     match workload.kind:
-        case Kind.DEPLOYMENT:
-            progressing = workload.status.condition("Progressing")
+        case WorkloadKind.DEPLOYMENT:
+            progressing = workload.status.find_condition("Progressing")
             return (
                 workload.generation <= workload.status.observed_generation
                 and progressing is not None
                 and progressing.reason == "NewReplicaSetAvailable"
             )
-        case Kind.STATEFUL_SET:
-            now = workload.status
-            return workload.generation <= now.observed_generation and now.current_revision == now.update_revision
-        case Kind.DAEMON_SET:
-            now = workload.status
-            return workload.generation <= now.observed_generation and now.updated >= now.replicas
+        case WorkloadKind.STATEFUL_SET:
+            workload_status = workload.status
+            return (
+                workload.generation <= workload_status.observed_generation
+                and workload_status.current_revision == workload_status.update_revision
+            )
+        case WorkloadKind.DAEMON_SET:
+            workload_status = workload.status
+            return (
+                workload.generation <= workload_status.observed_generation
+                and workload_status.updated >= workload_status.replicas
+            )

@@ -4,19 +4,19 @@ import asyncio
 from collections.abc import Callable, Sequence
 from typing import Annotated, ClassVar, Final
 
-from bot.core.apps import app_name, match
+from bot.core.apps import get_app_name, match_workloads
 from bot.core.args import AppArgs, AppRef, Arg
 from bot.core.cluster import ServedKind
 from bot.core.command import Context
-from bot.core.config_maps.config_map import ConfigMap, config_map_ref
-from bot.core.config_maps.uses import config_maps_of
+from bot.core.config_maps.config_map import ConfigMap, build_config_map_ref
+from bot.core.config_maps.uses import list_config_map_names
 from bot.core.errors import Choice, NotFound, SteersmanError
-from bot.core.parsing.kind_words import OfKind
+from bot.core.parsing.kind_words import KindPrefix
 from bot.core.plan import ObjectRef
-from bot.core.text.suggest import did_you_mean, listed, nearest
+from bot.core.text.suggest import find_nearest, format_did_you_mean, join_names
 from bot.core.text.tokenizer import quote
 
-_KIND: Final = OfKind("ConfigMap", ("cm", "configmap", "configmaps"), others=True)
+_KIND: Final = KindPrefix("ConfigMap", ("cm", "configmap", "configmaps"), allows_other_kinds=True)
 _CONFIG_MAPS: Final = ServedKind("v1", "ConfigMap", "configmaps", "configmap", ("cm",), True, ("get", "list"))
 
 
@@ -28,21 +28,21 @@ class ConfigArgs(AppArgs):
     app: Annotated[AppRef, _KIND, Arg(help="app, or the name of a ConfigMap", metavar="app")]
 
 
-async def config_maps_meant(ctx: Context, app: AppRef, line: Callable[[str], str]) -> tuple[ConfigMap, ...]:
+async def resolve_config_maps(ctx: Context, app: AppRef, line: Callable[[str], str]) -> tuple[ConfigMap, ...]:
     """Return the ConfigMaps that an app reads, or the one that is named.
 
     `line` is the same command for another name. Raises NotFound with the nearest names.
     """
-    workloads = match(app, ctx.target.workloads) if ctx.target else ()
-    names = [name for workload in workloads for name in config_maps_of(workload)]
-    found = await read_config_maps(ctx, names if app.kind else [*names, app.name])
-    if found:
-        return found
+    workloads = match_workloads(app, ctx.target.workloads) if ctx.target else ()
+    names = [name for workload in workloads for name in list_config_map_names(workload)]
+    config_maps = await read_config_maps(ctx, names if app.kind else [*names, app.name])
+    if config_maps:
+        return config_maps
     if names:
-        raise NotFound(f"{app} reads {listed(names)}, and there is no such ConfigMap in {ctx.place}.")
-    near = nearest(app.name, await _known(ctx))
+        raise NotFound(f"{app} reads {join_names(names)}, and there is no such ConfigMap in {ctx.place}.")
+    near = find_nearest(app.name, await _list_known_names(ctx))
     message = f"{app} reads no ConfigMap." if workloads else f"There is no app or ConfigMap `{app}` in {ctx.place}."
-    raise NotFound(message, hint=did_you_mean(near), choices=[Choice(name, line(name)) for name in near])
+    raise NotFound(message, hint=format_did_you_mean(near), choices=[Choice(name, line(name)) for name in near])
 
 
 async def read_config_maps(ctx: Context, names: Sequence[str]) -> tuple[ConfigMap, ...]:
@@ -50,30 +50,30 @@ async def read_config_maps(ctx: Context, names: Sequence[str]) -> tuple[ConfigMa
 
     async def read(ref: ObjectRef) -> ConfigMap | None:
         try:
-            return ConfigMap.of(ref, await ctx.reader.objects.get(ref))
+            return ConfigMap.from_manifest(ref, await ctx.reader.objects.get(ref))
         except NotFound:
             return None
 
-    found = await asyncio.gather(*(read(config_map_ref(ctx.place, name)) for name in dict.fromkeys(names)))
-    return tuple(one for one in found if one is not None)
+    config_maps = await asyncio.gather(*(read(build_config_map_ref(ctx.place, name)) for name in dict.fromkeys(names)))
+    return tuple(one for one in config_maps if one is not None)
 
 
-def unknown_setting(ctx: Context, found: Sequence[ConfigMap], name: str, line: str) -> NotFound:
+def report_unknown_setting(ctx: Context, config_maps: Sequence[ConfigMap], name: str, line: str) -> NotFound:
     """Return the error for a setting that is nowhere, with the nearest names; `line` has `{}` for another name."""
-    known = [name for one in found for name in one.setting_names()]
-    near = nearest(name, known)
+    known_names = [name for one in config_maps for name in one.list_setting_names()]
+    near = find_nearest(name, known_names)
     return NotFound(
-        f"{listed([one.name for one in found])} in {ctx.place} has no `{name}`.",
-        hint=did_you_mean(near),
+        f"{join_names([one.name for one in config_maps])} in {ctx.place} has no `{name}`.",
+        hint=format_did_you_mean(near),
         choices=[Choice(other, line.replace("{}", quote(other))) for other in near],
     )
 
 
-async def _known(ctx: Context) -> list[str]:
+async def _list_known_names(ctx: Context) -> list[str]:
     """The names of apps and ConfigMaps there, as far as this person may list them."""
     try:
         workloads = await ctx.reader.workloads.list(ctx.place.namespace)
-        maps = await ctx.reader.objects.names(_CONFIG_MAPS, ctx.place.namespace)
+        maps = await ctx.reader.objects.list_names(_CONFIG_MAPS, ctx.place.namespace)
     except SteersmanError:
         return []
-    return [*maps, *map(app_name, workloads)]
+    return [*maps, *map(get_app_name, workloads)]

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from datetime import datetime, timedelta
 from typing import Final
 
-from bot.core.json_values import Json, pick
+from bot.core.json_values import Json, get_path
 from bot.core.pod import (
     CRASH_LOOP_BACK_OFF,
     STARTING_REASONS,
@@ -20,7 +20,7 @@ from bot.core.pod import (
     Terminated,
     Waiting,
 )
-from bot.core.rollouts.faults import Fault, events_of, kind_of, named, trim
+from bot.core.rollouts.faults import Fault, describe_container_kind, label_container, select_pod_events, trim_message
 
 _PULL: Final = frozenset(
     {
@@ -36,55 +36,57 @@ _PULL: Final = frozenset(
 _CONFIG: Final = "CreateContainerConfigError"
 _NEVER_STARTED: Final = frozenset({"StartError", "ContainerCannotRun"})
 # The kubelet did not see these runs end: their exit code, 137, is made up.
-_UNSEEN: Final = "ContainerStatusUnknown"
+_STATUS_UNKNOWN: Final = "ContainerStatusUnknown"
 _RESTARTED: Final = "RestartingAllContainers"
 
 
 @dataclass(frozen=True, slots=True)
-class _Answer:
-    """A registry error, recognised by its text. `passing` means that a retry may help."""
+class _PullError:
+    """A registry error, recognised by its text. `transient` means that a retry may help."""
 
     marks: tuple[str, ...]
-    sentence: str
+    message: str
     hint: str
-    passing: bool = False
+    transient: bool = False
 
 
 # The first match counts.
-_ANSWERS: Final = (
-    _Answer(
+_PULL_ERRORS: Final = (
+    _PullError(
         ("toomanyrequests", "rate limit", "429"),
         "The registry limits how often `{image}` may be pulled.",
         "Wait, or pull with credentials or through a mirror.",
-        passing=True,
+        transient=True,
     ),
-    _Answer(
+    _PullError(
         ("no match for platform", "no matching manifest"),
         "`{image}` is not built for this node's platform.",
         "Build it for the nodes' architecture, or undo.",
     ),
-    _Answer(
+    _PullError(
         ("unauthorized", "authentication required", "access denied", "denied:", "403 forbidden", "401"),
         "The registry refuses `{image}`: it does not exist there, or the pull secret is missing or wrong.",
         "Check the name and the imagePullSecrets, or undo.",
     ),
-    _Answer(
+    _PullError(
         ("no such host", "timeout", "deadline exceeded", "connection refused", "unreachable", "tls", "eof", "503"),
         "The registry of `{image}` does not answer properly.",
         "Check that the nodes reach the registry; the kubelet keeps trying.",
-        passing=True,
+        transient=True,
     ),
-    _Answer(
+    _PullError(
         ("not found", "manifest unknown", "notfound", "name unknown", "404"),
         "The registry has no image `{image}`.",
         "Check the tag, push the image, or undo.",
     ),
 )
-_UNREADABLE: Final = _Answer((), "The image `{image}` cannot be pulled.", "Check the image and the registry, or undo.")
+_UNKNOWN_PULL_ERROR: Final = _PullError(
+    (), "The image `{image}` cannot be pulled.", "Check the image and the registry, or undo."
+)
 # What the kubelet decides by itself, without asking a registry.
-_UNASKED: Final = {
-    "InvalidImageName": _Answer((), "`{image}` is not a valid image name.", "Correct the name, or undo."),
-    "ErrImageNeverPull": _Answer(
+_LOCAL_PULL_ERRORS: Final = {
+    "InvalidImageName": _PullError((), "`{image}` is not a valid image name.", "Correct the name, or undo."),
+    "ErrImageNeverPull": _PullError(
         (),
         "`{image}` is not on the node, and its pull policy is Never.",
         "Load it onto the nodes, or change the pull policy.",
@@ -104,7 +106,7 @@ _RECENT: Final = timedelta(minutes=10)
 _LAST_LINES: Final = 8
 
 
-def container_faults(manifest: Json, pod: Pod, events: tuple[Event, ...], now: datetime) -> Iterator[Fault]:
+def find_container_faults(manifest: Json, pod: Pod, events: tuple[Event, ...], now: datetime) -> Iterator[Fault]:
     """The faults of a pod's containers, init containers first as they run first.
 
     Of a pod that failed as a whole, because it was evicted for example, the containers tell nothing more.
@@ -112,74 +114,77 @@ def container_faults(manifest: Json, pod: Pod, events: tuple[Event, ...], now: d
     """
     if pod.phase == "Failed" and pod.reason:
         return
-    for container in sorted(pod.containers, key=lambda one: not one.init):
+    for container in sorted(pod.containers, key=lambda container_state: not container_state.init):
         if container.ready:
             continue
         waiting = container.waiting
         if waiting is not None and waiting.reason not in (*STARTING_REASONS, CRASH_LOOP_BACK_OFF):
             if waiting.reason in _PULL:
-                yield _pull(pod, container, waiting, events)
+                yield _diagnose_pull(pod, container, waiting, events)
             elif waiting.reason == _CONFIG:
-                yield _config(pod, container, waiting)
+                yield _diagnose_config(pod, container, waiting)
             else:  # an error of the start, in whatever words: CreateContainerError, PreStartHookError …
-                yield _start(pod, container, waiting.reason, waiting.message)
-        elif ended := container.terminated or container.last:
-            if (container.init and ended.exit_code == 0) or ended.reason == _RESTARTED:
+                yield _diagnose_start(pod, container, waiting.reason, waiting.message)
+        elif terminated := container.terminated or container.last_termination:
+            if (container.init and terminated.exit_code == 0) or terminated.reason == _RESTARTED:
                 continue
-            if ended.reason in _NEVER_STARTED:
-                yield _start(pod, container, ended.reason, ended.message)
-            elif (crash := _crash(manifest, pod, container, ended, events, now)) is not None:
+            if terminated.reason in _NEVER_STARTED:
+                yield _diagnose_start(pod, container, terminated.reason, terminated.message)
+            elif (crash := _diagnose_crash(manifest, pod, container, terminated, events, now)) is not None:
                 yield crash
 
 
-def _pull(pod: Pod, container: ContainerState, waiting: Waiting, events: tuple[Event, ...]) -> Fault:
+def _diagnose_pull(pod: Pod, container: ContainerState, waiting: Waiting, events: tuple[Event, ...]) -> Fault:
     # The image of a volume fails under the same reasons as the container's own: the message tells which one is meant.
-    volumes = [image for image in container.volumes if _names(waiting.message, image)]
-    image = volumes[0] if volumes and not _names(waiting.message, container.image) else container.image
+    volumes = [image for image in container.volumes if _mentions_image(waiting.message, image)]
+    image = volumes[0] if volumes and not _mentions_image(waiting.message, container.image) else container.image
     # ImagePullBackOff says that the kubelet waits, often no more; then the registry's answer is in the event before.
-    answers = [
+    pull_messages = [
         event.message
-        for event in events_of(pod, events, "Failed")
+        for event in select_pod_events(pod, events, "Failed")
         if event.message.startswith("Failed to pull image") and f'"{image}"' in event.message
     ]
-    told = answers[-1] if waiting.reason == "ImagePullBackOff" and answers else waiting.message
-    words = told.lower().replace(image.lower(), "")
-    heard = next((answer for answer in _ANSWERS if any(mark in words for mark in answer.marks)), _UNREADABLE)
-    answer = _UNASKED.get(waiting.reason, heard)
+    message = pull_messages[-1] if waiting.reason == "ImagePullBackOff" and pull_messages else waiting.message
+    words = message.lower().replace(image.lower(), "")
+    recognized = next(
+        (pull_error for pull_error in _PULL_ERRORS if any(mark in words for mark in pull_error.marks)),
+        _UNKNOWN_PULL_ERROR,
+    )
+    pull_error = _LOCAL_PULL_ERRORS.get(waiting.reason, recognized)
     return Fault(
         reason=waiting.reason,
         title="image cannot be pulled" if image == container.image else "image of a volume cannot be pulled",
-        sentence=answer.sentence.format(image=image),
-        hint=answer.hint,
+        explanation=pull_error.message.format(image=image),
+        hint=pull_error.hint,
         # A registry that hiccups once is asked again within seconds; from the second failure on the kubelet backs off.
-        certain=not (answer.passing and waiting.reason == "ErrImagePull"),
+        certain=not (pull_error.transient and waiting.reason == "ErrImagePull"),
         fields=("image" if image == container.image else "volumes", "imagePullSecrets", "imagePullPolicy"),
         pod=pod.name,
         container=container.name,
-        evidence=_registry_answer(told),
+        evidence=_extract_registry_error(message),
     )
 
 
-def _names(message: str, image: str) -> bool:
+def _mentions_image(message: str, image: str) -> bool:
     """Whether a message names an image, also with a registry before it: `docker.io/library/web:v1` is `web:v1`."""
     return re.search(rf"(?:^|[\s\"/]){re.escape(image)}(?::latest)?(?=$|[\s\",]|:\s)", message) is not None
 
 
-def _registry_answer(message: str) -> str:
+def _extract_registry_error(message: str) -> str:
     """The end of the chain of wrapped errors: what the registry itself said."""
     text = " ".join(message.split())
     _, described, rest = text.rpartition(" desc = ")
     links = (rest if described else text).split(": ")
     # The last link alone ("not found") says too little; the one before it names what was asked for.
-    return trim(": ".join(links[-2:]) if len(links) > 2 else ": ".join(links))
+    return trim_message(": ".join(links[-2:]) if len(links) > 2 else ": ".join(links))
 
 
-def _config(pod: Pod, container: ContainerState, waiting: Waiting) -> Fault:
+def _diagnose_config(pod: Pod, container: ContainerState, waiting: Waiting) -> Fault:
     missing = "not found" in waiting.message or "couldn't find key" in waiting.message
     return Fault(
         reason=waiting.reason,
         title="configuration is missing" if missing else "configuration is wrong",
-        sentence=f"{named(container)} cannot start: {trim(waiting.message) or 'its configuration is not usable'}.",
+        explanation=f"{label_container(container)} cannot start: {trim_message(waiting.message) or 'its configuration is not usable'}.",
         hint=(
             "Create what is missing (or take the reference away), or undo."
             if missing
@@ -189,51 +194,51 @@ def _config(pod: Pod, container: ContainerState, waiting: Waiting) -> Fault:
         fields=("envFrom", "env", "volumes", "securityContext", "image"),
         pod=pod.name,
         container=container.name,
-        evidence=trim(waiting.message),
+        evidence=trim_message(waiting.message),
     )
 
 
-def _start(pod: Pod, container: ContainerState, reason: str, message: str) -> Fault:
+def _diagnose_start(pod: Pod, container: ContainerState, reason: str, message: str) -> Fault:
     return Fault(
         reason=reason,
         title="container cannot be started",
-        sentence=f"{named(container)} cannot be started: {trim(_last_link(message)) or reason}.",
+        explanation=f"{label_container(container)} cannot be started: {trim_message(_extract_root_cause(message)) or reason}.",
         hint="Check its command, its mounts and its image, or undo.",
         certain=True,
         fields=("command", "args", "volumeMounts", "securityContext", "image", "workingDir", "lifecycle"),
         pod=pod.name,
         container=container.name,
-        evidence=trim(message),
+        evidence=trim_message(message),
     )
 
 
-def _crash(
+def _diagnose_crash(
     manifest: Json,
     pod: Pod,
     container: ContainerState,
-    ended: Terminated,
+    terminated: Terminated,
     events: tuple[Event, ...],
     now: datetime,
 ) -> Fault | None:
     backing_off = container.waiting is not None and container.waiting.reason == CRASH_LOOP_BACK_OFF
     down = backing_off or container.terminated is not None
-    if not down and ended.finished is not None and now - ended.finished > _RECENT:
+    if not down and terminated.finished is not None and now - terminated.finished > _RECENT:
         return None  # it crashed long ago and runs since: something else keeps it from being ready
     crashes = container.restarts + (1 if down else 0)
     times = "once" if crashes <= 1 else f"{crashes} times"
-    name = named(container)
-    probe = next((p for p in ("Startup", "Liveness") if _probe_killed(pod, container, events, p)), "")
-    if ended.reason == _UNSEEN:
+    name = label_container(container)
+    probe = next((p for p in ("Startup", "Liveness") if _was_killed_by_probe(pod, container, events, p)), "")
+    if terminated.reason == _STATUS_UNKNOWN:
         title = "container was lost"
-        sentence = f"{name} ended {times} unseen by its node, so its exit code is not known ({_UNSEEN})."
+        sentence = f"{name} ended {times} unseen by its node, so its exit code is not known ({_STATUS_UNKNOWN})."
         hint = "Look at the node: it or its kubelet may have restarted."
         fields: tuple[str, ...] = ()
-    elif ended.reason == "OOMKilled":
-        where = "initContainers" if container.init else "containers"
-        limit = pick(manifest, f"spec.template.spec.{where}[name={container.name}].resources.limits.memory")
-        of = f" of {limit}" if limit else ""
+    elif terminated.reason == "OOMKilled":
+        list_name = "initContainers" if container.init else "containers"
+        limit = get_path(manifest, f"spec.template.spec.{list_name}[name={container.name}].resources.limits.memory")
+        limit_text = f" of {limit}" if limit else ""
         title = "out of memory"
-        sentence = f"{name} was killed {times} for using more than its memory limit{of} (OOMKilled)."
+        sentence = f"{name} was killed {times} for using more than its memory limit{limit_text} (OOMKilled)."
         hint = "Raise the memory limit, make it need less, or undo."
         fields = ("resources", "image", "env", "args", "command")
     elif probe:
@@ -242,40 +247,42 @@ def _crash(
         hint = "Check the probe's path, port and timing against the logs, or undo."
         fields = (f"{probe.lower()}Probe", "ports", "image", "env", "args", "command")
     else:
-        meaning = _EXIT_CODES.get(ended.exit_code, "")
-        said = f": {meaning}" if meaning else f" ({ended.reason})" if ended.reason not in ("", "Error") else ""
-        title = f"{kind_of(container).lower()} {'fails' if container.init and not container.sidecar else 'crashes'}"
-        sentence = f"{name} crashed {times}; its last exit code is {ended.exit_code}{said}."
+        meaning = _EXIT_CODES.get(terminated.exit_code, "")
+        detail = (
+            f": {meaning}" if meaning else f" ({terminated.reason})" if terminated.reason not in ("", "Error") else ""
+        )
+        title = f"{describe_container_kind(container).lower()} {'fails' if container.init and not container.sidecar else 'crashes'}"
+        sentence = f"{name} crashed {times}; its last exit code is {terminated.exit_code}{detail}."
         hint = "Its last lines say why. Fix it, or undo."
         fields = ("image", "command", "args", "env", "envFrom", "volumeMounts", "volumes", "resources")
     return Fault(
-        reason=ended.reason if ended.reason == "OOMKilled" or not backing_off else CRASH_LOOP_BACK_OFF,
+        reason=terminated.reason if terminated.reason == "OOMKilled" or not backing_off else CRASH_LOOP_BACK_OFF,
         title=title,
-        sentence=sentence,
+        explanation=sentence,
         hint=hint,
         certain=backing_off or crashes >= 2,
         fields=fields,
         pod=pod.name,
         container=container.name,
-        evidence=trim(ended.message),
+        evidence=trim_message(terminated.message),
         # Before the next start the ended run's log is the current one to the kubelet; afterwards it is the previous.
         log=None
-        if ended.reason == _UNSEEN
+        if terminated.reason == _STATUS_UNKNOWN
         else LogRequest(pod.name, container.name, previous=container.terminated is None, tail=_LAST_LINES),
     )
 
 
-def _probe_killed(pod: Pod, container: ContainerState, events: tuple[Event, ...], probe: str) -> bool:
+def _was_killed_by_probe(pod: Pod, container: ContainerState, events: tuple[Event, ...], probe: str) -> bool:
     return any(
         event.message.startswith(f"{probe} probe") and f"{{{container.name}}}" in event.field
-        for event in events_of(pod, events, "Unhealthy")
+        for event in select_pod_events(pod, events, "Unhealthy")
     ) and any(
         f"{probe.lower()} probe" in event.message and "will be restarted" in event.message
-        for event in events_of(pod, events, "Killing")
+        for event in select_pod_events(pod, events, "Killing")
     )
 
 
-def _last_link(message: str) -> str:
+def _extract_root_cause(message: str) -> str:
     """Return the end of a runtime's chain of wrapped errors, which has the real cause."""
     links = message.removesuffix(": unknown").split(": ")
     return ": ".join(links[-2:])

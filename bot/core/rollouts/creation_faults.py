@@ -7,7 +7,7 @@ from datetime import datetime
 from typing import Final
 
 from bot.core.pod import Event
-from bot.core.rollouts.faults import CLOCK_SKEW, Fault, trim
+from bot.core.rollouts.faults import CLOCK_SKEW, Fault, trim_message
 from bot.core.workload import Workload
 
 _POD_IN_MESSAGE: Final = re.compile(r'pods "([^"]+)"')
@@ -15,21 +15,23 @@ _POD_IN_MESSAGE: Final = re.compile(r'pods "([^"]+)"')
 _PREFIX: Final = re.compile(
     r'(?:Error creating: |.{1,600}? failed error: )?(?:(?P<resource>[\w.]+) "[^"]*" is forbidden: )?', re.DOTALL
 )
-_NAME_KEPT: Final = 58  # characters of a ReplicaSet's name in those of its pods (k8s.io/apiserver, pkg/storage/names)
+_NAME_PREFIX_LENGTH: Final = (
+    58  # characters of a ReplicaSet's name in those of its pods (k8s.io/apiserver, pkg/storage/names)
+)
 _FULL: Final = re.compile(r"exceeded quota: [\w.-]+")
 _CLAIMS: Final = "persistentvolumeclaims"
 
 
 @dataclass(frozen=True, slots=True)
 class _Refusal:
-    """A reason to refuse pods: `words` is a pattern for its beginning. `passing`: the next attempt may succeed."""
+    """A reason to refuse pods: `pattern` is a pattern for its beginning. `transient`: the next attempt may succeed."""
 
-    words: str
+    pattern: str
     title: str
-    begins: str
+    lead: str
     hint: str
     fields: tuple[str, ...] = ()
-    passing: bool = False
+    transient: bool = False
 
 
 # The first match counts. The words are those of the admission plugins (kubernetes, plugin/pkg/admission, and
@@ -61,7 +63,7 @@ _REFUSALS: Final = (
         "quota is not counted yet",
         "The cluster has not counted the namespace's quota yet",
         "This passes by itself; the controller tries again.",
-        passing=True,
+        transient=True,
     ),
     _Refusal(
         "violates podsecurity ",
@@ -108,31 +110,31 @@ _REFUSED: Final = _Refusal(
 )
 
 
-def creation_fault(
-    workload: Workload, revision_name: str, made: int, events: Sequence[Event], *, since: datetime
+def find_creation_fault(
+    workload: Workload, revision_name: str, pod_count: int, events: Sequence[Event], *, since: datetime
 ) -> Fault | None:
-    """Pods of this revision that the API server refuses to create. `made` is how many pods exist.
+    """Pods of this revision that the API server refuses to create. `pod_count` is how many pods exist.
 
     For any revision of a Deployment, `revision_name` is the start that all their names have: `web-`.
     Deployments tell it in a condition (ReplicaFailure), the other kinds only in events. Each attempt has a new name for
     the pod, which is left out: it is one fault, however often it is tried.
     """
-    message = _failed_creation(workload, revision_name, events, since) if made < workload.replicas else ""
+    message = _find_failure_message(workload, revision_name, events, since) if pod_count < workload.replicas else ""
     if not message:
         return None
     prefix = _PREFIX.match(message)
-    said = trim(message[prefix.end() :] if prefix else message).rstrip(".")
-    refusal = next((one for one in _REFUSALS if re.match(one.words, said, re.IGNORECASE)), _REFUSED)
-    what = "volume claims" if prefix and prefix["resource"] == _CLAIMS else "pods"
+    detail = trim_message(message[prefix.end() :] if prefix else message).rstrip(".")
+    refusal = next((refusal for refusal in _REFUSALS if re.match(refusal.pattern, detail, re.IGNORECASE)), _REFUSED)
+    objects = "volume claims" if prefix and prefix["resource"] == _CLAIMS else "pods"
     return Fault(
         reason="FailedCreate",
         title=refusal.title,
-        sentence=f"{refusal.begins.format(what=what)}: {said}.",
+        explanation=f"{refusal.lead.format(what=objects)}: {detail}.",
         hint=refusal.hint,
-        certain=not refusal.passing,
+        certain=not refusal.transient,
         fields=refusal.fields,
-        evidence=said,
-        shared=full[0] if (full := _FULL.match(said)) else "",
+        evidence=detail,
+        shared=full[0] if (full := _FULL.match(detail)) else "",
     )
 
 
@@ -142,23 +144,23 @@ def find_refusal(events: Sequence[Event]) -> str:
     newest = max(attempts, key=lambda event: event.last, default=None)
     if newest is None or newest.reason != "FailedCreate":
         return ""
-    return trim(_PREFIX.sub("", newest.message, count=1)).rstrip(".")
+    return trim_message(_PREFIX.sub("", newest.message, count=1)).rstrip(".")
 
 
-def _failed_creation(workload: Workload, revision_name: str, events: Sequence[Event], since: datetime) -> str:
-    condition = workload.status.condition("ReplicaFailure")
+def _find_failure_message(workload: Workload, revision_name: str, events: Sequence[Event], since: datetime) -> str:
+    condition = workload.status.find_condition("ReplicaFailure")
     if condition is not None and condition.status == "True":
-        named = _POD_IN_MESSAGE.search(condition.message)
+        pod_match = _POD_IN_MESSAGE.search(condition.message)
         # The condition may still refer to an older ReplicaSet, whose pods nobody needs any more.
-        if named is None or named[1].startswith(revision_name[:_NAME_KEPT]):
+        if pod_match is None or pod_match[1].startswith(revision_name[:_NAME_PREFIX_LENGTH]):
             return condition.message
-    makers = {("ReplicaSet", revision_name), (workload.kind.kind, workload.name)}
-    told = [
+    controllers = {("ReplicaSet", revision_name), (workload.kind.kind, workload.name)}
+    attempts = [
         event
         for event in events
-        if (event.kind, event.name) in makers
+        if (event.kind, event.name) in controllers
         and event.reason in ("FailedCreate", "SuccessfulCreate")
         and event.last >= since - CLOCK_SKEW
     ]
-    newest = max(told, key=lambda event: event.last, default=None)
+    newest = max(attempts, key=lambda event: event.last, default=None)
     return newest.message if newest is not None and newest.reason == "FailedCreate" else ""

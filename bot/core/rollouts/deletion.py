@@ -4,13 +4,13 @@ from datetime import timedelta
 from typing import Final
 
 from bot.core.cluster import Reader
-from bot.core.json_values import Json, number, text, words
-from bot.core.objects.claims import pods_holding
+from bot.core.json_values import Json, get_int, get_strings, get_text
+from bot.core.objects.claims import list_blocking_pods
 from bot.core.objects.lookup import PermittedReads
 from bot.core.plan import ObjectRef
-from bot.core.rollouts.drain_messages import shortened
+from bot.core.rollouts.drain_messages import truncate_list
 from bot.core.rollouts.progress import ObjectState
-from bot.core.text.durations import span
+from bot.core.text.durations import format_rounded_duration
 
 _IN_USE: Final = "kubernetes.io/pvc-protection"
 _PATIENCE: Final = timedelta(seconds=10)
@@ -18,23 +18,25 @@ _PATIENCE: Final = timedelta(seconds=10)
 _PATIENCE_WITH_KUBERNETES: Final = timedelta(minutes=2)
 
 
-async def judge_deletion(reader: Reader, ref: ObjectRef, manifest: Json, took: timedelta) -> ObjectState:
+async def assess_deletion(reader: Reader, ref: ObjectRef, manifest: Json, elapsed: timedelta) -> ObjectState:
     """Return the state of an object that still exists so long after its deletion."""
     pending = f"{ref} is not deleted yet"
-    finalizers = words(manifest, "metadata.finalizers")
+    finalizers = get_strings(manifest, "metadata.finalizers")
     if _IN_USE in finalizers:
-        pods = await PermittedReads().get(pods_holding(reader, ref.namespace, ref.name), {})
+        pods = await PermittedReads().get(list_blocking_pods(reader, ref.namespace, ref.name), {})
         if pods:
-            waits = f"it is deleted as soon as no pod uses it. It waits for {', '.join(shortened(list(pods)))}"
-            return ObjectState(f"{pending}: {waits}", stuck=not all(pods.values()) or took >= _PATIENCE_WITH_KUBERNETES)
-    if grace := timedelta(seconds=number(manifest, "metadata.deletionGracePeriodSeconds")):
-        if took < grace + _PATIENCE:
-            return ObjectState(f"{pending}: its containers have up to {span(grace)} to stop")
-        node = text(manifest, "spec.nodeName")
+            reason = f"it is deleted as soon as no pod uses it. It waits for {', '.join(truncate_list(list(pods)))}"
+            return ObjectState(
+                f"{pending}: {reason}", stuck=not all(pods.values()) or elapsed >= _PATIENCE_WITH_KUBERNETES
+            )
+    if grace := timedelta(seconds=get_int(manifest, "metadata.deletionGracePeriodSeconds")):
+        if elapsed < grace + _PATIENCE:
+            return ObjectState(f"{pending}: its containers have up to {format_rounded_duration(grace)} to stop")
+        node = get_text(manifest, "spec.nodeName")
         return ObjectState(f"{pending}: node {node} has not confirmed that its containers stopped", stuck=True)
     if not finalizers:
         return ObjectState(pending)
     builtin = all(name.partition("/")[0].endswith("kubernetes.io") for name in finalizers)
     names = ", ".join(f"`{name}`" for name in finalizers)
-    waits = f"it waits until a controller removes the {'finalizer' if len(finalizers) == 1 else 'finalizers'} {names}"
-    return ObjectState(f"{pending}: {waits}", stuck=took >= (_PATIENCE_WITH_KUBERNETES if builtin else _PATIENCE))
+    reason = f"it waits until a controller removes the {'finalizer' if len(finalizers) == 1 else 'finalizers'} {names}"
+    return ObjectState(f"{pending}: {reason}", stuck=elapsed >= (_PATIENCE_WITH_KUBERNETES if builtin else _PATIENCE))

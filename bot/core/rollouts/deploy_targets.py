@@ -7,7 +7,7 @@ from typing import TypeAlias
 
 from bot.core.errors import Ambiguous, Choice, NotFound, Refused
 from bot.core.image import Image
-from bot.core.text.suggest import did_you_mean, listed, nearest
+from bot.core.text.suggest import find_nearest, format_did_you_mean, join_names
 from bot.core.workload import App, Container, Workload
 
 LineFor: TypeAlias = Callable[[str, str], str]
@@ -39,18 +39,18 @@ class DeployTargets:
     skipped: tuple[Workload, ...]
 
 
-def only(app: App, candidates: Sequence[Workload], line: Callable[[str], str]) -> Workload:
+def choose_workload(app: App, candidates: Sequence[Workload], line: Callable[[str], str]) -> Workload:
     """The one workload that is meant. Raises Ambiguous, with `line` for each label, where there are several."""
     if len(candidates) == 1:
         return candidates[0]
     raise Ambiguous(
-        f"`{app.name}` is {listed([workload.label for workload in candidates])}.",
+        f"`{app.name}` is {join_names([workload.label for workload in candidates])}.",
         hint="Which one do you mean?",
         choices=[Choice(workload.label, line(workload.label)) for workload in candidates],
     )
 
 
-def scalable(app: App, line: Callable[[str], str]) -> Workload:
+def choose_scalable_workload(app: App, line: Callable[[str], str]) -> Workload:
     """The one workload whose replicas are meant; DaemonSets of an app do not count, since they have no scale.
 
     Raises Refused for a DaemonSet alone, and Ambiguous with `line` for each label.
@@ -62,34 +62,45 @@ def scalable(app: App, line: Callable[[str], str]) -> Workload:
             f"{label} cannot be scaled: the server could not find the requested resource (a DaemonSet has no scale).",
             hint="It runs one pod on each node that its node selector and tolerations let in.",
         )
-    return only(app, candidates, line)
+    return choose_workload(app, candidates, line)
 
 
-def containers_for(app: App, wanted: str, line: LineFor, version: str = "") -> DeployTargets:
+def choose_deploy_targets(app: App, container_name: str, line: LineFor, version: str = "") -> DeployTargets:
     """The containers whose image a deploy of this app changes.
 
-    In each workload it is the container `wanted`, where one was named (init containers too); else the one named like
+    In each workload it is the container `container_name`, where one was named (init containers too); else the one named like
     the app, else like the workload, else the only one. All that run the same repository change together; where they
     run several, a `version` that is a full image decides, else the workload named like the app. Raises NotFound and
     Ambiguous.
     """
-    found = [
+    targets = [
         DeployTarget(workload, container)
         for workload in app.workloads
-        if (container := workload.container(wanted) if wanted else obvious(workload, app.name)) is not None
+        if (
+            container := workload.find_container(container_name)
+            if container_name
+            else find_default_container(workload, app.name)
+        )
+        is not None
     ]
-    if not found:
-        raise _no_container(app, wanted, line) if wanted else _which_container(app, app.workloads, line)
-    repository = _repository(app, found, wanted, line, version)
-    hit = [aim for aim in found if repository_of(aim.container) == repository]
-    if not wanted:
-        unsure = [workload for workload in app.workloads if workload not in [aim.workload for aim in found]]
-        hit += [aim for workload in unsure for aim in _same_image(app, workload, repository, line)]
-    taken = [aim.workload for aim in hit]
-    return DeployTargets(tuple(hit), tuple(workload for workload in app.workloads if workload not in taken))
+    if not targets:
+        raise (
+            _report_missing_container(app, container_name, line)
+            if container_name
+            else _ask_which_container(app, app.workloads, line)
+        )
+    repository = _choose_repository(app, targets, container_name, line, version)
+    selected = [target for target in targets if parse_repository(target.container) == repository]
+    if not container_name:
+        unsure = [workload for workload in app.workloads if workload not in [target.workload for target in targets]]
+        selected += [target for workload in unsure for target in _match_repository(app, workload, repository, line)]
+    selected_workloads = [target.workload for target in selected]
+    return DeployTargets(
+        tuple(selected), tuple(workload for workload in app.workloads if workload not in selected_workloads)
+    )
 
 
-def obvious(workload: Workload, app: str) -> Container | None:
+def find_default_container(workload: Workload, app: str) -> Container | None:
     """Return the default container for a deploy: kubectl's default, else the one named like the app, else the only one.
 
     An app's own files may come from an init container that is named like it, beside a general runtime.
@@ -97,75 +108,77 @@ def obvious(workload: Workload, app: str) -> Container | None:
     regular = [container for container in workload.containers if not container.init]
     for candidates in (regular, workload.containers):
         for name in (workload.default_container, app, workload.name):
-            if named := next((container for container in candidates if container.name == name), None):
-                return named
+            if by_name := next((container for container in candidates if container.name == name), None):
+                return by_name
     return regular[0] if len(regular) == 1 else None
 
 
-def _repository(app: App, found: Sequence[DeployTarget], wanted: str, line: LineFor, version: str) -> str:
-    repositories = {repository_of(aim.container): aim for aim in found}
+def _choose_repository(
+    app: App, targets: Sequence[DeployTarget], container_name: str, line: LineFor, version: str
+) -> str:
+    repositories = {parse_repository(target.container): target for target in targets}
     if len(repositories) == 1:
         return next(iter(repositories))
-    if (said := _said_repository(version, found)) in repositories:
-        return said
-    named = {repository_of(aim.container) for aim in found if aim.workload.name == app.name}
-    if len(named) == 1:
-        return named.pop()
-    shared = next((name for name, count in Counter(map(_running, found)).items() if count > 1), "")
+    if (typed_repository := _parse_typed_repository(version, targets)) in repositories:
+        return typed_repository
+    by_name = {parse_repository(target.container) for target in targets if target.workload.name == app.name}
+    if len(by_name) == 1:
+        return by_name.pop()
+    shared = next((name for name, count in Counter(map(_get_target_repository, targets)).items() if count > 1), "")
     together = f" To change all that run `{shared}`, give the version as `{shared}:<tag>`." if shared else ""
     raise Ambiguous(
-        f"`{app.name}` runs several images: {listed(list(repositories))}.",
+        f"`{app.name}` runs several images: {join_names(list(repositories))}.",
         hint=f"Which workload takes the new version?{together}",
-        choices=[Choice(aim.workload.label, line(aim.workload.label, wanted)) for aim in found],
+        choices=[Choice(target.workload.label, line(target.workload.label, container_name)) for target in targets],
     )
 
 
-def _running(aim: DeployTarget) -> str:
-    return repository_of(aim.container)
+def _get_target_repository(target: DeployTarget) -> str:
+    return parse_repository(target.container)
 
 
-def _said_repository(version: str, found: Sequence[DeployTarget]) -> str:
+def _parse_typed_repository(version: str, targets: Sequence[DeployTarget]) -> str:
     """The repository of a full image; "" for a tag or a digest, which mean another image in each container."""
     try:
-        meant = {Image.resolve(version, aim.container.image).repository for aim in found}
+        repositories = {Image.resolve(version, target.container.image).repository for target in targets}
     except ValueError:
         return ""
-    return meant.pop() if len(meant) == 1 else ""
+    return repositories.pop() if len(repositories) == 1 else ""
 
 
-def _same_image(app: App, workload: Workload, repository: str, line: LineFor) -> list[DeployTarget]:
+def _match_repository(app: App, workload: Workload, repository: str, line: LineFor) -> list[DeployTarget]:
     """Of a workload without an obvious container: the one with this repository, or none."""
-    same = [
+    matching = [
         DeployTarget(workload, container)
         for container in workload.containers
-        if not container.init and repository_of(container) == repository
+        if not container.init and parse_repository(container) == repository
     ]
-    if len(same) > 1:
-        raise _which_container(app, [workload], line)
-    return same
+    if len(matching) > 1:
+        raise _ask_which_container(app, [workload], line)
+    return matching
 
 
-def _which_container(app: App, workloads: Sequence[Workload], line: LineFor) -> Ambiguous:
+def _ask_which_container(app: App, workloads: Sequence[Workload], line: LineFor) -> Ambiguous:
     names = dict.fromkeys(c.name for workload in workloads for c in workload.containers if not c.init)
-    where = workloads[0].label if len(workloads) == 1 else app.name
+    subject = workloads[0].label if len(workloads) == 1 else app.name
     return Ambiguous(
-        f"`{where}` has several containers: {listed(list(names))}.",
+        f"`{subject}` has several containers: {join_names(list(names))}.",
         hint="Which one takes the new version?",
-        choices=[Choice(name, line(where, name)) for name in names],
+        choices=[Choice(name, line(subject, name)) for name in names],
     )
 
 
-def _no_container(app: App, wanted: str, line: LineFor) -> NotFound:
+def _report_missing_container(app: App, container_name: str, line: LineFor) -> NotFound:
     names = list(dict.fromkeys(c.name for workload in app.workloads for c in workload.containers))
-    near = nearest(wanted, names)
+    near = find_nearest(container_name, names)
     return NotFound(
-        f"`{app.name}` has no container `{wanted}`.",
-        hint=did_you_mean(near) or f"It has {listed(names)}.",
+        f"`{app.name}` has no container `{container_name}`.",
+        hint=format_did_you_mean(near) or f"It has {join_names(names)}.",
         choices=[Choice(name, line(app.name, name)) for name in near or names],
     )
 
 
-def repository_of(container: Container) -> str:
+def parse_repository(container: Container) -> str:
     """The repository of a container's image, without tag and digest."""
     try:
         return Image.parse(container.image).repository

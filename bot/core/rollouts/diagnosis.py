@@ -9,27 +9,27 @@ from dataclasses import dataclass, replace
 from datetime import datetime
 from typing import Final, Self
 
-from bot.core.json_values import JsonValue, pick, split_path
+from bot.core.json_values import JsonValue, get_path, split_path
 from bot.core.plan import FieldChange
 from bot.core.pod import Event, Pod
-from bot.core.rollouts.container_faults import container_faults
-from bot.core.rollouts.creation_faults import creation_fault
-from bot.core.rollouts.faults import Fault, trim
-from bot.core.rollouts.pod_faults import pod_faults
+from bot.core.rollouts.container_faults import find_container_faults
+from bot.core.rollouts.creation_faults import find_creation_fault
+from bot.core.rollouts.faults import Fault, trim_message
+from bot.core.rollouts.pod_faults import find_pod_faults
 from bot.core.rollouts.tracked_write import is_restart
 from bot.core.workload import Revision, Workload
 
 
 @dataclass(frozen=True, slots=True)
 class Cause:
-    """The fault to tell. `alike` is how many more pods have the same; `blame` a clause about the changed field, or "".
+    """The fault to tell. `similar_pods` is how many more pods have the same; `blame` a clause about the changed field, or "".
 
     `output` are the last lines of the log that `fault.log` names, "" until they are read. `inherited`: the
     pod is of an older revision and only in the way, which says nothing against the new one.
     """
 
     fault: Fault
-    alike: int = 0
+    similar_pods: int = 0
     blame: str = ""
     output: str = ""
     inherited: bool = False
@@ -39,12 +39,15 @@ class Cause:
         """Whether the rollout is stuck on it; otherwise it is a hint that may pass."""
         return self.fault.certain
 
-    def same_as(self, other: Self | None) -> bool:
+    def is_same_as(self, other: Self | None) -> bool:
         """Return whether this is still the same cause, so that its log need not be read again."""
-        return other is not None and (self.fault.pod, self.fault.sentence) == (other.fault.pod, other.fault.sentence)
+        return other is not None and (self.fault.pod, self.fault.explanation) == (
+            other.fault.pod,
+            other.fault.explanation,
+        )
 
 
-def diagnose(
+def diagnose_rollout(
     workload: Workload,
     revision: Revision,
     pods: Sequence[Pod],
@@ -59,19 +62,19 @@ def diagnose(
     `pods` are those of this revision alone; `events` may be about anything, oldest first. `since` is when the rollout
     began: what was refused before is forgotten. `changes` are the fields that the write changed.
     """
-    told = tuple(events)
+    all_events = tuple(events)
     present = sorted((pod for pod in pods if not pod.deleting), key=lambda pod: pod.name)
     faults: list[Fault] = []
     for pod in present:
-        faults.extend(container_faults(workload.manifest, pod, told, now))
-        faults.extend(pod_faults(pod, told, now))
-    if (refused := creation_fault(workload, revision.name, len(present), told, since=since)) is not None:
+        faults.extend(find_container_faults(workload.manifest, pod, all_events, now))
+        faults.extend(find_pod_faults(pod, all_events, now))
+    if (refused := find_creation_fault(workload, revision.name, len(present), all_events, since=since)) is not None:
         faults.append(refused)
     worst = next((fault for fault in faults if fault.certain), faults[0] if faults else None)
     if worst is None:
         return None
     others = {fault.pod for fault in faults if fault.title == worst.title} - {worst.pod}
-    return Cause(worst, alike=len(others), blame=blame(worst, changes))
+    return Cause(worst, similar_pods=len(others), blame=describe_suspect_changes(worst, changes))
 
 
 def find_blocking_pod(
@@ -81,11 +84,14 @@ def find_blocking_pod(
 
     One that goes in order replaces no pod before all are ready, not even the broken one (kubernetes/kubernetes#67250).
     """
-    if not workload.kind.ordered or pick(workload.manifest, "spec.podManagementPolicy") == "Parallel":
+    if not workload.kind.ordered or get_path(workload.manifest, "spec.podManagementPolicy") == "Parallel":
         return None
-    told = tuple(events)
+    all_events = tuple(events)
     for pod in sorted(old, key=lambda pod: pod.name):
-        faults = (*container_faults(workload.manifest, pod, told, now), *pod_faults(pod, told, now))
+        faults = (
+            *find_container_faults(workload.manifest, pod, all_events, now),
+            *find_pod_faults(pod, all_events, now),
+        )
         worst = next((fault for fault in faults if fault.certain and not pod.ready), None)
         if worst is not None:
             delete = f"kubectl delete pod {pod.name} -n {workload.place.namespace}"
@@ -95,7 +101,7 @@ def find_blocking_pod(
             fault = replace(
                 worst,
                 title=f"pod {pod.name} of an older revision is broken and stands in the way",
-                sentence=f"{worst.sentence} A StatefulSet that goes in order replaces no pod before all are ready.",
+                explanation=f"{worst.explanation} A StatefulSet that goes in order replaces no pod before all are ready.",
                 hint=hint,
             )
             return Cause(fault, inherited=True)
@@ -123,7 +129,7 @@ _NOUNS: Final = {
 }
 
 
-def blame(fault: Fault, changes: Sequence[FieldChange]) -> str:
+def describe_suspect_changes(fault: Fault, changes: Sequence[FieldChange]) -> str:
     """Describe the changed fields that may have caused the fault, as a clause; "" if there are none.
 
     If the change was only a restart, say that the cause is outside the object, unless pod creation was refused.
@@ -135,13 +141,13 @@ def blame(fault: Fault, changes: Sequence[FieldChange]) -> str:
     ranked = [
         (fault.fields.index(field), order, field, change)
         for order, change in enumerate(changes)
-        if (field := _field(change, fault)) is not None
+        if (field := _find_suspect_field(change, fault)) is not None
     ]
-    found = sorted(ranked, key=lambda one: one[:2])
-    return ", and ".join(dict.fromkeys(_words(field, change) for _, _, field, change in found[:_MOST]))
+    suspects = sorted(ranked, key=lambda suspect: suspect[:2])
+    return ", and ".join(dict.fromkeys(_describe_change(field, change) for _, _, field, change in suspects[:_MOST]))
 
 
-def _field(change: FieldChange, fault: Fault) -> str | None:
+def _find_suspect_field(change: FieldChange, fault: Fault) -> str | None:
     """The first of the fault's fields that lies on the change's path, if the change concerns the fault's container."""
     steps = split_path(change.path)
     for at, step in enumerate(steps[:-1]):
@@ -153,29 +159,31 @@ def _field(change: FieldChange, fault: Fault) -> str | None:
     return next((step for step in steps if isinstance(step, str) and step in fault.fields), None)
 
 
-def _words(field: str, change: FieldChange) -> str:
+def _describe_change(field: str, change: FieldChange) -> str:
     steps = split_path(change.path)
     if field == "env":
         name = next((step[1] for step in steps[steps.index("env") :] if isinstance(step, tuple)), "")
-        return f"the variable `{name}` {_verb(change)}" if name else f"the variables {_verb(change, 'were')}"
+        return (
+            f"the variable `{name}` {_choose_verb(change)}" if name else f"the variables {_choose_verb(change, 'were')}"
+        )
     below = [step if isinstance(step, str) else step[1] for step in steps[steps.index(field) + 1 :]]
     noun = _NOUNS.get(field, f"`{field}`")
     if below:
         noun = f"{noun} (`{'.'.join(below)}`)"
-    if _scalar(change.before) and _scalar(change.after):
-        return f"{noun} changed from {_value(change.before)} to {_value(change.after)}"
-    return f"{noun} {_verb(change, 'were' if field in _PLURALS else 'was')}"
+    if _is_scalar(change.before) and _is_scalar(change.after):
+        return f"{noun} changed from {_format_value(change.before)} to {_format_value(change.after)}"
+    return f"{noun} {_choose_verb(change, 'were' if field in _PLURALS else 'was')}"
 
 
-def _verb(change: FieldChange, be: str = "was") -> str:
+def _choose_verb(change: FieldChange, be: str = "was") -> str:
     if change.before is None:
         return f"{be} added"
     return f"{be} removed" if change.after is None else "changed"
 
 
-def _scalar(value: JsonValue) -> bool:
+def _is_scalar(value: JsonValue) -> bool:
     return isinstance(value, str | int | float | bool)
 
 
-def _value(value: JsonValue) -> str:
-    return f"`{trim(str(value), 120)}`"
+def _format_value(value: JsonValue) -> str:
+    return f"`{trim_message(str(value), 120)}`"

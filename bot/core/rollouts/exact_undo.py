@@ -5,9 +5,9 @@ from dataclasses import dataclass
 from typing import Final, Self
 
 from bot.core.errors import Choice, Refused
-from bot.core.image import version_of
-from bot.core.objects.revisions import runs, version_digest
-from bot.core.rollouts.app_state import main_container
+from bot.core.image import format_version
+from bot.core.objects.revisions import hash_version, runs_revision
+from bot.core.rollouts.app_state import find_main_container
 from bot.core.rollouts.snapshot import RolloutSnapshot
 from bot.core.workload import Revision, Workload
 
@@ -18,20 +18,20 @@ _DIGITS: Final = 10
 class ExactUndo:
     """The undo of one workload, written as `deploy/web:3fa91c07de:web-5d9c7b8f6`.
 
-    `leaves` is the start of the hash of the pod template to take back. `to` is the name of the revision to return to,
+    `template_hash` is the start of the hash of the pod template to take back. `revision_name` is the name of the revision to return to,
     "" if the message named none.
     """
 
     label: str
-    leaves: str
-    to: str = ""
+    template_hash: str
+    revision_name: str = ""
 
     def __str__(self) -> str:
-        return ":".join(filter(None, (self.label, self.leaves, self.to)))
+        return ":".join(filter(None, (self.label, self.template_hash, self.revision_name)))
 
     @classmethod
-    def of(cls, workload: Workload, to: Revision | None = None) -> Self:
-        return cls(workload.label, version_digest(workload)[:_DIGITS], to.name if to else "")
+    def from_workload(cls, workload: Workload, revision: Revision | None = None) -> Self:
+        return cls(workload.label, hash_version(workload)[:_DIGITS], revision.name if revision else "")
 
     @classmethod
     def parse(cls, text: str) -> Self:
@@ -45,7 +45,7 @@ class ExactUndo:
 def find_named_revision(snapshot: RolloutSnapshot) -> Revision | None:
     """Return the earlier version that a message about this snapshot names as serving; None if it names none."""
     serving = snapshot.serving_revisions
-    return serving[0] if len(serving) == 1 and not runs(snapshot.workload, serving[0]) else None
+    return serving[0] if len(serving) == 1 and not runs_revision(snapshot.workload, serving[0]) else None
 
 
 def write_undo_line(app: str, undos: Sequence[ExactUndo], at: str) -> str:
@@ -55,7 +55,7 @@ def write_undo_line(app: str, undos: Sequence[ExactUndo], at: str) -> str:
 
 def write_serving_line(app: str, snapshots: Sequence[RolloutSnapshot], at: str) -> str:
     """Return the line of the Undo button under a message that shows these rollouts."""
-    undos = [ExactUndo.of(snapshot.workload, find_named_revision(snapshot)) for snapshot in snapshots]
+    undos = [ExactUndo.from_workload(snapshot.workload, find_named_revision(snapshot)) for snapshot in snapshots]
     return write_undo_line(app, undos, at)
 
 
@@ -63,7 +63,7 @@ def guard_line(line: str, workloads: Sequence[Workload]) -> str:
     """Return an undo line that holds only while these workloads keep their pod templates, restarts aside."""
     if not line.startswith(("undo ", "rollout undo ")):
         return line  # `apply --undo` and `config undo` compare the fields themselves
-    return " ".join((line, *(f"--exactly {ExactUndo.of(workload)}" for workload in workloads)))
+    return " ".join((line, *(f"--exactly {ExactUndo.from_workload(workload)}" for workload in workloads)))
 
 
 def check_unchanged(app: str, exactly: Sequence[str], workloads: Sequence[Workload], at: str) -> None:
@@ -72,12 +72,12 @@ def check_unchanged(app: str, exactly: Sequence[str], workloads: Sequence[Worklo
         workload = next((workload for workload in workloads if workload.label == exact.label), None)
         if workload is None:
             raise refuse_button(f"{exact.label} is no longer a part of {app}", app, at)
-        if ExactUndo.of(workload).leaves != exact.leaves:
-            version = version_of(main_container(workload, app).image)
+        if ExactUndo.from_workload(workload).template_hash != exact.template_hash:
+            version = format_version(find_main_container(workload, app).image)
             raise refuse_button(f"{exact.label} was changed since, and is set to {version} now", app, at)
 
 
-def refuse_button(why: str, app: str, at: str, *choices: Choice) -> Refused:
+def refuse_button(reason: str, app: str, at: str, *choices: Choice) -> Refused:
     """Return the answer to a button whose message is out of date."""
     newest = Choice("Undo the newest change", f"undo {app} {at}")
-    return Refused(f"This button is out of date: {why}.", hint="Nothing was changed.", choices=(newest, *choices))
+    return Refused(f"This button is out of date: {reason}.", hint="Nothing was changed.", choices=(newest, *choices))

@@ -15,7 +15,7 @@ _LONGEST: Final = 300
 class Fault:
     """One fault. `certain`: it stops the rollout and does not heal by waiting; otherwise it is a hint.
 
-    `title` is for a headline ("image cannot be pulled"), `sentence` explains it with pod and container, `hint` says
+    `title` is for a headline ("image cannot be pulled"), `explanation` explains it with pod and container, `hint` says
     what to do next, `evidence` is the cluster's own text, trimmed. `log` is the log that tells more, None where nothing
     ever ran. `fields` are the fields of the object that can bring it about, the most telling first. `shared` names what
     other workloads fail on as well (a quota), in words that may differ by an amount.
@@ -23,7 +23,7 @@ class Fault:
 
     reason: str
     title: str
-    sentence: str
+    explanation: str
     hint: str
     certain: bool
     fields: tuple[str, ...]
@@ -33,18 +33,18 @@ class Fault:
     log: LogRequest | None = None
     shared: str = ""
 
-    def same_cause(self, other: Self) -> bool:
+    def has_same_cause(self, other: Self) -> bool:
         """Whether one notice is enough for both."""
-        return self.sentence == other.sentence or (self.shared != "" and self.shared == other.shared)
+        return self.explanation == other.explanation or (self.shared != "" and self.shared == other.shared)
 
 
-def trim(message: str, longest: int = _LONGEST) -> str:
+def trim_message(message: str, max_length: int = _LONGEST) -> str:
     """On one line, without repeated blanks, and cut with an ellipsis."""
     line = " ".join(message.split())
-    return line if len(line) <= longest else f"{line[: longest - 1]}…"
+    return line if len(line) <= max_length else f"{line[: max_length - 1]}…"
 
 
-def events_of(pod: Pod, events: tuple[Event, ...], *reasons: str) -> tuple[Event, ...]:
+def select_pod_events(pod: Pod, events: tuple[Event, ...], *reasons: str) -> tuple[Event, ...]:
     """The events of this very pod (a StatefulSet reuses names) with one of these reasons, newest last."""
     return tuple(
         event
@@ -56,11 +56,11 @@ def events_of(pod: Pod, events: tuple[Event, ...], *reasons: str) -> tuple[Event
     )
 
 
-def kind_of(container: ContainerState) -> str:
+def describe_container_kind(container: ContainerState) -> str:
     """How people call it: a sidecar is an init container only to the API."""
     return "Sidecar" if container.sidecar else "Init container" if container.init else "Container"
 
 
-def named(container: ContainerState) -> str:
+def label_container(container: ContainerState) -> str:
     """Name a container for the start of a sentence: ``Container `web` ``."""
-    return f"{kind_of(container)} `{container.name}`"
+    return f"{describe_container_kind(container)} `{container.name}`"

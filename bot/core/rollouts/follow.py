@@ -1,21 +1,21 @@
 """Follow a rollout from its write to its verdict: one watcher per workload, and one message for all.
 
-It only reads. status.py and diagnosis.py judge what it sees, and `progress_message` describes it.
+It only reads. status.py and diagnosis.py judge what it sees, and `build_progress_message` describes it.
 """
 
 import asyncio
 from dataclasses import dataclass
 from typing import Final
 
-from bot.core.clock import Clock, sleep_or_wake, within
+from bot.core.clock import Clock, clamp_pause, sleep_or_wake
 from bot.core.cluster import Reader
-from bot.core.rollouts.follower import OnEnding, Remember, Tell
-from bot.core.rollouts.messages import progress_message
-from bot.core.rollouts.progress import Ending, Phase, Update
+from bot.core.rollouts.follower import OnEnding, OnUpdate, RecordOutcome
+from bot.core.rollouts.messages import build_progress_message
+from bot.core.rollouts.progress import FollowResult, Phase, ProgressUpdate
 from bot.core.rollouts.tracked_write import TrackedWrite
-from bot.core.rollouts.watcher import ChangedBy, Limits, RolloutWatcher
+from bot.core.rollouts.watcher import ChangedBy, FollowLimits, RolloutWatcher
 
-_BETWEEN_TELLS: Final = 1.0
+_UPDATE_INTERVAL: Final = 1.0
 _REFRESH: Final = (5.0, 15.0)  # how often to update a message if only its elapsed time changed
 _LEAST_WAIT: Final = 0.05  # a remainder of nanoseconds is not worth waking for
 
@@ -30,73 +30,87 @@ class RolloutFollower:
 
     reader: Reader
     clock: Clock
-    limits: Limits
-    remember: Remember
+    limits: FollowLimits
+    remember: RecordOutcome
     changed_by: ChangedBy
     done: str
 
-    async def follow(self, writes: tuple[TrackedWrite, ...], tell: Tell, on_ending: OnEnding) -> tuple[Ending, ...]:
+    async def follow(
+        self, writes: tuple[TrackedWrite, ...], on_update: OnUpdate, on_ending: OnEnding
+    ) -> tuple[FollowResult, ...]:
         """Watch each write until its verdict. Return one Ending each, in the same order.
 
-        `tell` gets the combined message: at once when its `Phase` changes, otherwise at most once a second. Cluster
+        `on_update` gets the combined message: at once when its `Phase` changes, otherwise at most once a second. Cluster
         failures end as UNKNOWN.
         """
         changed = asyncio.Event()
-        alone = len(writes) == 1
-        chases = [
+        single = len(writes) == 1
+        watchers = [
             RolloutWatcher(
                 self.reader,
-                pin,
+                tracked_write,
                 clock=self.clock,
-                remember=self.remember,
+                record_outcome=self.remember,
                 on_ending=on_ending,
                 changed_by=self.changed_by,
                 limits=self.limits,
-                done=self.done if alone else "",
-                alone=alone,
+                done=self.done if single else "",
+                single=single,
                 changed=changed,
             )
-            for pin in writes
+            for tracked_write in writes
         ]
-        tasks = [asyncio.create_task(chase.run(), name=f"chase {chase.standing.pin.followed.ref}") for chase in chases]
+        tasks = [
+            asyncio.create_task(watcher.run(), name=f"chase {watcher.progress.tracked_write.target.ref}")
+            for watcher in watchers
+        ]
         try:
-            if chases:
-                await _announce(chases, tasks, tell, self.clock, changed, self.done)
+            if watchers:
+                await _publish_updates(watchers, tasks, on_update, self.clock, changed, self.done)
         finally:
             for task in tasks:
                 task.cancel()
             await asyncio.gather(*tasks, return_exceptions=True)
-        return tuple(chase.standing.ending for chase in chases if chase.standing.ending is not None)
+        return tuple(watcher.progress.result for watcher in watchers if watcher.progress.result is not None)
 
 
-async def _announce(
-    chases: list[RolloutWatcher],
+async def _publish_updates(
+    watchers: list[RolloutWatcher],
     tasks: list[asyncio.Task[None]],
-    tell: Tell,
+    on_update: OnUpdate,
     clock: Clock,
     changed: asyncio.Event,
     done: str,
 ) -> None:
     began = clock.now()
-    told: Update | None = None
-    essence: Update | None = None
-    told_at = began
+    last_update: ProgressUpdate | None = None
+    last_frozen: ProgressUpdate | None = None
+    updated_at = began
     while True:
         for task in tasks:
             if task.done():
                 task.result()  # a bug in a watcher must not look like an endless rollout
-        standings = tuple(chase.standing for chase in chases)
+        progresses = tuple(watcher.progress for watcher in watchers)
         now = clock.now()
-        update = progress_message(standings, now, done)
+        update = build_progress_message(progresses, now, done)
         # Render with the time frozen, to see whether anything else has changed.
-        still = progress_message(standings, began, done)
-        since_told = (now - told_at).total_seconds()
-        refresh = within(_REFRESH, (now - began).total_seconds() / 10)
-        due = 0.0 if told is None or update.phase is not told.phase else _BETWEEN_TELLS if still != essence else refresh
-        if any(standing.sight or standing.trouble or standing.ending for standing in standings) and since_told >= due:
-            await tell(update)
-            told, essence, told_at = update, still, now
+        frozen = build_progress_message(progresses, began, done)
+        since_update = (now - updated_at).total_seconds()
+        refresh = clamp_pause(_REFRESH, (now - began).total_seconds() / 10)
+        due = (
+            0.0
+            if last_update is None or update.phase is not last_update.phase
+            else _UPDATE_INTERVAL
+            if frozen != last_frozen
+            else refresh
+        )
+        if (
+            any(progress.snapshot or progress.read_error or progress.result for progress in progresses)
+            and since_update >= due
+        ):
+            await on_update(update)
+            last_update, last_frozen, updated_at = update, frozen, now
             if update.phase is Phase.ENDED:
                 return
             continue
-        await sleep_or_wake(clock, max(due - since_told, _LEAST_WAIT) if told else refresh, changed)
+        await sleep_or_wake(clock, max(due - since_update, _LEAST_WAIT) if last_update else refresh, changed)

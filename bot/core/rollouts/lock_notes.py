@@ -3,18 +3,18 @@
 from collections.abc import Collection
 
 from bot.core.command import Context
-from bot.core.locks import ChangeLock, sentence
+from bot.core.locks import ChangeLock, describe_lock
 from bot.core.plan import ObjectRef, Place
 from bot.core.reply import Note, Tone
 
 
 async def list_active_locks(ctx: Context, place: Place, names: Collection[str] | None = None) -> list[ChangeLock]:
     """Return the locks and freezes that cover an app of these names now; without names, any app of the place."""
-    anything = ObjectRef(place.cluster, "", "", "", place.namespace, "*")
-    holds = await ctx.locks.standing((place.cluster,))
-    active = (hold for hold in holds if hold.since <= ctx.now < hold.until)
-    return [hold for hold in active if hold.covers(anything, [hold.name] if names is None else names)]
+    any_object = ObjectRef(place.cluster, "", "", "", place.namespace, "*")
+    locks = await ctx.locks.list_active((place.cluster,))
+    active = (lock for lock in locks if lock.since <= ctx.now < lock.until)
+    return [lock for lock in active if lock.covers(any_object, [lock.name] if names is None else names)]
 
 
-def describe_locks(ctx: Context, holds: Collection[ChangeLock]) -> tuple[Note, ...]:
-    return tuple(Note(f"{sentence(hold, ctx.now)}.", Tone.WARN) for hold in holds)
+def describe_locks(ctx: Context, locks: Collection[ChangeLock]) -> tuple[Note, ...]:
+    return tuple(Note(f"{describe_lock(lock, ctx.now)}.", Tone.WARN) for lock in locks)

@@ -8,325 +8,351 @@ from dataclasses import replace
 from datetime import datetime, timedelta
 from typing import Final
 
-from bot.core.json_values import pick
+from bot.core.json_values import get_path
 from bot.core.objects.revisions import keeps_history
 from bot.core.reply import Button, Buttons, Code, Fields, Note, Part, Progress, Style, Text, Tone
 from bot.core.rollouts.diagnosis import Cause
 from bot.core.rollouts.exact_undo import find_named_revision, guard_line, write_serving_line
 from bot.core.rollouts.faults import CLOCK_SKEW
-from bot.core.rollouts.progress import Phase, RolloutProgress, Update
+from bot.core.rollouts.progress import Phase, ProgressUpdate, RolloutProgress
 from bot.core.rollouts.snapshot import RolloutSnapshot
-from bot.core.rollouts.status import RolloutVerdict, Verdict, status
+from bot.core.rollouts.status import RolloutOutcome, RolloutVerdict, compute_rollout_status
 from bot.core.rollouts.tracked_write import TrackedWrite, is_restart
-from bot.core.rollouts.undo_target import previous
-from bot.core.text.durations import age, span
-from bot.core.workload import Kind
+from bot.core.rollouts.undo_target import find_previous_revision
+from bot.core.text.durations import format_age, format_rounded_duration
+from bot.core.workload import WorkloadKind
 
 
-def progress_message(standings: Sequence[RolloutProgress], now: datetime, done: str = "") -> Update:
+def build_progress_message(progresses: Sequence[RolloutProgress], now: datetime, done: str = "") -> ProgressUpdate:
     """The message about all workloads of one action. `done` are the plan's words of success, where it has any."""
-    if all(standing.ending is not None for standing in standings):
-        return _ended(standings, now, done)
-    alone = len(standings) == 1
-    stuck = [standing for standing in standings if standing.phase is Phase.STUCK or _failed(standing)]
-    bars = tuple(_bar(standing, now, alone=alone) for standing in standings)
-    notes = tuple(part for standing in standings if standing not in stuck for part in _notes(standing, alone=alone))
+    if all(progress.result is not None for progress in progresses):
+        return _build_final_update(progresses, now, done)
+    single = len(progresses) == 1
+    stuck = [progress for progress in progresses if progress.phase is Phase.STUCK or _has_failed(progress)]
+    bars = tuple(_build_progress_bar(progress, now, single=single) for progress in progresses)
+    notes = tuple(
+        part for progress in progresses if progress not in stuck for part in _build_notes(progress, single=single)
+    )
     if stuck:
-        headline = "; ".join(_stuck(standing, alone=alone) for standing in stuck)
-        parts = (*bars, *_details(stuck), *notes, *_buttons(standings, Phase.STUCK))
-        return Update(Phase.STUCK, headline, Tone.BAD, parts)
-    headline = _doing(standings)
-    return Update(Phase.MOVING, headline, Tone.WAIT, (*bars, *notes, *_buttons(standings, Phase.MOVING)))
+        headline = "; ".join(_describe_stuck(progress, single=single) for progress in stuck)
+        parts = (*bars, *_describe_causes(stuck), *notes, *_build_buttons(progresses, Phase.STUCK))
+        return ProgressUpdate(Phase.STUCK, headline, Tone.BAD, parts)
+    headline = _describe_activity(progresses)
+    return ProgressUpdate(Phase.MOVING, headline, Tone.WAIT, (*bars, *notes, *_build_buttons(progresses, Phase.MOVING)))
 
 
-def ending_text(
-    pin: TrackedWrite,
-    ruling: RolloutVerdict,
-    sight: RolloutSnapshot | None,
+def describe_outcome(
+    tracked_write: TrackedWrite,
+    verdict: RolloutVerdict,
+    snapshot: RolloutSnapshot | None,
     cause: Cause | None,
-    took: timedelta,
+    elapsed: timedelta,
     done: str,
     *,
-    alone: bool,
+    single: bool,
 ) -> str:
     """The verdict on one workload as a sentence without a full stop.
 
-    `done` is the success text, or "". Unless `alone` is set, the sentence names the workload.
+    `done` is the success text, or "". Unless `single` is set, the sentence names the workload.
     """
-    what = _subject(pin, alone=alone)
-    match ruling.verdict:
-        case Verdict.ROLLED_OUT:
-            return _after(done or _done(pin, alone=alone), took)
-        case Verdict.FAILED:
-            why = cause.fault.title if cause else ruling.reason
-            serving = sight.serving if sight else ""
-            return "; ".join(filter(None, (f"{what} failed: {why}", serving)))
-        case Verdict.HELD:
-            if pin.scales_only and sight is not None:  # pausing holds the pods' version, not their number
-                have = f"{sight.workload.status.ready}/{sight.workload.replicas}"
-                return f"{what} has {have} pods ready; {ruling.reason}"
-            return f"{what} waits: {ruling.reason}"
-        case Verdict.SUPERSEDED:
-            return f"{what} was {ruling.reason}"
-        case Verdict.REPLACED:
-            return f"{what} failed and was {ruling.reason}"
-        case Verdict.GONE:
-            return f"{label(pin)} is gone: {ruling.reason}"
-        case Verdict.UNKNOWN:
-            return f"I can no longer follow {what}: {ruling.reason}"
+    subject = _name_rollout(tracked_write, single=single)
+    match verdict.outcome:
+        case RolloutOutcome.ROLLED_OUT:
+            return _append_duration(done or _describe_success(tracked_write, single=single), elapsed)
+        case RolloutOutcome.FAILED:
+            reason = cause.fault.title if cause else verdict.reason
+            serving = snapshot.serving_text if snapshot else ""
+            return "; ".join(filter(None, (f"{subject} failed: {reason}", serving)))
+        case RolloutOutcome.HELD:
+            if tracked_write.scales_only and snapshot is not None:  # pausing holds the pods' version, not their number
+                have = f"{snapshot.workload.status.ready}/{snapshot.workload.replicas}"
+                return f"{subject} has {have} pods ready; {verdict.reason}"
+            return f"{subject} waits: {verdict.reason}"
+        case RolloutOutcome.SUPERSEDED:
+            return f"{subject} was {verdict.reason}"
+        case RolloutOutcome.REPLACED:
+            return f"{subject} failed and was {verdict.reason}"
+        case RolloutOutcome.GONE:
+            return f"{label_workload(tracked_write)} is gone: {verdict.reason}"
+        case RolloutOutcome.UNKNOWN:
+            return f"I can no longer follow {subject}: {verdict.reason}"
 
 
-def cause_parts(cause: Cause) -> tuple[Part, ...]:
+def describe_cause(cause: Cause) -> tuple[Part, ...]:
     """A cause in full: what is wrong, where, which changed field did it, what to do next, the last lines of the log."""
     fault = cause.fault
-    more = f" (and {cause.alike} more)" if cause.alike else ""
-    said = fault.evidence if fault.evidence not in fault.sentence else ""
+    more = f" (and {cause.similar_pods} more)" if cause.similar_pods else ""
+    evidence = fault.evidence if fault.evidence not in fault.explanation else ""
     labelled = (
         ("Pod", f"{fault.pod}{more}" if fault.pod else ""),
         ("Container", fault.container),
-        ("Says", said),
+        ("Says", evidence),
         ("Changed", cause.blame),
         ("Next", fault.hint),
     )
-    parts: list[Part] = [Text(fault.sentence), Fields(tuple((label, text) for label, text in labelled if text))]
+    parts: list[Part] = [Text(fault.explanation), Fields(tuple((label, text) for label, text in labelled if text))]
     if cause.output:
         parts.append(Code(cause.output, title=f"last lines of {fault.container}"))
     return tuple(parts)
 
 
-def _ended(standings: Sequence[RolloutProgress], now: datetime, done: str) -> Update:
-    endings = [standing.ending for standing in standings if standing.ending is not None]
-    verdicts = {ending.verdict for ending in endings}
-    good = verdicts == {Verdict.ROLLED_OUT}
-    restless = [standing for standing in standings if good and _restarted(standing)]
-    tone = Tone.BAD if verdicts & _FAILURES else Tone.GOOD if good and not restless else Tone.WARN
-    if good and len(endings) > 1:
-        took = now - min(one.pin.since for one in endings)
-        headline = _after(done or _done(endings[0].pin, alone=True), took)
+def _build_final_update(progresses: Sequence[RolloutProgress], now: datetime, done: str) -> ProgressUpdate:
+    results = [progress.result for progress in progresses if progress.result is not None]
+    outcomes = {result.outcome for result in results}
+    good = outcomes == {RolloutOutcome.ROLLED_OUT}
+    restarted = [progress for progress in progresses if good and _count_restarts(progress)]
+    tone = Tone.BAD if outcomes & _FAILURES else Tone.GOOD if good and not restarted else Tone.WARN
+    if good and len(results) > 1:
+        elapsed = now - min(finished.tracked_write.since for finished in results)
+        headline = _append_duration(done or _describe_success(results[0].tracked_write, single=True), elapsed)
         lines: tuple[Part, ...] = ()
     else:
-        bad = sorted(endings, key=lambda ending: ending.verdict not in _FAILURES)
+        bad = sorted(results, key=lambda result: result.outcome not in _FAILURES)
         headline = bad[0].text
-        lines = tuple(Text(ending.text) for ending in bad[1:])
-    details = _details([standing for standing in standings if _failed(standing)])
-    shaky = tuple(_restless(standing) for standing in restless)
-    lost = (_LOST,) if Verdict.UNKNOWN in verdicts else ()
-    parts = (*lines, *details, *shaky, *lost, *_buttons(standings, Phase.ENDED))
-    return Update(Phase.ENDED, headline, tone, parts)
+        lines = tuple(Text(result.text) for result in bad[1:])
+    details = _describe_causes([progress for progress in progresses if _has_failed(progress)])
+    restart_notes = tuple(_warn_of_restarts(progress) for progress in restarted)
+    unfollowed = (_UNFOLLOWED_NOTE,) if RolloutOutcome.UNKNOWN in outcomes else ()
+    parts = (*lines, *details, *restart_notes, *unfollowed, *_build_buttons(progresses, Phase.ENDED))
+    return ProgressUpdate(Phase.ENDED, headline, tone, parts)
 
 
-_FAILURES: Final = frozenset({Verdict.FAILED, Verdict.REPLACED})
+_FAILURES: Final = frozenset({RolloutOutcome.FAILED, RolloutOutcome.REPLACED})
 _AT_ONCE: Final = timedelta(seconds=1)  # "0 s" would read like a mistake
-_LOST: Final = Text("The change stays applied, and the rollout goes on without me.")
+_UNFOLLOWED_NOTE: Final = Text("The change stays applied, and the rollout goes on without me.")
 
 
-def _restarted(standing: RolloutProgress) -> int:
+def _count_restarts(progress: RolloutProgress) -> int:
     """Restarts of the pods that this rollout made; those that were there before may have restarted long ago."""
-    pods = standing.sight.new if standing.sight else ()
-    return sum(pod.restarts for pod in pods if pod.created >= standing.pin.since - CLOCK_SKEW)
+    pods = progress.snapshot.new if progress.snapshot else ()
+    return sum(pod.restarts for pod in pods if pod.created >= progress.tracked_write.since - CLOCK_SKEW)
 
 
-def _restless(standing: RolloutProgress) -> Note:
-    restarts = _restarted(standing)
+def _warn_of_restarts(progress: RolloutProgress) -> Note:
+    restarts = _count_restarts(progress)
     times = "once" if restarts == 1 else f"{restarts} times"
-    return Note(f"Its pods restarted {times} on the way: keep an eye on {label(standing.pin)}.", Tone.WARN)
-
-
-def _failed(standing: RolloutProgress) -> bool:
-    return standing.ending is not None and standing.ending.verdict in _FAILURES
-
-
-def _details(troubled: Sequence[RolloutProgress]) -> tuple[Part, ...]:
-    """Show the first cause in full, since an app's workloads usually share it. Other causes get one sentence."""
-    causes = [(standing, standing.cause) for standing in troubled if standing.cause]
-    told: dict[str, Part] = {}
-    for standing, cause in causes[1:]:
-        if not cause.fault.same_cause(causes[0][1].fault):
-            told.setdefault(cause.fault.sentence, Text(f"{label(standing.pin)}: {cause.fault.sentence}"))
-    if not causes:
-        return ()
-    first, cause = causes[0]
-    if first.ending is not None and first.ending.verdict is Verdict.REPLACED:  # there is nothing left to undo
-        cause = replace(cause, fault=replace(cause.fault, hint=""))
-    return (*cause_parts(cause), *told.values())
-
-
-def _notes(standing: RolloutProgress, *, alone: bool) -> tuple[Part, ...]:
-    """Return notes for a running rollout: possibly transient faults, and what cannot be read."""
-    if standing.ending is not None:
-        return ()
-    hint = standing.cause.fault.sentence if standing.cause else ""
-    return tuple(Note(_named(standing.pin, text, alone=alone), Tone.WARN) for text in (hint, standing.trouble) if text)
-
-
-def _stuck(standing: RolloutProgress, *, alone: bool) -> str:
-    if standing.ending is not None:
-        return standing.ending.text
-    why = standing.cause.fault.title if standing.cause else "nothing moves"
-    serving = standing.sight.serving if standing.sight else ""
-    stuck = f"{_subject(standing.pin, alone=alone)} is stuck: {why}"
-    return "; ".join(filter(None, (stuck, serving)))
-
-
-def _bar(standing: RolloutProgress, now: datetime, *, alone: bool) -> Part:
-    """One workload's bar, or its ending while others go on."""
-    if standing.ending is not None:
-        return Text(standing.ending.text)
-    name = _named(standing.pin, "", alone=alone)
-    took = age(standing.pin.since, now)
-    sight = standing.sight
-    if sight is None:
-        return Text(f"{name}reading {standing.pin.followed.ref.cluster} · {took}")
-    total = sight.workload.replicas
-    if not (total and (sight.new or sight.old)):
-        return Text(f"{name}{status(sight.workload).message} · {took}")
-    old = f"{len(sight.old)} old pod{'' if len(sight.old) == 1 else 's'} left" if sight.old else ""
-    # Ready pods count as available only after minReadySeconds; without a note, the full bar would look stuck.
-    settling = sight.ready == total and not old and pick(sight.workload.manifest, "spec.minReadySeconds")
-    waits = "waiting for them to count as available" if settling else ""
-    return Progress(
-        sight.ready, total, " · ".join(filter(None, (f"{name}{sight.ready}/{total} ready", old, waits, took)))
+    return Note(
+        f"Its pods restarted {times} on the way: keep an eye on {label_workload(progress.tracked_write)}.", Tone.WARN
     )
 
 
-def _subject(pin: TrackedWrite, *, alone: bool) -> str:
+def _has_failed(progress: RolloutProgress) -> bool:
+    return progress.result is not None and progress.result.outcome in _FAILURES
+
+
+def _describe_causes(failing: Sequence[RolloutProgress]) -> tuple[Part, ...]:
+    """Show the first cause in full, since an app's workloads usually share it. Other causes get one sentence."""
+    causes = [(progress, progress.cause) for progress in failing if progress.cause]
+    other_causes: dict[str, Part] = {}
+    for progress, cause in causes[1:]:
+        if not cause.fault.has_same_cause(causes[0][1].fault):
+            other_causes.setdefault(
+                cause.fault.explanation, Text(f"{label_workload(progress.tracked_write)}: {cause.fault.explanation}")
+            )
+    if not causes:
+        return ()
+    first, cause = causes[0]
+    if first.result is not None and first.result.outcome is RolloutOutcome.REPLACED:  # there is nothing left to undo
+        cause = replace(cause, fault=replace(cause.fault, hint=""))
+    return (*describe_cause(cause), *other_causes.values())
+
+
+def _build_notes(progress: RolloutProgress, *, single: bool) -> tuple[Part, ...]:
+    """Return notes for a running rollout: possibly transient faults, and what cannot be read."""
+    if progress.result is not None:
+        return ()
+    hint = progress.cause.fault.explanation if progress.cause else ""
+    return tuple(
+        Note(_prefix_workload(progress.tracked_write, text, single=single), Tone.WARN)
+        for text in (hint, progress.read_error)
+        if text
+    )
+
+
+def _describe_stuck(progress: RolloutProgress, *, single: bool) -> str:
+    if progress.result is not None:
+        return progress.result.text
+    reason = progress.cause.fault.title if progress.cause else "nothing moves"
+    serving = progress.snapshot.serving_text if progress.snapshot else ""
+    stuck = f"{_name_rollout(progress.tracked_write, single=single)} is stuck: {reason}"
+    return "; ".join(filter(None, (stuck, serving)))
+
+
+def _build_progress_bar(progress: RolloutProgress, now: datetime, *, single: bool) -> Part:
+    """One workload's bar, or its ending while others go on."""
+    if progress.result is not None:
+        return Text(progress.result.text)
+    name = _prefix_workload(progress.tracked_write, "", single=single)
+    elapsed = format_age(progress.tracked_write.since, now)
+    snapshot = progress.snapshot
+    if snapshot is None:
+        return Text(f"{name}reading {progress.tracked_write.target.ref.cluster} · {elapsed}")
+    total = snapshot.workload.replicas
+    if not (total and (snapshot.new or snapshot.old)):
+        return Text(f"{name}{compute_rollout_status(snapshot.workload).message} · {elapsed}")
+    old = f"{len(snapshot.old)} old pod{'' if len(snapshot.old) == 1 else 's'} left" if snapshot.old else ""
+    # Ready pods count as available only after minReadySeconds; without a note, the full bar would look stuck.
+    awaiting_min_ready = (
+        snapshot.ready == total and not old and get_path(snapshot.workload.manifest, "spec.minReadySeconds")
+    )
+    wait_note = "waiting for them to count as available" if awaiting_min_ready else ""
+    return Progress(
+        snapshot.ready,
+        total,
+        " · ".join(filter(None, (f"{name}{snapshot.ready}/{total} ready", old, wait_note, elapsed))),
+    )
+
+
+def _name_rollout(tracked_write: TrackedWrite, *, single: bool) -> str:
     """Name the rollout for a notification: `web v2`, or `deploy/web v2` if there are several workloads."""
-    ref, version = pin.followed.ref, pin.followed.version
-    return f"{ref.name if alone else label(pin)} {version}" if version else label(pin)
+    ref, version = tracked_write.target.ref, tracked_write.target.version
+    return (
+        f"{ref.name if single else label_workload(tracked_write)} {version}"
+        if version
+        else label_workload(tracked_write)
+    )
 
 
-def _doing(standings: Sequence[RolloutProgress]) -> str:
-    pins = [standing.pin for standing in standings]
-    names = ", ".join(pin.followed.ref.name for pin in pins)
-    versions = " and ".join(dict.fromkeys(pin.followed.version for pin in pins if pin.followed.version))
-    if all(is_restart(pin.changes) for pin in pins):
+def _describe_activity(progresses: Sequence[RolloutProgress]) -> str:
+    tracked_writes = [progress.tracked_write for progress in progresses]
+    names = ", ".join(tracked_write.target.ref.name for tracked_write in tracked_writes)
+    versions = " and ".join(
+        dict.fromkeys(tracked_write.target.version for tracked_write in tracked_writes if tracked_write.target.version)
+    )
+    if all(is_restart(tracked_write.changes) for tracked_write in tracked_writes):
         return f"Restarting {names}"
-    if all(pin.scales_only for pin in pins):
-        return f"Scaling {names} to {pins[0].changes[0].after}"
+    if all(tracked_write.scales_only for tracked_write in tracked_writes):
+        return f"Scaling {names} to {tracked_writes[0].changes[0].after}"
     return f"Rolling out {names} {versions}".rstrip()
 
 
-def _done(pin: TrackedWrite, *, alone: bool) -> str:
-    what = _subject(pin, alone=alone)
-    if pin.scales_only:
-        return f"{what} scaled to {pin.changes[0].after}"
-    return f"{what} {'restarted' if is_restart(pin.changes) else 'rolled out'}"
+def _describe_success(tracked_write: TrackedWrite, *, single: bool) -> str:
+    subject = _name_rollout(tracked_write, single=single)
+    if tracked_write.scales_only:
+        return f"{subject} scaled to {tracked_write.changes[0].after}"
+    return f"{subject} {'restarted' if is_restart(tracked_write.changes) else 'rolled out'}"
 
 
-def _after(done: str, took: timedelta) -> str:
-    return done if took < _AT_ONCE else f"{done} ({span(took)})"
+def _append_duration(done: str, elapsed: timedelta) -> str:
+    return done if elapsed < _AT_ONCE else f"{done} ({format_rounded_duration(elapsed)})"
 
 
-def label(pin: TrackedWrite) -> str:
+def label_workload(tracked_write: TrackedWrite) -> str:
     """How a person names the workload: `deploy/web`."""
-    return f"{Kind.of(pin.followed.ref.kind).short}/{pin.followed.ref.name}"
+    return f"{WorkloadKind.from_api_kind(tracked_write.target.ref.kind).short}/{tracked_write.target.ref.name}"
 
 
-def _named(pin: TrackedWrite, text: str, *, alone: bool) -> str:
+def _prefix_workload(tracked_write: TrackedWrite, text: str, *, single: bool) -> str:
     """Return the text with its workload in front, if the reply covers several and the text does not name it."""
-    return text if alone or text.startswith(label(pin)) else f"{label(pin)}: {text}"
+    return (
+        text if single or text.startswith(label_workload(tracked_write)) else f"{label_workload(tracked_write)}: {text}"
+    )
 
 
-def _buttons(standings: Sequence[RolloutProgress], phase: Phase) -> tuple[Part, ...]:
+def _build_buttons(progresses: Sequence[RolloutProgress], phase: Phase) -> tuple[Part, ...]:
     """What one may do now, each line once. The workload that is in trouble goes first."""
-    first = min(standings, key=lambda one: not (one.phase is Phase.STUCK or _failed(one)))
-    ref = first.pin.followed.ref
+    first = min(progresses, key=lambda candidate: not (candidate.phase is Phase.STUCK or _has_failed(candidate)))
+    ref = first.tracked_write.target.ref
     at = f"--cluster {ref.cluster} -n {ref.namespace}"
-    verdicts = {standing.ending.verdict for standing in standings if standing.ending is not None}
-    troubled = phase is Phase.STUCK or Verdict.FAILED in verdicts
-    found: list[Button] = []
-    if verdicts <= {Verdict.ROLLED_OUT, Verdict.FAILED, Verdict.HELD}:
-        style = Style.PRIMARY if troubled else Style.PLAIN
-        own = [standing for standing in standings if _may_undo(standing)]
-        serving = _offer_serving(own, at) if troubled else ()
-        found += serving or [Button("Undo", _guard_undo(standing.pin.undo, own), style) for standing in own]
-    if phase is not Phase.MOVING and verdicts <= {Verdict.ROLLED_OUT, Verdict.FAILED}:
-        found.append(_telling(first, at))
-    found += [
+    outcomes = {progress.result.outcome for progress in progresses if progress.result is not None}
+    failing = phase is Phase.STUCK or RolloutOutcome.FAILED in outcomes
+    buttons: list[Button] = []
+    if outcomes <= {RolloutOutcome.ROLLED_OUT, RolloutOutcome.FAILED, RolloutOutcome.HELD}:
+        style = Style.PRIMARY if failing else Style.PLAIN
+        undoable = [progress for progress in progresses if _can_undo(progress)]
+        serving = _build_serving_undo_buttons(undoable, at) if failing else ()
+        buttons += serving or [
+            Button("Undo", _guard_undo(progress.tracked_write.undo, undoable), style) for progress in undoable
+        ]
+    if phase is not Phase.MOVING and outcomes <= {RolloutOutcome.ROLLED_OUT, RolloutOutcome.FAILED}:
+        buttons.append(_build_logs_button(first, at))
+    buttons += [
         Button(
-            word if len(standings) == 1 else f"{word} {one.pin.followed.ref.name}",
-            f"rollout {word.lower()} {label(one.pin)} {at}",
+            word if len(progresses) == 1 else f"{word} {candidate.tracked_write.target.ref.name}",
+            f"rollout {word.lower()} {label_workload(candidate.tracked_write)} {at}",
         )
-        for one in standings
-        if any(kind.pausable and kind.kind == one.pin.followed.ref.kind for kind in Kind)
-        for word in _pausing(one)
+        for candidate in progresses
+        if any(kind.pausable and kind.kind == candidate.tracked_write.target.ref.kind for kind in WorkloadKind)
+        for word in _list_pause_actions(candidate)
     ]
-    if verdicts & {Verdict.SUPERSEDED, Verdict.REPLACED, Verdict.UNKNOWN}:
-        found.append(Button("Status", f"rollout status {label(first.pin)} {at}"))
-    items = tuple({button.line: button for button in found}.values())
+    if outcomes & {RolloutOutcome.SUPERSEDED, RolloutOutcome.REPLACED, RolloutOutcome.UNKNOWN}:
+        buttons.append(Button("Status", f"rollout status {label_workload(first.tracked_write)} {at}"))
+    items = tuple({button.line: button for button in buttons}.values())
     return (Buttons(items),) if items else ()
 
 
-def _offer_serving(standings: Sequence[RolloutProgress], at: str) -> tuple[Button, ...]:
+def _build_serving_undo_buttons(progresses: Sequence[RolloutProgress], at: str) -> tuple[Button, ...]:
     """Return the Undo buttons of a message that names a version as serving; () if the plan's own will do.
 
     Undo returns to that version. A change of more than the pod template (replicas, configuration, an apply) keeps its
     own button beside it.
     """
-    named = [
-        (standing.pin, standing.sight)
-        for standing in standings
-        if standing.sight and find_named_revision(standing.sight) and not standing.sight.workload.paused
+    with_serving = [
+        (progress.tracked_write, progress.snapshot)
+        for progress in progresses
+        if progress.snapshot and find_named_revision(progress.snapshot) and not progress.snapshot.workload.paused
     ]
-    if not named:
+    if not with_serving:
         return ()
-    write, snapshots = named[0][0], [snapshot for _, snapshot in named]
+    write, snapshots = with_serving[0][0], [snapshot for _, snapshot in with_serving]
     command, app, *_ = write.undo.split()
-    made_version = _makes_version(write)
-    direct = all(find_named_revision(snapshot) == previous(snapshot.revisions) for snapshot in snapshots)
-    if command == "apply" and made_version and direct:
+    new_version = _makes_version(write)
+    direct = all(find_named_revision(snapshot) == find_previous_revision(snapshot.revisions) for snapshot in snapshots)
+    if command == "apply" and new_version and direct:
         return ()  # it returns to these revisions too, and takes the other objects along
     if command != "undo":  # its line names no app
-        app, snapshots = label(write), snapshots[:1]
+        app, snapshots = label_workload(write), snapshots[:1]
     undo = Button("Undo", write_serving_line(app, snapshots, at), Style.PRIMARY)
-    return (undo,) if made_version and command != "apply" else (undo, Button("Undo only this change", write.undo))
+    return (undo,) if new_version and command != "apply" else (undo, Button("Undo only this change", write.undo))
 
 
-def _guard_undo(line: str, standings: Sequence[RolloutProgress]) -> str:
+def _guard_undo(line: str, progresses: Sequence[RolloutProgress]) -> str:
     """Tie an undo line to the pod templates that its action wrote, so that it takes back no later change."""
-    written = [
-        standing.sight.workload
-        for standing in standings
-        if standing.sight and _makes_version(standing.pin)
-        if standing.sight.workload.generation >= standing.pin.generation
+    workloads = [
+        progress.snapshot.workload
+        for progress in progresses
+        if progress.snapshot and _makes_version(progress.tracked_write)
+        if progress.snapshot.workload.generation >= progress.tracked_write.generation
     ]
-    return guard_line(line, written)
+    return guard_line(line, workloads)
 
 
 def _makes_version(write: TrackedWrite) -> bool:
     return not (write.scales_only or is_restart(write.changes))
 
 
-def _may_undo(standing: RolloutProgress) -> bool:
+def _can_undo(progress: RolloutProgress) -> bool:
     """A paused Deployment cannot be rolled back before it is resumed (kubectl's rule); its scale can.
 
     Without a history, the revision before is gone once the rollout is complete.
     """
-    write, snapshot = standing.pin, standing.sight
-    complete = standing.ending is not None and standing.ending.verdict is Verdict.ROLLED_OUT
+    write, snapshot = progress.tracked_write, progress.snapshot
+    complete = progress.result is not None and progress.result.outcome is RolloutOutcome.ROLLED_OUT
     if complete and snapshot and not keeps_history(snapshot.workload) and _makes_version(write):
         return write.undo.startswith("apply ")  # it stores the former values itself
-    return bool(write.undo) and (write.scales_only or not _paused(standing))
+    return bool(write.undo) and (write.scales_only or not _is_paused(progress))
 
 
-def _paused(standing: RolloutProgress) -> bool:
-    return standing.sight is not None and standing.sight.workload.paused
+def _is_paused(progress: RolloutProgress) -> bool:
+    return progress.snapshot is not None and progress.snapshot.workload.paused
 
 
-def _pausing(standing: RolloutProgress) -> tuple[str, ...]:
+def _list_pause_actions(progress: RolloutProgress) -> tuple[str, ...]:
     """Only Deployments are paused and resumed (as in kubectl), and scaling cannot be paused at all."""
-    paused = _paused(standing)
-    if standing.ending is None and not standing.pin.scales_only:
+    paused = _is_paused(progress)
+    if progress.result is None and not progress.tracked_write.scales_only:
         return ("Resume",) if paused else ("Pause",)
-    return ("Resume",) if paused and standing.ending is not None and standing.ending.verdict is Verdict.HELD else ()
+    return (
+        ("Resume",) if paused and progress.result is not None and progress.result.outcome is RolloutOutcome.HELD else ()
+    )
 
 
-def _telling(standing: RolloutProgress, at: str) -> Button:
+def _build_logs_button(progress: RolloutProgress, at: str) -> Button:
     """Offer the relevant log, or the events if no container ever ran."""
-    cause = standing.cause
+    cause = progress.cause
     if cause is None:
-        return Button("Logs", f"logs {label(standing.pin)} {at}")
+        return Button("Logs", f"logs {label_workload(progress.tracked_write)} {at}")
     if (log := cause.fault.log) is None:
-        return Button("Events", f"events {label(standing.pin)} {at}")
+        return Button("Events", f"events {label_workload(progress.tracked_write)} {at}")
     option = " --previous" if log.previous else ""
     return Button("Logs", f"logs pod/{log.pod} --container {log.container}{option} {at}")

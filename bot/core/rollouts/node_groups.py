@@ -7,9 +7,9 @@ from typing import Final
 from bot.core.plan import ObjectRef
 from bot.core.pod import Event
 
-GROWS: Final = ("TriggeredScaleUp", "Nominated")
+SCALE_UP_REASONS: Final = ("TriggeredScaleUp", "Nominated")
 """Reasons of events that announce a node: of the cluster autoscaler, and of Karpenter."""
-STAYS: Final = "NotTriggerScaleUp"
+NO_SCALE_UP_REASON: Final = "NotTriggerScaleUp"
 _COUNTED: Final = re.compile(r"(\d+) (.+)", re.DOTALL)
 # The reasons for which a node group is skipped (autoscaler, core/scaleup/orchestrator/skippedreasons.go).
 _SKIPPED: Final = {
@@ -22,45 +22,45 @@ _SKIPPED: Final = {
 _MOST: Final = 5
 
 
-def status_ref(cluster: str) -> ObjectRef:
+def build_status_ref(cluster: str) -> ObjectRef:
     """Return the ConfigMap in which the cluster autoscaler publishes its status, where it keeps its usual name."""
     return ObjectRef(cluster, "v1", "ConfigMap", "configmaps", "kube-system", "cluster-autoscaler-status")
 
 
-def newest_word(events: Sequence[Event]) -> str:
+def describe_scale_decision(events: Sequence[Event]) -> str:
     """Return the cluster autoscaler's latest decision about a pod, as a clause; "" if there is none."""
     if not events:
         return ""
-    if events[-1].reason in GROWS:
+    if events[-1].reason in SCALE_UP_REASONS:
         return "the cluster autoscaler adds one"
-    _, _, why = events[-1].message.partition(":")
-    said = ", ".join(_skipped(part.strip()) for part in why.split(",") if part.strip())
-    return f"the cluster autoscaler adds none{f' ({said})' if said else ''}"
+    _, _, reasons = events[-1].message.partition(":")
+    details = ", ".join(_describe_skip_reason(part.strip()) for part in reasons.split(",") if part.strip())
+    return f"the cluster autoscaler adds none{f' ({details})' if details else ''}"
 
 
-def node_groups(status: str) -> str:
+def describe_node_groups(status: str) -> str:
     """Return the sizes of the node groups from the published status, YAML or the older text; "" without any."""
-    found = list(_groups(status))
-    more = f" and {len(found) - _MOST} more" if len(found) > _MOST else ""
-    return f"Node groups: {', '.join(found[:_MOST])}{more}." if found else ""
+    groups = list(_parse_groups(status))
+    more = f" and {len(groups) - _MOST} more" if len(groups) > _MOST else ""
+    return f"Node groups: {', '.join(groups[:_MOST])}{more}." if groups else ""
 
 
-def _groups(status: str) -> Iterator[str]:
+def _parse_groups(status: str) -> Iterator[str]:
     for group in re.split(r"^\s*(?:- )?name:\s*", status, flags=re.MULTILINE | re.IGNORECASE)[1:]:
         name = group.split(maxsplit=1)[0].strip("\"'") if group.strip() else ""
-        size, most = (re.search(rf"{key}[:=]\s*(\d+)", group) for key in ("cloudProviderTarget", "maxSize"))
-        if not name or size is None or most is None:
+        size, max_size = (re.search(rf"{key}[:=]\s*(\d+)", group) for key in ("cloudProviderTarget", "maxSize"))
+        if not name or size is None or max_size is None:
             continue
-        full = " (full)" if int(size[1]) >= int(most[1]) else ""
+        full = " (full)" if int(size[1]) >= int(max_size[1]) else ""
         failed = (
             " (its last attempt to grow failed)" if re.search(r"scaleUp:\s*(status:\s*)?Backoff", group, re.I) else ""
         )
-        yield f"`{name}` {size[1]} of {most[1]} nodes{full or failed}"
+        yield f"`{name}` {size[1]} of {max_size[1]} nodes{full or failed}"
 
 
-def _skipped(part: str) -> str:
-    counted = _COUNTED.fullmatch(part)
-    if counted is None or counted[2] not in _SKIPPED:
+def _describe_skip_reason(part: str) -> str:
+    match = _COUNTED.fullmatch(part)
+    if match is None or match[2] not in _SKIPPED:
         return part
-    several = "s" if counted[1] != "1" else ""
-    return f"{counted[1]} node group{several} {_SKIPPED[counted[2]]}"
+    plural = "s" if match[1] != "1" else ""
+    return f"{match[1]} node group{plural} {_SKIPPED[match[2]]}"

@@ -6,8 +6,8 @@ from datetime import datetime
 from typing import Final
 
 from bot.core.pod import STARTING_REASONS, ContainerState, Event, LogRequest, Pod
-from bot.core.rollouts.faults import Fault, events_of, named, trim
-from bot.core.rollouts.node_groups import GROWS, STAYS, newest_word
+from bot.core.rollouts.faults import Fault, label_container, select_pod_events, trim_message
+from bot.core.rollouts.node_groups import NO_SCALE_UP_REASON, SCALE_UP_REASONS, describe_scale_decision
 
 # An autoscaler may add a node; one that said so takes a few minutes.
 _NODE_GRACE_SECONDS: Final = 60
@@ -33,35 +33,35 @@ _SET_UP: Final = {
 }
 # What the scheduler lacks is its first sentence. What follows is what its plugins could not do about it (FitError in
 # kubernetes, pkg/scheduler/framework/types.go): preempt other pods, free claims of devices.
-_LACKING: Final = re.compile(r"\d+/\d+ nodes are available: .*?(?=\. |\.?$)", re.DOTALL)
+_SCHEDULER_SUMMARY: Final = re.compile(r"\d+/\d+ nodes are available: .*?(?=\. |\.?$)", re.DOTALL)
 _LOG_LINES: Final = 8
 
 
-def pod_faults(pod: Pod, events: tuple[Event, ...], now: datetime) -> Iterator[Fault]:
+def find_pod_faults(pod: Pod, events: tuple[Event, ...], now: datetime) -> Iterator[Fault]:
     """What keeps one pod from being placed, set up, or ready."""
-    old = (now - pod.created).total_seconds()
+    age_seconds = (now - pod.created).total_seconds()
     if pod.phase == "Failed" and pod.reason:
-        yield _failed(pod)
+        yield _diagnose_failed_pod(pod)
     elif pod.unschedulable:
-        yield _unschedulable(pod, events, now)
+        yield _diagnose_unschedulable(pod, events, now)
     elif pod.scheduling_gates and not pod.node:
-        yield _gated(pod)
+        yield _diagnose_scheduling_gate(pod)
     elif pod.readiness_gates:
-        yield _unconfirmed(pod)
+        yield _diagnose_readiness_gate(pod)
     elif not pod.ready:
-        yield from _set_up(pod, events, now)
-        if old >= _PROBE_GRACE_SECONDS:
-            yield from _probes(pod, events)
-        if old >= _INIT_GRACE_SECONDS:
-            yield from _long_init(pod)
+        yield from _diagnose_setup(pod, events, now)
+        if age_seconds >= _PROBE_GRACE_SECONDS:
+            yield from _diagnose_probes(pod, events)
+        if age_seconds >= _INIT_GRACE_SECONDS:
+            yield from _diagnose_slow_init(pod)
 
 
-def _failed(pod: Pod) -> Fault:
-    because = f": {trim(pod.message).rstrip('.')}" if pod.message else ""
+def _diagnose_failed_pod(pod: Pod) -> Fault:
+    detail = f": {trim_message(pod.message).rstrip('.')}" if pod.message else ""
     return Fault(
         reason=pod.reason,
         title="pod was evicted" if pod.reason == "Evicted" else "pod failed",
-        sentence=f"Pod {pod.name} ended ({pod.reason}{because}). Its controller creates another.",
+        explanation=f"Pod {pod.name} ended ({pod.reason}{detail}). Its controller creates another.",
         hint="If it happens again, look at its node.",
         certain=False,
         fields=("resources",),
@@ -69,20 +69,20 @@ def _failed(pod: Pod) -> Fault:
     )
 
 
-def _unschedulable(pod: Pod, events: tuple[Event, ...], now: datetime) -> Fault:
-    lacking = _LACKING.match(pod.unschedulable)
-    why = trim(lacking[0] if lacking else pod.unschedulable).rstrip(".")
-    told = events_of(pod, events, *GROWS, STAYS)
-    growing = bool(told) and told[-1].reason in GROWS
+def _diagnose_unschedulable(pod: Pod, events: tuple[Event, ...], now: datetime) -> Fault:
+    summary = _SCHEDULER_SUMMARY.match(pod.unschedulable)
+    reason = trim_message(summary[0] if summary else pod.unschedulable).rstrip(".")
+    pod_events = select_pod_events(pod, events, *SCALE_UP_REASONS, NO_SCALE_UP_REASON)
+    growing = bool(pod_events) and pod_events[-1].reason in SCALE_UP_REASONS
     grace = _SCALE_UP_GRACE_SECONDS if growing else _NODE_GRACE_SECONDS
     certain = (now - pod.created).total_seconds() >= grace
-    volume = "persistentvolumeclaim" in why.lower()
-    coming = f"; {newest_word(told)}" if told and not (growing and certain) else ""
+    volume = "persistentvolumeclaim" in reason.lower()
+    autoscaler_note = f"; {describe_scale_decision(pod_events)}" if pod_events and not (growing and certain) else ""
     return Fault(
         reason="Unschedulable",
         title="waiting for a volume" if volume else "no node takes the pod" if certain else "waiting for a node",
-        sentence=f"Pod {pod.name} waits for a node{coming}: {why}.",
-        hint="Check the volume claim and its storage class." if volume else _room(why),
+        explanation=f"Pod {pod.name} waits for a node{autoscaler_note}: {reason}.",
+        hint="Check the volume claim and its storage class." if volume else _suggest_scheduling_fix(reason),
         certain=certain,
         fields=(
             "resources",
@@ -97,20 +97,20 @@ def _unschedulable(pod: Pod, events: tuple[Event, ...], now: datetime) -> Fault:
     )
 
 
-def _room(why: str) -> str:
+def _suggest_scheduling_fix(reason: str) -> str:
     """What helps a pod that no node takes, by the scheduler's reasons."""
-    if "anti-affinity" in why and "Insufficient" not in why:
+    if "anti-affinity" in reason and "Insufficient" not in reason:
         return "Add a node or run fewer pods: these pods may not share a node."
     return "Ask for less, free or add a node, or undo."
 
 
-def _gated(pod: Pod) -> Fault:
+def _diagnose_scheduling_gate(pod: Pod) -> Fault:
     several = len(pod.scheduling_gates) > 1
     gates = ", ".join(f"`{gate}`" for gate in pod.scheduling_gates)
     return Fault(
         reason="SchedulingGated",
         title="held back by a scheduling gate",
-        sentence=f"Pod {pod.name} is not scheduled yet: the scheduling gate{'s' if several else ''} {gates} "
+        explanation=f"Pod {pod.name} is not scheduled yet: the scheduling gate{'s' if several else ''} {gates} "
         f"{'hold' if several else 'holds'} it back.",
         hint="The tool that set the gate removes it, a job queue for example. Look at its state.",
         certain=False,
@@ -119,12 +119,12 @@ def _gated(pod: Pod) -> Fault:
     )
 
 
-def _unconfirmed(pod: Pod) -> Fault:
+def _diagnose_readiness_gate(pod: Pod) -> Fault:
     return Fault(
         reason="ReadinessGatesNotReady",
         title="a readiness gate is not met",
-        sentence=f"All containers of pod {pod.name} are ready, but the pod is not: "
-        f"{trim(pod.readiness_gates).rstrip('.')}.",
+        explanation=f"All containers of pod {pod.name} are ready, but the pod is not: "
+        f"{trim_message(pod.readiness_gates).rstrip('.')}.",
         hint="The controller behind the gate sets it, a load balancer's for example. Look at its log.",
         certain=False,
         fields=("readinessGates", "readinessProbe", "ports"),
@@ -132,63 +132,65 @@ def _unconfirmed(pod: Pod) -> Fault:
     )
 
 
-def _set_up(pod: Pod, events: tuple[Event, ...], now: datetime) -> Iterator[Fault]:
+def _diagnose_setup(pod: Pod, events: tuple[Event, ...], now: datetime) -> Iterator[Fault]:
     # Once a container was made the set-up is over, and its events tell of the past.
-    if not all(one.waiting is not None and one.waiting.reason in STARTING_REASONS for one in pod.containers):
+    if not all(
+        container.waiting is not None and container.waiting.reason in STARTING_REASONS for container in pod.containers
+    ):
         return
-    told = events_of(pod, events, *_SET_UP)
-    if not told:
+    pod_events = select_pod_events(pod, events, *_SET_UP)
+    if not pod_events:
         return
-    newest = told[-1]
+    newest = pod_events[-1]
     missing = "not found" in newest.message
     lasted = (now - max(newest.first or pod.created, pod.created)).total_seconds()
     title, hint = _SET_UP[newest.reason]
     yield Fault(
         reason=newest.reason,
         title=title,
-        sentence=f"Pod {pod.name} waits: {trim(newest.message).rstrip('.')}.",
+        explanation=f"Pod {pod.name} waits: {trim_message(newest.message).rstrip('.')}.",
         hint="Create what is missing, or undo." if missing else hint,
         certain=lasted >= (_MISSING_GRACE_SECONDS if missing else _SET_UP_GRACE_SECONDS),
         fields=("volumes", "volumeMounts") if (title, hint) == _VOLUME else (),
         pod=pod.name,
-        evidence=trim(newest.message),
+        evidence=trim_message(newest.message),
     )
 
 
-def _probes(pod: Pod, events: tuple[Event, ...]) -> Iterator[Fault]:
+def _diagnose_probes(pod: Pod, events: tuple[Event, ...]) -> Iterator[Fault]:
     """Failing probes of containers that run; a probe that kills is told with the crash."""
-    unhealthy = events_of(pod, events, "Unhealthy")
+    unhealthy = select_pod_events(pod, events, "Unhealthy")
     for container in pod.containers:
-        if container.ready or not _runs(container) or (container.init and not container.sidecar):
+        if container.ready or not _is_running(container) or (container.init and not container.sidecar):
             continue
-        told = [event for event in unhealthy if f"{{{container.name}}}" in event.field]
-        if not told:
+        pod_events = [event for event in unhealthy if f"{{{container.name}}}" in event.field]
+        if not pod_events:
             continue
-        probe, _, rest = told[-1].message.partition(" probe ")
+        probe, _, rest = pod_events[-1].message.partition(" probe ")
         probe = probe.lower()
-        answer = trim(rest.partition(": ")[2] or rest).rstrip(".")
+        answer = trim_message(rest.partition(": ")[2] or rest).rstrip(".")
         yield Fault(
             reason="Unhealthy",
             title=f"{probe} probe fails",
-            sentence=f"{named(container)} runs, but its {probe} probe fails: {answer}.",
+            explanation=f"{label_container(container)} runs, but its {probe} probe fails: {answer}.",
             hint="Check its logs, and the probe's path, port and timing.",
             certain=False,
             fields=(f"{probe}Probe", "ports", "image", "env", "envFrom", "args", "command"),
             pod=pod.name,
             container=container.name,
-            evidence=trim(told[-1].message),
+            evidence=trim_message(pod_events[-1].message),
             log=LogRequest(pod.name, container.name, tail=_LOG_LINES),
         )
 
 
-def _long_init(pod: Pod) -> Iterator[Fault]:
+def _diagnose_slow_init(pod: Pod) -> Iterator[Fault]:
     """The init container that the others wait for; a sidecar only until it has started."""
     for container in pod.containers:
-        if container.init and _runs(container) and not (container.ready or container.initialised):
+        if container.init and _is_running(container) and not (container.ready or container.initialised):
             yield Fault(
                 reason="PodInitializing",
                 title="a sidecar is still starting" if container.sidecar else "an init container is still at work",
-                sentence=f"{named(container)} of {pod.name} has not {'started' if container.sidecar else 'ended'} yet.",
+                explanation=f"{label_container(container)} of {pod.name} has not {'started' if container.sidecar else 'ended'} yet.",
                 hint="Its log tells what it waits for.",
                 certain=False,
                 fields=("initContainers",),
@@ -198,5 +200,5 @@ def _long_init(pod: Pod) -> Iterator[Fault]:
             )
 
 
-def _runs(container: ContainerState) -> bool:
+def _is_running(container: ContainerState) -> bool:
     return container.waiting is None and container.terminated is None

@@ -6,7 +6,7 @@ from enum import StrEnum
 from bot.core.reply import Part, Tone
 from bot.core.rollouts.diagnosis import Cause
 from bot.core.rollouts.snapshot import RolloutSnapshot
-from bot.core.rollouts.status import Verdict
+from bot.core.rollouts.status import RolloutOutcome
 from bot.core.rollouts.tracked_write import TrackedWrite
 from bot.core.workload import Revision
 
@@ -20,7 +20,7 @@ class Phase(StrEnum):
 
 
 @dataclass(frozen=True, slots=True)
-class Update:
+class ProgressUpdate:
     """One state of the message."""
 
     phase: Phase
@@ -30,14 +30,14 @@ class Update:
 
 
 @dataclass(frozen=True, slots=True)
-class Ending:
+class FollowResult:
     """How the follow of one pin ended. `text` is a sentence without a full stop.
 
     `revision` is the stable name of the revision that was rolled out, "" where it was never seen.
     """
 
-    pin: TrackedWrite
-    verdict: Verdict
+    tracked_write: TrackedWrite
+    outcome: RolloutOutcome
     text: str
     cause: Cause | None
     revision: str
@@ -49,27 +49,27 @@ class Ending:
 class ObjectState:
     """The state of an object other than a workload. `text` is a sentence without a full stop.
 
-    `verdict` is None while it is open; `stuck` tells that it needs a person meanwhile.
+    `outcome` is None while it is open; `stuck` tells that it needs a person meanwhile.
     """
 
     text: str
-    verdict: Verdict | None = None
+    outcome: RolloutOutcome | None = None
     parts: tuple[Part, ...] = ()
     stuck: bool = False
 
 
 @dataclass(frozen=True, slots=True)
 class RolloutProgress:
-    """The progress of one tracked write. `trouble` says why it cannot be fully observed now."""
+    """The progress of one tracked write. `read_error` says why it cannot be fully observed now."""
 
-    pin: TrackedWrite
+    tracked_write: TrackedWrite
     phase: Phase = Phase.MOVING
-    sight: RolloutSnapshot | None = None
-    trouble: str = ""
-    ending: Ending | None = None
+    snapshot: RolloutSnapshot | None = None
+    read_error: str = ""
+    result: FollowResult | None = None
 
     @property
     def cause(self) -> Cause | None:
-        if self.ending is not None:
-            return self.ending.cause
-        return self.sight.cause if self.sight else None
+        if self.result is not None:
+            return self.result.cause
+        return self.snapshot.cause if self.snapshot else None

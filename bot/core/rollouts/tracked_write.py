@@ -1,11 +1,12 @@
 """The write whose rollout is followed, told apart from all later writes."""
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from datetime import datetime
 
+from bot.core.json_values import stored_as
 from bot.core.objects.revisions import RESTARTED_AT
-from bot.core.plan import FieldChange, Followed
+from bot.core.plan import FieldChange, FollowTarget
 
 
 def is_restart(changes: Sequence[FieldChange]) -> bool:
@@ -22,12 +23,12 @@ def is_restart(changes: Sequence[FieldChange]) -> bool:
 class TrackedWrite:
     """A workload pinned to a write.
 
-    `uid`, `generation` and `template` (`status.template_digest`) are those of the write's own answer; where an answer
+    `uid`, `generation` and `template` (`status.hash_template`) are those of the write's own answer; where an answer
     has none (a Scale's), 0 and "" let the follow take them from its first look. `since` is when it was written,
     `changes` what it changed by the server's dry run, `undo` the command line that takes it back ("" for none).
     """
 
-    followed: Followed
+    target: FollowTarget = field(metadata=stored_as("followed"))
     uid: str
     generation: int
     since: datetime

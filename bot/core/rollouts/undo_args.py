@@ -40,6 +40,8 @@ class UndoArgs(ChangeArgs, PlaceArgs):
         # Reported like any missing argument, so that the thread's app or the last one can be filled in.
         if self.app is None and not self.mine:
             raise UsageError("`undo` needs <app>.", field="app")
-        if (self.to or self.from_version or self.change) and any(ExactUndo.parse(text).to for text in self.exactly):
+        if (self.to or self.from_version or self.change) and any(
+            ExactUndo.parse(text).revision_name for text in self.exactly
+        ):
             raise UsageError("`--exactly` with a revision cannot be combined with `--to`, `--from` or `--change`.")
         return self

@@ -9,282 +9,308 @@ from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 from typing import Final, TypeAlias
 
-from bot.core.clock import Clock, sleep_or_wake, within
+from bot.core.clock import Clock, clamp_pause, sleep_or_wake
 from bot.core.cluster import Gone, Reader
-from bot.core.errors import Forbidden, Judge, SteersmanError
-from bot.core.ledger import Fate
+from bot.core.errors import Forbidden, RefusedBy, SteersmanError
+from bot.core.ledger import RevisionOutcome
 from bot.core.rollouts.diagnosis import Cause
-from bot.core.rollouts.follower import OnEnding, Remember
-from bot.core.rollouts.messages import ending_text
-from bot.core.rollouts.progress import Ending, Phase, RolloutProgress
+from bot.core.rollouts.follower import OnEnding, RecordOutcome
+from bot.core.rollouts.messages import describe_outcome
+from bot.core.rollouts.progress import FollowResult, Phase, RolloutProgress
 from bot.core.rollouts.snapshot import RolloutSnapshot, take_snapshot
-from bot.core.rollouts.status import RolloutVerdict, Verdict, has_deadline, observed, rule, status, template_digest
+from bot.core.rollouts.status import (
+    RolloutOutcome,
+    RolloutVerdict,
+    compute_rollout_status,
+    decide_verdict,
+    has_deadline,
+    hash_template,
+    is_spec_observed,
+)
 from bot.core.rollouts.tracked_write import TrackedWrite
-from bot.core.text.durations import span
-from bot.core.workload import Kind, Workload
+from bot.core.text.durations import format_rounded_duration
+from bot.core.workload import Workload, WorkloadKind
 
 ChangedBy: TypeAlias = Callable[[Workload], Awaitable[str]]
 """How one of our actions changed the workload after the pinned write ("rolled back to v1 by @bob"); "" for none."""
 
-_BETWEEN_LOOKS: Final = (0.5, 5.0)  # pods can fail without a workload event; poll less often over time
-_BETWEEN_EVENTS: Final = timedelta(seconds=2)
-_SILENCE: Final = timedelta(seconds=5)
-_LAST_LOOKS: Final = 5
+_POLL_INTERVAL: Final = (0.5, 5.0)  # pods can fail without a workload event; poll less often over time
+_EVENT_READ_INTERVAL: Final = timedelta(seconds=2)
+_NO_RESPONSE_AFTER: Final = timedelta(seconds=5)
+_FINAL_POLL_ATTEMPTS: Final = 5
 # An API server that has just started refuses all requests until it has read its roles: only a lasting refusal counts.
-_WAKING: Final = timedelta(seconds=10)
+_FORBIDDEN_GRACE: Final = timedelta(seconds=10)
 
 
 @dataclass(frozen=True, slots=True)
-class Limits:
+class FollowLimits:
     """When a follow gives up.
 
     `stall`: without progress, where the API has no deadline of its own (StatefulSet, DaemonSet, a Deployment without
-    one); `total`: altogether. `calm`: how long a cause must be away to be over.
+    one); `total`: altogether. `recovery_period`: how long a cause must be away to be over.
     """
 
     stall: timedelta = timedelta(minutes=10)
     total: timedelta = timedelta(hours=2)
-    calm: timedelta = timedelta(seconds=5)
+    recovery_period: timedelta = timedelta(seconds=5)
 
 
 class RolloutWatcher:
-    """One workload, from its write to its verdict. `standing` is its present state."""
+    """One workload, from its write to its verdict. `progress` is its present state."""
 
     def __init__(
         self,
         reader: Reader,
-        pin: TrackedWrite,
+        tracked_write: TrackedWrite,
         *,
         clock: Clock,
-        remember: Remember,
+        record_outcome: RecordOutcome,
         on_ending: OnEnding,
         changed_by: ChangedBy,
-        limits: Limits,
+        limits: FollowLimits,
         done: str,
-        alone: bool,
+        single: bool,
         changed: asyncio.Event,
     ) -> None:
-        """`done` is the plan's success text. Unless `alone` is set, the ending names the workload."""
-        self.standing = RolloutProgress(pin)
+        """`done` is the plan's success text. Unless `single` is set, the ending names the workload."""
+        self.progress = RolloutProgress(tracked_write)
         self._reader = reader
         self._clock = clock
-        self._remember = remember
+        self._record_outcome = record_outcome
         self._on_ending = on_ending
         self._changed_by = changed_by
         self._limits = limits
         self._done = done
-        self._alone = alone
+        self._single = single
         self._changed = changed
-        self._news = asyncio.Event()
+        self._watch_event = asyncio.Event()
         self._latest: Workload | Gone | None = None
-        self._lost: SteersmanError | None = None
-        self._blind = ""  # why pods may not be read at all
-        self._missed = 0  # looks that failed in a row
-        self._refused: datetime | None = None  # since when looks are refused
-        self._looked = clock.now()
-        self._calm_since: datetime | None = None
+        self._watch_error: SteersmanError | None = None
+        self._read_error = ""  # why pods may not be read at all
+        self._failed_polls = 0  # looks that failed in a row
+        self._forbidden_since: datetime | None = None  # since when looks are refused
+        self._polled_at = clock.now()
+        self._recovering_since: datetime | None = None
         self._best: tuple[int, int] = (0, 0)
-        self._progressed = self._events_read = clock.now()
-        self._fate: Fate | None = None
+        self._progressed_at = self._events_read_at = clock.now()
+        self._recorded_outcome: RevisionOutcome | None = None
 
     async def run(self) -> None:
-        watcher = asyncio.create_task(self._watch(), name=f"watch {self.standing.pin.followed.ref}")
+        watcher = asyncio.create_task(self._watch_workload(), name=f"watch {self.progress.tracked_write.target.ref}")
         try:
-            while self.standing.ending is None:
-                await self._step(watcher)
+            while self.progress.result is None:
+                await self._advance(watcher)
                 self._changed.set()
-                if self.standing.ending is None:
-                    await self._wait()
+                if self.progress.result is None:
+                    await self._wait_for_poll()
         finally:
             watcher.cancel()
             await asyncio.gather(watcher, return_exceptions=True)
 
-    async def _watch(self) -> None:
+    async def _watch_workload(self) -> None:
         try:
-            async for seen in self._reader.workloads.watch(self.standing.pin.followed.ref):
-                self._latest = seen
-                self._news.set()
+            async for state in self._reader.workloads.watch(self.progress.tracked_write.target.ref):
+                self._latest = state
+                self._watch_event.set()
         except SteersmanError as error:
-            self._lost = error
-        self._news.set()
+            self._watch_error = error
+        self._watch_event.set()
 
-    async def _step(self, watcher: asyncio.Task[None]) -> None:
+    async def _advance(self, watcher: asyncio.Task[None]) -> None:
         now = self._clock.now()
-        elapsed = now - self.standing.pin.since
+        elapsed = now - self.progress.tracked_write.since
         if isinstance(self._latest, Gone):
-            await self._end(RolloutVerdict(Verdict.GONE, "it was deleted"))
-        elif self._lost is not None:
-            await self._end(RolloutVerdict(Verdict.UNKNOWN, self._lost.message.rstrip(".")))
+            await self._finish(RolloutVerdict(RolloutOutcome.GONE, "it was deleted"))
+        elif self._watch_error is not None:
+            await self._finish(RolloutVerdict(RolloutOutcome.UNKNOWN, self._watch_error.message.rstrip(".")))
         elif watcher.done():
             watcher.result()
-            await self._end(RolloutVerdict(Verdict.UNKNOWN, "its watch ended"))
+            await self._finish(RolloutVerdict(RolloutOutcome.UNKNOWN, "its watch ended"))
         elif self._latest is not None:
-            await self._judge(self._latest, now)
-        elif now - self._looked >= _SILENCE:
-            trouble = f"{self._reader.cluster} does not answer yet; still trying."
-            self.standing = replace(self.standing, trouble=trouble)
-        if self.standing.ending is None and elapsed >= self._limits.total:
-            await self._end(
-                RolloutVerdict(Verdict.UNKNOWN, f"it has not ended after {span(elapsed)}, and I stopped watching")
+            await self._evaluate_workload(self._latest, now)
+        elif now - self._polled_at >= _NO_RESPONSE_AFTER:
+            read_error = f"{self._reader.cluster} does not answer yet; still trying."
+            self.progress = replace(self.progress, read_error=read_error)
+        if self.progress.result is None and elapsed >= self._limits.total:
+            await self._finish(
+                RolloutVerdict(
+                    RolloutOutcome.UNKNOWN,
+                    f"it has not ended after {format_rounded_duration(elapsed)}, and I stopped watching",
+                )
             )
 
-    async def _judge(self, workload: Workload, now: datetime) -> None:
-        self._adopt(workload)
-        pin = self.standing.pin
-        sight = await self._look(workload, now)
-        if self.standing.ending is not None:
+    async def _evaluate_workload(self, workload: Workload, now: datetime) -> None:
+        self._complete_tracked_write(workload)
+        tracked_write = self.progress.tracked_write
+        snapshot = await self._poll_snapshot(workload, now)
+        if self.progress.result is not None:
             return
-        ruling = rule(
+        verdict = decide_verdict(
             workload,
-            sight.revisions,
-            sight.revision,
-            uid=pin.uid,
-            generation=pin.generation,
-            template=pin.template,
+            snapshot.revisions,
+            snapshot.revision,
+            uid=tracked_write.uid,
+            generation=tracked_write.generation,
+            template=tracked_write.template,
         )
-        if ruling is not None and ruling.verdict is Verdict.HELD and sight.outruns_partition:
-            ruling = None
-        ruling = ruling or self._stalled(workload, sight, now)
-        if ruling is not None and ruling.verdict is Verdict.SUPERSEDED:
-            stuck = self.standing.phase is Phase.STUCK
-            verdict = Verdict.REPLACED if stuck else Verdict.SUPERSEDED
-            ruling = RolloutVerdict(verdict, await self._changed_by(workload) or ruling.reason)
-        if ruling is None:
-            await self._weigh(sight, now)
+        if verdict is not None and verdict.outcome is RolloutOutcome.HELD and snapshot.is_past_partition:
+            verdict = None
+        verdict = verdict or self._check_stall(workload, snapshot, now)
+        if verdict is not None and verdict.outcome is RolloutOutcome.SUPERSEDED:
+            stuck = self.progress.phase is Phase.STUCK
+            outcome = RolloutOutcome.REPLACED if stuck else RolloutOutcome.SUPERSEDED
+            verdict = RolloutVerdict(outcome, await self._changed_by(workload) or verdict.reason)
+        if verdict is None:
+            await self._update_phase(snapshot, now)
         # The name of the revision is worth a few more looks, for an undo relies on what is remembered about it.
-        elif not self._missed or self._blind or self._missed >= _LAST_LOOKS:
+        elif not self._failed_polls or self._read_error or self._failed_polls >= _FINAL_POLL_ATTEMPTS:
             # Once a rollout is replaced, a snapshot describes its successor.
-            cause = self.standing.cause if ruling.verdict is Verdict.REPLACED else sight.cause or self.standing.cause
-            self.standing = replace(self.standing, sight=sight)
-            await self._end(ruling, cause if ruling.verdict in (Verdict.FAILED, Verdict.REPLACED) else None)
+            cause = (
+                self.progress.cause
+                if verdict.outcome is RolloutOutcome.REPLACED
+                else snapshot.cause or self.progress.cause
+            )
+            self.progress = replace(self.progress, snapshot=snapshot)
+            await self._finish(
+                verdict, cause if verdict.outcome in (RolloutOutcome.FAILED, RolloutOutcome.REPLACED) else None
+            )
 
-    def _adopt(self, workload: Workload) -> None:
+    def _complete_tracked_write(self, workload: Workload) -> None:
         """Take from the first look what the write's answer did not hold."""
-        pin = self.standing.pin
-        template = template_digest(workload.manifest) if workload.generation >= pin.generation else ""
-        whole = replace(
-            pin,
-            uid=pin.uid or workload.uid,
-            generation=pin.generation or workload.generation,
-            template=pin.template or template,
+        tracked_write = self.progress.tracked_write
+        template = hash_template(workload.manifest) if workload.generation >= tracked_write.generation else ""
+        completed = replace(
+            tracked_write,
+            uid=tracked_write.uid or workload.uid,
+            generation=tracked_write.generation or workload.generation,
+            template=tracked_write.template or template,
         )
-        self.standing = replace(self.standing, pin=whole)
+        self.progress = replace(self.progress, tracked_write=completed)
 
-    async def _look(self, workload: Workload, now: datetime) -> RolloutSnapshot:
+    async def _poll_snapshot(self, workload: Workload, now: datetime) -> RolloutSnapshot:
         """Take a new snapshot. If the cluster cannot be read, keep the previous one and note the problem."""
-        before = self.standing.sight
-        pin = self.standing.pin
-        self._looked = now
+        before = self.progress.snapshot
+        tracked_write = self.progress.tracked_write
+        self._polled_at = now
         old = replace(before, workload=workload) if before else RolloutSnapshot(workload)
-        if self._blind:
+        if self._read_error:
             return old
-        quick = not self._events_due(workload, now)
+        quick = not self._needs_events(workload, now)
         try:
-            sight = await take_snapshot(
+            snapshot = await take_snapshot(
                 self._reader,
                 workload,
                 now=now,
-                since=pin.since,
-                changes=pin.changes,
+                since=tracked_write.since,
+                changes=tracked_write.changes,
                 before=before,
                 quick=quick,
             )
         except Forbidden as error:
-            self._missed += 1
-            self._refused = self._refused or now
-            self.standing = replace(
-                self.standing, trouble=f"If it gets stuck, I cannot find the cause: {error.message}"
+            self._failed_polls += 1
+            self._forbidden_since = self._forbidden_since or now
+            self.progress = replace(
+                self.progress, read_error=f"If it gets stuck, I cannot find the cause: {error.message}"
             )
-            if error.judge is Judge.POLICY or now - self._refused >= _WAKING:
+            if error.refused_by is RefusedBy.POLICY or now - self._forbidden_since >= _FORBIDDEN_GRACE:
                 await self._check_rights(error)
             return old
         except SteersmanError as error:
-            self._missed += 1
-            if self._missed > 1:  # a single failure is not reported
-                self.standing = replace(self.standing, trouble=f"{error.message} Still trying.")
+            self._failed_polls += 1
+            if self._failed_polls > 1:  # a single failure is not reported
+                self.progress = replace(self.progress, read_error=f"{error.message} Still trying.")
             return old
-        self._missed, self._refused = 0, None
-        self._events_read = self._events_read if quick else now
-        self.standing = replace(self.standing, trouble="")
-        return sight
+        self._failed_polls, self._forbidden_since = 0, None
+        self._events_read_at = self._events_read_at if quick else now
+        self.progress = replace(self.progress, read_error="")
+        return snapshot
 
-    def _events_due(self, workload: Workload, now: datetime) -> bool:
+    def _needs_events(self, workload: Workload, now: datetime) -> bool:
         """Events cost the cluster most, so they are read only when the rollout is in trouble or stands still."""
-        if self.standing.cause or status(workload).failed or now - self._progressed >= self._limits.stall:
+        if (
+            self.progress.cause
+            or compute_rollout_status(workload).failed
+            or now - self._progressed_at >= self._limits.stall
+        ):
             return True
-        return now - max(self._progressed, self._events_read) >= _BETWEEN_EVENTS
+        return now - max(self._progressed_at, self._events_read_at) >= _EVENT_READ_INTERVAL
 
     async def _check_rights(self, error: Forbidden) -> None:
         """Without access to pods, follow only the workload. Without access to that either, give up."""
-        ref = self.standing.pin.followed.ref
+        ref = self.progress.tracked_write.target.ref
         try:
-            await self._reader.workloads.get(Kind.of(ref.kind), ref.namespace, ref.name)
+            await self._reader.workloads.get(WorkloadKind.from_api_kind(ref.kind), ref.namespace, ref.name)
         except Forbidden as final:
-            await self._end(RolloutVerdict(Verdict.UNKNOWN, final.message.rstrip(".")))
+            await self._finish(RolloutVerdict(RolloutOutcome.UNKNOWN, final.message.rstrip(".")))
             return
         except SteersmanError:
             return  # asked again at the next look
-        self._blind = error.message
+        self._read_error = error.message
 
-    async def _weigh(self, sight: RolloutSnapshot, now: datetime) -> None:
+    async def _update_phase(self, snapshot: RolloutSnapshot, now: datetime) -> None:
         """Decide whether it is stuck or moving. A recovery must last, because a crash loop has healthy moments."""
-        if sight.cause is not None and sight.cause.certain:
-            self._calm_since = None
-            if not sight.cause.inherited:
-                await self._note(Fate.STUCK, sight)
-            self.standing = replace(self.standing, phase=Phase.STUCK, sight=sight)
+        if snapshot.cause is not None and snapshot.cause.certain:
+            self._recovering_since = None
+            if not snapshot.cause.inherited:
+                await self._save_outcome(RevisionOutcome.STUCK, snapshot)
+            self.progress = replace(self.progress, phase=Phase.STUCK, snapshot=snapshot)
             return
-        if self.standing.phase is Phase.STUCK:
-            self._calm_since = self._calm_since or now
-            if now - self._calm_since < self._limits.calm:
-                self.standing = replace(self.standing, sight=replace(sight, cause=self.standing.cause))
+        if self.progress.phase is Phase.STUCK:
+            self._recovering_since = self._recovering_since or now
+            if now - self._recovering_since < self._limits.recovery_period:
+                self.progress = replace(self.progress, snapshot=replace(snapshot, cause=self.progress.cause))
                 return
-        self.standing = replace(self.standing, phase=Phase.MOVING, sight=sight)
+        self.progress = replace(self.progress, phase=Phase.MOVING, snapshot=snapshot)
 
-    def _stalled(self, workload: Workload, sight: RolloutSnapshot, now: datetime) -> RolloutVerdict | None:
+    def _check_stall(self, workload: Workload, snapshot: RolloutSnapshot, now: datetime) -> RolloutVerdict | None:
         """Apply our own progress deadline. Only a new high counts as progress, so crash loops do not reset it."""
-        score = workload.status.updated + sight.ready - len(sight.old)
+        score = workload.status.updated + snapshot.ready - len(snapshot.old)
         if workload.generation != self._best[0] or score > self._best[1]:
-            self._best, self._progressed = (workload.generation, score), now
-        if has_deadline(workload) or self._missed or now - self._progressed < self._limits.stall:
+            self._best, self._progressed_at = (workload.generation, score), now
+        if has_deadline(workload) or self._failed_polls or now - self._progressed_at < self._limits.stall:
             return None
-        return RolloutVerdict(Verdict.FAILED, f"nothing moved for {span(self._limits.stall)}")
+        return RolloutVerdict(RolloutOutcome.FAILED, f"nothing moved for {format_rounded_duration(self._limits.stall)}")
 
-    async def _note(self, fate: Fate, sight: RolloutSnapshot | None) -> None:
+    async def _save_outcome(self, outcome: RevisionOutcome, snapshot: RolloutSnapshot | None) -> None:
         """Remember that the revision is stuck or has failed; a scaling says nothing about it."""
-        revision = sight.revision if sight else None
-        if revision is None or self.standing.pin.scales_only or fate is self._fate:
+        revision = snapshot.revision if snapshot else None
+        if revision is None or self.progress.tracked_write.scales_only or outcome is self._recorded_outcome:
             return
-        self._fate = fate
-        await self._remember(self.standing.pin, revision.name, fate, revision.number)
+        self._recorded_outcome = outcome
+        await self._record_outcome(self.progress.tracked_write, revision.name, outcome, revision.number)
 
-    async def _end(self, ruling: RolloutVerdict, cause: Cause | None = None) -> None:
-        pin, sight = self.standing.pin, self.standing.sight
-        if ruling.verdict is Verdict.FAILED and not (cause and cause.inherited):
-            await self._note(Fate.FAILED, sight)
-        took = self._clock.now() - pin.since
-        text = ending_text(pin, ruling, sight, cause, took, self._done, alone=self._alone)
-        revision = sight.revision.name if sight and sight.revision else ""
+    async def _finish(self, verdict: RolloutVerdict, cause: Cause | None = None) -> None:
+        tracked_write, snapshot = self.progress.tracked_write, self.progress.snapshot
+        if verdict.outcome is RolloutOutcome.FAILED and not (cause and cause.inherited):
+            await self._save_outcome(RevisionOutcome.FAILED, snapshot)
+        elapsed = self._clock.now() - tracked_write.since
+        text = describe_outcome(tracked_write, verdict, snapshot, cause, elapsed, self._done, single=self._single)
+        revision = snapshot.revision.name if snapshot and snapshot.revision else ""
         healthy_revision = None
-        if ruling.verdict is Verdict.ROLLED_OUT and sight and sight.workload.replicas and not pin.scales_only:
-            healthy_revision = sight.revision
-        ending = Ending(pin, ruling.verdict, text, cause, revision, healthy_revision)
-        await self._on_ending(ending)
-        self.standing = replace(self.standing, phase=Phase.ENDED, ending=ending, trouble="")
+        if (
+            verdict.outcome is RolloutOutcome.ROLLED_OUT
+            and snapshot
+            and snapshot.workload.replicas
+            and not tracked_write.scales_only
+        ):
+            healthy_revision = snapshot.revision
+        result = FollowResult(tracked_write, verdict.outcome, text, cause, revision, healthy_revision)
+        await self._on_ending(result)
+        self.progress = replace(self.progress, phase=Phase.ENDED, result=result, read_error="")
 
-    async def _wait(self) -> None:
+    async def _wait_for_poll(self) -> None:
         """Wait for the next check: at once after a decisive change, otherwise for the polling interval."""
         now = self._clock.now()
-        elapsed = (now - self.standing.pin.since).total_seconds()
-        next_look = now + timedelta(seconds=within(_BETWEEN_LOOKS, elapsed / 20))
-        while (left := (next_look - self._clock.now()).total_seconds()) > 0:
-            await sleep_or_wake(self._clock, left, self._news)
-            if self._pressing():
+        elapsed = (now - self.progress.tracked_write.since).total_seconds()
+        next_poll = now + timedelta(seconds=clamp_pause(_POLL_INTERVAL, elapsed / 20))
+        while (remaining := (next_poll - self._clock.now()).total_seconds()) > 0:
+            await sleep_or_wake(self._clock, remaining, self._watch_event)
+            if self._has_decisive_change():
                 return
 
-    def _pressing(self) -> bool:
-        latest, sight = self._latest, self.standing.sight
-        if not isinstance(latest, Workload) or sight is None:
-            return latest is not None or self._lost is not None
-        now = status(latest)
-        return now.done or now.failed or observed(latest) != observed(sight.workload)
+    def _has_decisive_change(self) -> bool:
+        latest, snapshot = self._latest, self.progress.snapshot
+        if not isinstance(latest, Workload) or snapshot is None:
+            return latest is not None or self._watch_error is not None
+        rollout = compute_rollout_status(latest)
+        return rollout.done or rollout.failed or is_spec_observed(latest) != is_spec_observed(snapshot.workload)

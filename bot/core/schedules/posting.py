@@ -11,14 +11,14 @@ from bot.core.clock import Clock
 from bot.core.errors import SteersmanError, StoreUnavailable, Superseded
 from bot.core.message import Message
 from bot.core.reply import Reply, Text, Tone
-from bot.core.schedules.due import due
+from bot.core.schedules.due import list_due_slots
 from bot.core.schedules.subscriptions import Pause, Slot, Subscriptions
 
-_AT_ONCE: Final = 4  # slots that are rendered at the same time: at nine o'clock there are many
-_LONGEST: Final = 30.0  # seconds for rendering one slot; the claim on it lasts a little longer
+_MAX_CONCURRENT_RENDERS: Final = 4  # slots that are rendered at the same time: at nine o'clock there are many
+_RENDER_TIMEOUT_SECONDS: Final = 30.0  # seconds for rendering one slot; the claim on it lasts a little longer
 
 
-class Outcome(StrEnum):
+class SlotOutcome(StrEnum):
     """What became of an attempt to post a slot."""
 
     POSTED = "posted"
@@ -27,7 +27,7 @@ class Outcome(StrEnum):
 
 
 @dataclass(frozen=True, slots=True)
-class Rendered:
+class RenderedSlot:
     """The messages of a slot; with a `pause` its subscription is paused, and they should say why."""
 
     messages: Sequence[Message]
@@ -35,13 +35,13 @@ class Rendered:
     failed: bool = False
 
     @property
-    def outcome(self) -> Outcome:
+    def outcome(self) -> SlotOutcome:
         if self.pause:
-            return Outcome.PAUSED
-        return Outcome.FAILED if self.failed or not self.messages else Outcome.POSTED
+            return SlotOutcome.PAUSED
+        return SlotOutcome.FAILED if self.failed or not self.messages else SlotOutcome.POSTED
 
 
-Render: TypeAlias = Callable[[Slot], Awaitable[Rendered]]
+RenderSlot: TypeAlias = Callable[[Slot], Awaitable[RenderedSlot]]
 """Makes the messages of a slot, the main one under `Slot.key`.
 
 May raise SteersmanError where they cannot be made now: the slot is tried again at the next call of `post_due`.
@@ -49,65 +49,65 @@ May raise SteersmanError where they cannot be made now: the slot is tried again 
 
 
 class SlotPoster:
-    """Posts slots that are due. `said` is called when messages wait in the outbox; `report` gets errors.
+    """Posts slots that are due. `wake_outbox` is called when messages wait in the outbox; `report` gets errors.
 
-    `ended` is told the outcome of each attempt.
+    `on_outcome` is told the outcome of each attempt.
     """
 
     def __init__(
         self,
         subscriptions: Subscriptions,
-        render: Render,
+        render: RenderSlot,
         clock: Clock,
         *,
-        said: Callable[[], None],
+        wake_outbox: Callable[[], None],
         report: Callable[[str, Exception], None],
-        ended: Callable[[Slot, Outcome], None] = lambda _slot, _outcome: None,
+        on_outcome: Callable[[Slot, SlotOutcome], None] = lambda _slot, _outcome: None,
     ) -> None:
         self._subscriptions = subscriptions
         self._render = render
         self._clock = clock
-        self._said = said
+        self._wake_outbox = wake_outbox
         self._report = report
-        self._ended = ended
+        self._on_outcome = on_outcome
 
     async def post_due(self) -> None:
         """Post every slot that is due now and that no other process is posting.
 
         While the store is unavailable, nothing is posted and the slots stay due.
         """
-        free = asyncio.Semaphore(_AT_ONCE)
+        semaphore = asyncio.Semaphore(_MAX_CONCURRENT_RENDERS)
 
-        async def post(slot: Slot) -> None:
-            async with free:
-                await self._post(slot)
+        async def post_limited(slot: Slot) -> None:
+            async with semaphore:
+                await self._post_slot(slot)
 
         with suppress(StoreUnavailable):
-            slots = due(await self._subscriptions.standing(), self._clock.now())
+            slots = list_due_slots(await self._subscriptions.list_active(), self._clock.now())
             async with asyncio.TaskGroup() as group:
                 for slot in slots:
-                    group.create_task(post(slot), name=f"post {slot.key}")
+                    group.create_task(post_limited(slot), name=f"post {slot.key}")
 
-    async def _post(self, slot: Slot) -> None:
+    async def _post_slot(self, slot: Slot) -> None:
         with suppress(StoreUnavailable, Superseded):  # it stays due, here or in another process
             claimed = await self._subscriptions.claim(slot)
             if claimed is None:
                 return
             rendered = None
             try:
-                rendered = await self._rendered(claimed)
+                rendered = await self._render_slot(claimed)
             finally:
                 if rendered is None:
                     await self._subscriptions.release(claimed)
             if rendered is not None:
                 await self._subscriptions.finish(claimed, rendered.messages, rendered.pause)
-                self._said()
-            self._ended(claimed, rendered.outcome if rendered else Outcome.FAILED)
+                self._wake_outbox()
+            self._on_outcome(claimed, rendered.outcome if rendered else SlotOutcome.FAILED)
 
-    async def _rendered(self, slot: Slot) -> Rendered | None:
+    async def _render_slot(self, slot: Slot) -> RenderedSlot | None:
         """Return None where the messages cannot be made now."""
         try:
-            async with asyncio.timeout(_LONGEST):
+            async with asyncio.timeout(_RENDER_TIMEOUT_SECONDS):
                 return await self._render(slot)
         except (SteersmanError, TimeoutError) as error:
             self._report(slot.key, error)
@@ -116,6 +116,6 @@ class SlotPoster:
             self._report(slot.key, bug)
             details = Text(f"This is an error in Steersman. Its log has the details under `{slot.key}`.")
             reply = Reply("I could not make the message that is due now.", Tone.BAD, (details,))
-            return Rendered(
+            return RenderedSlot(
                 [Message(slot.key, slot.subscription.channel, slot.subscription.owner.id, reply)], failed=True
             )

@@ -9,7 +9,7 @@ from zoneinfo import ZoneInfo
 
 from cronsim import CronSim, CronSimError
 
-CLOSEST: Final = timedelta(minutes=15)
+MIN_INTERVAL: Final = timedelta(minutes=15)
 """The shortest time between two slots of one schedule."""
 DAYS: Final = ("sunday", "monday", "tuesday", "wednesday", "thursday", "friday", "saturday")
 """In the order of their numbers in a crontab."""
@@ -45,58 +45,58 @@ class Schedule:
         if first is None:
             raise ValueError("that date never occurs")
         two_days = takewhile(lambda at: at < first + timedelta(days=2), CronSim(self.line, first - _MINUTE))
-        if any(later - earlier < CLOSEST for earlier, later in pairwise(two_days)):
-            raise ValueError(f"it may be due every {CLOSEST // _MINUTE} minutes at most")
+        if any(later - earlier < MIN_INTERVAL for earlier, later in pairwise(two_days)):
+            raise ValueError(f"it may be due every {MIN_INTERVAL // _MINUTE} minutes at most")
 
-    def after(self, moment: datetime) -> Iterator[datetime]:
+    def list_slots_after(self, moment: datetime) -> Iterator[datetime]:
         """Yield the slots after a moment, in UTC, without an end."""
         newest = moment
-        for clock in CronSim(self.line, self._clock(moment)):
-            if (slot := self._slot(clock)) > newest:  # times in a gap share one moment
+        for local_time in CronSim(self.line, self._to_local_time(moment)):
+            if (slot := self._resolve_local_time(local_time)) > newest:  # times in a gap share one moment
                 yield slot
                 newest = slot
 
-    def between(self, begin: datetime, end: datetime) -> Iterator[datetime]:
+    def list_slots_between(self, begin: datetime, end: datetime) -> Iterator[datetime]:
         """Yield the slots after `begin`, up to and including `end`."""
-        return takewhile(lambda slot: slot <= end, self.after(begin))
+        return takewhile(lambda slot: slot <= end, self.list_slots_after(begin))
 
-    def next(self, after: datetime) -> datetime:
+    def find_next_slot(self, after: datetime) -> datetime:
         """Return the first slot after a moment."""
-        return next(self.after(after))
+        return next(self.list_slots_after(after))
 
-    def last(self, until: datetime) -> datetime:
+    def find_last_slot(self, until: datetime) -> datetime:
         """Return the newest slot up to and including a moment."""
-        clocks = CronSim(self.line, self._clock(until) + _SETBACK, reverse=True)
-        return next(slot for slot in map(self._slot, clocks) if slot <= until)
+        local_times = CronSim(self.line, self._to_local_time(until) + _SETBACK, reverse=True)
+        return next(slot for slot in map(self._resolve_local_time, local_times) if slot <= until)
 
     @property
-    def words(self) -> str:
+    def description(self) -> str:
         """The schedule for a sentence: `weekdays at 08:30, Europe/Berlin`."""
-        days, time = self._simple()
+        days, time = self._split_days_and_time()
         if days:
             return f"{days} at {time}, {self.zone}"
         explained = CronSim(self.line, _ANY_DAY).explain()
         return f"{explained[0].lower()}{explained[1:]}, {self.zone}"
 
     @property
-    def typed(self) -> str:
+    def command_text(self) -> str:
         """The schedule as a person can type it in a command: `weekdays 08:30 Europe/Berlin`."""
-        days, time = self._simple()
+        days, time = self._split_days_and_time()
         return f"{days} {time} {self.zone}" if days else f'cron "{self.line}" {self.zone}'
 
-    def _clock(self, moment: datetime) -> datetime:
+    def _to_local_time(self, moment: datetime) -> datetime:
         """Convert a moment to local time in the schedule's zone."""
         return moment.astimezone(ZoneInfo(self.zone)).replace(tzinfo=None)
 
-    def _slot(self, clock: datetime) -> datetime:
+    def _resolve_local_time(self, local_time: datetime) -> datetime:
         """Return the first occurrence of a local time, or the end of the gap if daylight saving skips it."""
         while True:
-            slot = clock.replace(tzinfo=ZoneInfo(self.zone)).astimezone(UTC)
-            if self._clock(slot) == clock:
+            slot = local_time.replace(tzinfo=ZoneInfo(self.zone)).astimezone(UTC)
+            if self._to_local_time(slot) == local_time:
                 return slot
-            clock += _MINUTE
+            local_time += _MINUTE
 
-    def _simple(self) -> tuple[str, str]:
+    def _split_days_and_time(self) -> tuple[str, str]:
         """Return the days and the time; both "" unless the line is a single time on days of the week."""
         minute, hour, day, month, _ = self.line.split()
         weekdays = CronSim(self.line, _ANY_DAY).weekdays
@@ -104,5 +104,5 @@ class Schedule:
         if not (minute.isdecimal() and hour.isdecimal() and day == month == "*") or len(days) < len(weekdays - {7}):
             return "", ""
         names = [f"{DAYS[number].title()}s" for number in sorted(days, key=lambda number: number or 7)]
-        listed = " and ".join(filter(None, (", ".join(names[:-1]), names[-1])))
-        return _GROUPS.get(days, listed), f"{int(hour):02}:{int(minute):02}"
+        day_names = " and ".join(filter(None, (", ".join(names[:-1]), names[-1])))
+        return _GROUPS.get(days, day_names), f"{int(hour):02}:{int(minute):02}"

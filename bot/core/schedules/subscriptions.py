@@ -1,18 +1,18 @@
 """Subscriptions: what a channel is sent on a schedule, and who owns it. Also the protocol of their store."""
 
 from collections.abc import Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta
 from typing import Final, Protocol
 
 from bot.core import codec
 from bot.core.errors import Stale
-from bot.core.json_values import Json, digest
+from bot.core.json_values import Json, compute_digest, stored_as
 from bot.core.message import Message
 from bot.core.people import Actor
-from bot.core.plan import OURS, Absent, ObjectRef, Place, Precondition, Same, StateWrite, Verb
+from bot.core.plan import INTERNAL_API_VERSION, Absent, ObjectRef, Place, Precondition, StateWrite, Unchanged, Verb
 from bot.core.schedules.schedule import Schedule
-from bot.core.text.calendar import format_time, zone_named
+from bot.core.text.calendar import format_time, parse_zone
 
 KIND: Final = "Subscription"
 """The kind of a subscription as the target of a step."""
@@ -32,7 +32,7 @@ class Subscription:
 
     `scope` is what it reports about, in the words of the part that renders it; `place` is where the policy decides
     about changes to it. Slots after `since`, the time of its last change, are due. `version` counts the changes, and
-    `posted` is its newest slot that was posted; both come from the store.
+    `last_posted` is its newest slot that was posted; both come from the store.
     """
 
     id: str
@@ -45,28 +45,30 @@ class Subscription:
     since: datetime
     pause: Pause | None = None
     version: int = 0
-    posted: datetime | None = None
+    last_posted: datetime | None = field(default=None, metadata=stored_as("posted"))
 
     @property
     def ref(self) -> ObjectRef:
         """The subscription as the target of a step."""
-        return ObjectRef(self.place.cluster, OURS, KIND, f"{KIND.lower()}s", self.place.namespace, self.id)
+        return ObjectRef(
+            self.place.cluster, INTERNAL_API_VERSION, KIND, f"{KIND.lower()}s", self.place.namespace, self.id
+        )
 
     @property
-    def expects(self) -> Same:
+    def precondition(self) -> Unchanged:
         """The precondition that it was not changed since it was read."""
-        return Same(self.id, ("version",), digest([self.version]))
+        return Unchanged(self.id, ("version",), compute_digest([self.version]))
 
-    def paused(self, now: datetime) -> Pause | None:
+    def get_active_pause(self, now: datetime) -> Pause | None:
         """Return the pause that it is in."""
         return self.pause if self.pause and (self.pause.until is None or now < self.pause.until) else None
 
-    def next(self, now: datetime) -> datetime | None:
+    def find_next_slot(self, now: datetime) -> datetime | None:
         """Return when it comes next; None while it is paused without an end."""
-        pause = self.paused(now)
+        pause = self.get_active_pause(now)
         if pause is None:
-            return self.schedule.next(now)
-        return self.schedule.next(pause.until) if pause.until else None
+            return self.schedule.find_next_slot(now)
+        return self.schedule.find_next_slot(pause.until) if pause.until else None
 
 
 @dataclass(frozen=True, slots=True)
@@ -88,7 +90,7 @@ class Slot:
 
 
 @dataclass(frozen=True, slots=True)
-class Kept:
+class StoredSubscription:
     """A stored subscription (None if it was stopped) and the action that last wrote it ("" for none)."""
 
     subscription: Subscription | None
@@ -98,7 +100,7 @@ class Kept:
 class SubscriptionsReader(Protocol):
     """The subscriptions, for commands. Raises StoreUnavailable."""
 
-    async def standing(self) -> tuple[Subscription, ...]:
+    async def list_active(self) -> tuple[Subscription, ...]:
         """Return all that were not stopped, paused ones too, by channel and age."""
         ...
 
@@ -106,7 +108,7 @@ class SubscriptionsReader(Protocol):
 class Subscriptions(SubscriptionsReader, Protocol):
     """The subscriptions and their slots. Every method is one transaction, and raises StoreUnavailable."""
 
-    async def kept(self, subscription_id: str) -> Kept: ...
+    async def get(self, subscription_id: str) -> StoredSubscription: ...
 
     async def apply(self, write: StateWrite, action_id: str) -> None:
         """Carry out one write for an action; the same write again by the same action does nothing.
@@ -135,47 +137,47 @@ class Subscriptions(SubscriptionsReader, Protocol):
         ...
 
 
-def subscription_id(channel: str, scope: Json) -> str:
+def make_subscription_id(channel: str, scope: Json) -> str:
     """Return the id of the one subscription that a channel has for a scope; short enough to be typed."""
-    return digest([channel, codec.encode(scope)])[:8]
+    return compute_digest([channel, codec.encode(scope)])[:8]
 
 
-def put(subscription: Subscription, expects: Precondition, *, from_now: bool = True) -> StateWrite:
+def build_put_write(subscription: Subscription, expects: Precondition, *, from_now: bool = True) -> StateWrite:
     """Return the write that stores a subscription.
 
     Slots before the write are not due then; without `from_now`, `since` stays as it is.
     """
     verb = Verb.CREATE if isinstance(expects, Absent) else Verb.PATCH
-    body: Json = {"subscription": codec.encode(replace(subscription, posted=None)), "from_now": from_now}
+    body: Json = {"subscription": codec.encode(replace(subscription, last_posted=None)), "from_now": from_now}
     return StateWrite(subscription.ref, verb, body, expects)
 
 
-def drop(subscription: Subscription) -> StateWrite:
+def build_delete_write(subscription: Subscription) -> StateWrite:
     """Return the write that stops a subscription."""
-    return StateWrite(subscription.ref, Verb.DELETE, {}, subscription.expects)
+    return StateWrite(subscription.ref, Verb.DELETE, {}, subscription.precondition)
 
 
-def after(write: StateWrite, current: Subscription | None, now: datetime) -> Subscription | None:
+def apply_write(write: StateWrite, current: Subscription | None, now: datetime) -> Subscription | None:
     """Return the subscription after a write. Raises Stale if the precondition fails."""
     match write.expects:
         case Absent() if current is not None:
             raise Stale("This channel has this subscription already.", hint="Nothing was changed.")
-        case Same() as expected if current is None or expected != current.expects:
+        case Unchanged() as expected if current is None or expected != current.precondition:
             raise Stale("This subscription was changed meanwhile.", hint="Nothing was changed. Look at it again.")
     if write.verb is Verb.DELETE:
         return None
-    wanted = codec.decode(Subscription, write.body["subscription"])
-    return replace(wanted, since=now) if write.body["from_now"] else wanted
+    planned = codec.decode(Subscription, write.body["subscription"])
+    return replace(planned, since=now) if write.body["from_now"] else planned
 
 
-def shown(subscription: Subscription | None) -> Json | None:
+def preview_fields(subscription: Subscription | None) -> Json | None:
     """Return a subscription's fields for a preview."""
     if subscription is None:
         return None
     one, pause = subscription, subscription.pause
-    until = pause and (format_time(pause.until, zone_named(one.schedule.zone)) if pause.until else "someone resumes it")
+    until = pause and (format_time(pause.until, parse_zone(one.schedule.zone)) if pause.until else "someone resumes it")
     return {
-        "schedule": one.schedule.words,
+        "schedule": one.schedule.description,
         "scope": one.scope,
         "owner": f"@{one.owner.name}",
         **({"paused until": until} if until else {}),

@@ -6,10 +6,10 @@ from typing import Final, cast
 
 from bot.core.errors import UsageError
 from bot.core.schedules.schedule import DAYS, Schedule
-from bot.core.schedules.zones import find_zone, similar_zone
-from bot.core.text.tokenizer import plain, short
+from bot.core.schedules.zones import find_similar_zone, find_zone
+from bot.core.text.tokenizer import normalize_text, shorten
 
-HOW: Final = 'daily 09:00, weekdays 8:30 Europe/Berlin, every monday 9am or cron "0 9 * * 1-5"'
+SCHEDULE_EXAMPLES: Final = 'daily 09:00, weekdays 8:30 Europe/Berlin, every monday 9am or cron "0 9 * * 1-5"'
 """For help and errors."""
 
 _GROUPS: Final = {
@@ -24,7 +24,7 @@ _NICKNAMES: Final = {
     "@weekly": "0 0 * * 0",
     "@monthly": "0 0 1 * *",
 }
-_HALF: Final = re.compile(r"(?<=\d) ?([ap])\.?m\b\.?", re.ASCII | re.IGNORECASE)
+_AM_PM: Final = re.compile(r"(?<=\d) ?([ap])\.?m\b\.?", re.ASCII | re.IGNORECASE)
 _RANGE: Final = re.compile(
     r"\b([a-z]{3,9}) ?(?:[-\u2013\u2014]|\bto\b|\bthrough\b) ?([a-z]{3,9})\b", re.ASCII | re.IGNORECASE
 )
@@ -38,29 +38,29 @@ def parse_schedule(text: str, zone: str = "UTC") -> Schedule:
 
     Raises UsageError with an example that works.
     """
-    words = re.sub(r"[\"'()]|[,;](?!\S)", " ", plain(text)).split()
+    words = re.sub(r"[\"'()]|[,;](?!\S)", " ", normalize_text(text)).split()
     if words and words[0].lower() == "cron":
-        return _crontab(words[1:], zone)
+        return _parse_crontab(words[1:], zone)
     if words and words[0].lower() in _NICKNAMES:
-        return _crontab(words, zone)
-    return _days_and_time(re.sub("[,;]", " ", " ".join(words)), zone)
+        return _parse_crontab(words, zone)
+    return _parse_days_and_time(re.sub("[,;]", " ", " ".join(words)), zone)
 
 
-def says_when(word: str) -> bool:
+def is_day_or_time(word: str) -> bool:
     """Tell whether a word is a day or a time: `monday` in `on monday`, which is no place then."""
     word = word.lower()
-    return bool(_weekdays(word) or word in _NAMED_TIMES or _TIME.fullmatch(word))
+    return bool(_parse_weekdays(word) or word in _NAMED_TIMES or _TIME.fullmatch(word))
 
 
-def in_schedule(word: str) -> bool:
+def is_schedule_word(word: str) -> bool:
     """Tell whether a word may belong to a schedule: `every` and `cron` too."""
-    return says_when(word) or word.lower() in (*_FILLERS, *_NICKNAMES, "cron")
+    return is_day_or_time(word) or word.lower() in (*_FILLERS, *_NICKNAMES, "cron")
 
 
-def _crontab(words: Sequence[str], zone: str) -> Schedule:
+def _parse_crontab(words: Sequence[str], zone: str) -> Schedule:
     """Read five fields, or a nickname, and perhaps a zone."""
-    if words and (named := _NICKNAMES.get(words[0].lower())):
-        words = [*named.split(), *words[1:]]
+    if words and (expansion := _NICKNAMES.get(words[0].lower())):
+        words = [*expansion.split(), *words[1:]]
     line, rest = words[:5], words[5:]
     if rest and _CRON_FIELD.fullmatch(rest[0]):
         line, rest = words, []  # more than five fields
@@ -68,69 +68,71 @@ def _crontab(words: Sequence[str], zone: str) -> Schedule:
         schedule = Schedule(" ".join(line), zone)
     except ValueError as error:
         raise UsageError(
-            f"I cannot use the crontab line `{short(' '.join(line))}`: {error}.",
+            f"I cannot use the crontab line `{shorten(' '.join(line))}`: {error}.",
             hint='`cron "0 9 * * 1-5"` means weekdays at 09:00.',
         ) from error
-    return Schedule(schedule.line, _zone(rest, schedule)) if rest else schedule
+    return Schedule(schedule.line, _parse_zone(rest, schedule)) if rest else schedule
 
 
-def _days_and_time(text: str, zone: str) -> Schedule:
+def _parse_days_and_time(text: str, zone: str) -> Schedule:
     days: set[int] = set()
     times: list[str] = []
     rest: list[str] = []
-    before = ""
-    for typed in _RANGE.sub(_each_day, _HALF.sub(r"\1m", text)).split():
+    previous_word = ""
+    for typed in _RANGE.sub(_expand_day_range, _AM_PM.sub(r"\1m", text)).split():
         word = _NAMED_TIMES.get(typed.lower(), typed.lower())
-        if found := _weekdays(word):
-            days.update(found)
-        elif _TIME.fullmatch(word) and not (word.isdecimal() and before in ("each", "every")):  # every 2 weeks
+        if weekdays := _parse_weekdays(word):
+            days.update(weekdays)
+        elif _TIME.fullmatch(word) and not (word.isdecimal() and previous_word in ("each", "every")):  # every 2 weeks
             times.append(word)
         elif word not in _FILLERS:
             rest.append(typed)
-        before = word
+        previous_word = word
     # What is missing is filled in for the example.
-    schedule = Schedule(_line(days or range(1, 6), times[0] if times else "9"), zone)
+    schedule = Schedule(_build_crontab_line(days or range(1, 6), times[0] if times else "9"), zone)
     if rest:
-        schedule = Schedule(schedule.line, _zone(rest, schedule))
+        schedule = Schedule(schedule.line, _parse_zone(rest, schedule))
     if not days or not times:
-        raise UsageError(f"The schedule names no {'time' if days else 'day'}.", hint=_try(schedule))
+        raise UsageError(f"The schedule names no {'time' if days else 'day'}.", hint=_format_hint(schedule))
     if len(times) > 1:
         raise UsageError(
             f"The schedule names {len(times)} times, and it can have one.",
-            hint=f'{_try(schedule)} A crontab line can have several: `cron "0 9,17 * * 1-5"`.',
+            hint=f'{_format_hint(schedule)} A crontab line can have several: `cron "0 9,17 * * 1-5"`.',
         )
     return schedule
 
 
-def _line(days: Collection[int], time: str) -> str:
+def _build_crontab_line(days: Collection[int], time: str) -> str:
     """Return the crontab line of a time on days of the week. Raises UsageError for an invalid time."""
-    hour, minute, half = cast(re.Match[str], _TIME.fullmatch(time)).groups(default="")
-    fits = 1 <= int(hour) <= 12 if half else int(hour) < 24
+    hour, minute, am_pm = cast(re.Match[str], _TIME.fullmatch(time)).groups(default="")
+    fits = 1 <= int(hour) <= 12 if am_pm else int(hour) < 24
     if not fits or int(minute or 0) > 59:
         raise UsageError(f"`{time}` is not a valid time of day.", hint="Write it like `09:00`, `9am` or `17:30`.")
-    number = int(hour) % 12 + (12 if half == "pm" else 0) if half else int(hour)
+    number = int(hour) % 12 + (12 if am_pm == "pm" else 0) if am_pm else int(hour)
     weekdays = "*" if len(days) == len(DAYS) else ",".join(map(str, sorted(days)))
     return f"{int(minute or 0)} {number} * * {weekdays}"
 
 
-def _zone(words: Sequence[str], known: Schedule) -> str:
+def _parse_zone(words: Sequence[str], schedule: Schedule) -> str:
     """Return the zone that these words name. Raises UsageError with the schedule as far as it is known."""
     name = " ".join(words)
     if zone := find_zone(name):
         return zone
-    if near := similar_zone(name):
-        raise UsageError(f"`{short(name)}` is not the name of a time zone.", hint=_try(Schedule(known.line, near)))
+    if similar := find_similar_zone(name):
+        raise UsageError(
+            f"`{shorten(name)}` is not the name of a time zone.", hint=_format_hint(Schedule(schedule.line, similar))
+        )
     raise UsageError(
-        f"I did not understand `{short(name)}` in the schedule.",
-        hint=f'{_try(known)} For other schedules, use a crontab line: `cron "0 9 1 * *"`.',
+        f"I did not understand `{shorten(name)}` in the schedule.",
+        hint=f'{_format_hint(schedule)} For other schedules, use a crontab line: `cron "0 9 1 * *"`.',
     )
 
 
-def _try(schedule: Schedule) -> str:
-    return f"Try `{schedule.typed}`."
+def _format_hint(schedule: Schedule) -> str:
+    return f"Try `{schedule.command_text}`."
 
 
-def _weekdays(word: str) -> Sequence[int]:
+def _parse_weekdays(word: str) -> Sequence[int]:
     """Return the numbers of the days that a word means: `monday`, `mondays`, `mon`, `weekdays`."""
     if word in _GROUPS:
         return tuple(_GROUPS[word])
@@ -138,9 +140,9 @@ def _weekdays(word: str) -> Sequence[int]:
     return [number for number, day in enumerate(DAYS) if len(name) >= 3 and day.startswith(name)]
 
 
-def _each_day(found: re.Match[str]) -> str:
+def _expand_day_range(match: re.Match[str]) -> str:
     """Name every day of a range of days; leave other words as they are."""
-    first, last = _weekdays(found[1].lower()), _weekdays(found[2].lower())
+    first, last = _parse_weekdays(match[1].lower()), _parse_weekdays(match[2].lower())
     if len(first) != 1 or len(last) != 1:
-        return found[0]
-    return " ".join(DAYS[(first[0] + more) % 7] for more in range((last[0] - first[0]) % 7 + 1))
+        return match[0]
+    return " ".join(DAYS[(first[0] + offset) % 7] for offset in range((last[0] - first[0]) % 7 + 1))

@@ -29,17 +29,17 @@ _CITIES: Final = {
 
 def find_zone(name: str) -> str:
     """Return the name of a time zone in the tz database; "" where there is none, or where several may be meant."""
-    return "" if name.upper() in _CITIES else _zones().get("_".join(name.lower().split()), "")
+    return "" if name.upper() in _CITIES else _load_zones().get("_".join(name.lower().split()), "")
 
 
-def similar_zone(name: str) -> str:
+def find_similar_zone(name: str) -> str:
     """Return the zone that was probably meant by a name that `find_zone` does not know, or ""."""
-    near = get_close_matches("_".join(name.lower().split()), _zones(), n=1, cutoff=0.8)
-    return _CITIES.get(name.upper()) or "".join(_zones()[one] for one in near)
+    matches = get_close_matches("_".join(name.lower().split()), _load_zones(), n=1, cutoff=0.8)
+    return _CITIES.get(name.upper()) or "".join(_load_zones()[match] for match in matches)
 
 
 @cache
-def _zones() -> Mapping[str, str]:
+def _load_zones() -> Mapping[str, str]:
     """Return all zones by their names in small letters, and by their city alone."""
     names = sorted(available_timezones())
     cities = {

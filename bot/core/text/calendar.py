@@ -10,7 +10,7 @@ from datetime import UTC, datetime, time, timedelta
 from typing import Final
 from zoneinfo import ZoneInfo
 
-HOW: Final = "2026-12-24T18:00, fri 16:00 or 18:00"
+FUTURE_TIME_EXAMPLES: Final = "2026-12-24T18:00, fri 16:00 or 18:00"
 """For help and errors."""
 
 _DAYS: Final = ("monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday")
@@ -22,7 +22,7 @@ _WEEKLY: Final = re.compile(rf"((?P<day>[a-z]{{3,9}})[ T@-]+)?{_CLOCK}", re.ASCI
 
 
 @dataclass(frozen=True, slots=True)
-class Week:
+class WeeklyWindow:
     """A weekly window in local time, in minutes since Monday 00:00. It may extend into the next week.
 
     It lasts a week at most. An equal start and end mean the whole week.
@@ -31,27 +31,27 @@ class Week:
     begins: int
     ends: int
 
-    def window(self, zone: ZoneInfo, after: datetime) -> tuple[datetime, datetime]:
+    def find_window(self, zone: ZoneInfo, after: datetime) -> tuple[datetime, datetime]:
         """Return the window that contains a moment, or else the next one, in UTC."""
-        there = after.astimezone(zone).replace(tzinfo=None)
-        monday = datetime.combine(there.date(), time()) - there.weekday() * _DAY
-        lasts = timedelta(minutes=self.ends - self.begins) % _WEEK or _WEEK
+        local = after.astimezone(zone).replace(tzinfo=None)
+        monday = datetime.combine(local.date(), time()) - local.weekday() * _DAY
+        duration = timedelta(minutes=self.ends - self.begins) % _WEEK or _WEEK
         for weeks in (-1, 0, 1, 2):
             begins = monday + weeks * _WEEK + timedelta(minutes=self.begins)
-            since, until = instant(begins, zone), instant(begins + lasts, zone, late=True)
+            since, until = localize_to_utc(begins, zone), localize_to_utc(begins + duration, zone, late=True)
             if until > after:
                 return since, until
         raise AssertionError("one of four weeks ends after any moment of the second")
 
 
-def weekly(begins: datetime, ends: datetime) -> Week:
-    """Build a weekly window from two local times returned by `coming`. Raises ValueError as `zone_named` does."""
+def build_weekly_window(begins: datetime, ends: datetime) -> WeeklyWindow:
+    """Build a weekly window from two local times returned by `coming`. Raises ValueError as `parse_zone` does."""
     if ends - begins > _WEEK:
         raise ValueError("must be within a week of the beginning")
-    return Week(_minutes(begins), _minutes(ends))
+    return WeeklyWindow(_count_week_minutes(begins), _count_week_minutes(ends))
 
 
-def zone_named(name: str) -> ZoneInfo:
+def parse_zone(name: str) -> ZoneInfo:
     """A zone by its name. Raises ValueError, finishing a sentence that begins with "it"."""
     try:
         return ZoneInfo("UTC" if name.upper() == "UTC" else name)
@@ -59,38 +59,38 @@ def zone_named(name: str) -> ZoneInfo:
         raise ValueError("must be a time zone such as Europe/Berlin or UTC") from error
 
 
-def coming(text: str, after: datetime) -> datetime:
-    """Parse a time and return its next occurrence, as naive local time. Raises ValueError as `zone_named` does."""
-    if found := _DATED.fullmatch(text):
-        at = datetime.combine(_date(found["date"]), _time(found))
+def parse_future_time(text: str, after: datetime) -> datetime:
+    """Parse a time and return its next occurrence, as naive local time. Raises ValueError as `parse_zone` does."""
+    if match := _DATED.fullmatch(text):
+        at = datetime.combine(_parse_date(match["date"]), _parse_time(match))
         if at <= after:
             raise ValueError(f"must be after {after:%a %Y-%m-%d %H:%M}")
         return at
-    if not (found := _WEEKLY.fullmatch(text)):
-        raise ValueError(f"must be a day and a time, such as {HOW}")
+    if not (match := _WEEKLY.fullmatch(text)):
+        raise ValueError(f"must be a day and a time, such as {FUTURE_TIME_EXAMPLES}")
     days = range(8)
-    if found["day"]:
-        wanted = _weekday(found["day"])
-        days = range((wanted - after.weekday()) % 7, 15, 7)
-    today = datetime.combine(after.date(), _time(found))
+    if match["day"]:
+        weekday = _parse_weekday(match["day"])
+        days = range((weekday - after.weekday()) % 7, 15, 7)
+    today = datetime.combine(after.date(), _parse_time(match))
     return next(at for days_on in days if (at := today + days_on * _DAY) > after)
 
 
-def instant(at: datetime, zone: ZoneInfo, *, late: bool = False) -> datetime:
+def localize_to_utc(at: datetime, zone: ZoneInfo, *, late: bool = False) -> datetime:
     """Convert a local time to UTC. If it is ambiguous, return the earlier moment, or with `late` the later one."""
-    both = [at.replace(tzinfo=zone, fold=fold).astimezone(UTC) for fold in (0, 1)]
-    return max(both) if late else min(both)
+    candidates = [at.replace(tzinfo=zone, fold=fold).astimezone(UTC) for fold in (0, 1)]
+    return max(candidates) if late else min(candidates)
 
 
 def format_time(at: datetime, zone: ZoneInfo, now: datetime | None = None) -> str:
     """`Thu 2026-12-24 18:00 Europe/Berlin (17:00 UTC)`, with the zone in full; without the day where that is today."""
-    there = at.astimezone(zone)
-    today = now is not None and there.date() == now.astimezone(zone).date()
-    shown = f"{there:%H:%M} {zone.key}" if today else f"{there:%a %Y-%m-%d %H:%M} {zone.key}"
-    return shown if zone.key == "UTC" else f"{shown} ({at.astimezone(UTC):%H:%M} UTC)"
+    local = at.astimezone(zone)
+    today = now is not None and local.date() == now.astimezone(zone).date()
+    text = f"{local:%H:%M} {zone.key}" if today else f"{local:%a %Y-%m-%d %H:%M} {zone.key}"
+    return text if zone.key == "UTC" else f"{text} ({at.astimezone(UTC):%H:%M} UTC)"
 
 
-def lasting(length: timedelta) -> str:
+def format_duration(length: timedelta) -> str:
     """A duration exactly, to the second: `1 h 45 m`."""
     minutes, seconds = divmod(length // timedelta(seconds=1), 60)
     hours, minutes = divmod(minutes, 60)
@@ -99,36 +99,36 @@ def lasting(length: timedelta) -> str:
     return " ".join(f"{count} {unit}" for count, unit in units if count)
 
 
-def told_week(week: Week, zone: ZoneInfo) -> str:
+def describe_weekly_window(week: WeeklyWindow, zone: ZoneInfo) -> str:
     """`every week from Fri 16:00 to Mon 08:00 Europe/Berlin`."""
-    return f"every week from {_of_week(week.begins)} to {_of_week(week.ends)} {zone.key}"
+    return f"every week from {_format_week_minute(week.begins)} to {_format_week_minute(week.ends)} {zone.key}"
 
 
-def _of_week(minutes: int) -> str:
+def _format_week_minute(minutes: int) -> str:
     days, rest = divmod(minutes, 24 * 60)
     return f"{_DAYS[days][:3].title()} {rest // 60:02}:{rest % 60:02}"
 
 
-def _minutes(at: datetime) -> int:
+def _count_week_minutes(at: datetime) -> int:
     return (at.weekday() * 24 + at.hour) * 60 + at.minute
 
 
-def _weekday(word: str) -> int:
+def _parse_weekday(word: str) -> int:
     for number, day in enumerate(_DAYS):
         if day.startswith(word.lower()):
             return number
-    raise ValueError(f"must be a day and a time, such as {HOW}")
+    raise ValueError(f"must be a day and a time, such as {FUTURE_TIME_EXAMPLES}")
 
 
-def _date(text: str) -> datetime:
+def _parse_date(text: str) -> datetime:
     try:
         return datetime.fromisoformat(text)
     except ValueError as error:
         raise ValueError("is not a valid date") from error
 
 
-def _time(found: re.Match[str]) -> time:
+def _parse_time(match: re.Match[str]) -> time:
     try:
-        return time(int(found["hour"]), int(found["minute"]))
+        return time(int(match["hour"]), int(match["minute"]))
     except ValueError as error:
         raise ValueError("is not a valid time of day") from error

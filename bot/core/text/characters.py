@@ -26,11 +26,11 @@ _COMPOSED: Final = re.compile(
 )
 
 
-def visible(text: str) -> str:
+def strip_invisible(text: str) -> str:
     """Every kind of space and line break as a space; without characters that nobody can see."""
     if text.isascii() and text.isprintable():
         return text
-    return _BLANK.sub("", "".join(map(_seen, text)))
+    return _BLANK.sub("", "".join(map(_normalize_char, text)))
 
 
 def find_invisible(value: str) -> str:
@@ -38,10 +38,10 @@ def find_invisible(value: str) -> str:
     if value.isascii() and value.isprintable():
         return ""
     rest = _COMPOSED.sub("", value)
-    return next((char for char in rest if visible(char) != char and unicodedata.category(char) != "Zs"), "")
+    return next((char for char in rest if strip_invisible(char) != char and unicodedata.category(char) != "Zs"), "")
 
 
-def _seen(char: str) -> str:
+def _normalize_char(char: str) -> str:
     if char.isspace():
         return " "
     category = unicodedata.category(char)

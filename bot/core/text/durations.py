@@ -13,20 +13,20 @@ _UNITS: Final = (
 )
 
 
-def span(length: timedelta) -> str:
+def format_rounded_duration(length: timedelta) -> str:
     """A duration in its largest useful unit, rounded down. A negative one (clocks differ) is `0 s`."""
     seconds = max(0, int(length.total_seconds()))
-    for size, sign, least in _UNITS:
-        if seconds >= least:
-            return f"{seconds // size} {sign}"
+    for size, unit, threshold in _UNITS:
+        if seconds >= threshold:
+            return f"{seconds // size} {unit}"
     return f"{seconds} s"
 
 
-def age(since: datetime, now: datetime) -> str:
+def format_age(since: datetime, now: datetime) -> str:
     """How long ago something was, without "ago": for columns and for "healthy 6 d"."""
-    return span(now - since)
+    return format_rounded_duration(now - since)
 
 
-def ago(since: datetime, now: datetime) -> str:
+def format_ago(since: datetime, now: datetime) -> str:
     """How long ago something was, for a sentence: `just now`, `4 m ago`."""
-    return "just now" if (now - since).total_seconds() < 1 else f"{age(since, now)} ago"
+    return "just now" if (now - since).total_seconds() < 1 else f"{format_age(since, now)} ago"

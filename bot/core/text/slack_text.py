@@ -13,13 +13,13 @@ MARK_START: Final = re.compile(r"&(?=(?:lt|gt|amp);)|<(?=[@#!]|[a-z][a-z0-9+.-]*
 
 def decode_text(text: str, mention_mark: str = "") -> str:
     """Return the text as it was typed. A person or a channel becomes its id, after `mention_mark`."""
-    unlinked = _ENTITY.sub(lambda found: _decode_entity(found["target"], found["label"] or "", mention_mark), text)
-    return _ESCAPED.sub(lambda found: _UNESCAPED[found[1]], unlinked)
+    unlinked = _ENTITY.sub(lambda match: _decode_entity(match["target"], match["label"] or "", mention_mark), text)
+    return _ESCAPED.sub(lambda match: _UNESCAPED[match[1]], unlinked)
 
 
 def encode_text(text: str) -> str:
     """Encode text that did not come through Slack, so that `decode_text` returns it unchanged."""
-    return MARK_START.sub(lambda found: "&amp;" if found[0] == "&" else "&lt;", text)
+    return MARK_START.sub(lambda match: "&amp;" if match[0] == "&" else "&lt;", text)
 
 
 def _decode_entity(target: str, label: str, mention_mark: str) -> str:

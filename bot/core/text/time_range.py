@@ -6,11 +6,11 @@ from typing import Final
 
 import durationpy
 
-HOW: Final = "24h, 7d, today, yesterday, 2026-11-01 or 2026-11-01..2026-11-08"
+TIME_RANGE_EXAMPLES: Final = "24h, 7d, today, yesterday, 2026-11-01 or 2026-11-01..2026-11-08"
 """For help and errors."""
 
 _DAY: Final = timedelta(days=1)
-_BEGINNING: Final = datetime(1970, 1, 1, tzinfo=UTC)
+_EPOCH: Final = datetime(1970, 1, 1, tzinfo=UTC)
 
 
 @dataclass(frozen=True, slots=True)
@@ -20,22 +20,22 @@ class TimeRange:
     since: datetime | None
     until: datetime | None
 
-    def words(self) -> str:
+    def describe(self) -> str:
         """For the end of a sentence: "since 2026-11-23 10:02 UTC", "from 2026-11-01 00:00 to 2026-11-09 00:00 UTC"."""
         if self.since is None:
-            return f"before {_told(self.until)}" if self.until else "ever"
+            return f"before {_format_time(self.until)}" if self.until else "ever"
         if self.until is None:
-            return f"since {_told(self.since)}"
-        return f"from {self.since:%Y-%m-%d %H:%M} to {_told(self.until)}"
+            return f"since {_format_time(self.since)}"
+        return f"from {self.since:%Y-%m-%d %H:%M} to {_format_time(self.until)}"
 
 
-def period(text: str, now: datetime) -> TimeRange:
+def parse_time_range(text: str, now: datetime) -> TimeRange:
     """Parse a time range. Raises ValueError, finishing a sentence that begins with "it"."""
     first, dots, last = text.partition("..")
     if dots:
-        since, until = (_begin(first, now) if first else None), (_end(last, now) if last else None)
+        since, until = (_parse_start(first, now) if first else None), (_parse_end(last, now) if last else None)
     else:
-        since, until = _begin(text, now), (_end(text, now) if _day(text, now) else None)
+        since, until = _parse_start(text, now), (_parse_end(text, now) if _parse_day(text, now) else None)
     if since and since >= now:
         raise ValueError("must begin in the past")
     if since and until and since >= until:
@@ -43,23 +43,23 @@ def period(text: str, now: datetime) -> TimeRange:
     return TimeRange(since, until if until and until < now else None)
 
 
-def moment(text: str, now: datetime) -> datetime:
+def parse_moment(text: str, now: datetime) -> datetime:
     """A single moment: so long ago, the beginning of a day, or an ISO time. Raises ValueError as `period` does."""
-    return _begin(text, now)
+    return _parse_start(text, now)
 
 
-def _begin(text: str, now: datetime) -> datetime:
-    day = _day(text, now)
-    return _exact(text, now) if day is None else _midnight(day)
+def _parse_start(text: str, now: datetime) -> datetime:
+    day = _parse_day(text, now)
+    return _parse_exact_time(text, now) if day is None else _to_midnight(day)
 
 
-def _end(text: str, now: datetime) -> datetime:
+def _parse_end(text: str, now: datetime) -> datetime:
     """Parse the end of a range. A date includes that whole day."""
-    day = _day(text, now)
-    return _exact(text, now) if day is None else _midnight(day) + _DAY if day < date.max else now
+    day = _parse_day(text, now)
+    return _parse_exact_time(text, now) if day is None else _to_midnight(day) + _DAY if day < date.max else now
 
 
-def _day(text: str, now: datetime) -> date | None:
+def _parse_day(text: str, now: datetime) -> date | None:
     today = now.astimezone(UTC).date()
     match text.lower():
         case "today":
@@ -75,22 +75,22 @@ def _day(text: str, now: datetime) -> date | None:
             return None
 
 
-def _exact(text: str, now: datetime) -> datetime:
+def _parse_exact_time(text: str, now: datetime) -> datetime:
     try:
         if "T" in text:
             at = datetime.fromisoformat(text)
             return (at if at.tzinfo else at.replace(tzinfo=UTC)).astimezone(UTC)
         at = now.astimezone(UTC) - durationpy.from_str(text)
-        if _BEGINNING <= at < now:
+        if _EPOCH <= at < now:
             return at
     except (ValueError, durationpy.DurationError, OverflowError):
         pass
-    raise ValueError(f"must be a time such as {HOW}")
+    raise ValueError(f"must be a time such as {TIME_RANGE_EXAMPLES}")
 
 
-def _midnight(day: date) -> datetime:
+def _to_midnight(day: date) -> datetime:
     return datetime.combine(day, time(), UTC)
 
 
-def _told(at: datetime) -> str:
+def _format_time(at: datetime) -> str:
     return f"{at:%Y-%m-%d %H:%M} UTC"

@@ -9,15 +9,25 @@ from dataclasses import dataclass, field
 from typing import Final
 
 from bot.core.errors import UsageError
-from bot.core.text.characters import find_invisible, visible
+from bot.core.text.characters import find_invisible, strip_invisible
 from bot.core.text.slack_text import MARK_START, decode_text
 
-__all__ = ["LONGEST", "Token", "first_value_at", "plain", "quote", "quote_answer", "short", "visible", "words"]
+__all__ = [
+    "MAX_LINE_LENGTH",
+    "Token",
+    "find_first_value",
+    "normalize_text",
+    "quote",
+    "quote_answer",
+    "shorten",
+    "strip_invisible",
+    "tokenize",
+]
 
-LONGEST: Final = 4_000
+MAX_LINE_LENGTH: Final = 4_000
 """Characters of a line; a longer one is a paste, not a command."""
 
-_SHOWN: Final = 60  # characters of a word that an error repeats
+_MAX_ECHO_LENGTH: Final = 60  # characters of a word that an error repeats
 
 # Written as code points, because they look like their ASCII counterparts.
 _DOUBLE: Final = "\u201c\u201d\u201e\u201f\u2033\uff02"
@@ -85,39 +95,39 @@ class Token:
         return self.quoted or _ASSIGNMENT.match(self.text) is not None
 
 
-def plain(text: str) -> str:
+def normalize_text(text: str) -> str:
     """Repair text that holds no value: one line, visible characters, straight quotes, no Slack marks, no backticks."""
-    return visible(decode_text(text)).translate(_PLAIN).strip()
+    return strip_invisible(decode_text(text)).translate(_PLAIN).strip()
 
 
-def words(text: str) -> tuple[Token, ...]:
+def tokenize(text: str) -> tuple[Token, ...]:
     """A line in Slack's encoding, cut into words.
 
     Raises:
-        UsageError: a value that cannot be read without doubt, or a line of more than `LONGEST` characters.
+        UsageError: a value that cannot be read without doubt, or a line of more than `MAX_LINE_LENGTH` characters.
 
     """
     line = decode_text(text, _MENTION)
-    if len(line) > LONGEST:
+    if len(line) > MAX_LINE_LENGTH:
         raise UsageError(
-            f"This line is too long: {len(line):,} characters, and {LONGEST:,} is the most.",
+            f"This line is too long: {len(line):,} characters, and {MAX_LINE_LENGTH:,} is the most.",
             hint="A command is one short line; `help` shows them.",
         )
     tokens: list[Token] = []
-    at, in_code = 0, False
-    while (gap := _GAP.match(line, at)) and gap.end() < len(line):
+    position, in_code = 0, False
+    while (gap := _GAP.match(line, position)) and gap.end() < len(line):
         in_code ^= len(re.findall("`+", gap[0])) % 2 == 1
-        if found := _QUOTED_WORD.match(line, gap.end()):
-            marks = found["marks"] or ""
-            tokens += [_read_quoted(found), *([Token(";")] if ";" in marks else [])]
+        if match := _QUOTED_WORD.match(line, gap.end()):
+            marks = match["marks"] or ""
+            tokens += [_read_quoted(match), *([Token(";")] if ";" in marks else [])]
             in_code &= "`" not in marks
-        elif found := _BARE_WORD.match(line, gap.end()):
-            typed = _CODE_END.sub("", found[0]) if in_code else found[0]
+        elif match := _BARE_WORD.match(line, gap.end()):
+            typed = _CODE_END.sub("", match[0]) if in_code else match[0]
             tokens.append(_read_bare(typed, in_code=in_code))
-            in_code &= typed == found[0]
+            in_code &= typed == match[0]
         else:
             raise _explain_quotes(line, gap.end())
-        at = found.end()
+        position = match.end()
     return tuple(token for token in tokens if token.text or token.quoted)
 
 
@@ -136,21 +146,21 @@ def quote_answer(text: str) -> str:
     return quote(re.sub(r"[\t\r\n]+", " ", text.strip()))
 
 
-def first_value_at(text: str) -> int:
+def find_first_value(text: str) -> int:
     """Return the position of a line's first quote or `=`, else its length."""
-    found = re.search(f"(?!{_APOSTROPHE})[={_QUOTES}]", text)
-    return found.start() if found else len(text)
+    match = re.search(f"(?!{_APOSTROPHE})[={_QUOTES}]", text)
+    return match.start() if match else len(text)
 
 
-def short(value: str) -> str:
+def shorten(value: str) -> str:
     """Shorten a value for an error message."""
-    return value if len(value) <= _SHOWN else f"{value[:_SHOWN]}…"
+    return value if len(value) <= _MAX_ECHO_LENGTH else f"{value[:_MAX_ECHO_LENGTH]}…"
 
 
-def _read_quoted(found: re.Match[str]) -> Token:
-    name, value = found["name"] or "", found["value"] or ""
-    if found["key"]:
-        return Token(_check_value(_unquote(found["key"]) + found["bare"]), quoted=True)
+def _read_quoted(match: re.Match[str]) -> Token:
+    name, value = match["name"] or "", match["value"] or ""
+    if match["key"]:
+        return Token(_check_value(_unquote(match["key"]) + match["bare"]), quoted=True)
     if (option := _repair_word(name)).startswith("-"):
         text = option + _check_value(_unquote(value))
         return Token(text, typed=text)
@@ -164,10 +174,10 @@ def _read_bare(typed: str, *, in_code: bool) -> Token:
         return Token(text, typed=typed.replace(_MENTION, ""))
     value = typed.partition("=")[2]
     if not _NO_QUOTES.fullmatch(typed):
-        raise UsageError(f"I cannot tell whether the quotes belong to {_name_value(typed)}.", hint=_HOW_TO_QUOTE)
+        raise UsageError(f"I cannot tell whether the quotes belong to {_describe_value(typed)}.", hint=_HOW_TO_QUOTE)
     if value.startswith("`") or (in_code and "`" in value):
         raise UsageError(
-            f"I cannot tell whether the backticks belong to {_name_value(typed)}.",
+            f"I cannot tell whether the backticks belong to {_describe_value(typed)}.",
             hint='To keep them, put the whole value in quotes: `NAME="…"`. Otherwise leave them out.',
         )
     return Token(_check_value(typed), typed=typed)
@@ -184,37 +194,39 @@ def _check_value(text: str) -> str:
     """Return a value without the marks of mentions. Raises UsageError for what is not as it was typed or is shown."""
     if _MENTION in text and _ASSIGNMENT.match(text):
         raise UsageError(
-            f"Slack replaced a name in {_name_value(text)} with the id of a person or a channel.",
+            f"Slack replaced a name in {_describe_value(text)} with the id of a person or a channel.",
             hint="Send the line as a slash command, or format all of it as code.",
         )
     text = re.sub(f"{_MENTION}(?=[@#])", "", text)
     if char := find_invisible(text):
         name = unicodedata.name(char, "").lower()
-        what = _CONTROL_NAMES.get(char) or f"an invisible character (U+{ord(char):04X}{name and ', '}{name})"
+        description = _CONTROL_NAMES.get(char) or f"an invisible character (U+{ord(char):04X}{name and ', '}{name})"
         raise UsageError(
-            f"There is {what} in {_name_value(text)}.",
+            f"There is {description} in {_describe_value(text)}.",
             hint="Type the value again without it. For a text of several lines use `config edit`.",
         )
     return text
 
 
-def _explain_quotes(line: str, at: int) -> UsageError:
-    opening = _OPENING.match(line, at)
+def _explain_quotes(line: str, position: int) -> UsageError:
+    opening = _OPENING.match(line, position)
     closed = opening is not None and re.compile(f"[{_QUOTES}].*[{_QUOTES}]", re.DOTALL).match(line, opening.end())
     if closed:
-        return UsageError(f"I cannot tell where the quotes of {_name_value(line[at:])} end.", hint=_HOW_TO_QUOTE)
+        return UsageError(
+            f"I cannot tell where the quotes of {_describe_value(line[position:])} end.", hint=_HOW_TO_QUOTE
+        )
     return UsageError("A quote is opened and never closed.", hint=f"Close it. {_HOW_TO_QUOTE}")
 
 
-def _name_value(text: str) -> str:
+def _describe_value(text: str) -> str:
     """Name a value without repeating it: it may be a secret."""
-    found = _ASSIGNMENT.match(text)
-    return f"the value of `{short(visible(found[0][:-1]).translate(_PLAIN))}`" if found else "a value"
+    match = _ASSIGNMENT.match(text)
+    return f"the value of `{shorten(strip_invisible(match[0][:-1]).translate(_PLAIN))}`" if match else "a value"
 
 
 def _repair_word(typed: str) -> str:
     """Restore an option's dashes, which phones replace with long ones. The text after them decides on `-` or `--`."""
-    text = visible(typed).translate(_PLAIN).strip()
+    text = strip_invisible(typed).translate(_PLAIN).strip()
     run = _DASHED.match(text)
     if run is None or run[0].isascii():
         return text

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 
 
 @dataclass(frozen=True, slots=True)
-class Ending:
+class ContainerExit:
     """How a run of a container ends by itself."""
 
     code: int
@@ -19,31 +19,31 @@ class Ending:
 @dataclass(frozen=True, slots=True)
 class Behaviour:
     word: str
-    what: str
+    description: str
     pullable: bool = True
     configured: bool = True
-    ending: Ending | None = None
+    termination: ContainerExit | None = None
     slow: bool = False
     passes_probe: bool = True
-    effort: float = 1.0  # processor time, compared with others
+    cpu_factor: float = 1.0  # processor time, compared with others
 
 
 BEHAVIOURS = (
     Behaviour("bad", "cannot be pulled: ErrImagePull, then ImagePullBackOff", pullable=False),
     Behaviour("noconfig", "names a ConfigMap that is not there: CreateContainerConfigError", configured=False),
     Behaviour("noready", "runs, but its readiness probe fails", passes_probe=False),
-    Behaviour("crash", "fails with an error: CrashLoopBackOff", ending=Ending(1, "Error")),
-    Behaviour("oom", "takes more memory than it may: OOMKilled", ending=Ending(137, "OOMKilled")),
+    Behaviour("crash", "fails with an error: CrashLoopBackOff", termination=ContainerExit(1, "Error")),
+    Behaviour("oom", "takes more memory than it may: OOMKilled", termination=ContainerExit(137, "OOMKilled")),
     Behaviour("slow", "takes long to become ready", slow=True),
-    Behaviour("busy", "uses twice as much processor time as others: an autoscaler adds pods", effort=2.0),
-    Behaviour("idle", "uses a tenth of it: an autoscaler removes pods", effort=0.1),
+    Behaviour("busy", "uses twice as much processor time as others: an autoscaler adds pods", cpu_factor=2.0),
+    Behaviour("idle", "uses a tenth of it: an autoscaler removes pods", cpu_factor=0.1),
 )
 """The first whose word is in the tag counts; a tag with none of them runs and becomes ready."""
 
-_USUAL = Behaviour("", "runs and becomes ready")
+_DEFAULT = Behaviour("", "runs and becomes ready")
 
 
-def tag_of(image: str) -> str:
+def parse_tag(image: str) -> str:
     """Return an image's tag (``latest`` when it has none, "" when it is pinned by digest)."""
     if "@" in image:
         return ""
@@ -51,14 +51,14 @@ def tag_of(image: str) -> str:
     return tag if colon and "/" not in tag and name else "latest"
 
 
-def behaviour_of(image: str) -> Behaviour:
-    tag = tag_of(image)
-    return next((one for one in BEHAVIOURS if one.word in tag), _USUAL)
+def find_behaviour(image: str) -> Behaviour:
+    tag = parse_tag(image)
+    return next((behaviour for behaviour in BEHAVIOURS if behaviour.word in tag), _DEFAULT)
 
 
-def full_name(image: str) -> str:
+def qualify_image(image: str) -> str:
     """Return the name a container runtime reports: with registry, repository and tag spelled out."""
-    repository = image if "@" in image or image.endswith(f":{tag_of(image)}") else f"{image}:latest"
+    repository = image if "@" in image or image.endswith(f":{parse_tag(image)}") else f"{image}:latest"
     first, slash, _ = repository.partition("/")
     if slash and ("." in first or ":" in first or first == "localhost"):
         return repository

@@ -4,69 +4,71 @@ from __future__ import annotations
 
 from typing import assert_never
 
-from bot.demo.controllers.behaviour import full_name
-from bot.demo.controllers.container import Container, Run, Stage, digest
-from bot.demo.objects import Json, stamp
+from bot.demo.controllers.behaviour import qualify_image
+from bot.demo.controllers.container import ContainerRun, ContainerStage, SimulatedContainer, make_digest
+from bot.demo.objects import Json, format_time
 
 
-def container_status(one: Container, *, initializing: bool) -> Json:
+def build_container_status(container: SimulatedContainer, *, initializing: bool) -> Json:
     """Return the entry of a container; ``initializing``: the pod's init containers are not done."""
-    shown: Json = {
-        "name": one.name,
-        "image": one.image if one.run is None else full_name(one.image),
-        "imageID": "" if one.run is None else _image_id(one),
-        "ready": one.ready or (one.is_init and one.has_succeeded),
-        "started": one.stage is Stage.RUNNING and (one.ready or not one.behaviour.slow),
-        "restartCount": one.restarts,
-        "state": _state(one, initializing),
+    status: Json = {
+        "name": container.name,
+        "image": container.image if container.run is None else qualify_image(container.image),
+        "imageID": "" if container.run is None else _make_image_id(container),
+        "ready": container.ready or (container.is_init and container.has_succeeded),
+        "started": container.stage is ContainerStage.RUNNING and (container.ready or not container.behaviour.slow),
+        "restartCount": container.restarts,
+        "state": _build_state(container, initializing),
         "lastState": {},
     }
-    past = one.run if one.stage is Stage.CRASH_BACK_OFF else one.previous
-    if past is not None and not one.is_finished:
-        shown["lastState"] = {"terminated": _terminated(one, past)}
-    if one.run is not None:
-        shown["containerID"] = _container_id(one, one.run)
-    return shown
+    last_run = container.run if container.stage is ContainerStage.CRASH_BACK_OFF else container.previous
+    if last_run is not None and not container.is_finished:
+        status["lastState"] = {"terminated": _build_terminated_state(container, last_run)}
+    if container.run is not None:
+        status["containerID"] = _make_container_id(container, container.run)
+    return status
 
 
-def _state(one: Container, initializing: bool) -> Json:
-    match one.stage:
-        case Stage.WAITING | Stage.PULLING:
+def _build_state(container: SimulatedContainer, initializing: bool) -> Json:
+    match container.stage:
+        case ContainerStage.WAITING | ContainerStage.PULLING:
             reason = "PodInitializing" if initializing else "ContainerCreating"
             return {"waiting": {"reason": reason}}
-        case Stage.PULL_FAILED:
-            return {"waiting": {"reason": "ErrImagePull", "message": one.message}}
-        case Stage.PULL_BACK_OFF:
-            message = f'Back-off pulling image "{one.image}": ErrImagePull: {one.message}'
+        case ContainerStage.PULL_FAILED:
+            return {"waiting": {"reason": "ErrImagePull", "message": container.message}}
+        case ContainerStage.PULL_BACK_OFF:
+            message = f'Back-off pulling image "{container.image}": ErrImagePull: {container.message}'
             return {"waiting": {"reason": "ImagePullBackOff", "message": message}}
-        case Stage.MISCONFIGURED:
-            return {"waiting": {"reason": "CreateContainerConfigError", "message": one.message}}
-        case Stage.CRASH_BACK_OFF:
-            return {"waiting": {"reason": "CrashLoopBackOff", "message": one.message}}
-        case Stage.RUNNING:
-            return {"running": {"startedAt": stamp(one.run.started)}} if one.run is not None else {}
-        case Stage.CRASHED | Stage.DONE:
-            return {"terminated": _terminated(one, one.run)} if one.run is not None else {}
+        case ContainerStage.MISCONFIGURED:
+            return {"waiting": {"reason": "CreateContainerConfigError", "message": container.message}}
+        case ContainerStage.CRASH_BACK_OFF:
+            return {"waiting": {"reason": "CrashLoopBackOff", "message": container.message}}
+        case ContainerStage.RUNNING:
+            return {"running": {"startedAt": format_time(container.run.started)}} if container.run is not None else {}
+        case ContainerStage.CRASHED | ContainerStage.DONE:
+            return (
+                {"terminated": _build_terminated_state(container, container.run)} if container.run is not None else {}
+            )
         case _:
-            assert_never(one.stage)
+            assert_never(container.stage)
 
 
-def _terminated(one: Container, run: Run) -> Json:
-    if run.ending is None or run.finished is None:
+def _build_terminated_state(container: SimulatedContainer, run: ContainerRun) -> Json:
+    if run.termination is None or run.finished is None:
         return {}
     return {
-        "containerID": _container_id(one, run),
-        "exitCode": run.ending.code,
-        "reason": run.ending.reason,
-        "startedAt": stamp(run.started),
-        "finishedAt": stamp(run.finished),
+        "containerID": _make_container_id(container, run),
+        "exitCode": run.termination.code,
+        "reason": run.termination.reason,
+        "startedAt": format_time(run.started),
+        "finishedAt": format_time(run.finished),
     }
 
 
-def _container_id(one: Container, run: Run) -> str:
-    return f"containerd://{digest(one.pod_uid, one.name, str(run.number))}"
+def _make_container_id(container: SimulatedContainer, run: ContainerRun) -> str:
+    return f"containerd://{make_digest(container.pod_uid, container.name, str(run.number))}"
 
 
-def _image_id(one: Container) -> str:
-    name = full_name(one.image)
-    return name if "@" in one.image else f"{name.rpartition(':')[0]}@sha256:{digest(name)}"
+def _make_image_id(container: SimulatedContainer) -> str:
+    name = qualify_image(container.image)
+    return name if "@" in container.image else f"{name.rpartition(':')[0]}@sha256:{make_digest(name)}"

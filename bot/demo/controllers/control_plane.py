@@ -14,44 +14,44 @@ from bot.demo.controllers.evictions import EvictionController
 from bot.demo.controllers.hpa import AutoscalerController
 from bot.demo.controllers.jobs import JobController
 from bot.demo.controllers.kubelet import Kubelet
-from bot.demo.controllers.loop import Loop
+from bot.demo.controllers.loop import ControllerLoop
 from bot.demo.controllers.nodes import NodeController
 from bot.demo.controllers.replicaset import ReplicaSetController
 from bot.demo.controllers.scheduler import Scheduler
 from bot.demo.controllers.statefulset import StatefulSetController
-from bot.demo.controllers.tempo import Tempo
+from bot.demo.controllers.tempo import Delays
 from bot.demo.controllers.volume_growth import VolumeGrowthController
 from bot.demo.controllers.volumes import VolumeController
 from bot.demo.controllers.vpa import RecommendationController
-from bot.demo.store import Store
+from bot.demo.store import ObjectStore
 
 
 class ControlPlane:
     """Everything that acts on one store by itself. ``loop`` runs it; ``kubelet`` knows the containers."""
 
-    def __init__(self, store: Store, tempo: Tempo) -> None:
+    def __init__(self, store: ObjectStore, delays: Delays) -> None:
         create_pod = partial(admission.create, store, "pods")
-        self.kubelet = Kubelet(store, tempo)
-        self.loop = Loop(
+        self.kubelet = Kubelet(store, delays)
+        self.loop = ControllerLoop(
             store,
             [
                 DeploymentController(store),
-                ReplicaSetController(store, create_pod, retry=tempo.retry),
-                StatefulSetController(store, create_pod, retry=tempo.retry),
-                DaemonSetController(store, create_pod, retry=tempo.retry),
-                JobController(store, create_pod, tempo),
+                ReplicaSetController(store, create_pod, retry=delays.retry),
+                StatefulSetController(store, create_pod, retry=delays.retry),
+                DaemonSetController(store, create_pod, retry=delays.retry),
+                JobController(store, create_pod, delays),
                 CronJobController(store),
-                NodeController(store, tempo),
-                EvictionController(store, tempo),
-                Scheduler(store, tempo),
+                NodeController(store, delays),
+                EvictionController(store, delays),
+                Scheduler(store, delays),
                 self.kubelet,
-                VolumeController(store, tempo),
-                VolumeGrowthController(store, tempo),
+                VolumeController(store, delays),
+                VolumeGrowthController(store, delays),
                 EndpointsController(store),
-                LoadBalancerController(store, tempo),
-                AutoscalerController(store, tempo),
-                RecommendationController(store, tempo),
+                LoadBalancerController(store, delays),
+                AutoscalerController(store, delays),
+                RecommendationController(store, delays),
                 EventExpiry(store),
             ],
-            retry=tempo.retry,
+            retry=delays.retry,
         )

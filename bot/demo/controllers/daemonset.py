@@ -5,16 +5,16 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 
 from bot.demo.controllers import placement, podstate, revisions
-from bot.demo.controllers.events import Recorder
+from bot.demo.controllers.events import EventRecorder
 from bot.demo.controllers.loop import Key
-from bot.demo.controllers.owners import adopt, owned, owner_keys
-from bot.demo.controllers.shares import scaled
-from bot.demo.controllers.template import CreatePod, pod_from
-from bot.demo.objects import Json, annotations_of, labels_of, name_of, namespace_of
+from bot.demo.controllers.owners import adopt_orphans, find_owner_keys, list_owned
+from bot.demo.controllers.shares import resolve_pod_count
+from bot.demo.controllers.template import CreatePod, build_pod
+from bot.demo.objects import Json, get_annotations, get_labels, get_name, get_namespace
 from bot.demo.status import ApiError
-from bot.demo.store import Event, Store
+from bot.demo.store import ObjectStore, StoreEvent
 
-_OWN = "daemonsets.apps"
+_RESOURCE = "daemonsets.apps"
 
 # The tolerations of every daemon pod: AddOrUpdateDaemonPodTolerations, pkg/controller/daemon/util.
 _TOLERATIONS: tuple[Json, ...] = (
@@ -28,113 +28,123 @@ _TOLERATIONS: tuple[Json, ...] = (
 
 
 class DaemonSetController:
-    def __init__(self, store: Store, create_pod: CreatePod, *, retry: float) -> None:
+    def __init__(self, store: ObjectStore, create_pod: CreatePod, *, retry: float) -> None:
         self._store = store
         self._create_pod = create_pod
         self._retry = retry
-        self._events = Recorder(store, "daemonset-controller")
+        self._events = EventRecorder(store, "daemonset-controller")
 
-    def concerns(self, event: Event) -> Iterable[Key]:
-        if event.resource == _OWN:
-            yield namespace_of(event.object), name_of(event.object)
+    def map_to_keys(self, event: StoreEvent) -> Iterable[Key]:
+        if event.resource == _RESOURCE:
+            yield get_namespace(event.object), get_name(event.object)
         elif event.resource in {"pods", "controllerrevisions.apps"}:
-            yield from owner_keys(self._store, event, "DaemonSet", _OWN)
+            yield from find_owner_keys(self._store, event, "DaemonSet", _RESOURCE)
         elif event.resource == "nodes":
-            yield from ((namespace_of(one), name_of(one)) for one in self._store.list(_OWN))
+            yield from ((get_namespace(daemon_set), get_name(daemon_set)) for daemon_set in self._store.list(_RESOURCE))
 
     def reconcile(self, key: Key) -> float | None:
-        owner = self._store.find(_OWN, *key)
+        owner = self._store.find(_RESOURCE, *key)
         if owner is None:
             return None
-        adopt(self._store, owner, "pods")
-        past = revisions.history(self._store, owner, revisions.HASH_LABEL)
-        update = labels_of(past.update)[revisions.HASH_LABEL]
-        fitting = self._fitting(owner)
+        adopt_orphans(self._store, owner, "pods")
+        history = revisions.sync_history(self._store, owner, revisions.HASH_LABEL)
+        update_hash = get_labels(history.update)[revisions.HASH_LABEL]
+        eligible_nodes = self._find_eligible_nodes(owner)
         wait: float | None = None
         if not owner["metadata"].get("deletionTimestamp"):
             try:
-                self._place(owner, fitting, update)
-                self._replace(owner, fitting, update)
+                self._place_pods(owner, eligible_nodes, update_hash)
+                self._replace_old_pods(owner, eligible_nodes, update_hash)
             except ApiError:
                 wait = self._retry  # the refusal is told as an event where it happened
-        pods = owned(self._store, owner, "pods")
-        self._report(owner, fitting, update, past.collisions)
-        used = {revisions.hash_of(pod) for pod in pods}
-        live = {name_of(one) for one in past.all if labels_of(one).get(revisions.HASH_LABEL) in used}
-        revisions.truncate(self._store, owner, past.all, live | {name_of(past.update)})
-        return wait or podstate.next_available(pods, owner["spec"].get("minReadySeconds", 0), self._store.now)
+        pods = list_owned(self._store, owner, "pods")
+        self._write_status(owner, eligible_nodes, update_hash, history.collisions)
+        used = {revisions.get_revision_hash(pod) for pod in pods}
+        live = {
+            get_name(revision) for revision in history.all if get_labels(revision).get(revisions.HASH_LABEL) in used
+        }
+        revisions.truncate_history(self._store, owner, history.all, live | {get_name(history.update)})
+        return wait or podstate.find_next_available(pods, owner["spec"].get("minReadySeconds", 0), self._store.now)
 
-    def _fitting(self, owner: Json) -> frozenset[str]:
+    def _find_eligible_nodes(self, owner: Json) -> frozenset[str]:
         """Return the names of the nodes where a pod of this DaemonSet belongs."""
-        pod = self._pod(owner, "", "")
+        pod = self._build_pod(owner, "", "")
         del pod["spec"]["affinity"]
         if owner["spec"]["template"]["spec"].get("affinity"):
             pod["spec"]["affinity"] = owner["spec"]["template"]["spec"]["affinity"]
-        return frozenset(name_of(node) for node in self._store.list("nodes") if placement.unfit(pod, node) is None)
+        return frozenset(
+            get_name(node) for node in self._store.list("nodes") if placement.explain_mismatch(pod, node) is None
+        )
 
-    def _by_node(self, owner: Json) -> dict[str, list[Json]]:
+    def _group_pods_by_node(self, owner: Json) -> dict[str, list[Json]]:
         """Return the pods by the node they are on or bound for, oldest first."""
-        found: dict[str, list[Json]] = {}
-        for pod in owned(self._store, owner, "pods"):
-            found.setdefault(_target(pod), []).append(pod)
-        return found
+        by_node: dict[str, list[Json]] = {}
+        for pod in list_owned(self._store, owner, "pods"):
+            by_node.setdefault(_get_target_node(pod), []).append(pod)
+        return by_node
 
     # -- one pod a node ------------------------------------------------------------------------------------------------
 
-    def _place(self, owner: Json, fitting: frozenset[str], update: str) -> None:
-        by_node = self._by_node(owner)
-        for node in sorted(fitting):
+    def _place_pods(self, owner: Json, eligible_nodes: frozenset[str], update_hash: str) -> None:
+        by_node = self._group_pods_by_node(owner)
+        for node in sorted(eligible_nodes):
             pods = by_node.get(node, [])
             for pod in pods:
-                if podstate.phase(pod) in {"Failed", "Succeeded"} and not podstate.is_terminating(pod):
-                    found = f"Found failed daemon pod {namespace_of(pod)}/{name_of(pod)} on node {node}"
-                    self._events.tell(owner, "Warning", "FailedDaemonPod", f"{found}, will try to kill it")
-                    self._delete(owner, pod)
+                if podstate.get_phase(pod) in {"Failed", "Succeeded"} and not podstate.is_terminating(pod):
+                    message = f"Found failed daemon pod {get_namespace(pod)}/{get_name(pod)} on node {node}"
+                    self._events.record(owner, "Warning", "FailedDaemonPod", f"{message}, will try to kill it")
+                    self._delete_pod(owner, pod)
             if not pods:
-                self._create(owner, node, update)
+                self._create_on_node(owner, node, update_hash)
         for node, pods in by_node.items():
-            lasting = [pod for pod in pods if podstate.is_active(pod)]
-            surplus = lasting if node not in fitting else [] if _surge(owner, len(fitting)) else lasting[1:]
+            active = [pod for pod in pods if podstate.is_active(pod)]
+            surplus = (
+                active
+                if node not in eligible_nodes
+                else []
+                if _compute_max_surge(owner, len(eligible_nodes))
+                else active[1:]
+            )
             for pod in surplus:
-                self._delete(owner, pod)
+                self._delete_pod(owner, pod)
 
-    def _replace(self, owner: Json, fitting: frozenset[str], update: str) -> None:
+    def _replace_old_pods(self, owner: Json, eligible_nodes: frozenset[str], update_hash: str) -> None:
         """Go on with a rolling update: never more nodes without a good pod, or with two, than allowed."""
         strategy = owner["spec"].get("updateStrategy") or {}
         if strategy.get("type", "RollingUpdate") != "RollingUpdate":
             return
         seconds, now = owner["spec"].get("minReadySeconds", 0), self._store.now
-        surge = _surge(owner, len(fitting))
-        room = surge or _unavailable(owner, len(fitting))
+        surge = _compute_max_surge(owner, len(eligible_nodes))
+        allowed = surge or _compute_max_unavailable(owner, len(eligible_nodes))
         good: list[Json] = []  # old pods that serve, each on a node without a new one
-        for node, pods in sorted(self._by_node(owner).items()):
-            lasting = [pod for pod in pods if podstate.is_active(pod)]
-            fresh = [pod for pod in lasting if revisions.hash_of(pod) == update]
-            stale = [pod for pod in lasting if revisions.hash_of(pod) != update]
-            if node not in fitting:
+        for node, pods in sorted(self._group_pods_by_node(owner).items()):
+            active = [pod for pod in pods if podstate.is_active(pod)]
+            fresh = [pod for pod in active if revisions.get_revision_hash(pod) == update_hash]
+            stale = [pod for pod in active if revisions.get_revision_hash(pod) != update_hash]
+            if node not in eligible_nodes:
                 continue
             if fresh and podstate.is_available(fresh[0], seconds, now):
                 for pod in stale:
-                    self._delete(owner, pod)
+                    self._delete_pod(owner, pod)
             elif fresh or not stale:
-                room -= 1
+                allowed -= 1
             elif podstate.is_available(stale[0], seconds, now):
                 good.append(stale[0])
             else:
-                self._delete(owner, stale[0])
-                room -= 0 if surge else 1
-        for pod in good[: max(0, room)]:
+                self._delete_pod(owner, stale[0])
+                allowed -= 0 if surge else 1
+        for pod in good[: max(0, allowed)]:
             if surge:
-                self._create(owner, _target(pod), update)
+                self._create_on_node(owner, _get_target_node(pod), update_hash)
             else:
-                self._delete(owner, pod)
+                self._delete_pod(owner, pod)
 
     # -- pods ----------------------------------------------------------------------------------------------------------
 
-    def _pod(self, owner: Json, node: str, update: str) -> Json:
-        pod = pod_from(owner, owner["spec"]["template"])
-        pod["metadata"]["labels"] |= {revisions.HASH_LABEL: update}
-        generation = annotations_of(owner).get("deprecated.daemonset.template.generation")
+    def _build_pod(self, owner: Json, node: str, update_hash: str) -> Json:
+        pod = build_pod(owner, owner["spec"]["template"])
+        pod["metadata"]["labels"] |= {revisions.HASH_LABEL: update_hash}
+        generation = get_annotations(owner).get("deprecated.daemonset.template.generation")
         if generation is not None:
             pod["metadata"]["labels"]["pod-template-generation"] = generation
         pod["spec"]["tolerations"] = [*(pod["spec"].get("tolerations") or ()), *_TOLERATIONS]
@@ -147,50 +157,54 @@ class DaemonSetController:
         pod["spec"]["affinity"] = affinity
         return pod
 
-    def _create(self, owner: Json, node: str, update: str) -> None:
+    def _create_on_node(self, owner: Json, node: str, update_hash: str) -> None:
         try:
-            pod = self._create_pod(self._pod(owner, node, update))
+            pod = self._create_pod(self._build_pod(owner, node, update_hash))
         except ApiError as refusal:
-            self._events.tell(owner, "Warning", "FailedCreate", f"Error creating: {refusal.message}")
+            self._events.record(owner, "Warning", "FailedCreate", f"Error creating: {refusal.message}")
             raise
-        self._events.tell(owner, "Normal", "SuccessfulCreate", f"Created pod: {name_of(pod)}")
+        self._events.record(owner, "Normal", "SuccessfulCreate", f"Created pod: {get_name(pod)}")
 
-    def _delete(self, owner: Json, pod: Json) -> None:
-        self._store.delete("pods", namespace_of(pod), name_of(pod))
-        self._events.tell(owner, "Normal", "SuccessfulDelete", f"Deleted pod: {name_of(pod)}")
+    def _delete_pod(self, owner: Json, pod: Json) -> None:
+        self._store.delete("pods", get_namespace(pod), get_name(pod))
+        self._events.record(owner, "Normal", "SuccessfulDelete", f"Deleted pod: {get_name(pod)}")
 
     # -- status --------------------------------------------------------------------------------------------------------
 
-    def _report(self, owner: Json, fitting: frozenset[str], update: str, collisions: int) -> None:
+    def _write_status(self, owner: Json, eligible_nodes: frozenset[str], update_hash: str, collisions: int) -> None:
         seconds, now = owner["spec"].get("minReadySeconds", 0), self._store.now
         placed: Mapping[str, Sequence[Json]] = {
-            node: living
-            for node, pods in self._by_node(owner).items()
-            if (living := [pod for pod in pods if podstate.is_active(pod)])
+            node: active
+            for node, pods in self._group_pods_by_node(owner).items()
+            if (active := [pod for pod in pods if podstate.is_active(pod)])
         }
-        here = [max(pods, key=lambda pod: podstate.is_ready(pod)) for node, pods in placed.items() if node in fitting]
-        available = sum(podstate.is_available(pod, seconds, now) for pod in here)
+        scheduled = [
+            max(pods, key=lambda pod: podstate.is_ready(pod)) for node, pods in placed.items() if node in eligible_nodes
+        ]
+        available = sum(podstate.is_available(pod, seconds, now) for pod in scheduled)
         fresh = sum(
-            any(revisions.hash_of(pod) == update for pod in pods) for node, pods in placed.items() if node in fitting
+            any(revisions.get_revision_hash(pod) == update_hash for pod in pods)
+            for node, pods in placed.items()
+            if node in eligible_nodes
         )
         status: Json = {
             "observedGeneration": owner["metadata"]["generation"],
-            "currentNumberScheduled": len(here),
-            "desiredNumberScheduled": len(fitting),
-            "numberMisscheduled": sum(node not in fitting for node in placed),
-            "numberReady": sum(podstate.is_ready(pod) for pod in here),
+            "currentNumberScheduled": len(scheduled),
+            "desiredNumberScheduled": len(eligible_nodes),
+            "numberMisscheduled": sum(node not in eligible_nodes for node in placed),
+            "numberReady": sum(podstate.is_ready(pod) for pod in scheduled),
         }
         counters = {
             "updatedNumberScheduled": fresh,
             "numberAvailable": available,
-            "numberUnavailable": len(fitting) - available,
+            "numberUnavailable": len(eligible_nodes) - available,
             "collisionCount": collisions,
         }
         status |= {key: value for key, value in counters.items() if value}
-        self._store.update(_OWN, {**owner, "status": status}, subresource="status")
+        self._store.update(_RESOURCE, {**owner, "status": status}, subresource="status")
 
 
-def _target(pod: Json) -> str:
+def _get_target_node(pod: Json) -> str:
     """Return the node a daemon pod is on, or the one its affinity names."""
     if pod["spec"].get("nodeName"):
         return str(pod["spec"]["nodeName"])
@@ -200,15 +214,15 @@ def _target(pod: Json) -> str:
     return str(fields[0]["values"][0]) if fields else ""
 
 
-def _rolling(owner: Json) -> Json:
-    found: Json = (owner["spec"].get("updateStrategy") or {}).get("rollingUpdate") or {}
-    return found
+def _get_rolling_update(owner: Json) -> Json:
+    rolling_update: Json = (owner["spec"].get("updateStrategy") or {}).get("rollingUpdate") or {}
+    return rolling_update
 
 
-def _surge(owner: Json, nodes: int) -> int:
-    return scaled(_rolling(owner).get("maxSurge"), nodes, up=True)
+def _compute_max_surge(owner: Json, nodes: int) -> int:
+    return resolve_pod_count(_get_rolling_update(owner).get("maxSurge"), nodes, up=True)
 
 
-def _unavailable(owner: Json, nodes: int) -> int:
+def _compute_max_unavailable(owner: Json, nodes: int) -> int:
     """Return how many nodes may lack a pod. A percentage is rounded up, and progress must stay possible."""
-    return scaled(_rolling(owner).get("maxUnavailable", 1), nodes, up=True) or 1
+    return resolve_pod_count(_get_rolling_update(owner).get("maxUnavailable", 1), nodes, up=True) or 1

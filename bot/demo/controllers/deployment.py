@@ -9,241 +9,262 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 
 from bot.demo.controllers import progress, shares
-from bot.demo.controllers.conditions import condition, new, put
-from bot.demo.controllers.events import Recorder
+from bot.demo.controllers.conditions import build_condition, get_condition, set_condition
+from bot.demo.controllers.events import EventRecorder
 from bot.demo.controllers.family import (
+    REPLICA_SETS,
     REVISION,
-    SETS,
-    Family,
-    family_of,
-    inherited,
-    new_set,
-    sizes,
-    surplus,
+    ReplicaSets,
+    build_replica_set,
+    build_size_annotations,
+    find_surplus_sets,
+    inherit_annotations,
+    load_replica_sets,
     with_min_ready,
 )
 from bot.demo.controllers.loop import Key
-from bot.demo.controllers.owners import adopt, controller_of, owned, owner_keys
-from bot.demo.controllers.podstate import phase
-from bot.demo.controllers.shares import replicas, reported
-from bot.demo.objects import Json, annotations_of, name_of, namespace_of
+from bot.demo.controllers.owners import adopt_orphans, find_owner_keys, get_controller_ref, list_owned
+from bot.demo.controllers.podstate import get_phase
+from bot.demo.controllers.shares import get_replicas, get_status_count
+from bot.demo.objects import Json, get_annotations, get_name, get_namespace
 from bot.demo.status import AlreadyExists
-from bot.demo.store import Event, Store
+from bot.demo.store import ObjectStore, StoreEvent
 
-_OWN = "deployments.apps"
+_RESOURCE = "deployments.apps"
 
 
 class DeploymentController:
-    def __init__(self, store: Store) -> None:
+    def __init__(self, store: ObjectStore) -> None:
         self._store = store
-        self._events = Recorder(store, "deployment-controller")
+        self._events = EventRecorder(store, "deployment-controller")
 
-    def concerns(self, event: Event) -> Iterable[Key]:
-        if event.resource == _OWN:
-            yield namespace_of(event.object), name_of(event.object)
-        elif event.resource == SETS:
-            yield from owner_keys(self._store, event, "Deployment", _OWN)
+    def map_to_keys(self, event: StoreEvent) -> Iterable[Key]:
+        if event.resource == _RESOURCE:
+            yield get_namespace(event.object), get_name(event.object)
+        elif event.resource == REPLICA_SETS:
+            yield from find_owner_keys(self._store, event, "Deployment", _RESOURCE)
         elif event.resource == "pods" and event.type == "DELETED":  # Recreate waits for the last old pod to go
-            ref = controller_of(event.object)
-            parent = self._store.by_uid(ref["uid"]) if ref is not None else None
-            owner = controller_of(parent) if parent is not None else None
+            ref = get_controller_ref(event.object)
+            parent = self._store.find_by_uid(ref["uid"]) if ref is not None else None
+            owner = get_controller_ref(parent) if parent is not None else None
             if owner is not None and owner["kind"] == "Deployment":
-                yield namespace_of(event.object), owner["name"]
+                yield get_namespace(event.object), owner["name"]
 
     def reconcile(self, key: Key) -> float | None:
-        deployment = self._store.find(_OWN, *key)
+        deployment = self._store.find(_RESOURCE, *key)
         if deployment is None:
             return None
-        adopt(self._store, deployment, SETS)
+        adopt_orphans(self._store, deployment, REPLICA_SETS)
         if deployment["metadata"].get("deletionTimestamp"):
-            self._report(deployment, judge=False)
+            self._write_status(deployment, assess_progress=False)
             return None
         deployment = self._note_pause(deployment)
         if deployment["spec"].get("paused") or self._is_scaled(deployment):
-            return self._sync(deployment)
-        deployment = self._roll(deployment) if shares.is_rolling(deployment) else self._recreate(deployment)
-        return progress.wait_for_deadline(self._report(deployment, judge=True), self._store.now)
+            return self._scale_only(deployment)
+        deployment = self._roll_out(deployment) if shares.is_rolling(deployment) else self._recreate(deployment)
+        return progress.compute_deadline_wait(self._write_status(deployment, assess_progress=True), self._store.now)
 
     # -- sync and the two strategies -----------------------------------------------------------------------------------
 
-    def _sync(self, deployment: Json) -> float | None:
+    def _scale_only(self, deployment: Json) -> float | None:
         """Only scale: what a paused deployment still does, and what comes first when the desired size changed."""
-        deployment = self._numbered(deployment)
-        self._scale(deployment, family_of(self._store, deployment))
+        deployment = self._sync_revision(deployment)
+        self._scale_sets(deployment, load_replica_sets(self._store, deployment))
         if deployment["spec"].get("paused"):
-            self._clean(deployment, family_of(self._store, deployment).old)
-        self._report(deployment, judge=False)
+            self._prune_history(deployment, load_replica_sets(self._store, deployment).old)
+        self._write_status(deployment, assess_progress=False)
         return None
 
-    def _roll(self, deployment: Json) -> Json:
-        deployment = self._with_newest(deployment)
-        family = family_of(self._store, deployment)
-        newest = family.newest
+    def _roll_out(self, deployment: Json) -> Json:
+        deployment = self._ensure_newest_set(deployment)
+        replica_sets = load_replica_sets(self._store, deployment)
+        newest = replica_sets.newest
         if newest is None:
             return deployment
-        if replicas(newest) > replicas(deployment):
-            target = replicas(deployment)
+        if get_replicas(newest) > get_replicas(deployment):
+            target = get_replicas(deployment)
         else:
-            total = sum(replicas(one) for one in family.everything)
-            target = shares.new_replicas(deployment, replicas(newest), total)
-        moved = self._resize(deployment, newest, target) or self._shrink_old(deployment, family, newest)
-        if not moved and progress.is_complete(deployment, deployment.get("status", {})):
-            self._clean(deployment, family.old)
+            total = sum(get_replicas(replica_set) for replica_set in replica_sets.all_sets)
+            target = shares.compute_new_replicas(deployment, get_replicas(newest), total)
+        resized = self._resize_set(deployment, newest, target) or self._shrink_old(deployment, replica_sets, newest)
+        if not resized and progress.is_complete(deployment, deployment.get("status", {})):
+            self._prune_history(deployment, replica_sets.old)
         return deployment
 
     def _recreate(self, deployment: Json) -> Json:
-        family = family_of(self._store, deployment)
-        shrunk = [self._resize(deployment, one, 0) for one in family.active_old]
-        if any(shrunk) or self._old_pods_live(family):
-            return self._numbered(deployment)
-        deployment = self._with_newest(deployment)
-        family = family_of(self._store, deployment)
-        if family.newest is not None:
-            self._resize(deployment, family.newest, replicas(deployment))
+        replica_sets = load_replica_sets(self._store, deployment)
+        shrunk = [self._resize_set(deployment, replica_set, 0) for replica_set in replica_sets.active_old]
+        if any(shrunk) or self._has_live_old_pods(replica_sets):
+            return self._sync_revision(deployment)
+        deployment = self._ensure_newest_set(deployment)
+        replica_sets = load_replica_sets(self._store, deployment)
+        if replica_sets.newest is not None:
+            self._resize_set(deployment, replica_sets.newest, get_replicas(deployment))
         if progress.is_complete(deployment, deployment.get("status", {})):
-            self._clean(deployment, family.old)
+            self._prune_history(deployment, replica_sets.old)
         return deployment
 
     # -- ReplicaSets ---------------------------------------------------------------------------------------------------
 
-    def _numbered(self, deployment: Json) -> Json:
+    def _sync_revision(self, deployment: Json) -> Json:
         """Give the newest ReplicaSet, if there is one, the highest revision, and the deployment the same."""
-        family = family_of(self._store, deployment)
-        newest = family.newest
+        replica_sets = load_replica_sets(self._store, deployment)
+        newest = replica_sets.newest
         if newest is None:
             return deployment
-        meta = {**newest["metadata"], "annotations": inherited(deployment, newest, family.next_revision)}
+        meta = {
+            **newest["metadata"],
+            "annotations": inherit_annotations(deployment, newest, replica_sets.next_revision),
+        }
         spec = with_min_ready(newest["spec"], deployment["spec"].get("minReadySeconds", 0))
-        newest = self._store.update(SETS, {**newest, "metadata": meta, "spec": spec})
-        found = f'Found new replica set "{name_of(newest)}"'
-        return self._marked(deployment, annotations_of(newest)[REVISION], "FoundNewReplicaSet", found, only_first=True)
+        newest = self._store.update(REPLICA_SETS, {**newest, "metadata": meta, "spec": spec})
+        message = f'Found new replica set "{get_name(newest)}"'
+        return self._write_revision(
+            deployment, get_annotations(newest)[REVISION], "FoundNewReplicaSet", message, only_first=True
+        )
 
-    def _with_newest(self, deployment: Json) -> Json:
+    def _ensure_newest_set(self, deployment: Json) -> Json:
         """Make sure the ReplicaSet of the current template exists and is numbered."""
-        family = family_of(self._store, deployment)
-        if family.newest is not None:
-            return self._numbered(deployment)
-        made = new_set(deployment, family)
+        replica_sets = load_replica_sets(self._store, deployment)
+        if replica_sets.newest is not None:
+            return self._sync_revision(deployment)
+        created_set = build_replica_set(deployment, replica_sets)
         try:
-            self._store.create(SETS, made)
+            self._store.create(REPLICA_SETS, created_set)
         except AlreadyExists:
             # Not ours, or another template of the same hash: the count gives the next try another name.
             count = deployment.get("status", {}).get("collisionCount", 0) + 1
             status = {**deployment.get("status", {}), "collisionCount": count}
-            self._store.update(_OWN, {**deployment, "status": status}, subresource="status")
+            self._store.update(_RESOURCE, {**deployment, "status": status}, subresource="status")
             raise
-        if replicas(made):
-            self._tell_scaled(deployment, made, 0, replicas(made))
-        created = f'Created new replica set "{name_of(made)}"'
-        return self._marked(deployment, annotations_of(made)[REVISION], "NewReplicaSetCreated", created)
+        if get_replicas(created_set):
+            self._record_scaling(deployment, created_set, 0, get_replicas(created_set))
+        created = f'Created new replica set "{get_name(created_set)}"'
+        return self._write_revision(deployment, get_annotations(created_set)[REVISION], "NewReplicaSetCreated", created)
 
-    def _resize(self, deployment: Json, one: Json, size: int) -> bool:
+    def _resize_set(self, deployment: Json, replica_set: Json, size: int) -> bool:
         """Set a ReplicaSet's size and note the deployment's own; return whether the size changed."""
-        before = replicas(one)
-        meta = {**one["metadata"], "annotations": {**annotations_of(one), **sizes(deployment)}}
-        if before != size or meta["annotations"] != annotations_of(one):
-            self._store.update(SETS, {**one, "metadata": meta, "spec": {**one["spec"], "replicas": size}})
+        before = get_replicas(replica_set)
+        meta = {
+            **replica_set["metadata"],
+            "annotations": {**get_annotations(replica_set), **build_size_annotations(deployment)},
+        }
+        if before != size or meta["annotations"] != get_annotations(replica_set):
+            self._store.update(
+                REPLICA_SETS, {**replica_set, "metadata": meta, "spec": {**replica_set["spec"], "replicas": size}}
+            )
         if before != size:
-            self._tell_scaled(deployment, one, before, size)
+            self._record_scaling(deployment, replica_set, before, size)
         return before != size
 
-    def _tell_scaled(self, deployment: Json, one: Json, before: int, size: int) -> None:
-        way = "up" if size > before else "down"
-        message = f"Scaled {way} replica set {name_of(one)} from {before} to {size}"
-        self._events.tell(deployment, "Normal", "ScalingReplicaSet", message)
+    def _record_scaling(self, deployment: Json, replica_set: Json, before: int, size: int) -> None:
+        direction = "up" if size > before else "down"
+        message = f"Scaled {direction} replica set {get_name(replica_set)} from {before} to {size}"
+        self._events.record(deployment, "Normal", "ScalingReplicaSet", message)
 
-    def _shrink_old(self, deployment: Json, family: Family, newest: Json) -> bool:
+    def _shrink_old(self, deployment: Json, replica_sets: ReplicaSets, newest: Json) -> bool:
         """Take away old pods: broken ones first, then as many good ones as may be missing."""
-        total = sum(replicas(one) for one in family.everything)
-        least = replicas(deployment) - shares.max_unavailable(deployment)
-        missing = replicas(newest) - reported(newest, "availableReplicas")
+        total = sum(get_replicas(replica_set) for replica_set in replica_sets.all_sets)
+        least = get_replicas(deployment) - shares.compute_max_unavailable(deployment)
+        missing = get_replicas(newest) - get_status_count(newest, "availableReplicas")
         allowed = total - least - missing
-        if allowed <= 0 or not family.active_old:
+        if allowed <= 0 or not replica_sets.active_old:
             return False
-        left = {name_of(one): replicas(one) for one in family.old}
-        for one in family.active_old:
-            broken = min(allowed, replicas(one) - reported(one, "availableReplicas"))
+        remaining = {get_name(replica_set): get_replicas(replica_set) for replica_set in replica_sets.old}
+        for replica_set in replica_sets.active_old:
+            broken = min(allowed, get_replicas(replica_set) - get_status_count(replica_set, "availableReplicas"))
             if broken > 0:
-                left[name_of(one)] -= broken
+                remaining[get_name(replica_set)] -= broken
                 allowed -= broken
-        spare = sum(reported(one, "availableReplicas") for one in family.everything) - least
-        for one in family.active_old:
-            taken = max(0, min(spare, left[name_of(one)]))
-            left[name_of(one)] -= taken
-            spare -= taken
-        moved = [self._resize(deployment, one, left[name_of(one)]) for one in family.active_old]
-        return any(moved)
+        removable = (
+            sum(get_status_count(replica_set, "availableReplicas") for replica_set in replica_sets.all_sets) - least
+        )
+        for replica_set in replica_sets.active_old:
+            removed = max(0, min(removable, remaining[get_name(replica_set)]))
+            remaining[get_name(replica_set)] -= removed
+            removable -= removed
+        resized = [
+            self._resize_set(deployment, replica_set, remaining[get_name(replica_set)])
+            for replica_set in replica_sets.active_old
+        ]
+        return any(resized)
 
-    def _old_pods_live(self, family: Family) -> bool:
-        pods = (pod for one in family.old for pod in owned(self._store, one, "pods"))
-        return any(phase(pod) not in {"Succeeded", "Failed"} for pod in pods)
+    def _has_live_old_pods(self, replica_sets: ReplicaSets) -> bool:
+        pods = (pod for replica_set in replica_sets.old for pod in list_owned(self._store, replica_set, "pods"))
+        return any(get_phase(pod) not in {"Succeeded", "Failed"} for pod in pods)
 
     # -- scaling and cleaning ------------------------------------------------------------------------------------------
 
     def _is_scaled(self, deployment: Json) -> bool:
-        wished = str(replicas(deployment))
+        desired_replicas = str(get_replicas(deployment))
         return any(
-            annotations_of(one).get(shares.DESIRED, wished) != wished
-            for one in family_of(self._store, deployment).everything
-            if replicas(one) > 0
+            get_annotations(replica_set).get(shares.DESIRED, desired_replicas) != desired_replicas
+            for replica_set in load_replica_sets(self._store, deployment).all_sets
+            if get_replicas(replica_set) > 0
         )
 
-    def _scale(self, deployment: Json, family: Family) -> None:
-        newest, wished = family.newest, replicas(deployment)
-        active = [one for one in family.everything if replicas(one) > 0]
-        if not family.everything:
+    def _scale_sets(self, deployment: Json, replica_sets: ReplicaSets) -> None:
+        newest, desired_replicas = replica_sets.newest, get_replicas(deployment)
+        active = [replica_set for replica_set in replica_sets.all_sets if get_replicas(replica_set) > 0]
+        if not replica_sets.all_sets:
             return
         if len(active) <= 1:  # the active one, else the newest, else the latest of the old
-            latest = active[0] if active else newest or family.old[-1]
-            self._resize(deployment, latest, wished)
-        elif newest is not None and self._is_saturated(newest, wished):
-            for one in family.active_old:
-                self._resize(deployment, one, 0)
+            latest = active[0] if active else newest or replica_sets.old[-1]
+            self._resize_set(deployment, latest, desired_replicas)
+        elif newest is not None and self._is_saturated(newest, desired_replicas):
+            for replica_set in replica_sets.active_old:
+                self._resize_set(deployment, replica_set, 0)
         elif shares.is_rolling(deployment):
-            shared = shares.proportional(deployment, active)
-            for one in active:
-                self._resize(deployment, one, shared[name_of(one)])
+            shared = shares.scale_proportionally(deployment, active)
+            for replica_set in active:
+                self._resize_set(deployment, replica_set, shared[get_name(replica_set)])
 
     @staticmethod
-    def _is_saturated(newest: Json, wished: int) -> bool:
-        desired = annotations_of(newest).get(shares.DESIRED)
-        return replicas(newest) == wished == reported(newest, "availableReplicas") and desired == str(wished)
+    def _is_saturated(newest: Json, desired_replicas: int) -> bool:
+        desired = get_annotations(newest).get(shares.DESIRED)
+        return get_replicas(newest) == desired_replicas == get_status_count(
+            newest, "availableReplicas"
+        ) and desired == str(desired_replicas)
 
-    def _clean(self, deployment: Json, old: Sequence[Json]) -> None:
-        for one in surplus(deployment, old):
-            self._store.delete(SETS, namespace_of(one), name_of(one))
+    def _prune_history(self, deployment: Json, old: Sequence[Json]) -> None:
+        for replica_set in find_surplus_sets(deployment, old):
+            self._store.delete(REPLICA_SETS, get_namespace(replica_set), get_name(replica_set))
 
     # -- status --------------------------------------------------------------------------------------------------------
 
     def _note_pause(self, deployment: Json) -> Json:
-        current = condition(deployment, "Progressing")
+        current = get_condition(deployment, "Progressing")
         if not progress.has_deadline(deployment) or (current is not None and current["reason"] == progress.TIMED_OUT):
             return deployment
         paused = bool(deployment["spec"].get("paused"))
         if paused == (current is not None and current["reason"] == "DeploymentPaused"):
             return deployment
         word = "paused" if paused else "resumed"
-        fresh = new(
+        new_condition = build_condition(
             "Progressing", "Unknown", f"Deployment{word.capitalize()}", f"Deployment is {word}", self._store.now
         )
-        return self._with_condition(deployment, fresh)
+        return self._write_condition(deployment, new_condition)
 
-    def _with_condition(self, deployment: Json, fresh: Json) -> Json:
+    def _write_condition(self, deployment: Json, new_condition: Json) -> Json:
         status = deployment.get("status", {})
-        status = {**status, "conditions": put(status.get("conditions") or (), fresh)}
-        return self._store.update(_OWN, {**deployment, "status": status}, subresource="status")
+        status = {**status, "conditions": set_condition(status.get("conditions") or (), new_condition)}
+        return self._store.update(_RESOURCE, {**deployment, "status": status}, subresource="status")
 
-    def _marked(self, deployment: Json, number: str, reason: str, message: str, *, only_first: bool = False) -> Json:
+    def _write_revision(
+        self, deployment: Json, number: str, reason: str, message: str, *, only_first: bool = False
+    ) -> Json:
         """Write the revision on the deployment and say why it is progressing (``only_first``: unless that is known)."""
-        notes = {**annotations_of(deployment), REVISION: number}
-        deployment = {**deployment, "metadata": {**deployment["metadata"], "annotations": notes}}
-        known = condition(deployment, "Progressing") is not None and only_first
-        if progress.has_deadline(deployment) and not known:
-            return self._with_condition(deployment, new("Progressing", "True", reason, message, self._store.now))
-        return self._store.update(_OWN, deployment, subresource="status")
+        annotations = {**get_annotations(deployment), REVISION: number}
+        deployment = {**deployment, "metadata": {**deployment["metadata"], "annotations": annotations}}
+        has_condition = get_condition(deployment, "Progressing") is not None and only_first
+        if progress.has_deadline(deployment) and not has_condition:
+            return self._write_condition(
+                deployment, build_condition("Progressing", "True", reason, message, self._store.now)
+            )
+        return self._store.update(_RESOURCE, deployment, subresource="status")
 
-    def _report(self, deployment: Json, *, judge: bool) -> Json:
-        family = family_of(self._store, deployment)
-        measure = progress.judged if judge else progress.counted
-        status = measure(deployment, family.newest, family.everything, self._store.now)
-        return self._store.update(_OWN, {**deployment, "status": status}, subresource="status")
+    def _write_status(self, deployment: Json, *, assess_progress: bool) -> Json:
+        replica_sets = load_replica_sets(self._store, deployment)
+        measure = progress.compute_rollout_status if assess_progress else progress.compute_base_status
+        status = measure(deployment, replica_sets.newest, replica_sets.all_sets, self._store.now)
+        return self._store.update(_RESOURCE, {**deployment, "status": status}, subresource="status")

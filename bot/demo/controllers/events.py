@@ -9,8 +9,8 @@ from hashlib import sha256
 from typing import Literal
 
 from bot.demo.controllers.loop import Key
-from bot.demo.objects import Json, moment, name_of, namespace_of, stamp
-from bot.demo.store import Event, Store
+from bot.demo.objects import Json, format_time, get_name, get_namespace, parse_time
+from bot.demo.store import ObjectStore, StoreEvent
 
 RETENTION = timedelta(hours=1)  # kube-apiserver --event-ttl
 
@@ -18,42 +18,42 @@ EventKind = Literal["Normal", "Warning"]
 
 
 @dataclass(frozen=True, slots=True)
-class Recorder:
+class EventRecorder:
     """Writes events as one component; ``host`` is the kubelet's node."""
 
-    store: Store
+    store: ObjectStore
     component: str
     host: str = ""
 
-    def on(self, host: str) -> Recorder:
-        return Recorder(self.store, self.component, host)
+    def with_host(self, host: str) -> EventRecorder:
+        return EventRecorder(self.store, self.component, host)
 
-    def tell(self, about: Json, kind: EventKind, reason: str, message: str, *, field: str = "") -> None:
+    def record(self, obj: Json, kind: EventKind, reason: str, message: str, *, field: str = "") -> None:
         """Record that something happened to an object; ``field`` is the part, such as ``spec.containers{web}``.
 
         A repeat raises the count and the last time of the event there is (client-go's EventCorrelator). The name is
         made from what makes two events the same, so finding it needs no search.
         """
-        meta = about["metadata"]
-        namespace = namespace_of(about) or "default"
-        space = self.store.find("namespaces", "", namespace)
-        if space is None or space["metadata"].get("deletionTimestamp"):
+        meta = obj["metadata"]
+        namespace = get_namespace(obj) or "default"
+        namespace_object = self.store.find("namespaces", "", namespace)
+        if namespace_object is None or namespace_object["metadata"].get("deletionTimestamp"):
             return  # the server would refuse it
         involved: Json = {
-            "kind": about["kind"],
-            "namespace": namespace_of(about),
-            "name": name_of(about),
+            "kind": obj["kind"],
+            "namespace": get_namespace(obj),
+            "name": get_name(obj),
             "uid": meta["uid"],
-            "apiVersion": about["apiVersion"],
+            "apiVersion": obj["apiVersion"],
             "resourceVersion": meta["resourceVersion"],
             "fieldPath": field,
         }
-        same = "\n".join((meta["uid"], kind, reason, message, field, self.component, self.host))
-        name = f"{name_of(about)}.{sha256(same.encode()).hexdigest()[:16]}"
-        now = stamp(self.store.now)
-        known = self.store.find("events", namespace, name)
-        if known is not None:
-            self.store.update("events", {**known, "count": known["count"] + 1, "lastTimestamp": now})
+        identity = "\n".join((meta["uid"], kind, reason, message, field, self.component, self.host))
+        name = f"{get_name(obj)}.{sha256(identity.encode()).hexdigest()[:16]}"
+        now = format_time(self.store.now)
+        existing = self.store.find("events", namespace, name)
+        if existing is not None:
+            self.store.update("events", {**existing, "count": existing["count"] + 1, "lastTimestamp": now})
             return
         self.store.create(
             "events",
@@ -79,20 +79,20 @@ class Recorder:
 class EventExpiry:
     """Deletes events that nothing has added to for an hour."""
 
-    def __init__(self, store: Store) -> None:
+    def __init__(self, store: ObjectStore) -> None:
         self._store = store
 
-    def concerns(self, event: Event) -> Iterable[Key]:
+    def map_to_keys(self, event: StoreEvent) -> Iterable[Key]:
         if event.resource == "events" and event.type == "ADDED":
-            yield namespace_of(event.object), name_of(event.object)
+            yield get_namespace(event.object), get_name(event.object)
 
     def reconcile(self, key: Key) -> float | None:
         event = self._store.find("events", *key)
         if event is None:
             return None
         last = event.get("lastTimestamp") or event.get("eventTime") or event["metadata"]["creationTimestamp"]
-        left = (moment(last) + RETENTION - self._store.now).total_seconds()
-        if left > 0:
-            return left
+        seconds_left = (parse_time(last) + RETENTION - self._store.now).total_seconds()
+        if seconds_left > 0:
+            return seconds_left
         self._store.delete("events", *key)
         return None

@@ -9,13 +9,13 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from bot.demo.controllers import shares
-from bot.demo.controllers.owners import owned, reference
-from bot.demo.controllers.shares import replicas, reported
-from bot.demo.controllers.template import HASH_LABEL, essence, short_hash
-from bot.demo.objects import Json, annotations_of, copied, name_of, namespace_of
-from bot.demo.store import Store
+from bot.demo.controllers.owners import build_owner_ref, list_owned
+from bot.demo.controllers.shares import get_replicas, get_status_count
+from bot.demo.controllers.template import HASH_LABEL, make_short_hash, normalize_template
+from bot.demo.objects import Json, deep_copy, get_annotations, get_name, get_namespace
+from bot.demo.store import ObjectStore
 
-SETS = "replicasets.apps"
+REPLICA_SETS = "replicasets.apps"
 REVISION = "deployment.kubernetes.io/revision"
 
 _HISTORY = "deployment.kubernetes.io/revision-history"
@@ -32,57 +32,59 @@ _NOT_COPIED = frozenset(
 
 
 @dataclass(frozen=True, slots=True)
-class Family:
+class ReplicaSets:
     """The ReplicaSet of the current template (the oldest that equals it), and the others, oldest first."""
 
     newest: Json | None
     old: tuple[Json, ...]
 
     @property
-    def everything(self) -> tuple[Json, ...]:
+    def all_sets(self) -> tuple[Json, ...]:
         return self.old if self.newest is None else (*self.old, self.newest)
 
     @property
     def active_old(self) -> tuple[Json, ...]:
-        return tuple(one for one in self.old if replicas(one) > 0)
+        return tuple(replica_set for replica_set in self.old if get_replicas(replica_set) > 0)
 
     @property
     def next_revision(self) -> int:
         """The number that the newest must have: above all the old ones."""
-        return max((revision_of(one) for one in self.old), default=0) + 1
+        return max((get_revision(replica_set) for replica_set in self.old), default=0) + 1
 
 
-def family_of(store: Store, deployment: Json) -> Family:
-    sets = owned(store, deployment, SETS)
-    wished = essence(deployment["spec"]["template"])
-    newest = next((one for one in sets if essence(one["spec"]["template"]) == wished), None)
-    return Family(newest, tuple(one for one in sets if one is not newest))
+def load_replica_sets(store: ObjectStore, deployment: Json) -> ReplicaSets:
+    sets = list_owned(store, deployment, REPLICA_SETS)
+    template = normalize_template(deployment["spec"]["template"])
+    newest = next(
+        (replica_set for replica_set in sets if normalize_template(replica_set["spec"]["template"]) == template), None
+    )
+    return ReplicaSets(newest, tuple(replica_set for replica_set in sets if replica_set is not newest))
 
 
-def revision_of(obj: Json) -> int:
+def get_revision(obj: Json) -> int:
     """Return the revision an object is annotated with; none or nonsense counts as 0."""
-    text = annotations_of(obj).get(REVISION, "0")
+    text = get_annotations(obj).get(REVISION, "0")
     return int(text) if text.isdecimal() else 0
 
 
-def inherited(deployment: Json, newest: Json, number: int) -> dict[str, str]:
+def inherit_annotations(deployment: Json, newest: Json, number: int) -> dict[str, str]:
     """Return the annotations of the newest ReplicaSet: its own, the deployment's, and the revision ``number``.
 
     A number it had before is kept in its history; it never goes down.
     """
-    wanted = dict(annotations_of(newest))
-    wanted |= {key: value for key, value in annotations_of(deployment).items() if key not in _NOT_COPIED}
-    if revision_of(newest) < number:
-        if REVISION in wanted:
-            wanted[_HISTORY] = ",".join(filter(None, (wanted.get(_HISTORY), wanted[REVISION])))
-        wanted[REVISION] = str(number)
-    return wanted
+    annotations = dict(get_annotations(newest))
+    annotations |= {key: value for key, value in get_annotations(deployment).items() if key not in _NOT_COPIED}
+    if get_revision(newest) < number:
+        if REVISION in annotations:
+            annotations[_HISTORY] = ",".join(filter(None, (annotations.get(_HISTORY), annotations[REVISION])))
+        annotations[REVISION] = str(number)
+    return annotations
 
 
-def sizes(deployment: Json) -> dict[str, str]:
+def build_size_annotations(deployment: Json) -> dict[str, str]:
     """Return the annotations by which a ReplicaSet remembers how large the deployment was."""
-    wished = replicas(deployment)
-    return {shares.DESIRED: str(wished), shares.MAX: str(wished + shares.max_surge(deployment))}
+    desired = get_replicas(deployment)
+    return {shares.DESIRED: str(desired), shares.MAX: str(desired + shares.compute_max_surge(deployment))}
 
 
 def with_min_ready(spec: Json, seconds: int) -> Json:
@@ -91,39 +93,44 @@ def with_min_ready(spec: Json, seconds: int) -> Json:
     return {**rest, "minReadySeconds": seconds} if seconds else rest
 
 
-def new_set(deployment: Json, family: Family) -> Json:
+def build_replica_set(deployment: Json, replica_sets: ReplicaSets) -> Json:
     """Return the ReplicaSet of the current template as it is to be created, as large as it may be now."""
     template, selector = deployment["spec"]["template"], deployment["spec"]["selector"]
-    digest = short_hash(template, deployment.get("status", {}).get("collisionCount"))
+    digest = make_short_hash(template, deployment.get("status", {}).get("collisionCount"))
     labels = {**(template["metadata"].get("labels") or {}), HASH_LABEL: digest}
     spec: Json = {
-        "replicas": shares.new_replicas(deployment, 0, sum(replicas(one) for one in family.old)),
+        "replicas": shares.compute_new_replicas(
+            deployment, 0, sum(get_replicas(replica_set) for replica_set in replica_sets.old)
+        ),
         "selector": {**selector, "matchLabels": {**(selector.get("matchLabels") or {}), HASH_LABEL: digest}},
-        "template": {**copied(template), "metadata": {**copied(template["metadata"]), "labels": labels}},
+        "template": {**deep_copy(template), "metadata": {**deep_copy(template["metadata"]), "labels": labels}},
     }
-    made: Json = {
+    created_set: Json = {
         "apiVersion": "apps/v1",
         "kind": "ReplicaSet",
         "metadata": {
-            "name": f"{name_of(deployment)}-{digest}",
-            "namespace": namespace_of(deployment),
+            "name": f"{get_name(deployment)}-{digest}",
+            "namespace": get_namespace(deployment),
             "labels": labels,
-            "ownerReferences": [reference(deployment)],
+            "ownerReferences": [build_owner_ref(deployment)],
         },
         "spec": with_min_ready(spec, deployment["spec"].get("minReadySeconds", 0)),
     }
-    made["metadata"]["annotations"] = {**inherited(deployment, made, family.next_revision), **sizes(deployment)}
-    return made
+    created_set["metadata"]["annotations"] = {
+        **inherit_annotations(deployment, created_set, replica_sets.next_revision),
+        **build_size_annotations(deployment),
+    }
+    return created_set
 
 
-def surplus(deployment: Json, old: Sequence[Json]) -> list[Json]:
+def find_surplus_sets(deployment: Json, old: Sequence[Json]) -> list[Json]:
     """Return the oldest empty ReplicaSets beyond the history limit; those that still have pods are left alone."""
-    living = [one for one in old if not one["metadata"].get("deletionTimestamp")]
-    count = max(0, len(living) - deployment["spec"].get("revisionHistoryLimit", 10))
+    not_deleted = [replica_set for replica_set in old if not replica_set["metadata"].get("deletionTimestamp")]
+    count = max(0, len(not_deleted) - deployment["spec"].get("revisionHistoryLimit", 10))
     return [
-        one
-        for one in sorted(living, key=revision_of)[:count]
-        if not replicas(one)
-        and not reported(one, "replicas")
-        and reported(one, "observedGeneration") >= one["metadata"]["generation"]
+        replica_set
+        for replica_set in sorted(not_deleted, key=get_revision)[:count]
+        if not get_replicas(replica_set)
+        and not get_status_count(replica_set, "replicas")
+        and get_status_count(replica_set, "observedGeneration") >= replica_set["metadata"]["generation"]
     ]

@@ -5,26 +5,33 @@ from __future__ import annotations
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 
-from bot.demo.controllers.conditions import find, without
-from bot.demo.objects import Json, moment, stamp
+from bot.demo.controllers.conditions import find_condition, without_condition
+from bot.demo.objects import Json, format_time, parse_time
 
-Target = tuple[str, str, str]
+EndCondition = tuple[str, str, str]
 """The condition by which a job is to end: type, reason, message."""
 
-_SUCCESS: Target = ("SuccessCriteriaMet", "CompletionsReached", "Reached expected number of succeeded pods")
-_TOO_MANY_FAILED: Target = ("FailureTarget", "BackoffLimitExceeded", "Job has reached the specified backoff limit")
-_TOO_LATE: Target = ("FailureTarget", "DeadlineExceeded", "Job was active longer than specified deadline")
-_LAST = {"SuccessCriteriaMet": "Complete", "FailureTarget": "Failed"}
+_SUCCESS: EndCondition = ("SuccessCriteriaMet", "CompletionsReached", "Reached expected number of succeeded pods")
+_TOO_MANY_FAILED: EndCondition = (
+    "FailureTarget",
+    "BackoffLimitExceeded",
+    "Job has reached the specified backoff limit",
+)
+_TOO_LATE: EndCondition = ("FailureTarget", "DeadlineExceeded", "Job was active longer than specified deadline")
+_FINAL_CONDITION = {"SuccessCriteriaMet": "Complete", "FailureTarget": "Failed"}
 
 
-def ending_of(job: Json) -> Json | None:
+def find_end_condition(job: Json) -> Json | None:
     """Return the condition that says how a job has ended, Complete or Failed, or None while it goes on."""
-    listed = job.get("status", {}).get("conditions") or ()
-    return next((one for one in listed if one["type"] in _LAST.values() and one["status"] == "True"), None)
+    conditions = job.get("status", {}).get("conditions") or ()
+    return next(
+        (entry for entry in conditions if entry["type"] in _FINAL_CONDITION.values() and entry["status"] == "True"),
+        None,
+    )
 
 
 @dataclass(slots=True)
-class Look:
+class JobState:
     """One look at a job: its status as it becomes, and its active pods."""
 
     job: Json
@@ -32,83 +39,85 @@ class Look:
     active: list[Json]
 
     @property
-    def done(self) -> int:
+    def succeeded(self) -> int:
         return int(self.status["succeeded"])
 
     @property
-    def wanted(self) -> int:
+    def desired_active(self) -> int:
         """How many pods are to run now."""
         spec = self.job["spec"]
         if spec.get("suspend"):
             return 0
         if "completions" in spec:
-            return max(0, min(int(spec["completions"]) - self.done, int(spec["parallelism"])))
+            return max(0, min(int(spec["completions"]) - self.succeeded, int(spec["parallelism"])))
         # A work queue: there are no new pods once one of them has found it empty.
-        return len(self.active) if self.done else int(spec["parallelism"])
+        return len(self.active) if self.succeeded else int(spec["parallelism"])
 
-    def time_left(self, now: datetime) -> float | None:
+    def compute_time_left(self, now: datetime) -> float | None:
         seconds = self.job["spec"].get("activeDeadlineSeconds")
         if seconds is None or "startTime" not in self.status:
             return None
-        return (moment(self.status["startTime"]) + timedelta(seconds=seconds) - now).total_seconds()
+        return (parse_time(self.status["startTime"]) + timedelta(seconds=seconds) - now).total_seconds()
 
-    def target(self, now: datetime) -> Target | None:
+    def decide_end(self, now: datetime) -> EndCondition | None:
         """Return how the job is to end, if that is decided before its pods are looked after."""
         spec = self.job["spec"]
-        for known in self.status.get("conditions") or ():
-            if known["type"] in _LAST:
-                return known["type"], known["reason"], known["message"]
+        for existing in self.status.get("conditions") or ():
+            if existing["type"] in _FINAL_CONDITION:
+                return existing["type"], existing["reason"], existing["message"]
         restarts = sum(
-            one.get("restartCount", 0) for pod in self.active for one in pod["status"].get("containerStatuses") or ()
+            entry.get("restartCount", 0)
+            for pod in self.active
+            for entry in pod["status"].get("containerStatuses") or ()
         )
         in_place = spec["template"]["spec"]["restartPolicy"] == "OnFailure" and restarts >= max(1, spec["backoffLimit"])
         if self.status["failed"] > spec["backoffLimit"] or in_place:
             return _TOO_MANY_FAILED
-        left = self.time_left(now)
-        return _TOO_LATE if left is not None and left <= 0 else None
+        seconds_left = self.compute_time_left(now)
+        return _TOO_LATE if seconds_left is not None and seconds_left <= 0 else None
 
-    def success(self) -> Target | None:
-        wanted = self.job["spec"].get("completions", 1)
-        return _SUCCESS if self.done >= wanted and not self.active else None
+    def decide_success(self) -> EndCondition | None:
+        completions = self.job["spec"].get("completions", 1)
+        return _SUCCESS if self.succeeded >= completions and not self.active else None
 
 
-def suspension(look: Look, now: datetime) -> tuple[str, str] | None:
+def update_suspension(state: JobState, now: datetime) -> tuple[str, str] | None:
     """Note in the status that a job was suspended or resumed; return the event that tells it, if that is new."""
-    known = find(look.status.get("conditions") or (), "Suspended")
-    is_suspended = bool(look.job["spec"].get("suspend"))
-    if is_suspended == (known is not None and known["status"] == "True"):
+    existing = find_condition(state.status.get("conditions") or (), "Suspended")
+    is_suspended = bool(state.job["spec"].get("suspend"))
+    if is_suspended == (existing is not None and existing["status"] == "True"):
         return None
     word = "suspended" if is_suspended else "resumed"
     reason, message = f"Job{word.capitalize()}", f"Job {word}"
-    _add(look, "Suspended", "True" if is_suspended else "False", reason, message, now)
-    look.status.pop("startTime", None)
+    _add_condition(state, "Suspended", "True" if is_suspended else "False", reason, message, now)
+    state.status.pop("startTime", None)
     if not is_suspended:
-        look.status["startTime"] = stamp(now)  # the deadline counts from here
+        state.status["startTime"] = format_time(now)  # the deadline counts from here
     return word.capitalize(), message
 
 
-def ended(look: Look, target: Target | None, now: datetime, *, is_over: bool) -> Target | None:
+def record_end(state: JobState, target: EndCondition | None, now: datetime, *, is_over: bool) -> EndCondition | None:
     """Note in the status how a job is to end and, when it is over, that it has; return the last condition then."""
     if target is None:
         return None
     kind, reason, message = target
-    if find(look.status.get("conditions") or (), kind) is None:
-        _add(look, kind, "True", reason, message, now)
+    if find_condition(state.status.get("conditions") or (), kind) is None:
+        _add_condition(state, kind, "True", reason, message, now)
     if not is_over:
         return None
-    _add(look, _LAST[kind], "True", reason, message, now)
+    _add_condition(state, _FINAL_CONDITION[kind], "True", reason, message, now)
     if kind == "SuccessCriteriaMet":
-        look.status["completionTime"] = stamp(now)
-    return _LAST[kind], reason, message
+        state.status["completionTime"] = format_time(now)
+    return _FINAL_CONDITION[kind], reason, message
 
 
-def _add(look: Look, kind: str, status: str, reason: str, message: str, now: datetime) -> None:
-    fresh = {
+def _add_condition(state: JobState, kind: str, status: str, reason: str, message: str, now: datetime) -> None:
+    new_condition = {
         "type": kind,
         "status": status,
-        "lastProbeTime": stamp(now),
-        "lastTransitionTime": stamp(now),
+        "lastProbeTime": format_time(now),
+        "lastTransitionTime": format_time(now),
         "reason": reason,
         "message": message,
     }
-    look.status["conditions"] = [*without(look.status.get("conditions") or (), kind), fresh]
+    state.status["conditions"] = [*without_condition(state.status.get("conditions") or (), kind), new_condition]

@@ -11,34 +11,34 @@ from dataclasses import dataclass
 from datetime import datetime, timedelta
 
 from bot.demo.controllers import podstate
-from bot.demo.controllers.events import Recorder
+from bot.demo.controllers.events import EventRecorder
 from bot.demo.controllers.job_indexes import (
-    index_of,
+    format_indexes,
+    get_index,
     is_indexed,
-    next_indexes,
-    read_indexes,
+    parse_indexes,
+    pick_next_indexes,
     with_index,
-    written_indexes,
 )
-from bot.demo.controllers.job_status import Look, Target, ended, ending_of, suspension
+from bot.demo.controllers.job_status import EndCondition, JobState, find_end_condition, record_end, update_suspension
 from bot.demo.controllers.loop import Key
-from bot.demo.controllers.owners import adopt, controller_of, owned, owner_keys
-from bot.demo.controllers.template import CreatePod, pod_from
-from bot.demo.controllers.tempo import Tempo
-from bot.demo.objects import Json, moment, name_of, namespace_of, stamp
+from bot.demo.controllers.owners import adopt_orphans, find_owner_keys, get_controller_ref, list_owned
+from bot.demo.controllers.template import CreatePod, build_pod
+from bot.demo.controllers.tempo import Delays
+from bot.demo.objects import Json, format_time, get_name, get_namespace, parse_time
 from bot.demo.status import ApiError
-from bot.demo.store import Event, Store
+from bot.demo.store import ObjectStore, StoreEvent
 
 JOBS = "jobs.batch"
 _TRACKED = "batch.kubernetes.io/job-tracking"  # a finalizer: this pod has not been counted yet
 
 
-def delete_job(store: Store, job: Json) -> None:
+def delete_job(store: ObjectStore, job: Json) -> None:
     """Delete a job and its pods, as the garbage collector would after it."""
-    pods = owned(store, job, "pods")
-    store.delete(JOBS, namespace_of(job), name_of(job))
+    pods = list_owned(store, job, "pods")
+    store.delete(JOBS, get_namespace(job), get_name(job))
     for pod in pods:
-        store.delete("pods", namespace_of(pod), name_of(pod))
+        store.delete("pods", get_namespace(pod), get_name(pod))
 
 
 @dataclass(slots=True)
@@ -50,66 +50,66 @@ class _Failures:
 
 
 class JobController:
-    def __init__(self, store: Store, create_pod: CreatePod, tempo: Tempo) -> None:
+    def __init__(self, store: ObjectStore, create_pod: CreatePod, delays: Delays) -> None:
         self._store = store
         self._create_pod = create_pod
-        self._tempo = tempo
-        self._events = Recorder(store, "job-controller")
+        self._delays = delays
+        self._events = EventRecorder(store, "job-controller")
         self._failures: dict[str, _Failures] = {}
 
-    def concerns(self, event: Event) -> Iterable[Key]:
+    def map_to_keys(self, event: StoreEvent) -> Iterable[Key]:
         if event.resource == JOBS:
-            yield namespace_of(event.object), name_of(event.object)
+            yield get_namespace(event.object), get_name(event.object)
         elif event.resource == "pods":
-            yield from owner_keys(self._store, event, "Job", JOBS)
+            yield from find_owner_keys(self._store, event, "Job", JOBS)
 
     def reconcile(self, key: Key) -> float | None:
         job = self._store.find(JOBS, *key)
         if job is None:
-            self._release(pod for pod in self._store.list("pods", key[0]) if _is_left_by(pod, key[1]))
+            self._remove_finalizers(pod for pod in self._store.list("pods", key[0]) if _is_orphan_of(pod, key[1]))
             return None
-        if (ending := ending_of(job)) is not None:
+        if (end_condition := find_end_condition(job)) is not None:
             self._failures.pop(job["metadata"]["uid"], None)
-            return self._expire(job, moment(ending["lastTransitionTime"]))
-        adopt(self._store, job, "pods")
-        look = self._count(job)
-        target, wait = look.target(self._store.now), None
+            return self._expire_job(job, parse_time(end_condition["lastTransitionTime"]))
+        adopt_orphans(self._store, job, "pods")
+        state = self._count_pods(job)
+        target, wait = state.decide_end(self._store.now), None
         if target is not None:
-            self._stop(look, look.active)
+            self._stop_pods(state, state.active)
         elif not job["metadata"].get("deletionTimestamp"):
-            wait = self._manage(look)
-            target = look.success()
+            wait = self._manage_pods(state)
+            target = state.decide_success()
             if target is None:
-                self._note_suspension(look)
-        self._report(look, target)
+                self._note_suspension(state)
+        self._write_status(state, target)
         return wait
 
-    def _expire(self, job: Json, since: datetime) -> float | None:
+    def _expire_job(self, job: Json, since: datetime) -> float | None:
         """Delete a job some time after its end, if it has a TTL (pkg/controller/ttlafterfinished)."""
         seconds = job["spec"].get("ttlSecondsAfterFinished")
         if seconds is None:
             return None
-        left = (since + timedelta(seconds=seconds) - self._store.now).total_seconds()
-        if left > 0:
-            return left
+        seconds_left = (since + timedelta(seconds=seconds) - self._store.now).total_seconds()
+        if seconds_left > 0:
+            return seconds_left
         delete_job(self._store, job)
         return None
 
     # -- counting ------------------------------------------------------------------------------------------------------
 
-    def _count(self, job: Json) -> Look:
+    def _count_pods(self, job: Json) -> JobState:
         """Count the pods that have ended since the last look. The finalizer that marks them goes with the count."""
-        pods = owned(self._store, job, "pods")
+        pods = list_owned(self._store, job, "pods")
         fresh = [pod for pod in pods if _TRACKED in (pod["metadata"].get("finalizers") or ())]
-        succeeded = [pod for pod in fresh if podstate.phase(pod) == "Succeeded"]
+        succeeded = [pod for pod in fresh if podstate.get_phase(pod) == "Succeeded"]
         # A pod that is deleted counts as failed: it may never come to say so itself.
-        failed = [pod for pod in fresh if podstate.phase(pod) == "Failed" or podstate.is_terminating(pod)]
+        failed = [pod for pod in fresh if podstate.get_phase(pod) == "Failed" or podstate.is_terminating(pod)]
         failed = [pod for pod in failed if pod not in succeeded]
         status = dict(job.get("status") or {})
         status["failed"] = status.get("failed", 0) + len(failed)
         if is_indexed(job):
-            done = read_indexes(status.get("completedIndexes", "")) | {index_of(pod) for pod in succeeded}
-            status |= {"completedIndexes": written_indexes(done), "succeeded": len(done)}
+            done = parse_indexes(status.get("completedIndexes", "")) | {get_index(pod) for pod in succeeded}
+            status |= {"completedIndexes": format_indexes(done), "succeeded": len(done)}
         else:
             status["succeeded"] = status.get("succeeded", 0) + len(succeeded)
         failures = self._failures.setdefault(job["metadata"]["uid"], _Failures())
@@ -117,91 +117,95 @@ class JobController:
             failures.count, failures.last = 0, None
         elif failed:
             failures.count, failures.last = failures.count + len(failed), self._store.now
-        self._release((*succeeded, *failed))
+        self._remove_finalizers((*succeeded, *failed))
         if not job["spec"].get("suspend"):
-            status.setdefault("startTime", stamp(self._store.now))
-        return Look(job, status, [pod for pod in pods if podstate.is_active(pod)])
+            status.setdefault("startTime", format_time(self._store.now))
+        return JobState(job, status, [pod for pod in pods if podstate.is_active(pod)])
 
-    def _release(self, pods: Iterable[Json]) -> None:
+    def _remove_finalizers(self, pods: Iterable[Json]) -> None:
         for pod in list(pods):
-            left = [one for one in pod["metadata"]["finalizers"] if one != _TRACKED]
+            remaining = [finalizer for finalizer in pod["metadata"]["finalizers"] if finalizer != _TRACKED]
             meta = {key: value for key, value in pod["metadata"].items() if key != "finalizers"}
-            self._store.update("pods", {**pod, "metadata": {**meta, **({"finalizers": left} if left else {})}})
+            self._store.update(
+                "pods", {**pod, "metadata": {**meta, **({"finalizers": remaining} if remaining else {})}}
+            )
 
     # -- pods ----------------------------------------------------------------------------------------------------------
 
-    def _manage(self, look: Look) -> float | None:
+    def _manage_pods(self, state: JobState) -> float | None:
         """Create or delete what is missing or too much; return the seconds until the next look."""
-        surplus = len(look.active) - look.wanted
+        surplus = len(state.active) - state.desired_active
         if surplus > 0:
-            chosen = podstate.deletion_order(look.active, {})[:surplus]
-            self._stop(look, chosen)
-            self._release(self._store.get("pods", namespace_of(pod), name_of(pod)) for pod in chosen)
-        waits = [look.time_left(self._store.now)]
+            chosen = podstate.sort_for_deletion(state.active, {})[:surplus]
+            self._stop_pods(state, chosen)
+            self._remove_finalizers(self._store.get("pods", get_namespace(pod), get_name(pod)) for pod in chosen)
+        waits = [state.compute_time_left(self._store.now)]
         if surplus < 0:
-            waits.append(self._back_off(look.job) or self._start(look, -surplus))
+            waits.append(self._compute_back_off(state.job) or self._start_pods(state, -surplus))
         return min((wait for wait in waits if wait), default=None)
 
-    def _back_off(self, job: Json) -> float:
+    def _compute_back_off(self, job: Json) -> float:
         """Return the seconds until a pod may replace a failed one."""
         failures = self._failures[job["metadata"]["uid"]]
         if failures.last is None:
             return 0
-        wait = min(self._tempo.back_off * 2.0 ** min(failures.count - 1, 10), self._tempo.back_off_cap)
+        wait = min(self._delays.back_off * 2.0 ** min(failures.count - 1, 10), self._delays.back_off_cap)
         return max(0.0, (failures.last + timedelta(seconds=wait) - self._store.now).total_seconds())
 
-    def _start(self, look: Look, count: int) -> float:
+    def _start_pods(self, state: JobState, count: int) -> float:
         """Create pods; return the seconds until another try if the server refused one."""
-        job = look.job
-        taken = read_indexes(look.status.get("completedIndexes", "")) | {index_of(pod) for pod in look.active}
-        for index in next_indexes(taken, count):
-            pod = pod_from(job, job["spec"]["template"])
+        job = state.job
+        used_indexes = parse_indexes(state.status.get("completedIndexes", "")) | {
+            get_index(pod) for pod in state.active
+        }
+        for index in pick_next_indexes(used_indexes, count):
+            pod = build_pod(job, job["spec"]["template"])
             pod["metadata"]["finalizers"] = [_TRACKED]
             try:
-                made = self._create_pod(with_index(pod, name_of(job), index) if is_indexed(job) else pod)
+                created = self._create_pod(with_index(pod, get_name(job), index) if is_indexed(job) else pod)
             except ApiError as refusal:
-                self._events.tell(job, "Warning", "FailedCreate", f"Error creating: {refusal.message}")
-                return self._tempo.retry
-            look.active.append(made)
-            self._events.tell(job, "Normal", "SuccessfulCreate", f"Created pod: {name_of(made)}")
+                self._events.record(job, "Warning", "FailedCreate", f"Error creating: {refusal.message}")
+                return self._delays.retry
+            state.active.append(created)
+            self._events.record(job, "Normal", "SuccessfulCreate", f"Created pod: {get_name(created)}")
         return 0
 
-    def _stop(self, look: Look, pods: Sequence[Json]) -> None:
+    def _stop_pods(self, state: JobState, pods: Sequence[Json]) -> None:
         for pod in tuple(pods):
-            self._store.delete("pods", namespace_of(pod), name_of(pod))
-            look.active.remove(pod)
-            self._events.tell(look.job, "Normal", "SuccessfulDelete", f"Deleted pod: {name_of(pod)}")
+            self._store.delete("pods", get_namespace(pod), get_name(pod))
+            state.active.remove(pod)
+            self._events.record(state.job, "Normal", "SuccessfulDelete", f"Deleted pod: {get_name(pod)}")
 
     # -- status --------------------------------------------------------------------------------------------------------
 
-    def _note_suspension(self, look: Look) -> None:
-        if (turned := suspension(look, self._store.now)) is not None:
-            self._events.tell(look.job, "Normal", *turned)
+    def _note_suspension(self, state: JobState) -> None:
+        if (suspension_event := update_suspension(state, self._store.now)) is not None:
+            self._events.record(state.job, "Normal", *suspension_event)
 
-    def _report(self, look: Look, target: Target | None) -> None:
+    def _write_status(self, state: JobState, target: EndCondition | None) -> None:
         """Write the status. The job has ended when it is to end and none of its pods is left on a node."""
-        ending = [pod for pod in owned(self._store, look.job, "pods") if podstate.is_terminating(pod)]
-        over = ended(look, target, self._store.now, is_over=not ending and not look.active)
-        look.status |= {
-            "ready": sum(podstate.is_ready(pod) for pod in look.active),
-            "terminating": len(ending),
+        terminating = [pod for pod in list_owned(self._store, state.job, "pods") if podstate.is_terminating(pod)]
+        final_condition = record_end(state, target, self._store.now, is_over=not terminating and not state.active)
+        state.status |= {
+            "ready": sum(podstate.is_ready(pod) for pod in state.active),
+            "terminating": len(terminating),
             "uncountedTerminatedPods": {},
         }
-        counters = {"active": len(look.active), "succeeded": look.done, "failed": look.status["failed"]}
-        status = {key: value for key, value in look.status.items() if key not in {*counters, "completedIndexes"}}
-        told = {**counters, "completedIndexes": look.status.get("completedIndexes")}
-        status |= {key: value for key, value in told.items() if value}
-        self._store.update(JOBS, {**look.job, "status": status}, subresource="status")
-        if over is not None:
-            kind, reason, message = over
+        counters = {"active": len(state.active), "succeeded": state.succeeded, "failed": state.status["failed"]}
+        status = {key: value for key, value in state.status.items() if key not in {*counters, "completedIndexes"}}
+        optional_fields = {**counters, "completedIndexes": state.status.get("completedIndexes")}
+        status |= {key: value for key, value in optional_fields.items() if value}
+        self._store.update(JOBS, {**state.job, "status": status}, subresource="status")
+        if final_condition is not None:
+            kind, reason, message = final_condition
             if kind == "Complete":
-                self._events.tell(look.job, "Normal", "Completed", "Job completed")
+                self._events.record(state.job, "Normal", "Completed", "Job completed")
             else:
-                self._events.tell(look.job, "Warning", reason, message)
+                self._events.record(state.job, "Warning", reason, message)
 
 
-def _is_left_by(pod: Json, job: str) -> bool:
+def _is_orphan_of(pod: Json, job: str) -> bool:
     """Whether a pod still waits to be counted by a job that is gone."""
-    owner = controller_of(pod)
+    owner = get_controller_ref(pod)
     is_its = owner is not None and (owner["kind"], owner["name"]) == ("Job", job)
     return is_its and _TRACKED in (pod["metadata"].get("finalizers") or ())

@@ -8,18 +8,18 @@ from datetime import datetime, timedelta
 from functools import lru_cache
 from hashlib import sha256
 
-from bot.demo.controllers.behaviour import Behaviour, behaviour_of, tag_of
-from bot.demo.controllers.container import Run
-from bot.demo.objects import Json, moment
+from bot.demo.controllers.behaviour import Behaviour, find_behaviour, parse_tag
+from bot.demo.controllers.container import ContainerRun
+from bot.demo.objects import Json, parse_time
 
-KEPT = 2000  # as a kubelet rotates logs, only the newest lines of a long run are there
+MAX_LINES = 2000  # as a kubelet rotates logs, only the newest lines of a long run are there
 
-_EVERY = 4.0  # seconds between two lines of a running container
+_LINE_INTERVAL = 4.0  # seconds between two lines of a running container
 _PATHS = ("/api/orders", "/api/cart", "/api/items/17", "/api/items", "/health", "/ready", "/metrics", "/api/session")
 
 
 @dataclass(frozen=True, slots=True)
-class Line:
+class LogLine:
     at: datetime
     text: str
 
@@ -30,68 +30,72 @@ class ContainerLogs:
     def __init__(self, clock: Callable[[], datetime]) -> None:
         self._clock = clock
 
-    def lines(self, pod: Json, container: str, *, previous: bool) -> Sequence[Line]:
+    def read_lines(self, pod: Json, container: str, *, previous: bool) -> Sequence[LogLine]:
         """Return what the container's run, or the one before it, has written by now, oldest first."""
-        spec = _named(_both(pod["spec"], "initContainers", "containers"), container)
-        status = _named(_both(pod.get("status", {}), "initContainerStatuses", "containerStatuses"), container)
-        run = _run(status, previous=previous)
+        spec = _find_by_name(_concat_lists(pod["spec"], "initContainers", "containers"), container)
+        status = _find_by_name(
+            _concat_lists(pod.get("status", {}), "initContainerStatuses", "containerStatuses"), container
+        )
+        run = _find_run(status, previous=previous)
         if run is None:
             return ()
-        return _lines(spec["name"], spec["image"], pod["metadata"]["uid"], run, self._clock())
+        return _generate_lines(spec["name"], spec["image"], pod["metadata"]["uid"], run, self._clock())
 
 
-def _both(holder: Json, first: str, second: str) -> list[Json]:
+def _concat_lists(holder: Json, first: str, second: str) -> list[Json]:
     return [*(holder.get(first) or ()), *(holder.get(second) or ())]
 
 
-def _named(entries: Sequence[Json], name: str) -> Json:
+def _find_by_name(entries: Sequence[Json], name: str) -> Json:
     return next((entry for entry in entries if entry["name"] == name), {})
 
 
-def _run(status: Json, *, previous: bool) -> Run | None:
+def _find_run(status: Json, *, previous: bool) -> ContainerRun | None:
     """Return the run that is asked for: a container that waits for its next one still shows the last."""
     state, count = status.get("state") or {}, status.get("restartCount", 0)
     last = (status.get("lastState") or {}).get("terminated")
     if "running" in state and not previous:
-        return Run(count, moment(state["running"]["startedAt"]))
-    ended = last if previous or "terminated" not in state else state["terminated"]
-    if ended is None:
+        return ContainerRun(count, parse_time(state["running"]["startedAt"]))
+    terminated = last if previous or "terminated" not in state else state["terminated"]
+    if terminated is None:
         return None
     number = count - 1 if previous and "waiting" not in state else count
-    return Run(number, moment(ended["startedAt"]), moment(ended["finishedAt"]))
+    return ContainerRun(number, parse_time(terminated["startedAt"]), parse_time(terminated["finishedAt"]))
 
 
-def _lines(name: str, image: str, seed: str, run: Run, now: datetime) -> list[Line]:
-    behaviour = behaviour_of(image)
-    written = [*_boot(name, image, behaviour, run)]
-    if behaviour.ending is not None:
-        return [*written, *(_end(behaviour, run) if run.finished is not None else ())]
+def _generate_lines(name: str, image: str, seed: str, run: ContainerRun, now: datetime) -> list[LogLine]:
+    behaviour = find_behaviour(image)
+    lines = [*_generate_startup_lines(name, image, behaviour, run)]
+    if behaviour.termination is not None:
+        return [*lines, *(_generate_crash_lines(behaviour, run) if run.finished is not None else ())]
     end = run.finished or now
-    count = int((end - run.started).total_seconds() / _EVERY)
-    written += (_work(behaviour, seed, run, number) for number in range(max(1, count - KEPT), count + 1))
+    count = int((end - run.started).total_seconds() / _LINE_INTERVAL)
+    lines += (
+        _generate_request_line(behaviour, seed, run, number) for number in range(max(1, count - MAX_LINES), count + 1)
+    )
     if run.finished is not None:
-        written.append(_line(run.finished, "INFO  [main] Done"))
-    return [line for line in written if line.at <= now][-KEPT:]
+        lines.append(_format_line(run.finished, "INFO  [main] Done"))
+    return [line for line in lines if line.at <= now][-MAX_LINES:]
 
 
-def _boot(name: str, image: str, behaviour: Behaviour, run: Run) -> Iterator[Line]:
+def _generate_startup_lines(name: str, image: str, behaviour: Behaviour, run: ContainerRun) -> Iterator[LogLine]:
     texts = [
-        f"INFO  [main] Starting {name} {tag_of(image) or 'pinned by digest'} with PID 1",
+        f"INFO  [main] Starting {name} {parse_tag(image) or 'pinned by digest'} with PID 1",
         "INFO  [main] Loaded configuration from environment",
         "INFO  [main] Listening on port 8080",
     ]
-    if behaviour.ending is not None:
+    if behaviour.termination is not None:
         texts = texts[:2]
     if behaviour.slow:
         texts = [*texts[:2], "INFO  [main] Warming caches, this takes a while"]
     for number, text in enumerate(texts):
-        yield _line(run.started + timedelta(milliseconds=5 + 140 * number), text)
+        yield _format_line(run.started + timedelta(milliseconds=5 + 140 * number), text)
 
 
-@lru_cache(maxsize=4 * KEPT)  # a follow reads nearly the same lines again and again
-def _work(behaviour: Behaviour, seed: str, run: Run, number: int) -> Line:
+@lru_cache(maxsize=4 * MAX_LINES)  # a follow reads nearly the same lines again and again
+def _generate_request_line(behaviour: Behaviour, seed: str, run: ContainerRun, number: int) -> LogLine:
     digest = sha256(f"{seed}/{run.number}/{number}".encode()).digest()
-    at = run.started + timedelta(seconds=number * _EVERY, milliseconds=-int.from_bytes(digest[:2], "big") % 900)
+    at = run.started + timedelta(seconds=number * _LINE_INTERVAL, milliseconds=-int.from_bytes(digest[:2], "big") % 900)
     if not behaviour.passes_probe:
         text = "WARN  [http-1] GET /ready 503 waiting for dependency: inventory not reachable"
     elif digest[2] < 6:
@@ -99,11 +103,11 @@ def _work(behaviour: Behaviour, seed: str, run: Run, number: int) -> Line:
     else:
         path = _PATHS[digest[5] % len(_PATHS)]
         text = f"INFO  [http-{digest[3] % 8 + 1}] GET {path} 200 {2 + digest[4] % 60} ms"
-    return _line(at, text)
+    return _format_line(at, text)
 
 
-def _end(behaviour: Behaviour, run: Run) -> Iterator[Line]:
-    if behaviour.ending is not None and behaviour.ending.reason == "OOMKilled":
+def _generate_crash_lines(behaviour: Behaviour, run: ContainerRun) -> Iterator[LogLine]:
+    if behaviour.termination is not None and behaviour.termination.reason == "OOMKilled":
         texts = [  # a killed process logs nothing more
             "WARN  [gc] heap at 94 % after full collection",
             "WARN  [gc] heap at 99 % after full collection",
@@ -122,8 +126,8 @@ def _end(behaviour: Behaviour, run: Run) -> Iterator[Line]:
     end = max(run.finished or run.started, run.started + timedelta(milliseconds=700))
     for number, text in enumerate(texts):
         at = end - timedelta(milliseconds=8 * (len(texts) - number))
-        yield _line(at, text) if text.startswith(("ERROR", "WARN")) else Line(at, text)
+        yield _format_line(at, text) if text.startswith(("ERROR", "WARN")) else LogLine(at, text)
 
 
-def _line(at: datetime, text: str) -> Line:
-    return Line(at, f"{at:%Y-%m-%d %H:%M:%S}.{at.microsecond // 1000:03d} {text}")
+def _format_line(at: datetime, text: str) -> LogLine:
+    return LogLine(at, f"{at:%Y-%m-%d %H:%M:%S}.{at.microsecond // 1000:03d} {text}")

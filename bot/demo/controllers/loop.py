@@ -15,32 +15,32 @@ from datetime import datetime, timedelta
 from typing import Protocol
 
 from bot.demo.status import ApiError
-from bot.demo.store import Event, Store
+from bot.demo.store import ObjectStore, StoreEvent
 
 log = logging.getLogger(__name__)
 
 Key = tuple[str, str]  # namespace, name
 
-_AT_ONCE = 0.01  # seconds of work before others get their turn on the event loop
+_TIME_SLICE = 0.01  # seconds of work before others get their turn on the event loop
 
 
 class Controller(Protocol):
     """The reconciler of one kind. The store is its only source of truth."""
 
-    def concerns(self, event: Event) -> Iterable[Key]:
+    def map_to_keys(self, event: StoreEvent) -> Iterable[Key]:
         """Return the keys that must be looked at because of this change."""
 
     def reconcile(self, key: Key) -> float | None:
         """Do the next step for the key; return the seconds after which to look again without being told to."""
 
 
-class Loop:
+class ControllerLoop:
     """Runs the controllers of one store; ``failures`` counts unexpected exceptions.
 
     It goes on after a failure, as real controllers do: one strange object must not stop the cluster.
     """
 
-    def __init__(self, store: Store, controllers: Sequence[Controller], *, retry: float) -> None:
+    def __init__(self, store: ObjectStore, controllers: Sequence[Controller], *, retry: float) -> None:
         self._store = store
         self._controllers = tuple(controllers)
         self._retry = retry
@@ -54,52 +54,52 @@ class Loop:
         """Work until cancelled."""
         try:
             while True:
-                self._wake()
+                self._enqueue_due()
                 if self._queued:
-                    deadline = asyncio.get_running_loop().time() + _AT_ONCE
-                    self._work(lambda: asyncio.get_running_loop().time() < deadline)  # noqa: B023 - called here only
+                    deadline = asyncio.get_running_loop().time() + _TIME_SLICE
+                    self._process_queue(lambda: asyncio.get_running_loop().time() < deadline)  # noqa: B023 - called here only
                     await asyncio.sleep(0)
                     continue
                 try:
-                    async with asyncio.timeout(self._pause()):
-                        self._absorb(await anext(self._changes))
+                    async with asyncio.timeout(self._compute_idle_seconds()):
+                        self._enqueue_event(await anext(self._changes))
                 except TimeoutError:
                     continue
         finally:
             self._changes.close()
 
-    def settle(self, until: datetime, turn: Callable[[datetime], None]) -> None:
-        """Fast-forward to ``until``; ``turn`` sets the clock that the store reads."""
+    def fast_forward(self, until: datetime, set_time: Callable[[datetime], None]) -> None:
+        """Fast-forward to ``until``; ``set_time`` sets the clock that the store reads."""
         while True:
-            self._wake()
+            self._enqueue_due()
             if self._queued:
-                self._work(lambda: True)
+                self._process_queue(lambda: True)
                 continue
-            due = self._next()
+            due = self._find_next_due()
             if due is None or due > until:
                 break
-            turn(max(due, self._store.now))
-        turn(until)
+            set_time(max(due, self._store.now))
+        set_time(until)
 
-    def _wake(self) -> None:
+    def _enqueue_due(self) -> None:
         for event in self._changes.drain():
-            self._absorb(event)
+            self._enqueue_event(event)
         now = self._store.now
-        while (due := self._next()) is not None and due <= now:
+        while (due := self._find_next_due()) is not None and due <= now:
             _, item = heapq.heappop(self._timers)
             del self._due[item]
             self._queued[item] = None
 
-    def _absorb(self, event: Event) -> None:
+    def _enqueue_event(self, event: StoreEvent) -> None:
         for index, controller in enumerate(self._controllers):
             try:
-                for key in controller.concerns(event):
+                for key in controller.map_to_keys(event):
                     self._queued[index, key] = None
             except Exception:
                 self.failures += 1
                 log.exception("%s failed on %s", type(controller).__name__, event.resource)
 
-    def _work(self, has_time: Callable[[], bool]) -> None:
+    def _process_queue(self, has_time: Callable[[], bool]) -> None:
         """Work off what is queued now, at least one key, for as long as there is time."""
         for item in list(self._queued):
             del self._queued[item]
@@ -124,12 +124,12 @@ class Loop:
             log.exception("%s failed on %s", type(controller).__name__, key)
         return self._retry
 
-    def _next(self) -> datetime | None:
+    def _find_next_due(self) -> datetime | None:
         """Return when the next timer is due, forgetting those that were replaced."""
         while self._timers and self._due.get(self._timers[0][1]) != self._timers[0][0]:
             heapq.heappop(self._timers)
         return self._timers[0][0] if self._timers else None
 
-    def _pause(self) -> float | None:
-        due = self._next()
+    def _compute_idle_seconds(self) -> float | None:
+        due = self._find_next_due()
         return None if due is None else max(0.0, (due - self._store.now).total_seconds())

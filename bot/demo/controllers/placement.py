@@ -9,54 +9,54 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from fractions import Fraction
 
-from bot.demo.objects import Json, labels_of, name_of
-from bot.demo.quantity import value_of
+from bot.demo.objects import Json, get_labels, get_name
+from bot.demo.quantity import parse_quantity
 from bot.demo.selectors import LabelSelector
 
 _UNSCHEDULABLE: Json = {"key": "node.kubernetes.io/unschedulable", "effect": "NoSchedule"}
 
 
 @dataclass(frozen=True, slots=True)
-class Room:
+class Capacity:
     """An amount of what nodes have: cores, bytes and places for pods."""
 
     cpu: Fraction = Fraction(0)
     memory: Fraction = Fraction(0)
     pods: int = 0
 
-    def __add__(self, other: Room) -> Room:
-        return Room(self.cpu + other.cpu, self.memory + other.memory, self.pods + other.pods)
+    def __add__(self, other: Capacity) -> Capacity:
+        return Capacity(self.cpu + other.cpu, self.memory + other.memory, self.pods + other.pods)
 
-    def __sub__(self, other: Room) -> Room:
-        return Room(self.cpu - other.cpu, self.memory - other.memory, self.pods - other.pods)
-
-
-def allocatable(node: Json) -> Room:
-    has = node.get("status", {}).get("allocatable") or {}
-    return Room(_amount(has, "cpu"), _amount(has, "memory"), int(_amount(has, "pods")))
+    def __sub__(self, other: Capacity) -> Capacity:
+        return Capacity(self.cpu - other.cpu, self.memory - other.memory, self.pods - other.pods)
 
 
-def requested(pod: Json) -> Room:
+def get_allocatable(node: Json) -> Capacity:
+    amounts = node.get("status", {}).get("allocatable") or {}
+    return Capacity(_get_amount(amounts, "cpu"), _get_amount(amounts, "memory"), int(_get_amount(amounts, "pods")))
+
+
+def compute_pod_requests(pod: Json) -> Capacity:
     """Return what a pod asks for: the sum of its containers, or its largest init container if that is more."""
-    together = _requests(pod["spec"].get("containers") or ())
-    first = [_requests([one]) for one in pod["spec"].get("initContainers") or ()]
-    cpu = max([together.cpu, *(one.cpu for one in first)])
-    return Room(cpu, max([together.memory, *(one.memory for one in first)]), 1)
+    together = _sum_requests(pod["spec"].get("containers") or ())
+    init_requests = [_sum_requests([item]) for item in pod["spec"].get("initContainers") or ()]
+    cpu = max([together.cpu, *(item.cpu for item in init_requests)])
+    return Capacity(cpu, max([together.memory, *(item.memory for item in init_requests)]), 1)
 
 
-def _requests(containers: Sequence[Json]) -> Room:
-    asked = [(one.get("resources") or {}).get("requests") or {} for one in containers]
-    total = Room()
-    for one in asked:
-        total += Room(_amount(one, "cpu"), _amount(one, "memory"))
+def _sum_requests(containers: Sequence[Json]) -> Capacity:
+    requests = [(item.get("resources") or {}).get("requests") or {} for item in containers]
+    total = Capacity()
+    for item in requests:
+        total += Capacity(_get_amount(item, "cpu"), _get_amount(item, "memory"))
     return total
 
 
-def _amount(amounts: Mapping[str, str], name: str) -> Fraction:
-    return value_of(str(amounts.get(name, "0")))
+def _get_amount(amounts: Mapping[str, str], name: str) -> Fraction:
+    return parse_quantity(str(amounts.get(name, "0")))
 
 
-def unfit(pod: Json, node: Json) -> str | None:
+def explain_mismatch(pod: Json, node: Json) -> str | None:
     """Return why a pod can never run on a node as both are now (room aside), or None when it can."""
     if not _is_tolerated(pod, [_UNSCHEDULABLE]) and node["spec"].get("unschedulable"):
         return "node(s) were unschedulable"
@@ -68,14 +68,14 @@ def unfit(pod: Json, node: Json) -> str | None:
     return None
 
 
-def cramped(asked: Room, free: Room) -> list[str]:
+def list_shortages(requests: Capacity, free: Capacity) -> list[str]:
     """Return what a node has too little of."""
     short = {
-        "Too many pods": asked.pods > free.pods,
-        "Insufficient cpu": asked.cpu > max(free.cpu, Fraction(0)),
-        "Insufficient memory": asked.memory > max(free.memory, Fraction(0)),
+        "Too many pods": requests.pods > free.pods,
+        "Insufficient cpu": requests.cpu > max(free.cpu, Fraction(0)),
+        "Insufficient memory": requests.memory > max(free.memory, Fraction(0)),
     }
-    return [sentence for sentence, is_short in short.items() if is_short]
+    return [reason for reason, is_short in short.items() if is_short]
 
 
 def _is_tolerated(pod: Json, taints: Sequence[Json]) -> bool:
@@ -93,7 +93,7 @@ def tolerates(toleration: Json, taint: Json) -> bool:
 
 
 def _is_selected(pod: Json, node: Json) -> bool:
-    labels = labels_of(node)
+    labels = get_labels(node)
     if not LabelSelector.from_labels(pod["spec"].get("nodeSelector") or {}).matches(labels):
         return False
     affinity = (pod["spec"].get("affinity") or {}).get("nodeAffinity") or {}
@@ -106,4 +106,4 @@ def _is_selected(pod: Json, node: Json) -> bool:
 def _is_term_met(term: Json, node: Json) -> bool:
     fields = LabelSelector.from_object({"matchExpressions": term.get("matchFields")})
     labels = LabelSelector.from_object({"matchExpressions": term.get("matchExpressions")})
-    return fields.matches({"metadata.name": name_of(node)}) and labels.matches(labels_of(node))
+    return fields.matches({"metadata.name": get_name(node)}) and labels.matches(get_labels(node))

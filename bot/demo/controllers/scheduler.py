@@ -6,15 +6,15 @@ from collections import Counter
 from collections.abc import Iterable, Sequence
 
 from bot.demo.controllers import placement
-from bot.demo.controllers.conditions import turned
-from bot.demo.controllers.events import Recorder
+from bot.demo.controllers.conditions import set_condition_in_place
+from bot.demo.controllers.events import EventRecorder
 from bot.demo.controllers.loop import Key
-from bot.demo.controllers.owners import controller_of
-from bot.demo.controllers.placement import Room
-from bot.demo.controllers.podstate import phase
-from bot.demo.controllers.tempo import Tempo
-from bot.demo.objects import Json, annotations_of, name_of, namespace_of
-from bot.demo.store import Event, Store
+from bot.demo.controllers.owners import get_controller_ref
+from bot.demo.controllers.placement import Capacity
+from bot.demo.controllers.podstate import get_phase
+from bot.demo.controllers.tempo import Delays
+from bot.demo.objects import Json, get_annotations, get_name, get_namespace
+from bot.demo.store import ObjectStore, StoreEvent
 
 SELECTED_NODE = "volume.kubernetes.io/selected-node"
 
@@ -25,24 +25,24 @@ _CLASSES = "storageclasses.storage.k8s.io"
 class Scheduler:
     """Tracks each node's usage from events, so that placing a pod takes time per node, not per pod."""
 
-    def __init__(self, store: Store, tempo: Tempo) -> None:
+    def __init__(self, store: ObjectStore, delays: Delays) -> None:
         self._store = store
-        self._tempo = tempo
-        self._events = Recorder(store, "default-scheduler")
-        self._placed: dict[str, tuple[str, str, Room]] = {}  # pod uid → node, owner uid, what it takes
-        self._taken: dict[str, Room] = {}
+        self._delays = delays
+        self._events = EventRecorder(store, "default-scheduler")
+        self._placements: dict[str, tuple[str, str, Capacity]] = {}  # pod uid → node, owner uid, what it takes
+        self._used: dict[str, Capacity] = {}
         self._siblings: Counter[tuple[str, str]] = Counter()  # (owner uid, node) → pods
 
-    def concerns(self, event: Event) -> Iterable[Key]:
+    def map_to_keys(self, event: StoreEvent) -> Iterable[Key]:
         if event.resource != "pods":
             return
         pod = event.object
-        if event.type == "DELETED" or phase(pod) in {"Succeeded", "Failed"}:
-            self._forget(pod)
+        if event.type == "DELETED" or get_phase(pod) in {"Succeeded", "Failed"}:
+            self._untrack_pod(pod)
         elif pod["spec"].get("nodeName"):
-            self._remember(pod)
+            self._track_pod(pod)
         else:
-            yield namespace_of(pod), name_of(pod)
+            yield get_namespace(pod), get_name(pod)
 
     def reconcile(self, key: Key) -> float | None:
         pod = self._store.find("pods", *key)
@@ -50,36 +50,40 @@ class Scheduler:
             return None
         nodes = self._store.list("nodes")
         problems: Counter[str] = Counter()
-        fitting = [node for node in nodes if self._fits(pod, node, problems)]
-        missing = self._volume_problem(pod)
-        if missing is not None or not fitting:
-            listed = missing or ", ".join(f"{count} {why}" for why, count in sorted(problems.items()))
-            self._refuse(pod, len(nodes), listed)
-            return self._tempo.retry
-        node = min(fitting, key=lambda one: self._cost(pod, one))
+        eligible_nodes = [node for node in nodes if self._can_fit(pod, node, problems)]
+        missing = self._find_volume_problem(pod)
+        if missing is not None or not eligible_nodes:
+            reasons_text = missing or ", ".join(f"{count} {reason}" for reason, count in sorted(problems.items()))
+            self._mark_unschedulable(pod, len(nodes), reasons_text)
+            return self._delays.retry
+        node = min(eligible_nodes, key=lambda candidate: self._rank_node(pod, candidate))
         if self._wait_for_volumes(pod, node):
-            return self._tempo.provision
-        self._bind(pod, node)
+            return self._delays.provision
+        self._bind_pod(pod, node)
         return None
 
-    def _fits(self, pod: Json, node: Json, problems: Counter[str]) -> bool:
-        free = placement.allocatable(node) - self._taken.get(name_of(node), Room())
-        never = placement.unfit(pod, node)
-        reasons = [never] if never is not None else placement.cramped(placement.requested(pod), free)
+    def _can_fit(self, pod: Json, node: Json, problems: Counter[str]) -> bool:
+        free = placement.get_allocatable(node) - self._used.get(get_name(node), Capacity())
+        mismatch = placement.explain_mismatch(pod, node)
+        reasons = (
+            [mismatch] if mismatch is not None else placement.list_shortages(placement.compute_pod_requests(pod), free)
+        )
         problems.update(reasons)
         return not reasons
 
-    def _cost(self, pod: Json, node: Json) -> tuple[int, float, str]:
+    def _rank_node(self, pod: Json, node: Json) -> tuple[int, float, str]:
         """Rank nodes: siblings apart first, then the emptiest."""
-        name = name_of(node)
-        taken, has = self._taken.get(name, Room()), placement.allocatable(node)
-        load = float(taken.cpu / has.cpu + taken.memory / has.memory) if has.cpu and has.memory else 0.0
-        return self._siblings[_owner(pod), name], load, name
+        name = get_name(node)
+        used, capacity = self._used.get(name, Capacity()), placement.get_allocatable(node)
+        load = (
+            float(used.cpu / capacity.cpu + used.memory / capacity.memory) if capacity.cpu and capacity.memory else 0.0
+        )
+        return self._siblings[_get_owner_uid(pod), name], load, name
 
-    def _refuse(self, pod: Json, nodes: int, listed: str) -> None:
-        message = f"0/{nodes} nodes are available: {listed}."
+    def _mark_unschedulable(self, pod: Json, nodes: int, reasons_text: str) -> None:
+        message = f"0/{nodes} nodes are available: {reasons_text}."
         status = pod.get("status", {})
-        conditions = turned(
+        conditions = set_condition_in_place(
             status.get("conditions") or (),
             "PodScheduled",
             "False",
@@ -88,78 +92,78 @@ class Scheduler:
             message=message,
         )
         self._store.update("pods", {**pod, "status": {**status, "conditions": conditions}}, subresource="status")
-        self._events.tell(pod, "Warning", "FailedScheduling", message)
+        self._events.record(pod, "Warning", "FailedScheduling", message)
 
-    def _bind(self, pod: Json, node: Json) -> None:
-        bound = self._store.update("pods", {**pod, "spec": {**pod["spec"], "nodeName": name_of(node)}})
-        status = bound.get("status", {})
-        conditions = turned(
-            [one for one in status.get("conditions") or () if one["type"] != "PodScheduled"],
+    def _bind_pod(self, pod: Json, node: Json) -> None:
+        bound_pod = self._store.update("pods", {**pod, "spec": {**pod["spec"], "nodeName": get_name(node)}})
+        status = bound_pod.get("status", {})
+        conditions = set_condition_in_place(
+            [entry for entry in status.get("conditions") or () if entry["type"] != "PodScheduled"],
             "PodScheduled",
             "True",
             self._store.now,
         )
-        self._store.update("pods", {**bound, "status": {**status, "conditions": conditions}}, subresource="status")
-        self._remember(bound)
-        done = f"Successfully assigned {namespace_of(pod)}/{name_of(pod)} to {name_of(node)}"
-        self._events.tell(pod, "Normal", "Scheduled", done)
+        self._store.update("pods", {**bound_pod, "status": {**status, "conditions": conditions}}, subresource="status")
+        self._track_pod(bound_pod)
+        message = f"Successfully assigned {get_namespace(pod)}/{get_name(pod)} to {get_name(node)}"
+        self._events.record(pod, "Normal", "Scheduled", message)
 
     # -- volumes -------------------------------------------------------------------------------------------------------
 
-    def _unbound(self, pod: Json) -> Sequence[tuple[str, Json | None]]:
-        found = [(name, self._store.find(_CLAIMS, namespace_of(pod), name)) for name in claims_of(pod)]
+    def _list_unbound_claims(self, pod: Json) -> Sequence[tuple[str, Json | None]]:
+        claims = [(name, self._store.find(_CLAIMS, get_namespace(pod), name)) for name in list_claim_names(pod)]
         return [
-            (name, claim) for name, claim in found if claim is None or claim.get("status", {}).get("phase") != "Bound"
+            (name, claim) for name, claim in claims if claim is None or claim.get("status", {}).get("phase") != "Bound"
         ]
 
-    def _waits(self, claim: Json) -> bool:
+    def _is_waiting_for_consumer(self, claim: Json) -> bool:
         """Whether the claim's volume is only made when a pod's node is known."""
         storage = self._store.find(_CLASSES, "", claim["spec"].get("storageClassName") or "")
         return storage is not None and storage.get("volumeBindingMode") == "WaitForFirstConsumer"
 
-    def _volume_problem(self, pod: Json) -> str | None:
-        for name, claim in self._unbound(pod):
+    def _find_volume_problem(self, pod: Json) -> str | None:
+        for name, claim in self._list_unbound_claims(pod):
             if claim is None:
                 return f'persistentvolumeclaim "{name}" not found'
-            if not self._waits(claim):
+            if not self._is_waiting_for_consumer(claim):
                 return "pod has unbound immediate PersistentVolumeClaims"
         return None
 
     def _wait_for_volumes(self, pod: Json, node: Json) -> bool:
         """Tell the waiting claims which node it will be; return whether there are any."""
-        claims = [claim for _, claim in self._unbound(pod) if claim is not None]
+        claims = [claim for _, claim in self._list_unbound_claims(pod) if claim is not None]
         for claim in claims:
-            notes = {**annotations_of(claim), SELECTED_NODE: name_of(node)}
-            self._store.update(_CLAIMS, {**claim, "metadata": {**claim["metadata"], "annotations": notes}})
+            annotations = {**get_annotations(claim), SELECTED_NODE: get_name(node)}
+            self._store.update(_CLAIMS, {**claim, "metadata": {**claim["metadata"], "annotations": annotations}})
         return bool(claims)
 
     # -- what is taken -------------------------------------------------------------------------------------------------
 
-    def _remember(self, pod: Json) -> None:
+    def _track_pod(self, pod: Json) -> None:
         uid, node = pod["metadata"]["uid"], pod["spec"]["nodeName"]
-        if uid in self._placed:
+        if uid in self._placements:
             return
-        takes = placement.requested(pod)
-        self._placed[uid] = node, _owner(pod), takes
-        self._taken[node] = self._taken.get(node, Room()) + takes
-        self._siblings[_owner(pod), node] += 1
+        requests = placement.compute_pod_requests(pod)
+        self._placements[uid] = node, _get_owner_uid(pod), requests
+        self._used[node] = self._used.get(node, Capacity()) + requests
+        self._siblings[_get_owner_uid(pod), node] += 1
 
-    def _forget(self, pod: Json) -> None:
-        found = self._placed.pop(pod["metadata"]["uid"], None)
-        if found is not None:
-            node, owner, took = found
-            self._taken[node] -= took
+    def _untrack_pod(self, pod: Json) -> None:
+        entry = self._placements.pop(pod["metadata"]["uid"], None)
+        if entry is not None:
+            node, owner, requests = entry
+            self._used[node] -= requests
             self._siblings[owner, node] -= 1
             if not self._siblings[owner, node]:
                 del self._siblings[owner, node]
 
 
-def claims_of(pod: Json) -> list[str]:
+def list_claim_names(pod: Json) -> list[str]:
     """Return the names of the volume claims a pod uses."""
     sources = (volume.get("persistentVolumeClaim") for volume in pod["spec"].get("volumes") or ())
     return [source["claimName"] for source in sources if source]
 
 
-def _owner(pod: Json) -> str:
-    owner = controller_of(pod)
+def _get_owner_uid(pod: Json) -> str:
+    owner = get_controller_ref(pod)
     return str(owner["uid"]) if owner is not None else ""

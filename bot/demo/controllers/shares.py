@@ -8,24 +8,24 @@ from __future__ import annotations
 import math
 from collections.abc import Sequence
 
-from bot.demo.objects import Json, annotations_of
+from bot.demo.objects import Json, get_annotations
 
 DESIRED = "deployment.kubernetes.io/desired-replicas"
 MAX = "deployment.kubernetes.io/max-replicas"
 
 
-def replicas(obj: Json) -> int:
+def get_replicas(obj: Json) -> int:
     """Return the desired replicas (the API's default is one)."""
-    found = obj["spec"].get("replicas")
-    return 1 if found is None else int(found)
+    count = obj["spec"].get("replicas")
+    return 1 if count is None else int(count)
 
 
-def reported(obj: Json, counter: str) -> int:
+def get_status_count(obj: Json, counter: str) -> int:
     """Return a counter of the status; an absent one means zero."""
     return int(obj.get("status", {}).get(counter) or 0)
 
 
-def scaled(value: int | str | None, total: int, *, up: bool) -> int:
+def resolve_pod_count(value: int | str | None, total: int, *, up: bool) -> int:
     """Return an IntOrString in pods: a percentage is of ``total``, rounded up or down."""
     if value is None:
         return 0
@@ -39,49 +39,49 @@ def is_rolling(deployment: Json) -> bool:
     return bool((deployment["spec"].get("strategy") or {}).get("type", "RollingUpdate") == "RollingUpdate")
 
 
-def _fence(deployment: Json) -> tuple[int, int]:
+def _compute_rolling_bounds(deployment: Json) -> tuple[int, int]:
     """Return (max surge, max unavailable); both cannot be zero, or nothing could ever move."""
     rolling = (deployment["spec"].get("strategy") or {}).get("rollingUpdate") or {}
-    wished = replicas(deployment)
-    surge = scaled(rolling.get("maxSurge", "25%"), wished, up=True)
-    unavailable = scaled(rolling.get("maxUnavailable", "25%"), wished, up=False)
+    desired = get_replicas(deployment)
+    surge = resolve_pod_count(rolling.get("maxSurge", "25%"), desired, up=True)
+    unavailable = resolve_pod_count(rolling.get("maxUnavailable", "25%"), desired, up=False)
     return (surge, unavailable) if surge or unavailable else (0, 1)
 
 
-def max_surge(deployment: Json) -> int:
-    return _fence(deployment)[0] if is_rolling(deployment) else 0
+def compute_max_surge(deployment: Json) -> int:
+    return _compute_rolling_bounds(deployment)[0] if is_rolling(deployment) else 0
 
 
-def max_unavailable(deployment: Json) -> int:
-    if not is_rolling(deployment) or not replicas(deployment):
+def compute_max_unavailable(deployment: Json) -> int:
+    if not is_rolling(deployment) or not get_replicas(deployment):
         return 0
-    return min(_fence(deployment)[1], replicas(deployment))
+    return min(_compute_rolling_bounds(deployment)[1], get_replicas(deployment))
 
 
-def new_replicas(deployment: Json, new: int, everything: int) -> int:
-    """Return the size that the new ReplicaSet may have, given its size ``new`` and the total ``everything``."""
-    wished = replicas(deployment)
+def compute_new_replicas(deployment: Json, new: int, total: int) -> int:
+    """Return the size that the new ReplicaSet may have, given its size ``new`` and the total ``total``."""
+    desired = get_replicas(deployment)
     if not is_rolling(deployment):
-        return wished
-    room = wished + max_surge(deployment) - everything
-    return new if room <= 0 else new + min(room, wished - new)
+        return desired
+    headroom = desired + compute_max_surge(deployment) - total
+    return new if headroom <= 0 else new + min(headroom, desired - new)
 
 
-def proportional(deployment: Json, active: Sequence[Json]) -> dict[str, int]:
+def scale_proportionally(deployment: Json, active: Sequence[Json]) -> dict[str, int]:
     """Return new sizes by ReplicaSet name when a deployment is scaled in the middle of a rollout.
 
     Each active ReplicaSet takes its share of the difference; what rounding leaves goes to the first.
     """
-    wished = replicas(deployment)
-    allowed = wished + max_surge(deployment) if wished else 0
-    missing = allowed - sum(replicas(one) for one in active)
-    ordered = sorted(active, key=lambda one: one["metadata"]["creationTimestamp"], reverse=missing > 0)
-    ordered.sort(key=replicas, reverse=True)
+    desired = get_replicas(deployment)
+    allowed = desired + compute_max_surge(deployment) if desired else 0
+    missing = allowed - sum(get_replicas(replica_set) for replica_set in active)
+    ordered = sorted(active, key=lambda replica_set: replica_set["metadata"]["creationTimestamp"], reverse=missing > 0)
+    ordered.sort(key=get_replicas, reverse=True)
     sizes: dict[str, int] = {}
     added = 0
-    for one in ordered:
-        share = _share(deployment, one, missing, added) if missing else 0
-        sizes[one["metadata"]["name"]] = replicas(one) + share
+    for replica_set in ordered:
+        share = _compute_share(deployment, replica_set, missing, added) if missing else 0
+        sizes[replica_set["metadata"]["name"]] = get_replicas(replica_set) + share
         added += share
     if ordered and missing:
         first = ordered[0]["metadata"]["name"]
@@ -89,15 +89,17 @@ def proportional(deployment: Json, active: Sequence[Json]) -> dict[str, int]:
     return sizes
 
 
-def _share(deployment: Json, one: Json, missing: int, added: int) -> int:
-    size, wished = replicas(one), replicas(deployment)
+def _compute_share(deployment: Json, replica_set: Json, missing: int, added: int) -> int:
+    size, desired = get_replicas(replica_set), get_replicas(deployment)
     if size == 0 or missing == added:
         return 0
-    if wished == 0:
+    if desired == 0:
         fraction = -size
     else:
-        known = int(annotations_of(one).get(MAX) or 0) or reported(deployment, "replicas") or size
-        exact = size * (wished + max_surge(deployment)) / known
+        previous_max = (
+            int(get_annotations(replica_set).get(MAX) or 0) or get_status_count(deployment, "replicas") or size
+        )
+        exact = size * (desired + compute_max_surge(deployment)) / previous_max
         fraction = math.floor(exact + 0.5) - size
     rest = missing - added
     return min(fraction, rest) if missing > 0 else max(fraction, rest)

@@ -8,9 +8,9 @@ from functools import lru_cache
 from hashlib import sha256
 from typing import Any
 
-from bot.demo.controllers.owners import reference
-from bot.demo.objects import Json, copied, namespace_of
-from bot.demo.quantity import value_of
+from bot.demo.controllers.owners import build_owner_ref
+from bot.demo.objects import Json, deep_copy, get_namespace
+from bot.demo.quantity import parse_quantity
 
 CreatePod = Callable[[Json], Json]
 """Creates a pod through the server's own admission (defaults, quota); raises ApiError, such as Forbidden."""
@@ -21,12 +21,12 @@ HASH_LABEL = "pod-template-hash"
 _LETTERS = "bcdfghjklmnpqrstvwxz2456789"  # pragma: allowlist secret
 
 
-def essence(template: Json) -> Any:
+def normalize_template(template: Json) -> Any:
     """Return a normalised template, for comparing two templates.
 
     apiequality.Semantic.DeepEqual after removing the hash label: nil equals empty, quantities compare by value.
     """
-    return _essence(_Identity(template))
+    return _normalize_cached(_Identity(template))
 
 
 class _Identity:
@@ -45,8 +45,8 @@ class _Identity:
 
 
 @lru_cache(maxsize=512)  # a rollout compares the same few templates some hundred times
-def _essence(template: _Identity) -> Any:
-    return _pruned(_without_hash(template.value))
+def _normalize_cached(template: _Identity) -> Any:
+    return _prune_empty(_without_hash(template.value))
 
 
 def _without_hash(template: Json) -> Json:
@@ -55,37 +55,37 @@ def _without_hash(template: Json) -> Json:
     return {**template, "metadata": {**meta, "labels": labels}}
 
 
-def _pruned(value: Any) -> Any:
+def _prune_empty(value: Any) -> Any:
     if isinstance(value, dict):
-        kept = {}
+        result = {}
         for key, item in value.items():
             if key in {"limits", "requests"} and isinstance(item, dict):
-                item = {name: str(value_of(str(amount))) for name, amount in item.items()}
-            small = _pruned(item)
-            if small not in (None, "", {}, []):
-                kept[key] = small
-        return kept
+                item = {name: str(parse_quantity(str(amount))) for name, amount in item.items()}
+            pruned_item = _prune_empty(item)
+            if pruned_item not in (None, "", {}, []):
+                result[key] = pruned_item
+        return result
     if isinstance(value, list):
-        return [_pruned(item) for item in value]
+        return [_prune_empty(item) for item in value]
     return value
 
 
-def short_hash(value: Any, collisions: int | None = None) -> str:
+def make_short_hash(value: Any, collisions: int | None = None) -> str:
     """Return a short name part for a JSON value, in the letters of Kubernetes; collisions give another one."""
-    text = json.dumps(_pruned(value), sort_keys=True) + (str(collisions) if collisions else "")
+    text = json.dumps(_prune_empty(value), sort_keys=True) + (str(collisions) if collisions else "")
     number = int.from_bytes(sha256(text.encode()).digest()[:4], "big")
     return "".join(_LETTERS[ord(digit) % len(_LETTERS)] for digit in str(number))
 
 
-def pod_from(owner: Json, template: Json) -> Json:
+def build_pod(owner: Json, template: Json) -> Json:
     """Return the pod that a controller asks for: named after the owner, carrying the template's labels and spec."""
     meta = template.get("metadata") or {}
-    made: Json = {
+    pod_meta: Json = {
         "generateName": f"{owner['metadata']['name']}-",
-        "namespace": namespace_of(owner),
-        "labels": copied(meta.get("labels") or {}),
-        "ownerReferences": [reference(owner)],
+        "namespace": get_namespace(owner),
+        "labels": deep_copy(meta.get("labels") or {}),
+        "ownerReferences": [build_owner_ref(owner)],
     }
     if meta.get("annotations"):
-        made["annotations"] = copied(meta["annotations"])
-    return {"apiVersion": "v1", "kind": "Pod", "metadata": made, "spec": copied(template.get("spec") or {})}
+        pod_meta["annotations"] = deep_copy(meta["annotations"])
+    return {"apiVersion": "v1", "kind": "Pod", "metadata": pod_meta, "spec": deep_copy(template.get("spec") or {})}

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 
 
 @dataclass(frozen=True, slots=True)
-class Tempo:
+class Delays:
     """The demo's defaults: a rollout of three replicas takes about six seconds, a bad image shows in about one."""
 
     pull: float = 0.6  # bound → image there (or known to be missing)
@@ -26,7 +26,7 @@ class Tempo:
     autoscale: float = 15.0  # between two looks of the autoscaler
 
 
-FAST = Tempo(
+FAST = Delays(
     pull=0.02,
     ready=0.03,
     slow=1.5,

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from bot.demo.admission import IN_USE
-from bot.demo.controllers.events import Recorder
+from bot.demo.admission import PVC_PROTECTION
+from bot.demo.controllers.events import EventRecorder
 from bot.demo.controllers.loop import Key
-from bot.demo.controllers.scheduler import SELECTED_NODE, claims_of
-from bot.demo.controllers.tempo import Tempo
-from bot.demo.objects import Json, annotations_of, name_of, namespace_of
-from bot.demo.store import Event, Store
+from bot.demo.controllers.scheduler import SELECTED_NODE, list_claim_names
+from bot.demo.controllers.tempo import Delays
+from bot.demo.objects import Json, get_annotations, get_name, get_namespace
+from bot.demo.store import ObjectStore, StoreEvent
 
 _CLAIMS = "persistentvolumeclaims"
 _VOLUMES = "persistentvolumes"
@@ -23,28 +23,28 @@ _DRIVERS = {"kubernetes.io/aws-ebs": "ebs.csi.aws.com"}
 class VolumeController:
     """The provisioner of every storage class there is, with the binding controller's rules."""
 
-    def __init__(self, store: Store, tempo: Tempo) -> None:
+    def __init__(self, store: ObjectStore, delays: Delays) -> None:
         self._store = store
-        self._tempo = tempo
-        self._events = Recorder(store, "persistentvolume-controller")
-        self._asked: set[str] = set()  # what is being made: the second look finds it done
+        self._delays = delays
+        self._events = EventRecorder(store, "persistentvolume-controller")
+        self._provisioning: set[str] = set()  # what is being made: the second look finds it done
 
-    def concerns(self, event: Event) -> Iterable[Key]:
+    def map_to_keys(self, event: StoreEvent) -> Iterable[Key]:
         if event.resource == _CLAIMS:
-            yield namespace_of(event.object), name_of(event.object)
+            yield get_namespace(event.object), get_name(event.object)
             if event.type == "DELETED":
-                self._release(event.object)
+                self._reclaim_volume(event.object)
         elif event.resource == "pods" and event.type == "DELETED":
-            yield from ((namespace_of(event.object), name) for name in claims_of(event.object))
+            yield from ((get_namespace(event.object), name) for name in list_claim_names(event.object))
         elif event.resource == _CLASSES and event.type == "ADDED":
-            yield from ((namespace_of(claim), name_of(claim)) for claim in self._store.list(_CLAIMS))
+            yield from ((get_namespace(claim), get_name(claim)) for claim in self._store.list(_CLAIMS))
 
     def reconcile(self, key: Key) -> float | None:
         claim = self._store.find(_CLAIMS, *key)
         if claim is None:
             return None
         if claim["metadata"].get("deletionTimestamp"):
-            self._let_go(claim)
+            self._remove_protection(claim)
             return None
         if claim.get("status", {}).get("phase") == "Bound":
             return None
@@ -52,36 +52,36 @@ class VolumeController:
         if storage is None:
             if claim["spec"].get("storageClassName"):
                 missing = f'storageclass.storage.k8s.io "{claim["spec"]["storageClassName"]}" not found'
-                self._events.tell(claim, "Warning", "ProvisioningFailed", missing)
+                self._events.record(claim, "Warning", "ProvisioningFailed", missing)
             else:
                 nothing = "no persistent volumes available for this claim and no storage class is set"
-                self._events.tell(claim, "Normal", "FailedBinding", nothing)
+                self._events.record(claim, "Normal", "FailedBinding", nothing)
             return None
         waits = storage.get("volumeBindingMode") == "WaitForFirstConsumer"
-        if waits and SELECTED_NODE not in annotations_of(claim):
+        if waits and SELECTED_NODE not in get_annotations(claim):
             reason = "waiting for first consumer to be created before binding"
-            self._events.tell(claim, "Normal", "WaitForFirstConsumer", reason)
+            self._events.record(claim, "Normal", "WaitForFirstConsumer", reason)
             return None
-        if self._is_asked_first(claim):
-            told = (
-                f"Waiting for a volume to be created either by the external provisioner '{_driver_of(storage)}' or "
+        if self._toggle_provisioning(claim):
+            message = (
+                f"Waiting for a volume to be created either by the external provisioner '{_get_driver(storage)}' or "
                 "manually by the system administrator. If volume creation is delayed, please verify that the "
                 "provisioner is running and correctly registered."
             )
-            self._events.tell(claim, "Normal", "ExternalProvisioning", told)
-            return self._tempo.provision
-        self._provision(claim, storage)
+            self._events.record(claim, "Normal", "ExternalProvisioning", message)
+            return self._delays.provision
+        self._provision_volume(claim, storage)
         return None
 
-    def _is_asked_first(self, claim: Json) -> bool:
+    def _toggle_provisioning(self, claim: Json) -> bool:
         uid = claim["metadata"]["uid"]
-        first = uid not in self._asked
-        self._asked ^= {uid}
+        first = uid not in self._provisioning
+        self._provisioning ^= {uid}
         return first
 
-    def _provision(self, claim: Json, storage: Json) -> None:
+    def _provision_volume(self, claim: Json, storage: Json) -> None:
         size = claim["spec"]["resources"]["requests"]["storage"]
-        name, driver = f"pvc-{claim['metadata']['uid']}", _driver_of(storage)
+        name, driver = f"pvc-{claim['metadata']['uid']}", _get_driver(storage)
         shared: Json = {"accessModes": claim["spec"].get("accessModes") or [], "capacity": {"storage": size}}
         volume: Json = {
             "apiVersion": "v1",
@@ -92,50 +92,54 @@ class VolumeController:
                 "claimRef": {
                     "apiVersion": "v1",
                     "kind": "PersistentVolumeClaim",
-                    "name": name_of(claim),
-                    "namespace": namespace_of(claim),
+                    "name": get_name(claim),
+                    "namespace": get_namespace(claim),
                     "uid": claim["metadata"]["uid"],
                 },
                 "csi": {"driver": driver, "volumeHandle": name},
                 "persistentVolumeReclaimPolicy": storage.get("reclaimPolicy", "Delete"),
-                "storageClassName": name_of(storage),
+                "storageClassName": get_name(storage),
                 "volumeMode": claim["spec"].get("volumeMode", "Filesystem"),
             },
             "status": {"phase": "Bound"},
         }
         if self._store.find(_VOLUMES, "", name) is None:
             self._store.create(_VOLUMES, volume)
-        notes = {
-            **annotations_of(claim),
+        annotations = {
+            **get_annotations(claim),
             "pv.kubernetes.io/bind-completed": "yes",
             "pv.kubernetes.io/bound-by-controller": "yes",
             "volume.beta.kubernetes.io/storage-provisioner": driver,
             "volume.kubernetes.io/storage-provisioner": driver,
         }
-        meta = {**claim["metadata"], "annotations": notes}
-        bound = self._store.update(_CLAIMS, {**claim, "metadata": meta, "spec": {**claim["spec"], "volumeName": name}})
-        self._store.update(_CLAIMS, {**bound, "status": {"phase": "Bound", **shared}}, subresource="status")
-        done = f"Successfully provisioned volume {name}"
-        self._events.tell(claim, "Normal", "ProvisioningSucceeded", done)
+        meta = {**claim["metadata"], "annotations": annotations}
+        bound_claim = self._store.update(
+            _CLAIMS, {**claim, "metadata": meta, "spec": {**claim["spec"], "volumeName": name}}
+        )
+        self._store.update(_CLAIMS, {**bound_claim, "status": {"phase": "Bound", **shared}}, subresource="status")
+        message = f"Successfully provisioned volume {name}"
+        self._events.record(claim, "Normal", "ProvisioningSucceeded", message)
 
-    def _let_go(self, claim: Json) -> None:
+    def _remove_protection(self, claim: Json) -> None:
         """Release a deleted claim once no pod on a node has it, ended or not (pkg/controller/volume/pvcprotection)."""
-        pods = self._store.list("pods", namespace_of(claim))
-        if any(name_of(claim) in claims_of(pod) and pod["spec"].get("nodeName") for pod in pods):
+        pods = self._store.list("pods", get_namespace(claim))
+        if any(get_name(claim) in list_claim_names(pod) and pod["spec"].get("nodeName") for pod in pods):
             return
-        left = [one for one in claim["metadata"].get("finalizers") or () if one != IN_USE]
-        self._store.update(_CLAIMS, {**claim, "metadata": {**claim["metadata"], "finalizers": left}})
+        remaining = [
+            finalizer for finalizer in claim["metadata"].get("finalizers") or () if finalizer != PVC_PROTECTION
+        ]
+        self._store.update(_CLAIMS, {**claim, "metadata": {**claim["metadata"], "finalizers": remaining}})
 
-    def _release(self, claim: Json) -> None:
+    def _reclaim_volume(self, claim: Json) -> None:
         """Do with the volume of a claim that is gone what its reclaim policy says."""
         volume = self._store.find(_VOLUMES, "", claim["spec"].get("volumeName", ""))
         if volume is None:
             return
         if volume["spec"].get("persistentVolumeReclaimPolicy") == "Delete":
-            self._store.delete(_VOLUMES, "", name_of(volume))
+            self._store.delete(_VOLUMES, "", get_name(volume))
         else:
             self._store.update(_VOLUMES, {**volume, "status": {"phase": "Released"}}, subresource="status")
 
 
-def _driver_of(storage: Json) -> str:
+def _get_driver(storage: Json) -> str:
     return str(_DRIVERS.get(storage["provisioner"], storage["provisioner"]))

@@ -8,91 +8,98 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from datetime import timedelta
 
-from bot.demo.controllers.conditions import turned
+from bot.demo.controllers.conditions import set_condition_in_place
 from bot.demo.controllers.loop import Key
-from bot.demo.controllers.tempo import Tempo
-from bot.demo.controllers.traffic import level_of
-from bot.demo.controllers.usage import Usage, container_usage, running
+from bot.demo.controllers.tempo import Delays
+from bot.demo.controllers.traffic import compute_load_level
+from bot.demo.controllers.usage import Usage, compute_container_usage, list_running_containers
 from bot.demo.kinds import KINDS
-from bot.demo.objects import Json, name_of, namespace_of
-from bot.demo.quantity import canonical, value_of
+from bot.demo.objects import Json, get_name, get_namespace
+from bot.demo.quantity import canonicalize_quantity, parse_quantity
 from bot.demo.selectors import LabelSelector
-from bot.demo.store import Event, Store
+from bot.demo.store import ObjectStore, StoreEvent
 
-_OWN = "verticalpodautoscalers.autoscaling.k8s.io"
+_RESOURCE = "verticalpodautoscalers.autoscaling.k8s.io"
 _KINDS = {(kind.api_version, kind.kind): kind for kind in KINDS}
 _MARGIN = 1.15  # --recommendation-margin-fraction
-_LEAST = Usage(25, 250_000_000)  # --pod-recommendation-min-cpu-millicores, --pod-recommendation-min-memory-mb
+_MIN_USAGE = Usage(25, 250_000_000)  # --pod-recommendation-min-cpu-millicores, --pod-recommendation-min-memory-mb
 _BOUNDS = {"lowerBound": 0.5, "target": 0.9, "upperBound": 0.95}
 
 
 class RecommendationController:
-    def __init__(self, store: Store, tempo: Tempo) -> None:
+    def __init__(self, store: ObjectStore, delays: Delays) -> None:
         self._store = store
-        self._every = max(4 * tempo.autoscale, 5.0)  # a minute; a day of use changes slowly at any tempo
+        self._interval = max(4 * delays.autoscale, 5.0)  # a minute; a day of use changes slowly at any tempo
 
-    def concerns(self, event: Event) -> Iterable[Key]:
-        if event.resource == _OWN and event.type == "ADDED":
-            yield namespace_of(event.object), name_of(event.object)
+    def map_to_keys(self, event: StoreEvent) -> Iterable[Key]:
+        if event.resource == _RESOURCE and event.type == "ADDED":
+            yield get_namespace(event.object), get_name(event.object)
 
     def reconcile(self, key: Key) -> float | None:
-        scaler = self._store.find(_OWN, *key)
+        scaler = self._store.find(_RESOURCE, *key)
         if scaler is None:
             return None
-        samples = self._samples(self._pods(scaler))
-        known = (scaler.get("status") or {}).get("conditions") or ()
+        samples = self._sample_usage(self._list_target_pods(scaler))
+        existing = (scaler.get("status") or {}).get("conditions") or ()
         if samples:
-            fresh = turned(known, "RecommendationProvided", "True", self._store.now)
+            updated = set_condition_in_place(existing, "RecommendationProvided", "True", self._store.now)
         else:
-            why = "No pods match this VPA object"
-            fresh = turned(known, "NoPodsMatched", "True", self._store.now, reason="NoPodsMatched", message=why)
-        conditions = [{field: value for field, value in one.items() if field != "lastProbeTime"} for one in fresh]
-        status: Json = {"conditions": [one for one in conditions if not samples or one["type"] != "NoPodsMatched"]}
+            message = "No pods match this VPA object"
+            updated = set_condition_in_place(
+                existing, "NoPodsMatched", "True", self._store.now, reason="NoPodsMatched", message=message
+            )
+        conditions = [{field: value for field, value in entry.items() if field != "lastProbeTime"} for entry in updated]
+        status: Json = {
+            "conditions": [entry for entry in conditions if not samples or entry["type"] != "NoPodsMatched"]
+        }
         if samples:
-            listed = [_recommendation(scaler, name, uses) for name, uses in samples.items()]
-            status["recommendation"] = {"containerRecommendations": listed}
-        self._store.update(_OWN, {**scaler, "status": status}, subresource="status")
-        return self._every
+            recommendations = [_build_recommendation(scaler, name, usages) for name, usages in samples.items()]
+            status["recommendation"] = {"containerRecommendations": recommendations}
+        self._store.update(_RESOURCE, {**scaler, "status": status}, subresource="status")
+        return self._interval
 
-    def _pods(self, scaler: Json) -> Sequence[Json]:
+    def _list_target_pods(self, scaler: Json) -> Sequence[Json]:
         ref = scaler["spec"]["targetRef"]
         kind = _KINDS.get((ref.get("apiVersion", ""), ref["kind"]))
-        target = None if kind is None else self._store.find(kind.resource, namespace_of(scaler), ref["name"])
+        target = None if kind is None else self._store.find(kind.resource, get_namespace(scaler), ref["name"])
         if target is None or not target["spec"].get("selector"):
             return ()
         selector = LabelSelector.from_object(target["spec"]["selector"])
-        return self._store.list("pods", namespace_of(scaler), selector=selector)
+        return self._store.list("pods", get_namespace(scaler), selector=selector)
 
-    def _samples(self, pods: Iterable[Json]) -> Mapping[str, list[Usage]]:
+    def _sample_usage(self, pods: Iterable[Json]) -> Mapping[str, list[Usage]]:
         """Return what each container used in every hour of the last day."""
-        found: dict[str, list[Usage]] = {}
+        samples: dict[str, list[Usage]] = {}
         for pod in pods:
-            level = level_of(self._store, pod)
-            for spec in running(pod):
-                found.setdefault(spec["name"], []).extend(
-                    container_usage(pod, spec, self._store.now - timedelta(hours=hours), level) for hours in range(24)
+            level = compute_load_level(self._store, pod)
+            for spec in list_running_containers(pod):
+                samples.setdefault(spec["name"], []).extend(
+                    compute_container_usage(pod, spec, self._store.now - timedelta(hours=hours), level)
+                    for hours in range(24)
                 )
-        return found
+        return samples
 
 
-def _recommendation(scaler: Json, name: str, uses: Sequence[Usage]) -> Json:
+def _build_recommendation(scaler: Json, name: str, usages: Sequence[Usage]) -> Json:
     policies = (scaler["spec"].get("resourcePolicy") or {}).get("containerPolicies") or ()
-    policy: Json = next((one for one in policies if one.get("containerName") in {name, "*"}), {})
-    found: Json = {"containerName": name}
+    policy: Json = next((entry for entry in policies if entry.get("containerName") in {name, "*"}), {})
+    recommendation: Json = {"containerName": name}
     for bound, share in _BOUNDS.items():
-        cpu = max(_LEAST.cpu, round(_percentile([one.cpu for one in uses], share) * _MARGIN))
-        memory = max(_LEAST.memory, round(_percentile([one.memory for one in uses], share) * _MARGIN))
-        wanted = {"cpu": canonical(f"{cpu}m"), "memory": canonical(str(memory))}
-        found[bound] = {resource: _allowed(policy, resource, amount) for resource, amount in wanted.items()}
+        cpu = max(_MIN_USAGE.cpu, round(_compute_percentile([entry.cpu for entry in usages], share) * _MARGIN))
+        memory = max(_MIN_USAGE.memory, round(_compute_percentile([entry.memory for entry in usages], share) * _MARGIN))
+        uncapped = {"cpu": canonicalize_quantity(f"{cpu}m"), "memory": canonicalize_quantity(str(memory))}
+        recommendation[bound] = {
+            resource: _clamp_to_policy(policy, resource, amount) for resource, amount in uncapped.items()
+        }
         if bound == "target":
-            found["uncappedTarget"] = wanted
-    return found
+            recommendation["uncappedTarget"] = uncapped
+    return recommendation
 
 
-def _percentile(amounts: Sequence[int], share: float) -> int:
+def _compute_percentile(amounts: Sequence[int], share: float) -> int:
     return sorted(amounts)[int(share * (len(amounts) - 1))]
 
 
-def _allowed(policy: Json, resource: str, amount: str) -> str:
-    raised = max(amount, str((policy.get("minAllowed") or {}).get(resource, amount)), key=value_of)
-    return min(raised, str((policy.get("maxAllowed") or {}).get(resource, raised)), key=value_of)
+def _clamp_to_policy(policy: Json, resource: str, amount: str) -> str:
+    raised = max(amount, str((policy.get("minAllowed") or {}).get(resource, amount)), key=parse_quantity)
+    return min(raised, str((policy.get("maxAllowed") or {}).get(resource, raised)), key=parse_quantity)

@@ -21,7 +21,7 @@ from bot.core.json_values import Json
 from bot.slack.receive import payloads
 from bot.slack.receive.payloads import Incoming
 from bot.slack.receive.receiver import Acknowledgement, SlackReceiver
-from bot.slack.receive.workspace_check import Installed
+from bot.slack.receive.workspace_check import Installation
 
 _ANY: Final = re.compile("")  # what is too old, or forged, gets an answer too
 
@@ -29,16 +29,18 @@ _ANY: Final = re.compile("")  # what is too old, or forged, gets an answer too
 class Listeners:
     """`report` is given a reference and a bug."""
 
-    def __init__(self, door: SlackReceiver, installed: Installed, report: Callable[[str, Exception], None]) -> None:
-        self._door = door
+    def __init__(
+        self, receiver: SlackReceiver, installation: Installation, report: Callable[[str, Exception], None]
+    ) -> None:
+        self._receiver = receiver
         self._report = report
-        self._app = _bolt(installed)
-        self._app.error(self._failed)
-        self._app.command(_ANY)(self._listener(payloads.command))
-        self._app.block_action(_ANY)(self._listener(payloads.press))
-        self._app.view_submission(_ANY)(self._listener(payloads.submission))
-        self._app.shortcut(_ANY)(self._listener(payloads.shortcut))
-        self._app.event(_ANY)(self._listener(lambda payload: payloads.event(payload, installed.bot)))
+        self._app = _build_bolt_app(installation)
+        self._app.error(self._on_error)
+        self._app.command(_ANY)(self._build_listener(payloads.parse_command))
+        self._app.block_action(_ANY)(self._build_listener(payloads.parse_press))
+        self._app.view_submission(_ANY)(self._build_listener(payloads.parse_submission))
+        self._app.shortcut(_ANY)(self._build_listener(payloads.parse_shortcut))
+        self._app.event(_ANY)(self._build_listener(lambda payload: payloads.parse_event(payload, installation.bot)))
 
     async def receive(self, payload: Json) -> Acknowledgement:
         """Take in what Slack delivered; what comes back is to be acknowledged at once. Raises nothing."""
@@ -49,30 +51,30 @@ class Listeners:
             self._report("slack", bug)
             return None
 
-    def _listener(self, read: Callable[[Json], Incoming | None]) -> Callable[..., Awaitable[BoltResponse]]:
-        async def listener(body: Json) -> BoltResponse:
-            delivery = read(body)
-            answer = None if delivery is None else await self._door.receive(delivery)
-            return BoltResponse(status=200, body=dict(answer or {}) or "")
+    def _build_listener(self, parse: Callable[[Json], Incoming | None]) -> Callable[..., Awaitable[BoltResponse]]:
+        async def handle_payload(body: Json) -> BoltResponse:
+            incoming = parse(body)
+            acknowledgement = None if incoming is None else await self._receiver.receive(incoming)
+            return BoltResponse(status=200, body=dict(acknowledgement or {}) or "")
 
-        return listener
+        return handle_payload
 
-    async def _failed(self, error: Exception) -> BoltResponse:
+    async def _on_error(self, error: Exception) -> BoltResponse:
         """Acknowledge a payload that failed, so that Slack does not deliver it again."""
         if not isinstance(error, BoltUnhandledRequestError):
             self._report("slack", error)
         return BoltResponse(status=200)
 
 
-def _bolt(installed: Installed) -> AsyncApp:
+def _build_bolt_app(installation: Installation) -> AsyncApp:
     """Bolt, told everything that it would otherwise take from the environment or ask of Slack."""
     # If the logger has no level, Bolt logs every payload.
     logger = logging.getLogger("steersman.bolt")
     logger.setLevel(logging.ERROR)
-    us = AuthorizeResult(enterprise_id=installed.enterprise or None, team_id=installed.workspace)
+    authorization = AuthorizeResult(enterprise_id=installation.enterprise or None, team_id=installation.workspace)
 
     async def authorize() -> AuthorizeResult:
-        return us  # the workspace check does the authorising
+        return authorization  # the workspace check does the authorising
 
     return AsyncApp(
         name="steersman",

@@ -10,23 +10,23 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Final, TypeAlias
 
-from bot.core.json_values import Json, JsonValue, mapping, pick
-from bot.core.text.tokenizer import first_value_at
+from bot.core.json_values import Json, JsonValue, get_mapping, get_path
+from bot.core.text.tokenizer import find_first_value
 from bot.slack.render.blocks import PRESS
 from bot.slack.render.views import ANSWER, FILE, FORM
-from bot.slack.route import Route, Way
+from bot.slack.route import Route, Source
 
 INVESTIGATE: Final = "steersman:investigate"
 """The callback_id of our message shortcut."""
 
-_SAID: Final = frozenset({"", "file_share", "thread_broadcast"})
+_USER_MESSAGE_SUBTYPES: Final = frozenset({"", "file_share", "thread_broadcast"})
 """The subtypes of what people say; all others tell of what happened to a message or a channel."""
-_LONGEST_READ: Final = 20_000  # characters of a message that a shortcut was used on
-_DEEPEST: Final = 12
+_MAX_MESSAGE_LENGTH: Final = 20_000  # characters of a message that a shortcut was used on
+_MAX_DEPTH: Final = 12
 
 
 @dataclass(frozen=True, slots=True)
-class Typed:
+class TextSent:
     """Words: a slash command's, a mention's, a direct message's; `file` is the address of one that came along."""
 
     text: str
@@ -34,7 +34,7 @@ class Typed:
 
 
 @dataclass(frozen=True, slots=True)
-class Pressed:
+class ButtonPressed:
     """A button of ours; `trigger` opens a form within three seconds."""
 
     button: str
@@ -42,18 +42,18 @@ class Pressed:
 
 
 @dataclass(frozen=True, slots=True)
-class Submitted:
-    """A form of ours: `asked` names its one input, `answer` is what was written into it."""
+class FormSubmitted:
+    """A form of ours: `input_name` names its one input, `answer` is what was written into it."""
 
     button: str
-    asked: str
+    input_name: str
     answer: str = field(repr=False)
     file: str = ""
     """The address of a file that was chosen instead."""
 
 
 @dataclass(frozen=True, slots=True)
-class PointedAt:
+class ShortcutUsed:
     """Our shortcut, used on a message; `text` is all text of that message."""
 
     text: str
@@ -75,11 +75,20 @@ class Uninstalled:
 
 
 @dataclass(frozen=True, slots=True)
-class Outdated:
+class UnknownInteraction:
     """Something of an older version's, or forged: no button, form or shortcut that we know."""
 
 
-What: TypeAlias = Typed | Pressed | Submitted | PointedAt | HomeOpened | SharingChanged | Uninstalled | Outdated
+IncomingEvent: TypeAlias = (
+    TextSent
+    | ButtonPressed
+    | FormSubmitted
+    | ShortcutUsed
+    | HomeOpened
+    | SharingChanged
+    | Uninstalled
+    | UnknownInteraction
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -87,7 +96,7 @@ class Incoming:
     """One event from Slack, with all that says who and where.
 
     `key` is the same however often it is delivered: the id of the event, or that of the trigger. `workspace`,
-    `enterprise` and `app` say for which installation it is, `home` is the person's own workspace; "" where Slack
+    `enterprise` and `app` say for which installation it is, `user_workspace` is the person's own workspace; "" where Slack
     does not say. `shared` is whether Slack says that the channel is shared with another organisation.
     """
 
@@ -95,182 +104,197 @@ class Incoming:
     workspace: str
     enterprise: str
     app: str
-    home: str
+    user_workspace: str
     route: Route
-    what: What
+    event: IncomingEvent
     shared: bool = False
 
 
-def form_metadata(button: str, route: Route) -> str:
+def encode_form_metadata(button: str, route: Route) -> str:
     """What comes back with a form: its button, and where that was pressed."""
-    return json.dumps({"button": button, "route": replace(route, way=Way.FORM).written()})
+    return json.dumps({"button": button, "route": replace(route, source=Source.FORM).to_json()})
 
 
-def command(payload: Json) -> Incoming | None:
+def parse_command(payload: Json) -> Incoming | None:
     """A slash command."""
-    user, trigger = _at(payload, "user_id"), _at(payload, "trigger_id")
+    user, trigger = _get_text(payload, "user_id"), _get_text(payload, "trigger_id")
     if not user or not trigger:
         return None
     route = Route(
-        Way.COMMAND,
+        Source.COMMAND,
         user,
-        _at(payload, "channel_id"),
-        reply_url=_at(payload, "response_url"),
-        group=_at(payload, "channel_name").startswith("mpdm-"),  # so Slack names group direct messages
+        _get_text(payload, "channel_id"),
+        reply_url=_get_text(payload, "response_url"),
+        group=_get_text(payload, "channel_name").startswith("mpdm-"),  # so Slack names group direct messages
     )
     return Incoming(
         key=f"tr:{trigger}",
-        workspace=_at(payload, "team_id"),
-        enterprise=_at(payload, "enterprise_id"),
-        app=_at(payload, "api_app_id"),
-        home=_at(payload, "team_id"),  # the payload has no other; `users.info` is checked later
+        workspace=_get_text(payload, "team_id"),
+        enterprise=_get_text(payload, "enterprise_id"),
+        app=_get_text(payload, "api_app_id"),
+        user_workspace=_get_text(payload, "team_id"),  # the payload has no other; `users.info` is checked later
         route=route,
-        what=Typed(_at(payload, "text")),
+        event=TextSent(_get_text(payload, "text")),
     )
 
 
-def press(payload: Json) -> Incoming | None:
+def parse_press(payload: Json) -> Incoming | None:
     """A button, of a message or of the Home tab."""
-    return _interaction(payload, _press)
+    return _parse_interaction(payload, _read_press)
 
 
-def submission(payload: Json) -> Incoming | None:
+def parse_submission(payload: Json) -> Incoming | None:
     """A form that was sent."""
-    return _interaction(payload, _submission)
+    return _parse_interaction(payload, _read_submission)
 
 
-def shortcut(payload: Json) -> Incoming | None:
+def parse_shortcut(payload: Json) -> Incoming | None:
     """A shortcut, of a message or without one."""
-    return _interaction(payload, _shortcut)
+    return _parse_interaction(payload, _read_shortcut)
 
 
-def event(payload: Json, bot: str) -> Incoming | None:
+def parse_event(payload: Json, bot: str) -> Incoming | None:
     """What happened (Events API); `bot` is our own user id."""
-    about, key = pick(payload, "event"), _at(payload, "event_id")
-    if not isinstance(about, Mapping) or not key:
+    event_body, key = get_path(payload, "event"), _get_text(payload, "event_id")
+    if not isinstance(event_body, Mapping) or not key:
         return None
-    user = _at(about, "user")
-    match _at(about, "type"):
+    user = _get_text(event_body, "user")
+    match _get_text(event_body, "type"):
         case "app_mention":
-            way = Way.MENTION
-        case "message" if _at(about, "channel_type") == "im":
-            way = Way.DIRECT
-        case "app_home_opened" if _at(about, "tab") == "home":
-            return _delivered(payload, about, Route(Way.HOME, user), HomeOpened()) if user else None
+            source = Source.MENTION
+        case "message" if _get_text(event_body, "channel_type") == "im":
+            source = Source.DIRECT
+        case "app_home_opened" if _get_text(event_body, "tab") == "home":
+            return _build_incoming(payload, event_body, Route(Source.HOME, user), HomeOpened()) if user else None
         case "channel_shared" | "channel_unshared":
-            return _delivered(payload, about, Route(Way.MENTION, "", _at(about, "channel")), SharingChanged())
+            return _build_incoming(
+                payload, event_body, Route(Source.MENTION, "", _get_text(event_body, "channel")), SharingChanged()
+            )
         case "tokens_revoked" | "app_uninstalled":
-            return _delivered(payload, about, Route(Way.MENTION, ""), Uninstalled())
+            return _build_incoming(payload, event_body, Route(Source.MENTION, ""), Uninstalled())
         case _:
             return None
     # Ignore bot messages (including ours) and edits: an edited command would run twice.
-    said = _at(about, "subtype") in _SAID
-    if not said or not user or user == bot or any(about.get(name) for name in ("bot_id", "edited", "hidden")):
+    is_user_message = _get_text(event_body, "subtype") in _USER_MESSAGE_SUBTYPES
+    if (
+        not is_user_message
+        or not user
+        or user == bot
+        or any(event_body.get(name) for name in ("bot_id", "edited", "hidden"))
+    ):
         return None
-    route = Route(way, user, _at(about, "channel"), thread=_at(about, "thread_ts"))
-    return _delivered(payload, about, route, Typed(_unaddressed(_at(about, "text"), bot), _shared_file(about)))
+    route = Route(source, user, _get_text(event_body, "channel"), thread=_get_text(event_body, "thread_ts"))
+    return _build_incoming(
+        payload,
+        event_body,
+        route,
+        TextSent(_strip_bot_mention(_get_text(event_body, "text"), bot), _find_file_url(event_body)),
+    )
 
 
-def _interaction(payload: Json, read: Callable[[Json, str], tuple[Route, What]]) -> Incoming | None:
-    user, trigger = _at(payload, "user.id"), _at(payload, "trigger_id")
+def _parse_interaction(payload: Json, read: Callable[[Json, str], tuple[Route, IncomingEvent]]) -> Incoming | None:
+    user, trigger = _get_text(payload, "user.id"), _get_text(payload, "trigger_id")
     if not user or not trigger:
         return None
-    route, what = read(payload, user)
+    route, incoming_event = read(payload, user)
     return Incoming(
         key=f"tr:{trigger}",
-        workspace=_at(payload, "team.id"),
-        enterprise=_at(payload, "enterprise.id") or _at(payload, "team.enterprise_id"),
-        app=_at(payload, "api_app_id"),
-        home=_at(payload, "user.team_id"),
+        workspace=_get_text(payload, "team.id"),
+        enterprise=_get_text(payload, "enterprise.id") or _get_text(payload, "team.enterprise_id"),
+        app=_get_text(payload, "api_app_id"),
+        user_workspace=_get_text(payload, "user.team_id"),
         route=route,
-        what=what,
+        event=incoming_event,
     )
 
 
-def _press(payload: Json, user: str) -> tuple[Route, What]:
-    at_home = _at(payload, "container.type") == "view"
-    seen_by_one = pick(payload, "container.is_ephemeral") is True  # such a message cannot have a thread
+def _read_press(payload: Json, user: str) -> tuple[Route, IncomingEvent]:
+    in_home_tab = _get_text(payload, "container.type") == "view"
+    is_ephemeral = get_path(payload, "container.is_ephemeral") is True  # such a message cannot have a thread
     route = Route(
-        Way.HOME if at_home else Way.BUTTON,
+        Source.HOME if in_home_tab else Source.BUTTON,
         user,
-        _at(payload, "channel.id") or _at(payload, "container.channel_id"),
-        thread=_at(payload, "container.thread_ts") or _at(payload, "message.thread_ts"),
-        message="" if seen_by_one else _at(payload, "container.message_ts"),
-        reply_url=_at(payload, "response_url"),
+        _get_text(payload, "channel.id") or _get_text(payload, "container.channel_id"),
+        thread=_get_text(payload, "container.thread_ts") or _get_text(payload, "message.thread_ts"),
+        message="" if is_ephemeral else _get_text(payload, "container.message_ts"),
+        reply_url=_get_text(payload, "response_url"),
     )
-    match pick(payload, "actions"):
+    match get_path(payload, "actions"):
         case [{"type": "button", "action_id": str(action), "value": str(button)}] if button and PRESS.fullmatch(action):
-            return route, Pressed(button, _at(payload, "trigger_id"))
-    return route, Outdated()
+            return route, ButtonPressed(button, _get_text(payload, "trigger_id"))
+    return route, UnknownInteraction()
 
 
-def _submission(payload: Json, user: str) -> tuple[Route, What]:
-    nowhere = Route(Way.FORM, user)
-    match _parsed(_at(payload, "view.private_metadata")):
-        case {"button": str(button), "route": str(written)} if _at(payload, "view.callback_id") == FORM:
+def _read_submission(payload: Json, user: str) -> tuple[Route, IncomingEvent]:
+    fallback_route = Route(Source.FORM, user)
+    match _parse_json(_get_text(payload, "view.private_metadata")):
+        case {"button": str(button), "route": str(route_json)} if _get_text(payload, "view.callback_id") == FORM:
             pass
         case _:
-            return nowhere, Outdated()
+            return fallback_route, UnknownInteraction()
     try:
-        opened = Route.read(written)
+        form_route = Route.from_json(route_json)
     except ValueError:
-        return nowhere, Outdated()
-    if opened.user != user:
-        return nowhere, Outdated()
-    inputs = dict(mapping(payload, "view.state.values"))
-    file = _shared_file(mapping(inputs.pop(FILE, None), FILE))
+        return fallback_route, UnknownInteraction()
+    if form_route.user != user:
+        return fallback_route, UnknownInteraction()
+    inputs = dict(get_mapping(payload, "view.state.values"))
+    file = _find_file_url(get_mapping(inputs.pop(FILE, None), FILE))
     if len(inputs) != 1:
-        return nowhere, Outdated()
-    (asked,) = inputs
-    return opened, Submitted(button, asked, _at(inputs[asked], f'"{ANSWER}".value'), file)
+        return fallback_route, UnknownInteraction()
+    (input_name,) = inputs
+    return form_route, FormSubmitted(button, input_name, _get_text(inputs[input_name], f'"{ANSWER}".value'), file)
 
 
-def _shortcut(payload: Json, user: str) -> tuple[Route, What]:
+def _read_shortcut(payload: Json, user: str) -> tuple[Route, IncomingEvent]:
     route = Route(
-        Way.SHORTCUT,
+        Source.SHORTCUT,
         user,
-        _at(payload, "channel.id"),
+        _get_text(payload, "channel.id"),
         # Slack does not show an ephemeral message in a thread that has no replies yet.
-        thread=_at(payload, "message.thread_ts"),
-        message=_at(payload, "message.ts"),
-        reply_url=_at(payload, "response_url"),
+        thread=_get_text(payload, "message.thread_ts"),
+        message=_get_text(payload, "message.ts"),
+        reply_url=_get_text(payload, "response_url"),
     )
-    if _at(payload, "callback_id") != INVESTIGATE:
-        return route, Outdated()
-    return route, PointedAt("\n".join(_readable(pick(payload, "message")))[:_LONGEST_READ])
+    if _get_text(payload, "callback_id") != INVESTIGATE:
+        return route, UnknownInteraction()
+    return route, ShortcutUsed("\n".join(_extract_text(get_path(payload, "message")))[:_MAX_MESSAGE_LENGTH])
 
 
-def _delivered(payload: Json, about: Json, route: Route, what: What) -> Incoming:
+def _build_incoming(payload: Json, event_body: Json, route: Route, incoming_event: IncomingEvent) -> Incoming:
     return Incoming(
-        key=f"ev:{_at(payload, 'event_id')}",
-        workspace=_at(payload, "team_id"),
-        enterprise=_at(payload, "enterprise_id"),
-        app=_at(payload, "api_app_id"),
-        home=_at(about, "user_team") or _at(about, "source_team") or _at(about, "team") or _at(payload, "team_id"),
+        key=f"ev:{_get_text(payload, 'event_id')}",
+        workspace=_get_text(payload, "team_id"),
+        enterprise=_get_text(payload, "enterprise_id"),
+        app=_get_text(payload, "api_app_id"),
+        user_workspace=_get_text(event_body, "user_team")
+        or _get_text(event_body, "source_team")
+        or _get_text(event_body, "team")
+        or _get_text(payload, "team_id"),
         route=route,
-        what=what,
-        shared=pick(payload, "is_ext_shared_channel") is True,
+        event=incoming_event,
+        shared=get_path(payload, "is_ext_shared_channel") is True,
     )
 
 
-def _unaddressed(text: str, bot: str) -> str:
+def _strip_bot_mention(text: str, bot: str) -> str:
     """Return the words without our own name. It stays where it may be a part of a value."""
     mention = rf"<@{re.escape(bot)}(\|[^>]*)?>"
-    start = first_value_at(text)
+    start = find_first_value(text)
     return (re.sub(mention, " ", text[:start]) + re.sub(rf"\s{mention}[\s.!]*$", "", text[start:])).strip(" \n")
 
 
-def _shared_file(about: Json) -> str:
+def _find_file_url(event_body: Json) -> str:
     """The address of the first file of a message."""
-    match pick(about, "files"):
+    match get_path(event_body, "files"):
         case [{"url_private": str(address)}, *_]:
             return address
     return ""
 
 
-def _readable(value: JsonValue, depth: int = 0) -> Iterator[str]:
+def _extract_text(value: JsonValue, depth: int = 0) -> Iterator[str]:
     """Return all text of a message, including blocks and attachments, where alerts usually are."""
-    if depth > _DEEPEST:
+    if depth > _MAX_DEPTH:
         return
     if isinstance(value, Mapping):
         for name, inner in value.items():
@@ -278,13 +302,13 @@ def _readable(value: JsonValue, depth: int = 0) -> Iterator[str]:
                 if name in ("text", "title", "fallback", "pretext", "value"):
                     yield inner
             else:
-                yield from _readable(inner, depth + 1)
+                yield from _extract_text(inner, depth + 1)
     elif isinstance(value, Sequence) and not isinstance(value, str):
         for inner in value:
-            yield from _readable(inner, depth + 1)
+            yield from _extract_text(inner, depth + 1)
 
 
-def _parsed(text: str) -> JsonValue:
+def _parse_json(text: str) -> JsonValue:
     try:
         parsed: JsonValue = json.loads(text)
     except ValueError:
@@ -292,7 +316,7 @@ def _parsed(text: str) -> JsonValue:
     return parsed
 
 
-def _at(value: JsonValue, path: str) -> str:
+def _get_text(value: JsonValue, path: str) -> str:
     """The text at a path; "" where there is none."""
-    found = pick(value, path)
-    return found if isinstance(found, str) else ""
+    picked = get_path(value, path)
+    return picked if isinstance(picked, str) else ""

@@ -15,64 +15,64 @@ from bot.core.json_values import Json
 from bot.core.manifests.reader import read_manifests
 from bot.core.reply import MANIFESTS_FORM, SECRET_FORM, Button
 from bot.core.request import Request
-from bot.core.requests.form_answers import checked_answer, takes_attachment
+from bot.core.requests.form_answers import check_form_answer, takes_attachment
 from bot.core.text.tokenizer import quote
 from bot.slack.metrics import SlackMetrics
-from bot.slack.receive.app_name import named_app
+from bot.slack.receive.app_name import find_mentioned_app
 from bot.slack.receive.payloads import (
+    ButtonPressed,
+    FormSubmitted,
     HomeOpened,
     Incoming,
-    Outdated,
-    PointedAt,
-    Pressed,
     SharingChanged,
-    Submitted,
-    Typed,
+    ShortcutUsed,
+    TextSent,
     Uninstalled,
-    form_metadata,
+    UnknownInteraction,
+    encode_form_metadata,
 )
 from bot.slack.receive.workspace_check import WorkspaceCheck
 from bot.slack.render import limits
-from bot.slack.render.blocks import plain
-from bot.slack.render.escape import Mrkdwn, escaped
-from bot.slack.render.views import form, with_file_input
-from bot.slack.route import Route, Way
+from bot.slack.render.blocks import build_plain_text
+from bot.slack.render.escape import Mrkdwn, escape_text
+from bot.slack.render.views import build_form, with_file_input
+from bot.slack.route import Route, Source
 from bot.slack.send.destination import is_direct
 
-_WITHIN: Final = 2.5  # seconds: Slack shows a failure of its own after three
-_LAST_WORDS: Final = 2.5
-_MOST_AT_ONCE: Final = 5_000
-_SENTENCE: Final = 1_000  # characters
+_ACK_TIMEOUT: Final = 2.5  # seconds: Slack shows a failure of its own after three
+_DRAIN_TIMEOUT: Final = 2.5
+_MAX_IN_FLIGHT: Final = 5_000
+_MAX_REPLY_LENGTH: Final = 1_000  # characters
 _DRAFT: Final = re.compile(r"(?:--|[\u2013\u2014])draft[ =]([^\s`]+)")  # phones make a dash of two hyphens
 """The button whose text comes back as a file, as `render/long_drafts.py` wrote it."""
-_TOO_MUCH: Final = "I am overloaded and did not accept this command. Try again in a moment."
-_TOO_OLD: Final = "This button or form has expired or is unknown. Type the command instead."
+_OVERLOADED_TEXT: Final = "I am overloaded and did not accept this command. Try again in a moment."
+_EXPIRED_TEXT: Final = "This button or form has expired or is unknown. Type the command instead."
 
 
-class Backend(Protocol):
+class ReceiverBackend(Protocol):
     """What the receiver needs from the backend."""
 
     async def accept(self, *requests: Request) -> Sequence[Request]:
         """Store incoming requests. Raises StoreUnavailable."""
         ...
 
-    async def about(self, channel: str, thread: str) -> str:
+    async def find_thread_key(self, channel: str, thread: str) -> str:
         """Return the key of our message that a thread belongs to, "" for other messages. Raises StoreUnavailable."""
         ...
 
-    async def button(self, button_id: str) -> Button:
+    async def get_button(self, button_id: str) -> Button:
         """What was stored. Raises NotFound, StoreUnavailable."""
         ...
 
-    async def apps(self, actor_id: str, channel: str) -> Sequence[str]:
+    async def list_apps(self, actor_id: str, channel: str) -> Sequence[str]:
         """Return the apps that a person may see in a channel's default place; none if the lookup is slow."""
         ...
 
 
-class Asides(Protocol):
+class ImmediateReplies(Protocol):
     """Calls to Slack that bypass the outbox. All raise SteersmanError."""
 
-    async def whisper(self, route: Route, words: Mrkdwn) -> None:
+    async def post_ephemeral(self, route: Route, text: Mrkdwn) -> None:
         """Send a short private reply where the person wrote."""
         ...
 
@@ -90,220 +90,224 @@ Acknowledgement: TypeAlias = Json | None
 class SlackReceiver:
     """Receives from any number of sockets and HTTP requests at once.
 
-    `prefix` is the slash command. `home` publishes a person's Home tab; `lost` is called when the app was taken out of
+    `prefix` is the slash command. `publish_home` publishes a person's Home tab; `on_uninstalled` is called when the app was taken out of
     the workspace; `report` is given a reference and a bug.
     """
 
     def __init__(
         self,
-        gate: WorkspaceCheck,
-        back: Backend,
-        asides: Asides,
-        figures: SlackMetrics,
+        workspace_check: WorkspaceCheck,
+        backend: ReceiverBackend,
+        immediate_replies: ImmediateReplies,
+        metrics: SlackMetrics,
         *,
         prefix: str,
-        home: Callable[[str], Awaitable[None]],
-        lost: Callable[[], None],
+        publish_home: Callable[[str], Awaitable[None]],
+        on_uninstalled: Callable[[], None],
         report: Callable[[str, Exception], None],
     ) -> None:
-        self._gate = gate
-        self._back = back
-        self._asides = asides
-        self._figures = figures
+        self._workspace_check = workspace_check
+        self._backend = backend
+        self._immediate_replies = immediate_replies
+        self._metrics = metrics
         self._prefix = prefix
-        self._home = home
-        self._lost = lost
+        self._publish_home = publish_home
+        self._on_uninstalled = on_uninstalled
         self._report = report
-        self._inside = 0
-        self._beside: set[asyncio.Task[None]] = set()
+        self._in_flight = 0
+        self._background_tasks: set[asyncio.Task[None]] = set()
 
-    async def receive(self, delivery: Incoming) -> Acknowledgement:
+    async def receive(self, incoming: Incoming) -> Acknowledgement:
         """Handle one payload, and return the acknowledgement to send at once."""
-        began = asyncio.get_running_loop().time()
-        self._inside += 1
+        started_at = asyncio.get_running_loop().time()
+        self._in_flight += 1
         try:
-            outcome, answer = await self._received(delivery)
+            outcome, acknowledgement = await self._check_and_dispatch(incoming)
         finally:
-            self._inside -= 1
-        self._figures.received.labels(delivery.route.way.value, outcome).inc()
-        self._figures.ready_to_acknowledge.observe(asyncio.get_running_loop().time() - began)
-        return answer
+            self._in_flight -= 1
+        self._metrics.received.labels(incoming.route.source.value, outcome).inc()
+        self._metrics.ready_to_acknowledge.observe(asyncio.get_running_loop().time() - started_at)
+        return acknowledgement
 
-    async def settle(self) -> None:
+    async def drain_replies(self) -> None:
         """Wait briefly for background replies to be sent."""
-        if self._beside:
-            await asyncio.wait(self._beside, timeout=_LAST_WORDS)
-        for task in self._beside:
+        if self._background_tasks:
+            await asyncio.wait(self._background_tasks, timeout=_DRAIN_TIMEOUT)
+        for task in self._background_tasks:
             task.cancel()
 
-    async def _received(self, delivery: Incoming) -> tuple[str, Acknowledgement]:
-        if not self._gate.ours(delivery):
+    async def _check_and_dispatch(self, incoming: Incoming) -> tuple[str, Acknowledgement]:
+        if not self._workspace_check.is_from_workspace(incoming):
             # People outside get an answer only where Slack would show them an error of its own.
-            words = f"I serve the people of {self._gate.workspace_name} only, and you come from another workspace."
-            return "foreign", self._told(delivery, words) if delivery.route.way is Way.COMMAND else None
-        if self._inside > _MOST_AT_ONCE:
-            return "refused", self._told(delivery, _TOO_MUCH)
+            reply_text = f"I serve the people of {self._workspace_check.workspace_name} only, and you come from another workspace."
+            return "foreign", self._reply_privately(
+                incoming, reply_text
+            ) if incoming.route.source is Source.COMMAND else None
+        if self._in_flight > _MAX_IN_FLIGHT:
+            return "refused", self._reply_privately(incoming, _OVERLOADED_TEXT)
         try:
-            async with asyncio.timeout(_WITHIN):
-                return "taken", await self._taken(delivery)
+            async with asyncio.timeout(_ACK_TIMEOUT):
+                return "taken", await self._dispatch_event(incoming)
         except StoreUnavailable as error:
-            return "failed", self._told(delivery, f"I could not accept this: {error.message} {error.hint}")
+            return "failed", self._reply_privately(incoming, f"I could not accept this: {error.message} {error.hint}")
         except SteersmanError as error:
-            return "refused", self._told(delivery, f"{error.message} {error.hint}")
+            return "refused", self._reply_privately(incoming, f"{error.message} {error.hint}")
         except TimeoutError:
-            words = "I could not save this in time. If no answer comes within a minute, send it again."
-            return "failed", self._told(delivery, words)
+            reply_text = "I could not save this in time. If no answer comes within a minute, send it again."
+            return "failed", self._reply_privately(incoming, reply_text)
         except Exception as bug:  # noqa: BLE001 - the last fence: whatever broke, the person is told
-            self._report(delivery.key, bug)
-            words = f"An internal error stopped this command. My log has it under {delivery.key}."
-            return "failed", self._told(delivery, words)
+            self._report(incoming.key, bug)
+            reply_text = f"An internal error stopped this command. My log has it under {incoming.key}."
+            return "failed", self._reply_privately(incoming, reply_text)
 
-    async def _taken(self, delivery: Incoming) -> Acknowledgement:
-        route, what = delivery.route, delivery.what
-        match what:
+    async def _dispatch_event(self, incoming: Incoming) -> Acknowledgement:
+        route, event = incoming.route, incoming.event
+        match event:
             case SharingChanged():
-                self._gate.forget(route.channel)
+                self._workspace_check.forget_channel(route.channel)
                 return None
             case Uninstalled():
-                self._lost()
+                self._on_uninstalled()
                 return None
             case HomeOpened():
-                self._say_beside(delivery, self._home(route.user))
+                self._send_in_background(incoming, self._publish_home(route.user))
                 return None
-            case Outdated():
-                return self._told(delivery, _TOO_OLD)
-            case Typed() | Pressed() | Submitted() | PointedAt():
-                await self._gate.refuse_shared(delivery)
+            case UnknownInteraction():
+                return self._reply_privately(incoming, _EXPIRED_TEXT)
+            case TextSent() | ButtonPressed() | FormSubmitted() | ShortcutUsed():
+                await self._workspace_check.refuse_shared_channel(incoming)
             case other:
                 assert_never(other)
-        match what:
-            case Typed(text, file):
-                await self._typed(delivery, text, file)
-            case Pressed(button, trigger):
-                asks = await self._asking(button)
-                if asks and (
-                    asks.form != SECRET_FORM or asks.only == route.user
+        match event:
+            case TextSent(text, file):
+                await self._accept_text(incoming, text, file)
+            case ButtonPressed(button, trigger):
+                form_button = await self._find_form_button(button)
+                if form_button and (
+                    form_button.form != SECRET_FORM or form_button.only == route.user
                 ):  # others are refused before they type
-                    self._say_beside(delivery, self._open(asks, trigger, route))
+                    self._send_in_background(incoming, self._open_form(form_button, trigger, route))
                     return None
-                await self._accept(delivery, button=button)
-            case Submitted():
-                return await self._submitted(delivery, what)
-            case PointedAt(text):
-                app = named_app(text, await self._back.apps(route.user, route.channel))
+                await self._store_request(incoming, button=button)
+            case FormSubmitted():
+                return await self._accept_form(incoming, event)
+            case ShortcutUsed(text):
+                app = find_mentioned_app(text, await self._backend.list_apps(route.user, route.channel))
                 if not app:
-                    words = f"I find no app of yours in that message. `{self._prefix} why` asks about one by name."
-                    return self._told(delivery, words)
-                await self._accept(delivery, text=f"why {quote(app)}")
-            case other_wish:
-                assert_never(other_wish)
+                    reply_text = f"I find no app of yours in that message. `{self._prefix} why` asks about one by name."
+                    return self._reply_privately(incoming, reply_text)
+                await self._store_request(incoming, text=f"why {quote(app)}")
+            case other_event:
+                assert_never(other_event)
         return None
 
-    async def _typed(self, delivery: Incoming, text: str, file: str) -> None:
+    async def _accept_text(self, incoming: Incoming, text: str, file: str) -> None:
         if file and takes_attachment(text):
-            manifests = await self._asides.read_file(file)
+            manifests = await self._immediate_replies.read_file(file)
             await asyncio.to_thread(read_manifests, manifests)  # a Secret in it must not reach the inbox
-            await self._accept(delivery, text=text, attachment=manifests)
+            await self._store_request(incoming, text=text, attachment=manifests)
         elif file and (draft := _DRAFT.search(text)):
-            answer = await self._asides.read_file(file)
-            await self._check(draft[1], answer)
-            await self._accept(delivery, text=answer, button=draft[1])
+            answer = await self._immediate_replies.read_file(file)
+            await self._validate_draft(draft[1], answer)
+            await self._store_request(incoming, text=answer, button=draft[1])
         else:
-            await self._accept(delivery, text=text)
+            await self._store_request(incoming, text=text)
 
-    async def _submitted(self, delivery: Incoming, sent: Submitted) -> Acknowledgement:
-        if sent.file and sent.answer.strip():
-            return _in_form(sent.asked, "Send either text or a file, not both.")
-        answer = await self._asides.read_file(sent.file) if sent.file else sent.answer
-        if not answer.strip() and sent.asked != MANIFESTS_FORM:
-            return _in_form(sent.asked, "A few words are needed here.")
-        await self._check(sent.button, answer)
-        await self._accept(delivery, text=answer, button=sent.button)
+    async def _accept_form(self, incoming: Incoming, submission: FormSubmitted) -> Acknowledgement:
+        if submission.file and submission.answer.strip():
+            return _build_form_error(submission.input_name, "Send either text or a file, not both.")
+        answer = await self._immediate_replies.read_file(submission.file) if submission.file else submission.answer
+        if not answer.strip() and submission.input_name != MANIFESTS_FORM:
+            return _build_form_error(submission.input_name, "A few words are needed here.")
+        await self._validate_draft(submission.button, answer)
+        await self._store_request(incoming, text=answer, button=submission.button)
         return None
 
-    async def _accept(self, delivery: Incoming, *, text: str = "", button: str = "", attachment: str = "") -> None:
-        route = delivery.route
-        about = await self._back.about(route.channel, route.thread) if route.thread else ""
+    async def _store_request(
+        self, incoming: Incoming, *, text: str = "", button: str = "", attachment: str = ""
+    ) -> None:
+        route = incoming.route
+        thread_key = await self._backend.find_thread_key(route.channel, route.thread) if route.thread else ""
         request = Request(
-            delivery.key,
+            incoming.key,
             route.user,
             route.channel,
             text,
             button,
-            route.written(),
-            about,
-            among=_among_others(route),
+            route.to_json(),
+            thread_key,
+            is_shared=_is_shared_conversation(route),
             attachment=attachment,
         )
-        await self._back.accept(request)
+        await self._backend.accept(request)
 
-    async def _check(self, button_id: str, answer: str) -> None:
+    async def _validate_draft(self, button_id: str, answer: str) -> None:
         """Refuse an edited text that cannot be saved, while the form is still open. Raises Refused."""
-        button = await self._asking(button_id)
+        button = await self._find_form_button(button_id)
         if button is not None and button.draft is not None:
-            await asyncio.to_thread(checked_answer, button, answer)
+            await asyncio.to_thread(check_form_answer, button, answer)
 
-    async def _asking(self, button_id: str) -> Button | None:
+    async def _find_form_button(self, button_id: str) -> Button | None:
         """Return the button if it opens a form. Unknown buttons are left to the pipeline."""
         try:
-            button = await self._back.button(button_id)
+            button = await self._backend.get_button(button_id)
         except NotFound:
             return None
         return button if button.form else None
 
-    async def _open(self, button: Button, trigger: str, route: Route) -> None:
+    async def _open_form(self, button: Button, trigger: str, route: Route) -> None:
         label = button.draft.name if button.draft else button.form.capitalize()
-        view = form(button, button.label, label, form_metadata(button.id, route))
+        view = build_form(button, button.label, label, encode_form_metadata(button.id, route))
         if button.form == MANIFESTS_FORM:
             with suppress(SteersmanError):  # Slack refuses a file input without the optional scope files:read
-                await self._asides.open_form(trigger, with_file_input(view))
+                await self._immediate_replies.open_form(trigger, with_file_input(view))
                 return
         try:
-            await self._asides.open_form(trigger, view)
+            await self._immediate_replies.open_form(trigger, view)
         except SteersmanError as error:
-            words = f"The form did not open: {error.message} Press the button again."
-            await self._asides.whisper(route, escaped(words, _SENTENCE))
+            reply_text = f"The form did not open: {error.message} Press the button again."
+            await self._immediate_replies.post_ephemeral(route, escape_text(reply_text, _MAX_REPLY_LENGTH))
 
-    def _told(self, delivery: Incoming, words: str) -> Acknowledgement:
+    def _reply_privately(self, incoming: Incoming, reply_text: str) -> Acknowledgement:
         """Reply privately: in the acknowledgement if Slack displays it, otherwise in a separate call."""
-        route, what = delivery.route, delivery.what
-        said = escaped(words.strip(), _SENTENCE)
-        match what:
-            case Submitted(_, asked, _):
-                return _in_form(asked, words.strip())
-            case Outdated() if route.way is Way.FORM:
-                return {"response_action": "update", "view": _notice(words)}
-        if route.way is Way.COMMAND:
-            return {"response_type": "ephemeral", "text": said.source}
-        self._say_beside(delivery, self._asides.whisper(route, said))
+        route, event = incoming.route, incoming.event
+        escaped_text = escape_text(reply_text.strip(), _MAX_REPLY_LENGTH)
+        match event:
+            case FormSubmitted(_, input_name, _):
+                return _build_form_error(input_name, reply_text.strip())
+            case UnknownInteraction() if route.source is Source.FORM:
+                return {"response_action": "update", "view": _build_notice_view(reply_text)}
+        if route.source is Source.COMMAND:
+            return {"response_type": "ephemeral", "text": escaped_text.source}
+        self._send_in_background(incoming, self._immediate_replies.post_ephemeral(route, escaped_text))
         return None
 
-    def _say_beside(self, delivery: Incoming, saying: Awaitable[None]) -> None:
+    def _send_in_background(self, incoming: Incoming, send: Awaitable[None]) -> None:
         """Send in the background, without delaying the acknowledgement. Failures go to `report`."""
 
-        async def guarded() -> None:
+        async def send_and_report() -> None:
             try:
-                await saying
+                await send
             except Exception as error:  # noqa: BLE001 - it is acknowledged: nothing is left to answer with
-                self._report(delivery.key, error)
+                self._report(incoming.key, error)
 
-        task = asyncio.create_task(guarded(), name=f"beside {delivery.key}")
-        self._beside.add(task)
-        task.add_done_callback(self._beside.discard)
+        task = asyncio.create_task(send_and_report(), name=f"beside {incoming.key}")
+        self._background_tasks.add(task)
+        task.add_done_callback(self._background_tasks.discard)
 
 
-def _among_others(route: Route) -> bool:
+def _is_shared_conversation(route: Route) -> bool:
     """Return whether a reply may be private because others are present. Public messages get public replies."""
-    whispered = route.way not in (Way.MENTION, Way.DIRECT, Way.HOME)
-    return whispered and route.channel != "" and not is_direct(route.channel)
+    may_be_ephemeral = route.source not in (Source.MENTION, Source.DIRECT, Source.HOME)
+    return may_be_ephemeral and route.channel != "" and not is_direct(route.channel)
 
 
-def _in_form(asked: str, words: str) -> Json:
+def _build_form_error(input_name: str, reply_text: str) -> Json:
     """Show an error below the form's input, keeping what was typed."""
-    return {"response_action": "errors", "errors": {asked: words}}
+    return {"response_action": "errors", "errors": {input_name: reply_text}}
 
 
-def _notice(words: str) -> Json:
+def _build_notice_view(reply_text: str) -> Json:
     """A form that only says something."""
-    block: Json = {"type": "section", "text": plain(words, _SENTENCE)}
-    return {"type": "modal", "title": plain("Steersman", limits.VIEW_TITLE), "blocks": [block]}
+    block: Json = {"type": "section", "text": build_plain_text(reply_text, _MAX_REPLY_LENGTH)}
+    return {"type": "modal", "title": build_plain_text("Steersman", limits.VIEW_TITLE), "blocks": [block]}

@@ -11,7 +11,7 @@ from collections.abc import Sequence
 from datetime import datetime
 from typing import Final
 
-_OLDEST: Final = 300  # seconds, either way
+_MAX_AGE: Final = 300  # seconds, either way
 _TIMESTAMP: Final = re.compile(r"[0-9]{10}", re.ASCII)
 _SIGNATURE: Final = re.compile(r"v0=[0-9a-f]{64}", re.ASCII)
 
@@ -27,14 +27,14 @@ class Verifier:
     def __repr__(self) -> str:
         return "Verifier()"
 
-    def accepts(self, timestamps: Sequence[str], signatures: Sequence[str], body: bytes, now: datetime) -> bool:
+    def is_valid(self, timestamps: Sequence[str], signatures: Sequence[str], body: bytes, now: datetime) -> bool:
         """Judge by all values of the two headers: there must be one of each."""
         match list(timestamps), list(signatures):
             case [timestamp], [signature] if _TIMESTAMP.fullmatch(timestamp) and _SIGNATURE.fullmatch(signature):
                 pass
             case _:
                 return False
-        if abs(now.timestamp() - int(timestamp)) > _OLDEST:
+        if abs(now.timestamp() - int(timestamp)) > _MAX_AGE:
             return False
         expected = hmac.new(self._secret, b"v0:%s:%s" % (timestamp.encode(), body), hashlib.sha256).hexdigest()
         return hmac.compare_digest(f"v0={expected}".encode(), signature.encode())

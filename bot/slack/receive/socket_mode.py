@@ -16,160 +16,162 @@ from typing import Final, TypeAlias
 import aiohttp
 from aiohttp import WSMsgType
 
-from bot.core.clock import Clock, within
+from bot.core.clock import Clock, clamp_pause
 from bot.core.errors import Refused, SteersmanError, TooManyRequests, Unavailable
-from bot.core.json_values import JsonValue, pick
+from bot.core.json_values import JsonValue, get_path
 from bot.slack.metrics import SlackMetrics
 from bot.slack.receive.listeners import Listeners
 
-_OPENS_WITHIN: Final = 10.0
-_PAUSES: Final = (0.2, 30.0)
-_HOPELESS: Final = 30.0  # seconds: the app's settings must change first
-_LINGERS: Final = 60.0  # Slack closes a socket that it has announced to end; one that it forgets is closed here
-_SHORT: Final = timedelta(seconds=1)  # back off if a socket breaks sooner, to avoid a reconnect loop
-_LAST_ACKS: Final = 2.5
-_SETTLES: Final = 0.3  # whether Socket Mode is switched off Slack says only after its greeting
-_FOR_GOOD: Final = frozenset({"link_disabled", "too_many_websockets"})
+_OPEN_TIMEOUT: Final = 10.0
+_BACKOFF_RANGE: Final = (0.2, 30.0)
+_FATAL_RETRY_DELAY: Final = 30.0  # seconds: the app's settings must change first
+_CLOSE_GRACE: Final = 60.0  # Slack closes a socket that it has announced to end; one that it forgets is closed here
+_MIN_LIFETIME: Final = timedelta(seconds=1)  # back off if a socket breaks sooner, to avoid a reconnect loop
+_DRAIN_TIMEOUT: Final = 2.5
+_DISCONNECT_WAIT: Final = 0.3  # whether Socket Mode is switched off Slack says only after its greeting
+_FATAL_REASONS: Final = frozenset({"link_disabled", "too_many_websockets"})
 
-Ticket: TypeAlias = Callable[[], Awaitable[str]]
+FetchSocketUrl: TypeAlias = Callable[[], Awaitable[str]]
 """The address of one new socket. Raises SteersmanError."""
 
 
 @dataclass(frozen=True, slots=True)
-class Pulse:
-    """How a dead socket is known, in seconds: no answer to a ping sent `every`, or nothing at all for `quiet`."""
+class Heartbeat:
+    """How a dead socket is known, in seconds: no answer to a ping sent `ping_interval`, or nothing at all for `idle_timeout`."""
 
-    every: float = 10.0
-    quiet: float = 900.0
+    ping_interval: float = 10.0
+    idle_timeout: float = 900.0
 
 
 @dataclass(slots=True, eq=False)
-class _Link:
-    """One open socket. `over` is set when another is to take its place, `why` says the reason that Slack gave."""
+class _Connection:
+    """One open socket. `retired` is set when another is to take its place, `disconnect_reason` says the reason that Slack gave."""
 
     socket: aiohttp.ClientWebSocketResponse
-    over: asyncio.Event = field(default_factory=asyncio.Event)
-    why: str = ""
+    retired: asyncio.Event = field(default_factory=asyncio.Event)
+    disconnect_reason: str = ""
 
 
-class Sockets:
+class SocketPool:
     """Keeps `count` sockets open from `open` to `close`.
 
-    `trouble` is told why one could not be opened; `report` of a bug.
+    `on_connect_error` is told why one could not be opened; `report` of a bug.
     """
 
     def __init__(
         self,
         listeners: Listeners,
-        ticket: Ticket,
+        fetch_url: FetchSocketUrl,
         app: str,
         clock: Clock,
-        figures: SlackMetrics,
+        metrics: SlackMetrics,
         *,
         count: int,
-        trouble: Callable[[SteersmanError], None],
+        on_connect_error: Callable[[SteersmanError], None],
         report: Callable[[str, Exception], None],
         random: Callable[[], float],
-        pulse: Pulse = Pulse(),
+        heartbeat: Heartbeat = Heartbeat(),
     ) -> None:
         self._listeners = listeners
-        self._ticket = ticket
+        self._fetch_url = fetch_url
         self._app = app
         self._clock = clock
-        self._figures = figures
+        self._metrics = metrics
         self._count = count
-        self._trouble = trouble
+        self._on_connect_error = on_connect_error
         self._report = report
         self._random = random
-        self._pulse = pulse
+        self._heartbeat = heartbeat
         self._session: aiohttp.ClientSession | None = None
-        self._links: list[_Link] = []
-        self._slots: list[asyncio.Task[None]] = []
+        self._connections: list[_Connection] = []
+        self._reconnect_tasks: list[asyncio.Task[None]] = []
         self._readers: set[asyncio.Task[None]] = set()
-        self._answers: set[asyncio.Task[None]] = set()
+        self._ack_tasks: set[asyncio.Task[None]] = set()
 
-    async def connected(self) -> bool:
+    async def is_connected(self) -> bool:
         """Whether at least one socket is receiving."""
-        return self._alive() > 0
+        return self._count_active() > 0
 
     async def open(self) -> None:
         """Open the first one, then the others in the background. Raises SteersmanError where the first cannot be."""
         # The environment's proxy counts, as it does for the Web API.
         self._session = aiohttp.ClientSession(trust_env=True, cookie_jar=aiohttp.DummyCookieJar())
         try:
-            first = await self._opened(self._session)
+            first = await self._connect(self._session)
         except BaseException:
             await self._session.close()
             raise
-        self._slots = [
-            asyncio.create_task(self._keep(self._session, first if number == 0 else None), name=f"socket {number}")
+        self._reconnect_tasks = [
+            asyncio.create_task(
+                self._keep_connected(self._session, first if number == 0 else None), name=f"socket {number}"
+            )
             for number in range(self._count)
         ]
         with suppress(TimeoutError):
-            async with asyncio.timeout(_SETTLES):
-                await first.over.wait()
-        if first.why in _FOR_GOOD:
+            async with asyncio.timeout(_DISCONNECT_WAIT):
+                await first.retired.wait()
+        if first.disconnect_reason in _FATAL_REASONS:
             await self.close()
-            raise _hopeless(first.why)
+            raise _build_disconnect_error(first.disconnect_reason)
 
     async def close(self) -> None:
         """Read nothing more, acknowledge what was read, then close."""
-        await _ended(*self._slots, *self._readers)
-        if self._answers:
-            await asyncio.wait(self._answers, timeout=_LAST_ACKS)
-        await _ended(*self._answers)
-        await asyncio.gather(*(link.socket.close() for link in self._links), return_exceptions=True)
-        self._links.clear()
-        self._count_links()
+        await _cancel_tasks(*self._reconnect_tasks, *self._readers)
+        if self._ack_tasks:
+            await asyncio.wait(self._ack_tasks, timeout=_DRAIN_TIMEOUT)
+        await _cancel_tasks(*self._ack_tasks)
+        await asyncio.gather(*(connection.socket.close() for connection in self._connections), return_exceptions=True)
+        self._connections.clear()
+        self._update_socket_gauge()
         if self._session is not None:
             await self._session.close()
 
-    async def _keep(self, session: aiohttp.ClientSession, link: _Link | None) -> None:
+    async def _keep_connected(self, session: aiohttp.ClientSession, connection: _Connection | None) -> None:
         """Keep one socket open, reconnecting whenever it ends."""
         failures = 0
-        lost = self._clock.now()
+        lost_at = self._clock.now()
         while True:
             try:
-                link = link or await self._opened(session)
+                connection = connection or await self._connect(session)
             except SteersmanError as error:
                 failures += 1
-                self._trouble(error)
-                await self._clock.sleep(self._pause(error, failures))
+                self._on_connect_error(error)
+                await self._clock.sleep(self._compute_backoff(error, failures))
                 continue
             except Exception as bug:  # noqa: BLE001 - whatever it was, the socket is opened again
                 failures += 1
                 self._report("socket", bug)
-                await self._clock.sleep(_PAUSES[1])
+                await self._clock.sleep(_BACKOFF_RANGE[1])
                 continue
-            failures, began = 0, self._clock.now()
-            self._figures.gap.observe((began - lost).total_seconds())
-            reader = asyncio.create_task(self._read(link), name="read a socket")
+            failures, connected_at = 0, self._clock.now()
+            self._metrics.reconnect_time.observe((connected_at - lost_at).total_seconds())
+            reader = asyncio.create_task(self._read_until_closed(connection), name="read a socket")
             self._readers.add(reader)
             reader.add_done_callback(self._readers.discard)
-            await link.over.wait()
-            lost = self._clock.now()
-            self._count_links()
-            if link.why in _FOR_GOOD:
-                self._trouble(_hopeless(link.why))
-                await self._clock.sleep(_HOPELESS)
-            elif not link.why and lost - began < _SHORT:
-                await self._clock.sleep(_SHORT.total_seconds())
-            link = None
+            await connection.retired.wait()
+            lost_at = self._clock.now()
+            self._update_socket_gauge()
+            if connection.disconnect_reason in _FATAL_REASONS:
+                self._on_connect_error(_build_disconnect_error(connection.disconnect_reason))
+                await self._clock.sleep(_FATAL_RETRY_DELAY)
+            elif not connection.disconnect_reason and lost_at - connected_at < _MIN_LIFETIME:
+                await self._clock.sleep(_MIN_LIFETIME.total_seconds())
+            connection = None
 
-    def _pause(self, error: SteersmanError, failures: int) -> float:
+    def _compute_backoff(self, error: SteersmanError, failures: int) -> float:
         if isinstance(error, TooManyRequests):
             return error.retry_after
-        return within(_PAUSES, _PAUSES[0] * 2.0 ** min(failures, 10)) * (0.5 + self._random() / 2)
+        return clamp_pause(_BACKOFF_RANGE, _BACKOFF_RANGE[0] * 2.0 ** min(failures, 10)) * (0.5 + self._random() / 2)
 
-    async def _opened(self, session: aiohttp.ClientSession) -> _Link:
+    async def _connect(self, session: aiohttp.ClientSession) -> _Connection:
         """A socket that Slack has greeted us on. Raises SteersmanError."""
         try:
-            async with asyncio.timeout(_OPENS_WITHIN):
-                address = await self._ticket()
+            async with asyncio.timeout(_OPEN_TIMEOUT):
+                address = await self._fetch_url()
                 # Pings must be answered within half of this.
-                socket = await session.ws_connect(address, heartbeat=self._pulse.every)
+                socket = await session.ws_connect(address, heartbeat=self._heartbeat.ping_interval)
                 try:
-                    await self._greeted(socket)
+                    await self._expect_hello(socket)
                 except BaseException:
                     with suppress(Exception):
                         await socket.close()
@@ -178,97 +180,97 @@ class Sockets:
             raise Unavailable(
                 f"I cannot open a socket to Slack ({type(error).__name__}).", hint="I keep retrying."
             ) from error
-        link = _Link(socket)
-        self._links.append(link)
-        self._count_links()
-        return link
+        connection = _Connection(socket)
+        self._connections.append(connection)
+        self._update_socket_gauge()
+        return connection
 
-    async def _greeted(self, socket: aiohttp.ClientWebSocketResponse) -> None:
+    async def _expect_hello(self, socket: aiohttp.ClientWebSocketResponse) -> None:
         message = await socket.receive()
         if message.type is not WSMsgType.TEXT:
             raise Unavailable("Slack closed a socket before it sent `hello`.", hint="I keep retrying.")
-        frame = _parsed(message.data)
-        match pick(frame, "type"):
+        frame = _parse_json(message.data)
+        match get_path(frame, "type"):
             case "hello":
                 pass
             case "disconnect":
-                raise _hopeless(str(pick(frame, "reason")))
+                raise _build_disconnect_error(str(get_path(frame, "reason")))
             case _:
                 raise Unavailable("Slack sent an unexpected first message.", hint="I keep retrying.")
-        app = pick(frame, "connection_info.app_id")
+        app = get_path(frame, "connection_info.app_id")
         if app != self._app:
             raise Refused(
                 f"The app-level token is that of another app ({app}) than the bot token ({self._app}).",
                 hint="Take both from the same app's pages: Basic Information, and OAuth & Permissions.",
             )
-        connections = pick(frame, "num_connections")
+        connections = get_path(frame, "num_connections")
         if isinstance(connections, int):
-            self._figures.connections.set(connections)
+            self._metrics.connections.set(connections)
 
-    async def _read(self, link: _Link) -> None:
+    async def _read_until_closed(self, connection: _Connection) -> None:
         """Take what comes on a socket until it ends."""
         try:
-            await self._take(link)
+            await self._receive_frames(connection)
         except Exception as bug:  # noqa: BLE001 - the socket is given up, and the next one opened
             self._report("socket", bug)
-        link.over.set()
-        self._links.remove(link)
-        self._count_links()
+        connection.retired.set()
+        self._connections.remove(connection)
+        self._update_socket_gauge()
         with suppress(aiohttp.ClientError, OSError):
-            await link.socket.close()
+            await connection.socket.close()
 
-    async def _take(self, link: _Link) -> None:
+    async def _receive_frames(self, connection: _Connection) -> None:
         loop = asyncio.get_running_loop()
         until: float | None = None  # it is announced to end
         while until is None or loop.time() < until:
             try:
                 # The timeout of `receive` itself restarts with every pong.
-                async with asyncio.timeout_at(loop.time() + self._pulse.quiet if until is None else until):
-                    message = await link.socket.receive()
+                async with asyncio.timeout_at(loop.time() + self._heartbeat.idle_timeout if until is None else until):
+                    message = await connection.socket.receive()
             except TimeoutError:
-                until = until or loop.time() + self._pulse.every
-                link.over.set()
+                until = until or loop.time() + self._heartbeat.ping_interval
+                connection.retired.set()
                 continue
             if message.type is not WSMsgType.TEXT:
                 return
-            frame = _parsed(message.data)
-            if pick(frame, "type") == "disconnect":
-                link.why = str(pick(frame, "reason"))
-                until = until or loop.time() + _LINGERS
-                link.over.set()
+            frame = _parse_json(message.data)
+            if get_path(frame, "type") == "disconnect":
+                connection.disconnect_reason = str(get_path(frame, "reason"))
+                until = until or loop.time() + _CLOSE_GRACE
+                connection.retired.set()
                 continue
-            answering = asyncio.create_task(self._answer(link, frame), name="answer an envelope")
-            self._answers.add(answering)
-            answering.add_done_callback(self._answers.discard)
+            ack_task = asyncio.create_task(self._handle_envelope(connection, frame), name="answer an envelope")
+            self._ack_tasks.add(ack_task)
+            ack_task.add_done_callback(self._ack_tasks.discard)
 
-    async def _answer(self, link: _Link, frame: JsonValue) -> None:
+    async def _handle_envelope(self, connection: _Connection, frame: JsonValue) -> None:
         match frame:
             case {"envelope_id": str(envelope), "payload": dict(payload)}:
-                answer = await self._listeners.receive(payload)
+                acknowledgement = await self._listeners.receive(payload)
             case {"envelope_id": str(envelope)}:
-                answer = None  # not understood; acknowledge it to stop retries
+                acknowledgement = None  # not understood; acknowledge it to stop retries
             case _:
                 return
         ack: dict[str, JsonValue] = {"envelope_id": envelope}
-        await self._send(link, json.dumps({**ack, "payload": answer} if answer else ack))
+        await self._send_ack(connection, json.dumps({**ack, "payload": acknowledgement} if acknowledgement else ack))
 
-    async def _send(self, link: _Link, text: str) -> None:
+    async def _send_ack(self, connection: _Connection, text: str) -> None:
         """By the socket that it came on, else by another: Slack knows the envelope by its id."""
-        for candidate in (link, *(other for other in self._links if other is not link)):
+        for candidate in (connection, *(other for other in self._connections if other is not connection)):
             if not candidate.socket.closed:
                 with suppress(aiohttp.ClientError, OSError):
                     await candidate.socket.send_str(text)
                     return
-        self._figures.unacknowledged.inc()
+        self._metrics.unacknowledged.inc()
 
-    def _count_links(self) -> None:
-        self._figures.sockets.set(self._alive())
+    def _update_socket_gauge(self) -> None:
+        self._metrics.sockets.set(self._count_active())
 
-    def _alive(self) -> int:
-        return sum(not link.over.is_set() for link in self._links)
+    def _count_active(self) -> int:
+        return sum(not connection.retired.is_set() for connection in self._connections)
 
 
-def _hopeless(reason: str) -> SteersmanError:
+def _build_disconnect_error(reason: str) -> SteersmanError:
     match reason:
         case "link_disabled":
             return Refused(
@@ -284,7 +286,7 @@ def _hopeless(reason: str) -> SteersmanError:
             return Unavailable(f"Slack ended a socket at once ({reason}).", hint="I keep retrying.")
 
 
-def _parsed(text: str) -> JsonValue:
+def _parse_json(text: str) -> JsonValue:
     try:
         frame: JsonValue = json.loads(text)
     except ValueError:
@@ -292,7 +294,7 @@ def _parsed(text: str) -> JsonValue:
     return frame
 
 
-async def _ended(*tasks: "asyncio.Task[None]") -> None:
+async def _cancel_tasks(*tasks: "asyncio.Task[None]") -> None:
     for task in tasks:
         task.cancel()
     await asyncio.gather(*tasks, return_exceptions=True)

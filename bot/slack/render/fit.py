@@ -6,8 +6,8 @@ from functools import cached_property
 from typing import Final
 
 from bot.core.json_values import Json
-from bot.core.text.sanitize import one_line, sanitize
-from bot.slack.render.limits import weight, written
+from bot.core.text.sanitize import sanitize, to_one_line
+from bot.slack.render.limits import measure_block, measure_json
 
 _TRIES: Final = 12
 _QUOTES: Final = 2
@@ -18,66 +18,70 @@ class FittedBlocks:
     """The blocks of something, and whether they show all of it."""
 
     blocks: Sequence[Json]
-    whole: bool = True
+    complete: bool = True
 
     @cached_property
-    def weight(self) -> int:
-        return sum(map(weight, self.blocks))
+    def byte_size(self) -> int:
+        return sum(map(measure_block, self.blocks))
 
 
-def fitting(build: Callable[[int], FittedBlocks], room: int) -> FittedBlocks:
-    """Call `build` with ever smaller text budgets until its blocks take at most `room` bytes."""
-    size = room
+def fit_blocks(build: Callable[[int], FittedBlocks], budget: int) -> FittedBlocks:
+    """Call `build` with ever smaller text budgets until its blocks take at most `budget` bytes."""
+    size = budget
     for _ in range(_TRIES):
         if size <= 0:
             break
-        shown = build(size)
-        if (heavy := shown.weight) <= room:
-            return shown
-        size = min(size * room // heavy, size - 16)
-    return FittedBlocks((), whole=False)
+        fitted = build(size)
+        if (byte_size := fitted.byte_size) <= budget:
+            return fitted
+        size = min(size * budget // byte_size, size - 16)
+    return FittedBlocks((), complete=False)
 
 
-def brief(text: str, limit: int) -> str:
+def shorten_line(text: str, limit: int) -> str:
     """One line of readable words, at most `limit` characters; of a long text no more is looked at than is needed."""
-    return one_line(text[: 4 * limit], limit)
+    return to_one_line(text[: 4 * limit], limit)
 
 
-def clip(text: str, size: int) -> tuple[str, bool]:
+def clip_to_bytes(text: str, size: int) -> tuple[str, bool]:
     """Truncate text to `size` bytes of JSON. Also return whether it is complete."""
-    kept = _begin(text, size)
-    return (kept, True) if len(text) <= size and kept == sanitize(text) else (f"{_begin(text, size - 3)}…", False)
+    prefix = _take_prefix(text, size)
+    return (
+        (prefix, True)
+        if len(text) <= size and prefix == sanitize(text)
+        else (f"{_take_prefix(text, size - 3)}…", False)
+    )
 
 
-def head_and_tail(text: str, size: int) -> tuple[str, bool]:
+def cut_middle(text: str, size: int) -> tuple[str, bool]:
     """Fit lines into `size` bytes of JSON, keeping twice as much tail as head. Also return whether all fit.
 
     A manifest says the most at its beginning, a log at its end.
     """
-    if len(text) <= size and written(shown := sanitize(text)) - _QUOTES <= size:
-        return shown, True
+    if len(text) <= size and measure_json(clean_text := sanitize(text)) - _QUOTES <= size:
+        return clean_text, True
     # Room for the words in between, and a thirtieth for the rest of the message: then a long text is cut only once.
-    room = max(size - 40 - size // 30, 0)
-    head = _begin(text, room // 3)
+    budget = max(size - 40 - size // 30, 0)
+    head = _take_prefix(text, budget // 3)
     head = head.rpartition("\n")[0] or head
-    tail = _begin(text[::-1], room - room // 3)[::-1]
+    tail = _take_prefix(text[::-1], budget - budget // 3)[::-1]
     tail = tail.partition("\n")[2] or tail
-    left = text.count("\n") - head.count("\n") - tail.count("\n") - 1
-    what = f"{left} line{'' if left == 1 else 's'}" if left > 0 else "the middle"
-    return f"{head}\n⋯ {what} left out ⋯\n{tail}", False
+    omitted_lines = text.count("\n") - head.count("\n") - tail.count("\n") - 1
+    omitted_text = f"{omitted_lines} line{'' if omitted_lines == 1 else 's'}" if omitted_lines > 0 else "the middle"
+    return f"{head}\n⋯ {omitted_text} left out ⋯\n{tail}", False
 
 
-def split_budget(wanted: Sequence[int], room: int) -> tuple[int, ...]:
+def split_budget(demands: Sequence[int], budget: int) -> tuple[int, ...]:
     """Share a budget fairly: small demands are met in full, and the others get equal parts."""
-    given = [0] * len(wanted)
-    for rank, at in enumerate(sorted(range(len(wanted)), key=lambda at: wanted[at])):
-        given[at] = min(wanted[at], room // (len(wanted) - rank))
-        room -= given[at]
-    return tuple(given)
+    shares = [0] * len(demands)
+    for rank, index in enumerate(sorted(range(len(demands)), key=lambda index: demands[index])):
+        shares[index] = min(demands[index], budget // (len(demands) - rank))
+        budget -= shares[index]
+    return tuple(shares)
 
 
-def _begin(text: str, size: int) -> str:
-    kept = sanitize(text[: max(size, 0)])
-    while kept and (heavy := written(kept) - _QUOTES) > size:
-        kept = kept[: max(len(kept) * size // heavy - 1, 0)]
-    return kept
+def _take_prefix(text: str, size: int) -> str:
+    prefix = sanitize(text[: max(size, 0)])
+    while prefix and (byte_size := measure_json(prefix) - _QUOTES) > size:
+        prefix = prefix[: max(len(prefix) * size // byte_size - 1, 0)]
+    return prefix

@@ -4,31 +4,58 @@ from collections.abc import Sequence
 from typing import Final
 
 from bot.core.reply import Mention
-from bot.slack.render.blocks import mention_group, mention_person, rich_text, run, section, spaced, words
-from bot.slack.render.escape import Mrkdwn, escaped, group, is_group, is_person, joined, person
-from bot.slack.render.fit import FittedBlocks, brief, clip
+from bot.slack.render.blocks import (
+    build_rich_text,
+    build_section,
+    build_styled_text,
+    build_text_elements,
+    join_with_spaces,
+    mention_group,
+    mention_person,
+)
+from bot.slack.render.escape import (
+    Mrkdwn,
+    escape_text,
+    format_group_mention,
+    format_person_mention,
+    is_group,
+    is_person,
+    join_mrkdwn,
+)
+from bot.slack.render.fit import FittedBlocks, clip_to_bytes, shorten_line
 
-_MOST: Final = 20  # of each: a longer list is what groups are for
-_NAME: Final = 40
-_WHY: Final = 300
+_MAX_MENTIONS: Final = 20  # of each: a longer list is what groups are for
+_MAX_NAME: Final = 40
+_MAX_TEXT: Final = 300
 
 
-def mention_blocks(part: Mention, size: int) -> FittedBlocks:
+def render_mention(part: Mention, size: int) -> FittedBlocks:
     people = [
-        [mention_person(one.id)] if is_person(one.id) else run(f"@{brief(one.name, _NAME)}")
-        for one in part.people[:_MOST]
+        [mention_person(actor.id)]
+        if is_person(actor.id)
+        else build_styled_text(f"@{shorten_line(actor.name, _MAX_NAME)}")
+        for actor in part.people[:_MAX_MENTIONS]
     ]
-    groups = [[mention_group(one)] if is_group(one) else run(brief(one, _NAME)) for one in part.groups[:_MOST]]
-    said, whole = clip(part.text, min(size, _WHY))
-    return FittedBlocks(rich_text(section(spaced([*people, *groups, words(said)]))), whole and not _left_out(part))
+    groups = [
+        [mention_group(group)] if is_group(group) else build_styled_text(shorten_line(group, _MAX_NAME))
+        for group in part.groups[:_MAX_MENTIONS]
+    ]
+    clipped, complete = clip_to_bytes(part.text, min(size, _MAX_TEXT))
+    return FittedBlocks(
+        build_rich_text(build_section(join_with_spaces([*people, *groups, build_text_elements(clipped)]))),
+        complete and not _list_omitted(part),
+    )
 
 
-def mention_words(part: Mention) -> Mrkdwn:
+def format_mention(part: Mention) -> Mrkdwn:
     """Render mentions as mrkdwn, in at most about 2,000 characters."""
-    people = [person(one.id) or escaped(f"@{one.name}", _NAME) for one in part.people[:_MOST]]
-    groups = [group(one) or escaped(one, _NAME) for one in part.groups[:_MOST]]
-    return joined([*people, *groups, escaped(part.text, _WHY)])
+    people = [
+        format_person_mention(actor.id) or escape_text(f"@{actor.name}", _MAX_NAME)
+        for actor in part.people[:_MAX_MENTIONS]
+    ]
+    groups = [format_group_mention(group) or escape_text(group, _MAX_NAME) for group in part.groups[:_MAX_MENTIONS]]
+    return join_mrkdwn([*people, *groups, escape_text(part.text, _MAX_TEXT)])
 
 
-def _left_out(part: Mention) -> Sequence[object]:
-    return (*part.people[_MOST:], *part.groups[_MOST:])
+def _list_omitted(part: Mention) -> Sequence[object]:
+    return (*part.people[_MAX_MENTIONS:], *part.groups[_MAX_MENTIONS:])

@@ -22,19 +22,19 @@ from bot.core.reply import (
 )
 from bot.core.text.sanitize import sanitize
 
-_BAR: Final = 12
-_WIDEST: Final = 100  # characters: one long cell does not push the columns of all other rows away
+_BAR_WIDTH: Final = 12
+_MAX_COLUMN_WIDTH: Final = 100  # characters: one long cell does not push the columns of all other rows away
 
 
-def whole(reply: Reply) -> str:
+def format_reply(reply: Reply) -> str:
     """Render the whole reply as plain text."""
     head = f"{reply.place}  {reply.headline}" if reply.place else reply.headline
-    text = "\n\n".join(filter(None, [head, *(part_text(part) for part in reply.parts)]))
+    text = "\n\n".join(filter(None, [head, *(format_part(part) for part in reply.parts)]))
     # Line by line: what is printable in itself, nearly all of it, is not looked at character by character.
     return "\n".join(sanitize(line) for line in [*text.split("\n"), ""])
 
 
-def part_text(part: Part) -> str:
+def format_part(part: Part) -> str:
     """One part, without an empty line at its end; "" where it says nothing."""
     match part:
         case Text(text) | Note(text):
@@ -44,15 +44,17 @@ def part_text(part: Part) -> str:
         case Bullets(title, lines):
             return "\n".join([title, *(f"• {line}" for line in lines)])
         case Table():
-            return "\n".join(filter(None, [aligned((part.columns, *part.rows)), shown_of(part, len(part.rows))]))
+            return "\n".join(
+                filter(None, [align_columns((part.columns, *part.rows)), describe_row_count(part, len(part.rows))])
+            )
         case Chart(title):
-            return f"{title}\n{part_text(part.table)}"
+            return f"{title}\n{format_part(part.table)}"
         case Code(text, title, cut):
             return "\n".join(filter(None, [title, text, cut]))
         case Diff(title):
-            return "\n".join(filter(None, [title, diff_text(part)]))
+            return "\n".join(filter(None, [title, format_diff(part)]))
         case Progress(done, total, text):
-            return f"{bar(done, total)} {text}"
+            return f"{format_progress_bar(done, total)} {text}"
         case Buttons(items):
             return "\n".join(f"{button.label}: `{button.line}`" for button in items)
         case Mention(people, groups, text):
@@ -63,30 +65,30 @@ def part_text(part: Part) -> str:
             assert_never(part)
 
 
-def bar(done: int, total: int) -> str:
+def format_progress_bar(done: int, total: int) -> str:
     """`▓▓▓▓▓▓▓▓░░░░`, as long whatever the numbers."""
-    filled = _BAR * min(max(done, 0), total) // total if total > 0 else _BAR
-    return "▓" * filled + "░" * (_BAR - filled)
+    filled = _BAR_WIDTH * min(max(done, 0), total) // total if total > 0 else _BAR_WIDTH
+    return "▓" * filled + "░" * (_BAR_WIDTH - filled)
 
 
-def diff_text(diff: Diff) -> str:
+def format_diff(diff: Diff) -> str:
     """Render a diff. Continuation lines are indented, so that content cannot fake a sign at the start of a line."""
     return "\n".join(f"{sign.value} {sanitize(text)}".replace("\n", "\n    ") for sign, text in diff.lines)
 
 
-def aligned(rows: Sequence[Sequence[str]]) -> str:
+def align_columns(rows: Sequence[Sequence[str]]) -> str:
     """Rows in columns, a line each."""
-    cells = [[one_line(cell) for cell in row] for row in rows]
-    widths = [min(max(map(len, column)), _WIDEST) for column in zip_longest(*cells, fillvalue="")]
+    cells = [[collapse_whitespace(cell) for cell in row] for row in rows]
+    widths = [min(max(map(len, column)), _MAX_COLUMN_WIDTH) for column in zip_longest(*cells, fillvalue="")]
     lines = ("  ".join(cell.ljust(width) for cell, width in zip(row, widths, strict=False)) for row in cells)
     return "\n".join(line.rstrip() for line in lines)
 
 
-def one_line(cell: str) -> str:
+def collapse_whitespace(cell: str) -> str:
     return " ".join(sanitize(cell).split())
 
 
-def shown_of(table: Table, shown: int) -> str:
+def describe_row_count(table: Table, visible_rows: int) -> str:
     """`50 of 213 shown.`; "" where all are."""
     total = max(table.total or 0, len(table.rows))
-    return f"{shown} of {total} shown." if shown < total else ""
+    return f"{visible_rows} of {total} shown." if visible_rows < total else ""

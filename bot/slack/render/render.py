@@ -10,17 +10,17 @@ from bot.core.json_values import Json
 from bot.core.reply import Note, Reply
 from bot.slack.render import limits
 from bot.slack.render.escape import Mrkdwn
-from bot.slack.render.fallback_text import in_words, sentence
-from bot.slack.render.layout import arranged
+from bot.slack.render.fallback_text import format_as_mrkdwn, format_notification
+from bot.slack.render.layout import lay_out_reply
 from bot.slack.render.level import Level
-from bot.slack.render.long_drafts import handed_out
-from bot.slack.render.plain_text import whole
+from bot.slack.render.long_drafts import extract_long_draft
+from bot.slack.render.plain_text import format_reply
 
-_UNNAMED: Final = re.compile(r"[^a-z0-9]+")
+_UNSAFE_IN_FILE_NAME: Final = re.compile(r"[^a-z0-9]+")
 
 
 @dataclass(frozen=True, slots=True)
-class File:
+class OverflowFile:
     """What did not fit into a message, to be posted as a file: a name, and UTF-8 text."""
 
     name: str
@@ -28,15 +28,15 @@ class File:
 
 
 @dataclass(frozen=True, slots=True)
-class Rendered:
+class RenderedMessage:
     """One message: the sentence for notifications, the blocks, and the whole as a file where they are cut."""
 
     level: Level
     text: Mrkdwn
     blocks: tuple[Json, ...]
-    overflow: File | None = None
+    overflow: OverflowFile | None = None
 
-    def payload(self) -> dict[str, object]:
+    def to_payload(self) -> dict[str, object]:
         """The arguments of `chat.postMessage`, `chat.update` or a response_url: nothing becomes a link by itself."""
         return {
             "text": self.text.source,
@@ -48,34 +48,34 @@ class Rendered:
         }
 
 
-def renderings(reply: Reply, since: Level = Level.NATIVE) -> Iterator[Rendered]:
-    """The reply at each level from `since` on, where it differs: the next is for when Slack refuses the one before.
+def render_each_level(reply: Reply, richest_level: Level = Level.NATIVE) -> Iterator[RenderedMessage]:
+    """The reply at each level from `richest_level` on, where it differs: the next is for when Slack refuses the one before.
 
     None breaks a limit that we know. The last one has no blocks, so there is always one that Slack takes.
     """
     if reply.requester:
         reply = reply.plus(Note(f"Requested by @{reply.requester}."))
-    reply, draft = handed_out(reply)
-    file = File(draft.name, f"{draft.text}\n".encode()) if draft else None
-    overflow = cache(lambda: file or File(_name(reply), whole(reply).encode()))
-    notice = f"Cut to fit into one message: the full text is in the file `{_name(reply)}`."
-    before: tuple[Json, ...] = ()
+    reply, draft = extract_long_draft(reply)
+    file = OverflowFile(draft.name, f"{draft.text}\n".encode()) if draft else None
+    overflow = cache(lambda: file or OverflowFile(_choose_file_name(reply), format_reply(reply).encode()))
+    notice = f"Cut to fit into one message: the full text is in the file `{_choose_file_name(reply)}`."
+    previous_blocks: tuple[Json, ...] = ()
     for level in Level:
-        if level < since or level is Level.TEXT:
+        if level < richest_level or level is Level.TEXT:
             continue
-        blocks, complete = arranged(reply, level, notice)
-        if blocks != before and not limits.faults(blocks):
-            yield Rendered(level, sentence(reply), blocks, file if complete else overflow())
-        before = blocks
-    text, complete = in_words(reply, limits.TEXT)
-    yield Rendered(Level.TEXT, text, (), file if complete else overflow())
+        blocks, complete = lay_out_reply(reply, level, notice)
+        if blocks != previous_blocks and not limits.find_violations(blocks):
+            yield RenderedMessage(level, format_notification(reply), blocks, file if complete else overflow())
+        previous_blocks = blocks
+    text, complete = format_as_mrkdwn(reply, limits.TEXT)
+    yield RenderedMessage(Level.TEXT, text, (), file if complete else overflow())
 
 
-def render(reply: Reply, since: Level = Level.NATIVE) -> Rendered:
-    """The reply at the richest level from `since` on."""
-    return next(renderings(reply, since))
+def render(reply: Reply, richest_level: Level = Level.NATIVE) -> RenderedMessage:
+    """The reply at the richest level from `richest_level` on."""
+    return next(render_each_level(reply, richest_level))
 
 
-def _name(reply: Reply) -> str:
+def _choose_file_name(reply: Reply) -> str:
     """`prod-shop.txt`."""
-    return f"{_UNNAMED.sub('-', reply.place[:100].lower()).strip('-') or 'steersman'}.txt"
+    return f"{_UNSAFE_IN_FILE_NAME.sub('-', reply.place[:100].lower()).strip('-') or 'steersman'}.txt"

@@ -6,83 +6,99 @@ from typing import Final
 from bot.core.json_values import Json
 from bot.core.reply import Table
 from bot.slack.render import limits
-from bot.slack.render.blocks import data_table, preformatted, quote, rich_text, run, section, table, words
-from bot.slack.render.fit import FittedBlocks, brief
+from bot.slack.render.blocks import (
+    build_data_table,
+    build_preformatted,
+    build_quote,
+    build_rich_text,
+    build_section,
+    build_styled_text,
+    build_table,
+    build_text_elements,
+)
+from bot.slack.render.fit import FittedBlocks, shorten_line
 from bot.slack.render.level import Level
-from bot.slack.render.plain_text import aligned, shown_of
+from bot.slack.render.plain_text import align_columns, describe_row_count
 
-_CELL: Final = 500  # characters: a cell is a name or a sentence
-_TITLE: Final = 100
-_PAGE: Final = 20
-_LIST: Final = 2
+_MAX_CELL: Final = 500  # characters: a cell is a name or a sentence
+_MAX_TITLE: Final = 100
+_PAGE_SIZE: Final = 20
+_MAX_LIST_COLUMNS: Final = 2
 
 
 def is_list(part: Table) -> bool:
     """Return whether the table reads best as a list of names and values, which also suits phones."""
-    return len(part.columns) <= _LIST
+    return len(part.columns) <= _MAX_LIST_COLUMNS
 
 
-def table_blocks(part: Table, level: Level, size: int) -> FittedBlocks:
+def render_table(part: Table, level: Level, size: int) -> FittedBlocks:
     """Render a table in about `size` bytes: the most important rows, and a count if some are left out."""
     columns = part.columns[: limits.TABLE_COLUMNS]
     if not columns or not part.rows:
-        return FittedBlocks((), whole=not part.rows)
-    head = _row(columns, len(columns), _TITLE)
+        return FittedBlocks((), complete=not part.rows)
+    head = _normalize_row(columns, len(columns), _MAX_TITLE)
     rows: list[list[str]] = []
-    left = min(size, limits.TABLE_CELLS) - _bytes(head)
-    for given in part.rows[:: -1 if part.newest_last else 1][: limits.TABLE_ROWS - 1]:
-        row = _row(given, len(columns), _CELL)
-        left -= _bytes(row)
-        if left < 0:
+    remaining = min(size, limits.TABLE_CELLS) - _measure_row(head)
+    for source_row in part.rows[:: -1 if part.newest_last else 1][: limits.TABLE_ROWS - 1]:
+        row = _normalize_row(source_row, len(columns), _MAX_CELL)
+        remaining -= _measure_row(row)
+        if remaining < 0:
             break
         rows.append(row)
     if not rows:
-        return FittedBlocks((), whole=False)
+        return FittedBlocks((), complete=False)
     if part.newest_last:
         rows.reverse()
-    even = len(columns) == len(part.columns) and all(len(row) <= len(columns) for row in part.rows)
-    short = all(len(cell) <= _CELL for row in part.rows for cell in row)
-    return FittedBlocks(_blocks(part, [head, *rows], level), whole=even and short and len(rows) == len(part.rows))
+    all_columns_fit = len(columns) == len(part.columns) and all(len(row) <= len(columns) for row in part.rows)
+    all_cells_fit = all(len(cell) <= _MAX_CELL for row in part.rows for cell in row)
+    return FittedBlocks(
+        _build_blocks(part, [head, *rows], level),
+        complete=all_columns_fit and all_cells_fit and len(rows) == len(part.rows),
+    )
 
 
-def _blocks(part: Table, rows: Sequence[Sequence[str]], level: Level) -> Sequence[Json]:
+def _build_blocks(part: Table, rows: Sequence[Sequence[str]], level: Level) -> Sequence[Json]:
     count = len(rows) - 1
-    some = shown_of(part, count)
-    below = quote(words(some))
+    count_text = describe_row_count(part, count)
+    footer = build_quote(build_text_elements(count_text))
     if is_list(part):
-        return rich_text([*section(_lines(rows, styled=level is not Level.TEXT)), *below])
+        return build_rich_text([*build_section(_render_as_list(rows, styled=level is not Level.TEXT)), *footer])
     match level:
         case Level.NATIVE:
-            page = max(count, 1) if part.newest_last else _PAGE  # Slack opens a table at its first page
-            return (data_table(rows, some or _caption(rows[0]), page),)
+            page = max(count, 1) if part.newest_last else _PAGE_SIZE  # Slack opens a table at its first page
+            return (build_data_table(rows, count_text or _build_caption(rows[0]), page),)
         case Level.TABLE:
-            return (table(rows), *rich_text(below))
+            return (build_table(rows), *build_rich_text(footer))
         case _:
-            return rich_text([*preformatted(aligned(rows)), *below])
+            return build_rich_text([*build_preformatted(align_columns(rows)), *footer])
 
 
-def _caption(head: Sequence[str]) -> str:
+def _build_caption(head: Sequence[str]) -> str:
     """Say what a table holds: Slack requires a caption, and screen readers announce it."""
     first, *others = [title for title in head if title] or ["Table"]
-    return brief(f"{first}: {', '.join(others).lower()}" if others else first, _TITLE)
+    return shorten_line(f"{first}: {', '.join(others).lower()}" if others else first, _MAX_TITLE)
 
 
-def _lines(rows: Sequence[Sequence[str]], *, styled: bool) -> list[Json]:
+def _render_as_list(rows: Sequence[Sequence[str]], *, styled: bool) -> list[Json]:
     head, *others = rows
-    elements = words(" · ".join(filter(None, head)), bold=True)
+    elements = build_text_elements(" · ".join(filter(None, head)), bold=True)
     if not styled:
-        return elements + words("".join(f"\n{' · '.join(filter(None, row))}" for row in others))
+        return elements + build_text_elements("".join(f"\n{' · '.join(filter(None, row))}" for row in others))
     for row in others:
-        said = " · ".join(filter(None, row[1:]))
-        elements += [*run("\n"), *run(row[0] or "-", code=True), *words(f"  {said}" if said else "")]
+        values_text = " · ".join(filter(None, row[1:]))
+        elements += [
+            *build_styled_text("\n"),
+            *build_styled_text(row[0] or "-", code=True),
+            *build_text_elements(f"  {values_text}" if values_text else ""),
+        ]
     return elements
 
 
-def _row(cells: Sequence[str], width: int, limit: int) -> list[str]:
+def _normalize_row(cells: Sequence[str], width: int, limit: int) -> list[str]:
     """Return a row of single-line cells, padded to the number of columns."""
-    shown = [brief(cell, limit) for cell in cells[:width]]
-    return [*shown, *[""] * (width - len(shown))]
+    short_cells = [shorten_line(cell, limit) for cell in cells[:width]]
+    return [*short_cells, *[""] * (width - len(short_cells))]
 
 
-def _bytes(row: Sequence[str]) -> int:
+def _measure_row(row: Sequence[str]) -> int:
     return sum(max(len(cell.encode()), 3) for cell in row)  # an empty cell shows a dash

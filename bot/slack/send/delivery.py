@@ -2,15 +2,15 @@
 
 from dataclasses import dataclass
 
-from bot.core.message import Outgoing
+from bot.core.message import OutgoingMessage
 from bot.core.reply import Mention, Reply
 from bot.slack.render.escape import is_person
-from bot.slack.route import Route, Way
-from bot.slack.send.destination import Destination, Open, asker, spot
+from bot.slack.route import Route, Source
+from bot.slack.send.destination import Destination, InChannel, choose_destination, find_requester_id
 
 
 @dataclass(frozen=True, slots=True)
-class Stamp:
+class MessageTag:
     """Hidden metadata that identifies one of our messages."""
 
     key: str
@@ -21,7 +21,7 @@ class Stamp:
 class Delivery:
     """A message to deliver. `route` is None without a Slack request; `parent` is the `ts` of the message it follows."""
 
-    outgoing: Outgoing
+    outgoing: OutgoingMessage
     route: Route | None = None
     parent: str = ""
 
@@ -30,31 +30,31 @@ class Delivery:
         return self.outgoing.message.reply
 
     @property
-    def stamp(self) -> Stamp:
-        return Stamp(self.outgoing.message.key, self.outgoing.version)
+    def tag(self) -> MessageTag:
+        return MessageTag(self.outgoing.message.key, self.outgoing.version)
 
     @property
-    def again(self) -> bool:
-        return self.outgoing.again
+    def may_have_arrived(self) -> bool:
+        return self.outgoing.may_have_arrived
 
     @property
     def private(self) -> bool:
         return self.outgoing.message.private
 
     @property
-    def spot(self) -> Destination:
-        return spot(self.outgoing.message, self.route, self.parent)
+    def destination(self) -> Destination:
+        return choose_destination(self.outgoing.message, self.route, self.parent)
 
     @property
     def thread(self) -> str:
         """The thread that it goes into, "" where it begins one."""
-        here = self.spot
-        return here.thread if isinstance(here, Open) else ""
+        destination = self.destination
+        return destination.thread if isinstance(destination, InChannel) else ""
 
     @property
-    def asker(self) -> str:
+    def requester_id(self) -> str:
         """Return the Slack id of the person that it answers, "" without one."""
-        return asker(self.outgoing.message, self.route)
+        return find_requester_id(self.outgoing.message, self.route)
 
     @property
     def from_home(self) -> bool:
@@ -66,15 +66,15 @@ class Delivery:
         return self.route.reply_url if self.route else ""
 
     @property
-    def typed(self) -> bool:
+    def from_slash_command(self) -> bool:
         """Whether it answers a slash command, whose response URL can replace its own earlier response."""
-        return self.route is not None and self.route.way is Way.COMMAND
+        return self.route is not None and self.route.source is Source.COMMAND
 
     @property
-    def mentioned(self) -> tuple[str, ...]:
+    def mentioned_ids(self) -> tuple[str, ...]:
         """The ids of the people to notify, except the requester; none for a private message."""
         if self.private:
             return ()
         mentions = [part for part in self.reply.parts if isinstance(part, Mention)]
-        people = [one.id for part in mentions for one in (*part.people, *part.members)]
-        return tuple(dict.fromkeys(one for one in people if is_person(one) and one != self.asker))
+        people = [actor.id for part in mentions for actor in (*part.people, *part.members)]
+        return tuple(dict.fromkeys(one for one in people if is_person(one) and one != self.requester_id))

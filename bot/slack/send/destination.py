@@ -5,11 +5,11 @@ from typing import TypeAlias
 
 from bot.core.message import Message
 from bot.slack.render.escape import is_person
-from bot.slack.route import Route, Way
+from bot.slack.route import Route, Source
 
 
 @dataclass(frozen=True, slots=True)
-class Open:
+class InChannel:
     """For all who see this channel; `thread` is the `ts` of the thread's first message, "" for none."""
 
     channel: str
@@ -17,7 +17,7 @@ class Open:
 
 
 @dataclass(frozen=True, slots=True)
-class Alone:
+class Ephemeral:
     """An ephemeral message: in a channel, visible to one person."""
 
     channel: str
@@ -26,13 +26,13 @@ class Alone:
 
 
 @dataclass(frozen=True, slots=True)
-class Direct:
+class DirectMessage:
     """The direct messages with one person."""
 
     person: str
 
 
-Destination: TypeAlias = Open | Alone | Direct
+Destination: TypeAlias = InChannel | Ephemeral | DirectMessage
 
 
 def is_direct(channel: str) -> bool:
@@ -40,25 +40,25 @@ def is_direct(channel: str) -> bool:
     return channel.startswith("D")
 
 
-def asker(message: Message, route: Route | None) -> str:
+def find_requester_id(message: Message, route: Route | None) -> str:
     """Return the Slack id of the person that a message answers, "" without one."""
     person = route.user if route else message.actor
     return person if is_person(person) else ""
 
 
-def spot(message: Message, route: Route | None, parent: str) -> Destination:
+def choose_destination(message: Message, route: Route | None, parent: str) -> Destination:
     """Where a message goes.
 
     `parent` is the `ts` of the message that it follows (`Message.key` with a `~`), or "". Mentions and direct messages
     are answered in place; a click is answered in the clicked message's thread.
     """
-    person = asker(message, route)
+    person = find_requester_id(message, route)
     channel = route.channel if route else message.channel
-    said_in = route.thread if route else ""
-    in_place = is_direct(channel) or (route is not None and route.way in (Way.MENTION, Way.DIRECT))
+    request_thread = route.thread if route else ""
+    in_place = is_direct(channel) or (route is not None and route.source in (Source.MENTION, Source.DIRECT))
     if not channel or (message.private and not person and not in_place):
-        return Direct(person)
+        return DirectMessage(person)
     if message.private and not in_place:
-        return Alone(channel, said_in, person)
+        return Ephemeral(channel, request_thread, person)
     # A thread is identified by its first message, even when we follow up on a reply in it.
-    return Open(channel, said_in or (route.message if route else "") or parent)
+    return InChannel(channel, request_thread or (route.message if route else "") or parent)

@@ -2,45 +2,45 @@
 
 from typing import Final
 
-from bot.core.config_files.entries import LARGEST
+from bot.core.config_files.entries import MAX_FILE_SIZE
 from bot.core.errors import Refused, SteersmanError
 from bot.core.json_values import Json
 from bot.core.manifests.pasted import decode_file
 from bot.slack.api_client import SlackApi, SlackRefusal
 from bot.slack.channel_check import is_shared
 from bot.slack.render.escape import Mrkdwn
-from bot.slack.route import Route, Way
+from bot.slack.route import Route, Source
 
-_UNSEEN: Final = frozenset({"channel_not_found", "not_in_channel"})
+_NOT_VISIBLE_CODES: Final = frozenset({"channel_not_found", "not_in_channel"})
 _OPENED_ALREADY: Final = "exchanged_trigger_id"
 
 
-class ImmediateReplies:
+class SlackImmediateReplies:
     """`bot.slack.receive.receiver.Asides` by the Web API."""
 
-    def __init__(self, line: SlackApi) -> None:
-        self._line = line
+    def __init__(self, api: SlackApi) -> None:
+        self._api = api
 
-    async def whisper(self, route: Route, words: Mrkdwn) -> None:
-        said: dict[str, object] = {"text": words.source, "parse": "none", "link_names": False}
+    async def post_ephemeral(self, route: Route, text: Mrkdwn) -> None:
+        content: dict[str, object] = {"text": text.source, "parse": "none", "link_names": False}
         if route.reply_url:
             try:
-                await self._line.reply(
-                    route.reply_url, {**said, "response_type": "ephemeral", "replace_original": False}
+                await self._api.post_to_response_url(
+                    route.reply_url, {**content, "response_type": "ephemeral", "replace_original": False}
                 )
             except SteersmanError:  # used up, or too old
                 pass
             else:
                 return
-        if route.way is Way.DIRECT or not route.channel:
-            await self._line.call_once("chat.postMessage", channel=route.channel or route.user, **said)
+        if route.source is Source.DIRECT or not route.channel:
+            await self._api.call_once("chat.postMessage", channel=route.channel or route.user, **content)
             return
         thread = {"thread_ts": route.thread} if route.thread else {}
-        await self._line.call_once("chat.postEphemeral", channel=route.channel, user=route.user, **thread, **said)
+        await self._api.call_once("chat.postEphemeral", channel=route.channel, user=route.user, **thread, **content)
 
     async def open_form(self, trigger: str, view: Json) -> None:
         try:
-            await self._line.call_once("views.open", trigger_id=trigger, view=view)
+            await self._api.call_once("views.open", trigger_id=trigger, view=view)
         except SlackRefusal as refusal:
             if refusal.code != _OPENED_ALREADY:  # the same press was delivered twice
                 raise
@@ -48,15 +48,15 @@ class ImmediateReplies:
     async def read_file(self, address: str) -> str:
         """Return the text of a file. Raises SteersmanError."""
         try:
-            return decode_file(await self._line.download(address, LARGEST))
+            return decode_file(await self._api.download(address, MAX_FILE_SIZE))
         except UnicodeDecodeError:
             raise Refused("This is not a text file.", hint="Send it as UTF-8.") from None
 
-    async def shared(self, channel: str) -> bool:
+    async def is_channel_shared(self, channel: str) -> bool:
         """Whether another organisation reads a channel, or is asked to. Raises SteersmanError."""
         try:
-            return is_shared(await self._line.call("conversations.info", channel=channel))
+            return is_shared(await self._api.call("conversations.info", channel=channel))
         except SlackRefusal as refusal:
-            if refusal.code in _UNSEEN:
+            if refusal.code in _NOT_VISIBLE_CODES:
                 return False
             raise

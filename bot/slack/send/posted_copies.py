@@ -5,11 +5,11 @@ from typing import Final, Self
 
 from bot.core import codec
 
-_UNSEEN: Final = "-"
+_NO_TS: Final = "-"
 
 
 @dataclass(frozen=True, slots=True)
-class Copy:
+class MessageCopy:
     """One posted copy of a message.
 
     `person` is the recipient of a direct message, "" for the main copy. `version` is the one that it shows. `ts` is ""
@@ -27,26 +27,26 @@ class Copy:
 
 
 @dataclass(frozen=True, slots=True)
-class Posted:
+class PostedCopies:
     """All copies, the main one first. `file` is the digest of the uploaded overflow."""
 
-    copies: tuple[Copy, ...] = ()
+    copies: tuple[MessageCopy, ...] = ()
     file: str = ""
 
-    def of(self, person: str) -> Copy | None:
+    def find_copy(self, person: str) -> MessageCopy | None:
         return next((copy for copy in self.copies if copy.person == person), None)
 
-    def having(self, new: Copy) -> Self:
+    def with_copy(self, new: MessageCopy) -> Self:
         """Add this copy, replacing any for the same person."""
-        if self.of(new.person) is None:
+        if self.find_copy(new.person) is None:
             return replace(self, copies=(*self.copies, new))
         return replace(self, copies=tuple(new if copy.person == new.person else copy for copy in self.copies))
 
-    def written(self) -> str:
+    def to_handle(self) -> str:
         """Serialise the handle. It starts with the first copy's `ts`, which identifies the message's thread."""
-        return f"{self.copies[0].ts or _UNSEEN} {codec.dumps(self)}" if self.copies else ""
+        return f"{self.copies[0].ts or _NO_TS} {codec.dumps(self)}" if self.copies else ""
 
     @classmethod
-    def read(cls, handle: str) -> Self:
+    def from_handle(cls, handle: str) -> Self:
         """Parse a stored handle. Raises ValueError for an unknown format."""
         return codec.loads(cls, handle.partition(" ")[2]) if handle else cls()

@@ -20,10 +20,10 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from rigs.controlplane.location import Location
-from rigs.controlplane.programs import Ended, binaries
+from rigs.controlplane.programs import ProgramEnded, find_binaries
 
 if TYPE_CHECKING:
-    from rigs.controlplane.plane import Plane
+    from rigs.controlplane.plane import RealControlPlane
 
 _TRIES = 3  # a port that was free a moment ago may be taken when the program comes to listen on it
 
@@ -34,14 +34,14 @@ class Rig:
     def __init__(self, programs: Path, folder: Path) -> None:
         self._programs = programs
         self._folder = folder
-        self._planes: dict[str, Plane] = {}
+        self._planes: dict[str, RealControlPlane] = {}
         self._locations: dict[str, Location] = {}
         self._locks: defaultdict[str, asyncio.Lock] = defaultdict(asyncio.Lock)
 
     async def answer(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         try:
             request = json.loads(await reader.readline())
-            reply = {"answer": await self._do(request["what"], request["cluster"])}
+            reply = {"answer": await self._perform(request["what"], request["cluster"])}
         except Exception as error:  # noqa: BLE001 - whoever asked is told, whatever it was
             reply = {"error": "".join(traceback.format_exception(error))}
         writer.write(json.dumps(reply).encode() + b"\n")
@@ -51,9 +51,9 @@ class Rig:
     async def stop(self) -> None:
         await asyncio.gather(*(plane.stop() for plane in self._planes.values()))
 
-    async def _do(self, what: str, cluster: str) -> str:
+    async def _perform(self, operation: str, cluster: str) -> str:
         async with self._locks[cluster]:
-            match what:
+            match operation:
                 case "start":
                     return (await self._start(cluster)).to_json()
                 case "kill":
@@ -61,51 +61,51 @@ class Rig:
                 case "revive":
                     await self._planes[cluster].revive_apiserver()
                 case _:
-                    raise ValueError(f"nobody knows how to {what}")
+                    raise ValueError(f"nobody knows how to {operation}")
         return ""
 
     async def _start(self, cluster: str) -> Location:
         # What a cluster needs takes a second to import, and most runs of a few tests never ask for one.
-        from rigs.controlplane.plane import Plane
+        from rigs.controlplane.plane import RealControlPlane
 
         for tries_left in reversed(range(_TRIES)):
             if cluster in self._locations:
                 break
             folder = Path(tempfile.mkdtemp(prefix=f"{cluster}-", dir=self._folder))
-            plane = self._planes[cluster] = Plane(cluster, self._programs, folder)
+            plane = self._planes[cluster] = RealControlPlane(cluster, self._programs, folder)
             try:
                 self._locations[cluster] = await plane.start()
             except BaseException as error:
                 await plane.stop()
-                if not isinstance(error, Ended) or not tries_left:
+                if not isinstance(error, ProgramEnded) or not tries_left:
                     raise
         return self._locations[cluster]
 
 
 async def run(socket: str) -> None:
-    programs = binaries()
+    programs = find_binaries()
     if programs is None:
         sys.exit("The real control plane is not built: make controlplane")
     folder = Path(tempfile.mkdtemp(prefix="controlplane-"))
     rig = Rig(programs, folder)
     server = await asyncio.start_unix_server(rig.answer, socket)
     try:
-        await _until_nobody_needs_it()
+        await _wait_for_shutdown()
     finally:
         server.close()
         await rig.stop()
         shutil.rmtree(folder, ignore_errors=True)
 
 
-async def _until_nobody_needs_it() -> None:
+async def _wait_for_shutdown() -> None:
     loop = asyncio.get_running_loop()
-    over = asyncio.Event()
+    stopped = asyncio.Event()
     for number in (signal.SIGTERM, signal.SIGINT, signal.SIGHUP):
-        loop.add_signal_handler(number, over.set)
+        loop.add_signal_handler(number, stopped.set)
     reader = asyncio.StreamReader()
     await loop.connect_read_pipe(lambda: asyncio.StreamReaderProtocol(reader), sys.stdin)
     reading = asyncio.create_task(reader.read())
-    waiting = asyncio.create_task(over.wait())
+    waiting = asyncio.create_task(stopped.wait())
     await asyncio.wait({reading, waiting}, return_when=asyncio.FIRST_COMPLETED)
     for task in (reading, waiting):
         task.cancel()

@@ -16,7 +16,7 @@ from typing import Final
 
 import pytest
 from rigs.controlplane.location import SOCKET
-from rigs.controlplane.programs import binaries, version
+from rigs.controlplane.programs import find_binaries, read_kubernetes_version
 
 _TESTS: Final = Path(__file__).parents[2]
 _STOPS_WITHIN = 60.0
@@ -36,31 +36,31 @@ def pytest_configure(config: pytest.Config) -> None:
     if hasattr(config, "workerinput") or config.option.collectonly:
         return
     os.environ.pop(SOCKET, None)
-    wish = config.getoption("--real")
-    why_not = "left out by --real=never" if wish == "never" else _NOT_BUILT if binaries() is None else ""
-    if why_not and wish == "required":
-        raise pytest.UsageError(why_not)
-    config.pluginmanager.register(Around(why_not, required=wish == "required"))
+    mode = config.getoption("--real")
+    skip_reason = "left out by --real=never" if mode == "never" else _NOT_BUILT if find_binaries() is None else ""
+    if skip_reason and mode == "required":
+        raise pytest.UsageError(skip_reason)
+    config.pluginmanager.register(ControlPlanePlugin(skip_reason, required=mode == "required"))
 
 
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
     if SOCKET in os.environ or config.option.collectonly:
         return
-    left_out = [item for item in items if item.get_closest_marker("real")]
-    if left_out:
+    deselected = [item for item in items if item.get_closest_marker("real")]
+    if deselected:
         items[:] = [item for item in items if not item.get_closest_marker("real")]
-        config.hook.pytest_deselected(items=left_out)
+        config.hook.pytest_deselected(items=deselected)
 
 
-class Around:
-    """What the called process does and counts; `why_not` tells why there is no rig in this run."""
+class ControlPlanePlugin:
+    """What the called process does and counts; `skip_reason` tells why there is no rig in this run."""
 
-    def __init__(self, why_not: str, *, required: bool) -> None:
-        self._why_not = why_not
+    def __init__(self, skip_reason: str, *, required: bool) -> None:
+        self._skip_reason = skip_reason
         self._required = required
         self._real = self._embedded = 0
         self._folder = Path(tempfile.mkdtemp(prefix="rig-"))
-        self._process = None if why_not else self._start()
+        self._process = None if skip_reason else self._start()
 
     def _start(self) -> subprocess.Popen[bytes]:
         socket = str(self._folder / "socket")
@@ -93,11 +93,11 @@ class Around:
             session.exitstatus = pytest.ExitCode.TESTS_FAILED
 
     def pytest_terminal_summary(self, terminalreporter: pytest.TerminalReporter) -> None:
-        said = self._log.read_text(errors="replace").strip() if self._log.exists() else ""
-        if said:
+        output = self._log.read_text(errors="replace").strip() if self._log.exists() else ""
+        if output:
             terminalreporter.section("what the rig had to say")
-            terminalreporter.write_line(said)
-        real = self._why_not or f"real control plane {version()}: {self._real} passed"
+            terminalreporter.write_line(output)
+        real = self._skip_reason or f"real control plane {read_kubernetes_version()}: {self._real} passed"
         terminalreporter.write_line(f"steps: embedded: {self._embedded} passed; {real}")
 
     def pytest_unconfigure(self) -> None:

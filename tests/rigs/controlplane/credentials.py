@@ -26,7 +26,7 @@ _PEM = serialization.Encoding.PEM
 
 
 @dataclass(frozen=True)
-class Papers:
+class PlaneCredentials:
     """The files of one control plane, all under one folder that only its owner reads."""
 
     folder: Path
@@ -64,52 +64,59 @@ class Papers:
         return self.folder / "tokens.csv"
 
 
-def issue(folder: Path, cluster: str) -> Papers:
+def issue_credentials(folder: Path, cluster: str) -> PlaneCredentials:
     """Make everything anew for one cluster; its people, with the groups of their own logins, are the demo's."""
-    people = {person.name: person.login(cluster) for person in PEOPLE}
+    people = {person.name: person.get_login_groups(cluster) for person in PEOPLE}
     groups = {ADMIN: ("system:masters",), MANAGER: (), SCHEDULER: (), BOT: (), **people}
-    papers = Papers(folder, {user: secrets.token_urlsafe(24) for user in groups})
-    rows = (f'{papers.tokens[user]},{user},{user},"{",".join(groups[user])}"' for user in groups)
-    _write(papers.tokens_file, "\n".join(rows).encode())
+    credentials = PlaneCredentials(folder, {user: secrets.token_urlsafe(24) for user in groups})
+    rows = (f'{credentials.tokens[user]},{user},{user},"{",".join(groups[user])}"' for user in groups)
+    _write_private_file(credentials.tokens_file, "\n".join(rows).encode())
 
     ca_key = ec.generate_private_key(ec.SECP256R1())
-    ca_name = _name(f"{cluster} rig CA")
-    ca = _builder(ca_name, ca_name, ca_key).add_extension(x509.BasicConstraints(ca=True, path_length=0), critical=True)
-    _write(papers.ca, ca.sign(ca_key, hashes.SHA256()).public_bytes(_PEM))
+    ca_name = _make_name(f"{cluster} rig CA")
+    ca = _make_builder(ca_name, ca_name, ca_key).add_extension(
+        x509.BasicConstraints(ca=True, path_length=0), critical=True
+    )
+    _write_private_file(credentials.ca, ca.sign(ca_key, hashes.SHA256()).public_bytes(_PEM))
 
     def certify(name: str, key_file: Path, file: Path, use: x509.ObjectIdentifier) -> None:
         key = ec.generate_private_key(ec.SECP256R1())
-        places = [x509.DNSName("localhost"), x509.IPAddress(ipaddress.ip_address("127.0.0.1"))]
+        alt_names = [x509.DNSName("localhost"), x509.IPAddress(ipaddress.ip_address("127.0.0.1"))]
         certificate = (
-            _builder(_name(name), ca_name, key)
-            .add_extension(x509.SubjectAlternativeName(places), critical=False)
+            _make_builder(_make_name(name), ca_name, key)
+            .add_extension(x509.SubjectAlternativeName(alt_names), critical=False)
             .add_extension(x509.ExtendedKeyUsage([use]), critical=False)
             .add_extension(x509.AuthorityKeyIdentifier.from_issuer_public_key(ca_key.public_key()), critical=False)
         )
-        _write(key_file, _private(key))
-        _write(file, certificate.sign(ca_key, hashes.SHA256()).public_bytes(_PEM))
+        _write_private_file(key_file, _encode_private_key(key))
+        _write_private_file(file, certificate.sign(ca_key, hashes.SHA256()).public_bytes(_PEM))
 
-    certify("kube-apiserver", papers.key, papers.certificate, ExtendedKeyUsageOID.SERVER_AUTH)
-    certify("kube-apiserver to kubelets", papers.client_key, papers.client_certificate, ExtendedKeyUsageOID.CLIENT_AUTH)
-    _write(papers.accounts_key, _private(ec.generate_private_key(ec.SECP256R1())))
-    return papers
+    certify("kube-apiserver", credentials.key, credentials.certificate, ExtendedKeyUsageOID.SERVER_AUTH)
+    certify(
+        "kube-apiserver to kubelets",
+        credentials.client_key,
+        credentials.client_certificate,
+        ExtendedKeyUsageOID.CLIENT_AUTH,
+    )
+    _write_private_file(credentials.accounts_key, _encode_private_key(ec.generate_private_key(ec.SECP256R1())))
+    return credentials
 
 
-def _write(path: Path, content: bytes) -> None:
+def _write_private_file(path: Path, content: bytes) -> None:
     path.touch(mode=0o600)
     path.write_bytes(content)
 
 
-def _private(key: ec.EllipticCurvePrivateKey) -> bytes:
+def _encode_private_key(key: ec.EllipticCurvePrivateKey) -> bytes:
     # Kubernetes reads keys for its tokens in no newer form.
     return key.private_bytes(_PEM, serialization.PrivateFormat.TraditionalOpenSSL, serialization.NoEncryption())
 
 
-def _name(text: str) -> x509.Name:
+def _make_name(text: str) -> x509.Name:
     return x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, text)])
 
 
-def _builder(subject: x509.Name, issuer: x509.Name, key: ec.EllipticCurvePrivateKey) -> x509.CertificateBuilder:
+def _make_builder(subject: x509.Name, issuer: x509.Name, key: ec.EllipticCurvePrivateKey) -> x509.CertificateBuilder:
     now = datetime.now(UTC)
     return (
         x509.CertificateBuilder()

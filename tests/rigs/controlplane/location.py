@@ -13,8 +13,8 @@ from typing import Final
 
 SOCKET: Final = "CONTROLPLANE_SOCKET"
 
-_LONGEST = 1 << 20
-_WITHIN = 120.0
+_MAX_LINE_BYTES = 1 << 20
+_TIMEOUT_SECONDS = 120.0
 
 
 @dataclass(frozen=True)
@@ -40,15 +40,15 @@ class RigFailed(Exception):
     """The rig could not do what it was asked; the message says why."""
 
 
-async def ask(socket: str, what: str, cluster: str) -> str:
+async def ask_rig(socket: str, operation: str, cluster: str) -> str:
     """Ask the rig: `start` (answers the location, at once when it runs already), `kill` or `revive` (its API server).
 
     Raises RigFailed, TimeoutError.
     """
-    async with asyncio.timeout(_WITHIN):
+    async with asyncio.timeout(_TIMEOUT_SECONDS):
         reader, writer = await _connect(socket)
         try:
-            writer.write(json.dumps({"what": what, "cluster": cluster}).encode() + b"\n")
+            writer.write(json.dumps({"what": operation, "cluster": cluster}).encode() + b"\n")
             await writer.drain()
             answer = json.loads(await reader.readline() or b'{"error": "the rig is gone"}')
         finally:
@@ -63,11 +63,11 @@ async def _connect(socket: str) -> tuple[asyncio.StreamReader, asyncio.StreamWri
     """The rig starts beside the tests: the first one may be there before it listens."""
     while True:
         try:
-            return await asyncio.open_unix_connection(socket, limit=_LONGEST)
+            return await asyncio.open_unix_connection(socket, limit=_MAX_LINE_BYTES)
         except (FileNotFoundError, ConnectionRefusedError):
             await asyncio.sleep(0.05)
 
 
-async def locate(socket: str, cluster: str) -> Location:
+async def locate_cluster(socket: str, cluster: str) -> Location:
     """The cluster of this name, started if it does not run yet (about four seconds)."""
-    return Location.from_json(await ask(socket, "start", cluster))
+    return Location.from_json(await ask_rig(socket, "start", cluster))

@@ -12,27 +12,27 @@ from datetime import datetime
 from typing import Final
 
 import aiohttp
-from rigs.controlplane.api import Api, Json, Refusal
+from rigs.controlplane.api import ApiRefusal, Json, RealApiClient
 
 from bot.demo.controllers.usage import Measurements, Usage
-from bot.demo.objects import labels_of, name_of, namespace_of, stamp
-from bot.demo.store import Store
+from bot.demo.objects import format_time, get_labels, get_name, get_namespace
+from bot.demo.store import ObjectStore
 
 log = logging.getLogger(__name__)
 
 _GROUP: Final = "metrics.k8s.io"
 _VERSION: Final = "v1beta1"
 _BASE: Final = f"/apis/{_GROUP}/{_VERSION}"
-_EVERY: Final = 1.0  # seconds between two looks for what has no figures yet
+_POLL_SECONDS: Final = 1.0  # seconds between two looks for what has no figures yet
 
 
-async def define(api: Api) -> None:
+async def define_resources(api: RealApiClient) -> None:
     """Make the API server serve `pods.metrics.k8s.io` and `nodes.metrics.k8s.io`."""
     for plural, kind, scope in (("pods", "PodMetrics", "Namespaced"), ("nodes", "NodeMetrics", "Cluster")):
-        await api.create(_definition(plural, kind, scope))
+        await api.create(_make_definition(plural, kind, scope))
 
 
-def _definition(plural: str, kind: str, scope: str) -> Json:
+def _make_definition(plural: str, kind: str, scope: str) -> Json:
     schema = {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}
     return {
         "apiVersion": "apiextensions.k8s.io/v1",
@@ -50,47 +50,52 @@ def _definition(plural: str, kind: str, scope: str) -> Json:
     }
 
 
-async def keep(api: Api, store: Store, clock: Callable[[], datetime]) -> None:
+async def publish_metrics(api: RealApiClient, store: ObjectStore, clock: Callable[[], datetime]) -> None:
     """Write the figures of every pod and node once, as soon as it runs; the pod's go with the pod. Until cancelled."""
-    measured = Measurements(clock, lambda: store.list("pods"))
-    told: set[str] = set()
+    measurements = Measurements(clock, lambda: store.list("pods"))
+    published: set[str] = set()
     while True:
         for obj in (*store.list("nodes"), *store.list("pods")):
             uid = obj["metadata"]["uid"]
-            if uid in told or not (figures := _figures(measured, obj, stamp(clock()))):
+            if uid in published or not (metrics := _build_metrics(measurements, obj, format_time(clock()))):
                 continue
             try:
-                await api.ask("POST", _collection(obj), figures)
-            except Refusal as no:
-                log.debug("no figures for %s: %s", name_of(obj), no)
-            except (aiohttp.ClientError, TimeoutError) as silent:
-                log.debug("figures are written later: %s", silent)
+                await api.ask("POST", _build_collection_path(obj), metrics)
+            except ApiRefusal as refusal:
+                log.debug("no figures for %s: %s", get_name(obj), refusal)
+            except (aiohttp.ClientError, TimeoutError) as error:
+                log.debug("figures are written later: %s", error)
                 break
-            told.add(uid)
-        await asyncio.sleep(_EVERY)
+            published.add(uid)
+        await asyncio.sleep(_POLL_SECONDS)
 
 
-def _collection(obj: Json) -> str:
-    return f"{_BASE}/namespaces/{namespace_of(obj)}/pods" if obj["kind"] == "Pod" else f"{_BASE}/nodes"
+def _build_collection_path(obj: Json) -> str:
+    return f"{_BASE}/namespaces/{get_namespace(obj)}/pods" if obj["kind"] == "Pod" else f"{_BASE}/nodes"
 
 
-def _figures(measured: Measurements, obj: Json, now: str) -> Json | None:
-    meta: Json = {"name": name_of(obj), "labels": dict(labels_of(obj))}
+def _build_metrics(measurements: Measurements, obj: Json, now: str) -> Json | None:
+    meta: Json = {"name": get_name(obj), "labels": dict(get_labels(obj))}
     shared = {"apiVersion": f"{_GROUP}/{_VERSION}", "timestamp": now, "window": "15s"}
     if obj["kind"] == "Node":
-        return {**shared, "kind": "NodeMetrics", "metadata": meta, "usage": _amounts(measured.node(obj))}
-    used = measured.pod(obj)
+        return {
+            **shared,
+            "kind": "NodeMetrics",
+            "metadata": meta,
+            "usage": _format_usage(measurements.measure_node(obj)),
+        }
+    used = measurements.measure_pod(obj)
     if not used:
         return None
-    owner = {"apiVersion": "v1", "kind": "Pod", "name": name_of(obj), "uid": obj["metadata"]["uid"]}
-    containers = [{"name": name, "usage": _amounts(usage)} for name, usage in used.items()]
+    owner = {"apiVersion": "v1", "kind": "Pod", "name": get_name(obj), "uid": obj["metadata"]["uid"]}
+    containers = [{"name": name, "usage": _format_usage(usage)} for name, usage in used.items()]
     return {
         **shared,
         "kind": "PodMetrics",
-        "metadata": {**meta, "namespace": namespace_of(obj), "ownerReferences": [owner]},
+        "metadata": {**meta, "namespace": get_namespace(obj), "ownerReferences": [owner]},
         "containers": containers,
     }
 
 
-def _amounts(used: Usage) -> Json:
+def _format_usage(used: Usage) -> Json:
     return {"cpu": f"{used.cpu}m", "memory": f"{used.memory // 1024}Ki"}

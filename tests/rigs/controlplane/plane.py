@@ -18,24 +18,24 @@ from typing import Any, Final
 import aiohttp
 import yaml
 from rigs.controlplane import kubelet, metrics
-from rigs.controlplane.api import Api, Json, Refusal, login
-from rigs.controlplane.credentials import ADMIN, MANAGER, SCHEDULER, Papers, issue
+from rigs.controlplane.api import ApiRefusal, Json, RealApiClient, login
+from rigs.controlplane.credentials import ADMIN, MANAGER, SCHEDULER, PlaneCredentials, issue_credentials
 from rigs.controlplane.location import Location
 from rigs.controlplane.mirror import Mirror
-from rigs.controlplane.programs import Ended, Program, free_port
+from rigs.controlplane.programs import Program, ProgramEnded, find_free_port
 
 from bot.demo.controllers.endpoints import LoadBalancerController
 from bot.demo.controllers.kubelet import Kubelet
-from bot.demo.controllers.loop import Loop
+from bot.demo.controllers.loop import ControllerLoop
 from bot.demo.controllers.tempo import FAST
 from bot.demo.controllers.volumes import VolumeController
-from bot.demo.kubeconfig import Entry, write_kubeconfig
+from bot.demo.kubeconfig import KubeconfigEntry, write_kubeconfig
 from bot.demo.seed_people import CLUSTERS
 
 log = logging.getLogger(__name__)
 
 _READY_WITHIN: Final = 60.0
-_LOOK_EVERY: Final = 0.05
+_POLL_SECONDS: Final = 0.05
 
 # What is written and what people do is kept; what the control plane does to itself is not.
 _AUDIT_POLICY: Final = """\
@@ -49,7 +49,7 @@ rules:
 """
 
 
-class Plane:
+class RealControlPlane:
     """One cluster. `start` gives its location; `stop` leaves no process and is safe at any moment."""
 
     def __init__(self, name: str, binaries: Path, folder: Path) -> None:
@@ -60,31 +60,31 @@ class Plane:
         self._etcd: Program | None = None
         self._apiserver: Program | None = None
         self._controllers: list[Program] = []
-        self._papers: Papers | None = None
+        self._credentials: PlaneCredentials | None = None
         self._port = 0
 
     async def start(self) -> Location:
         """Raises Ended, TimeoutError; what was started by then is ended by `stop`."""
-        papers = self._papers = issue(self._folder, self.name)
-        store_port, self._port, kubelet_port = free_port(), free_port(), free_port()
-        self._etcd = await self._run("etcd", _etcd(self._folder / "etcd", store_port))
-        self._apiserver = await self._run("kube-apiserver", self._apiserver_flags(papers, store_port))
-        ca = papers.ca.read_text()
+        credentials = self._credentials = issue_credentials(self._folder, self.name)
+        store_port, self._port, kubelet_port = find_free_port(), find_free_port(), find_free_port()
+        self._etcd = await self._run("etcd", _build_etcd_flags(self._folder / "etcd", store_port))
+        self._apiserver = await self._run("kube-apiserver", self._build_apiserver_flags(credentials, store_port))
+        ca = credentials.ca.read_text()
         location = Location(
             self.name,
             self._url,
             ca,
-            dict(papers.tokens),
+            dict(credentials.tokens),
             str(self._folder / "audit.log"),
             f"http://127.0.0.1:{store_port}",
         )
-        api = await self._stack.enter_async_context(login(self._url, ca, papers.tokens[ADMIN]))
-        await self._until_ready(api)
+        api = await self._stack.enter_async_context(login(self._url, ca, credentials.tokens[ADMIN]))
+        await self._wait_until_ready(api)
         self._controllers = [
-            await self._run("kube-controller-manager", self._manager_flags(papers)),
-            await self._run("kube-scheduler", self._with_login("scheduler", papers, SCHEDULER)),
+            await self._run("kube-controller-manager", self._build_manager_flags(credentials)),
+            await self._run("kube-scheduler", self._build_login_flags("scheduler", credentials, SCHEDULER)),
         ]
-        await self._inhabit(api, papers, kubelet_port)
+        await self._populate(api, credentials, kubelet_port)
         return location
 
     async def stop(self) -> None:
@@ -99,11 +99,11 @@ class Plane:
 
         The controllers start anew as well: having met a closed door they may take half a minute to knock again.
         """
-        if self._apiserver is None or self._papers is None:
-            raise Ended("there was no API server")
+        if self._apiserver is None or self._credentials is None:
+            raise ProgramEnded("there was no API server")
         await self._apiserver.start()
-        async with login(self._url, self._papers.ca.read_text(), self._papers.tokens[ADMIN]) as api:
-            await self._until_ready(api)
+        async with login(self._url, self._credentials.ca.read_text(), self._credentials.tokens[ADMIN]) as api:
+            await self._wait_until_ready(api)
         for program in self._controllers:
             await program.kill()
             await program.start()
@@ -121,7 +121,7 @@ class Plane:
         await program.start()
         return program
 
-    async def _until_ready(self, api: Api) -> None:
+    async def _wait_until_ready(self, api: RealApiClient) -> None:
         async with asyncio.timeout(_READY_WITHIN):
             while True:
                 for program in (self._etcd, self._apiserver):
@@ -129,72 +129,72 @@ class Plane:
                         program.check()
                 try:
                     await api.ask("GET", "/readyz")
-                except (aiohttp.ClientError, TimeoutError, Refusal):
-                    await asyncio.sleep(_LOOK_EVERY)
+                except (aiohttp.ClientError, TimeoutError, ApiRefusal):
+                    await asyncio.sleep(_POLL_SECONDS)
                 else:
                     return
 
-    async def _inhabit(self, api: Api, papers: Papers, port: int) -> None:
+    async def _populate(self, api: RealApiClient, credentials: PlaneCredentials, port: int) -> None:
         """Give it nodes, the demo's namespaces and rights, figures, and somebody who runs its pods."""
-        await metrics.define(api)
+        await metrics.define_resources(api)
         rights = self.name if self.name in CLUSTERS else CLUSTERS[0]
         for part in ("base", f"rights-{rights}"):
-            for manifest in _seed(part):
+            for manifest in _load_seed(part):
                 await api.ensure(manifest)
-        mirror = Mirror(api, _now, lambda: str(uuid.uuid4()))
-        await self._stack.enter_async_context(kubelet.serving(port, papers, mirror, _now))
-        await kubelet.create_nodes(api, self.name, port, _now())
+        mirror = Mirror(api, _get_now, lambda: str(uuid.uuid4()))
+        await self._stack.enter_async_context(kubelet.serve_logs(port, credentials, mirror, _get_now))
+        await kubelet.create_nodes(api, self.name, port, _get_now())
         parts = (Kubelet(mirror, FAST), VolumeController(mirror, FAST), LoadBalancerController(mirror, FAST))
-        loop = Loop(mirror, parts, retry=FAST.retry)
-        self._live(mirror.run)
-        self._live(loop.run)
-        self._live(lambda: metrics.keep(api, mirror, _now))
+        loop = ControllerLoop(mirror, parts, retry=FAST.retry)
+        self._start_task(mirror.run)
+        self._start_task(loop.run)
+        self._start_task(lambda: metrics.publish_metrics(api, mirror, _get_now))
         async with asyncio.timeout(_READY_WITHIN):
-            await mirror.until_known()
+            await mirror.wait_until_synced()
 
-    def _live(self, work: Callable[[], Coroutine[Any, Any, None]]) -> None:
+    def _start_task(self, work: Callable[[], Coroutine[Any, Any, None]]) -> None:
         task = asyncio.create_task(work())
 
         async def end() -> None:
             task.cancel()
             await asyncio.gather(task, return_exceptions=True)
 
-        task.add_done_callback(_report)
+        task.add_done_callback(_log_task_error)
         self._stack.push_async_callback(end)
 
     # -- how -----------------------------------------------------------------------------------------------------------
 
-    def _apiserver_flags(self, papers: Papers, store_port: int) -> list[str]:
+    def _build_apiserver_flags(self, credentials: PlaneCredentials, store_port: int) -> list[str]:
         policy = self._folder / "audit.yaml"
         policy.write_text(_AUDIT_POLICY)
         return [
             f"--etcd-servers=http://127.0.0.1:{store_port}",
             "--bind-address=127.0.0.1",
             f"--secure-port={self._port}",
-            f"--tls-cert-file={papers.certificate}",
-            f"--tls-private-key-file={papers.key}",
-            f"--client-ca-file={papers.ca}",
-            f"--token-auth-file={papers.tokens_file}",
+            f"--tls-cert-file={credentials.certificate}",
+            f"--tls-private-key-file={credentials.key}",
+            f"--client-ca-file={credentials.ca}",
+            f"--token-auth-file={credentials.tokens_file}",
             "--authorization-mode=Node,RBAC",
-            f"--service-account-key-file={papers.accounts_key}",
-            f"--service-account-signing-key-file={papers.accounts_key}",
+            f"--service-account-key-file={credentials.accounts_key}",
+            f"--service-account-signing-key-file={credentials.accounts_key}",
             "--service-account-issuer=https://kubernetes.default.svc",
             "--service-cluster-ip-range=10.0.0.0/16",
             "--allow-privileged=true",
             "--endpoint-reconciler-type=none",
             "--kubelet-preferred-address-types=InternalIP",
-            f"--kubelet-certificate-authority={papers.ca}",
-            f"--kubelet-client-certificate={papers.client_certificate}",
-            f"--kubelet-client-key={papers.client_key}",
+            f"--kubelet-certificate-authority={credentials.ca}",
+            f"--kubelet-client-certificate={credentials.client_certificate}",
+            f"--kubelet-client-key={credentials.client_key}",
             f"--audit-policy-file={policy}",
             f"--audit-log-path={self._folder / 'audit.log'}",
         ]
 
-    def _manager_flags(self, papers: Papers) -> list[str]:
+    def _build_manager_flags(self, credentials: PlaneCredentials) -> list[str]:
         return [
-            *self._with_login("manager", papers, MANAGER),
-            f"--service-account-private-key-file={papers.accounts_key}",
-            f"--root-ca-file={papers.ca}",
+            *self._build_login_flags("manager", credentials, MANAGER),
+            f"--service-account-private-key-file={credentials.accounts_key}",
+            f"--root-ca-file={credentials.ca}",
             "--use-service-account-credentials",
             "--kube-api-qps=500",
             "--kube-api-burst=1000",
@@ -206,21 +206,23 @@ class Plane:
             "--horizontal-pod-autoscaler-initial-readiness-delay=1s",
         ]
 
-    def _with_login(self, name: str, papers: Papers, user: str) -> list[str]:
+    def _build_login_flags(self, name: str, credentials: PlaneCredentials, user: str) -> list[str]:
         """The flags that the controller manager and the scheduler share: how they log in, and where they listen."""
         file = self._folder / f"{name}.kubeconfig"
-        write_kubeconfig(file, [Entry("rig", self._url, papers.ca.read_text(), papers.tokens[user], name)])
+        write_kubeconfig(
+            file, [KubeconfigEntry("rig", self._url, credentials.ca.read_text(), credentials.tokens[user], name)]
+        )
         return [
             f"--kubeconfig={file}",
             f"--authentication-kubeconfig={file}",
             f"--authorization-kubeconfig={file}",
             "--leader-elect=false",
             "--bind-address=127.0.0.1",
-            f"--secure-port={free_port()}",
+            f"--secure-port={find_free_port()}",
         ]
 
 
-def _etcd(data: Path, port: int) -> list[str]:
+def _build_etcd_flags(data: Path, port: int) -> list[str]:
     url = f"http://127.0.0.1:{port}"
     return [
         f"--data-dir={data}",
@@ -232,16 +234,16 @@ def _etcd(data: Path, port: int) -> list[str]:
     ]
 
 
-def _seed(part: str) -> list[Json]:
+def _load_seed(part: str) -> list[Json]:
     """What every cluster of the demo has before any app: the same file as the embedded ones are made from."""
     text = (resources.files("bot.demo") / "seeds" / f"{part}.yaml").read_text()
     return list(yaml.safe_load_all(text))
 
 
-def _now() -> datetime:
+def _get_now() -> datetime:
     return datetime.now(UTC)
 
 
-def _report(task: asyncio.Task[None]) -> None:
+def _log_task_error(task: asyncio.Task[None]) -> None:
     if not task.cancelled() and (error := task.exception()) is not None:
         log.error("a part of the rig ended", exc_info=error)

@@ -16,31 +16,31 @@ from typing import Final
 
 HERE: Final = Path(__file__).parent
 
-_LAST_WORDS = 2000  # characters of its log that a failed program is quoted with
+_LOG_TAIL_CHARS = 2000  # characters of its log that a failed program is quoted with
 _DIE_WITH_PARENT = 1  # PR_SET_PDEATHSIG
 
 
 @cache
-def binaries() -> Path | None:
+def find_binaries() -> Path | None:
     """The folder of the programs, None where they have not been built (`make controlplane`)."""
-    found = subprocess.run([HERE / "build.sh", "--where"], capture_output=True, text=True, check=False)
-    return Path(found.stdout.strip()) if found.returncode == 0 else None
+    result = subprocess.run([HERE / "build.sh", "--where"], capture_output=True, text=True, check=False)
+    return Path(result.stdout.strip()) if result.returncode == 0 else None
 
 
-def version() -> str:
+def read_kubernetes_version() -> str:
     """The version of Kubernetes that is built, as in `1.36.4`."""
     lines = (HERE / "versions.env").read_text().splitlines()
     return next(line.removeprefix("KUBERNETES=") for line in lines if line.startswith("KUBERNETES="))
 
 
-def free_port() -> int:
+def find_free_port() -> int:
     """A loopback port that nobody listens on at this moment."""
     with socket.socket() as probe:
         probe.bind(("127.0.0.1", 0))
         return int(probe.getsockname()[1])
 
 
-class Ended(Exception):
+class ProgramEnded(Exception):
     """A program that should run does not; the message ends with its last words."""
 
 
@@ -70,8 +70,8 @@ class Program:
     def check(self) -> None:
         """Raise Ended when it is not running."""
         if self._process is None or self._process.returncode is not None:
-            words = self._log.read_text(errors="replace")[-_LAST_WORDS:] if self._log.exists() else ""
-            raise Ended(f"{self.name} ended ({self._process and self._process.returncode}):\n{words}")
+            log_tail = self._log.read_text(errors="replace")[-_LOG_TAIL_CHARS:] if self._log.exists() else ""
+            raise ProgramEnded(f"{self.name} ended ({self._process and self._process.returncode}):\n{log_tail}")
 
     async def stop(self, within: float = 5.0) -> None:
         """Ask it to end, and make it end after the deadline."""

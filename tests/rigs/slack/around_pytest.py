@@ -14,11 +14,11 @@ from typing import Final
 import pytest
 from rigs.slack.plain_app import PlainApp
 from rigs.slack.process import LocalSlack, local_slack
-from rigs.slack.program import VERSION, NoSlack, binary
-from rigs.slack.rig import SlackRig, rig_on
+from rigs.slack.program import VERSION, NoSlack, fetch_binary
+from rigs.slack.rig import SlackRig, attach_rig
 from rigs.slack.workspace import WORKSPACE
 
-_HERE: Final = "SLACK_RIG"
+_AVAILABLE_VARIABLE: Final = "SLACK_RIG"
 """The variable that is set where this run has a local Slack."""
 
 _FIXTURES: Final = frozenset({"slack", "local_slack_process"})
@@ -37,20 +37,20 @@ def pytest_configure(config: pytest.Config) -> None:
     config.addinivalue_line("markers", "local_slack: runs on the local Slack; left out where that cannot run")
     if hasattr(config, "workerinput") or config.option.collectonly:
         return
-    os.environ.pop(_HERE, None)
-    wish = config.getoption("--slack")
-    missing = "left out by --slack=never" if wish == "never" else _missing()
-    if missing and wish == "required":
-        raise pytest.UsageError(missing)
-    if not missing:
-        os.environ[_HERE] = VERSION
-    config.pluginmanager.register(_Count(missing, required=wish == "required"))
+    os.environ.pop(_AVAILABLE_VARIABLE, None)
+    mode = config.getoption("--slack")
+    skip_reason = "left out by --slack=never" if mode == "never" else _find_skip_reason()
+    if skip_reason and mode == "required":
+        raise pytest.UsageError(skip_reason)
+    if not skip_reason:
+        os.environ[_AVAILABLE_VARIABLE] = VERSION
+    config.pluginmanager.register(_SlackPlugin(skip_reason, required=mode == "required"))
 
 
-def _missing() -> str:
+def _find_skip_reason() -> str:
     """Why there is none; fetches it where it has to."""
     try:
-        binary()
+        fetch_binary()
     except NoSlack as reason:
         return str(reason)
     return ""
@@ -60,19 +60,19 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
     for item in items:
         if _FIXTURES.intersection(getattr(item, "fixturenames", ())):
             item.add_marker("local_slack")
-    if _HERE in os.environ or config.option.collectonly:
+    if _AVAILABLE_VARIABLE in os.environ or config.option.collectonly:
         return
-    left_out = [item for item in items if item.get_closest_marker("local_slack")]
-    if left_out:
+    deselected = [item for item in items if item.get_closest_marker("local_slack")]
+    if deselected:
         items[:] = [item for item in items if not item.get_closest_marker("local_slack")]
-        config.hook.pytest_deselected(items=left_out)
+        config.hook.pytest_deselected(items=deselected)
 
 
-class _Count:
-    """What the called process counts; `missing` tells why there is no local Slack in this run."""
+class _SlackPlugin:
+    """What the called process counts; `skip_reason` tells why there is no local Slack in this run."""
 
-    def __init__(self, missing: str, *, required: bool) -> None:
-        self._missing = missing
+    def __init__(self, skip_reason: str, *, required: bool) -> None:
+        self._skip_reason = skip_reason
         self._required = required
         self._passed = 0
 
@@ -85,7 +85,7 @@ class _Count:
             session.exitstatus = pytest.ExitCode.TESTS_FAILED
 
     def pytest_terminal_summary(self, terminalreporter: pytest.TerminalReporter) -> None:
-        terminalreporter.write_line(f"local Slack: {self._missing or f'{VERSION}: {self._passed} passed'}")
+        terminalreporter.write_line(f"local Slack: {self._skip_reason or f'{VERSION}: {self._passed} passed'}")
 
 
 @pytest.fixture(scope="session")
@@ -98,7 +98,7 @@ def local_slack_process() -> Iterator[LocalSlack]:
 @pytest.fixture
 async def slack(local_slack_process: LocalSlack) -> AsyncIterator[SlackRig]:
     """A workspace in which nothing was ever said, and the rig in front of it."""
-    async with rig_on(local_slack_process) as rig:
+    async with attach_rig(local_slack_process) as rig:
         yield rig
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from rigs.slack.checking import Check
+from rigs.slack.checking import Validator
 from rigs.slack.workspace import Json
 
 _COMMON: Final = "action_id confirm focus_on_load"
@@ -64,22 +64,22 @@ INPUTS: Final = frozenset(_ELEMENTS) - {
 CONTEXT_ACTIONS: Final = frozenset({"feedback_buttons", "icon_button"})
 
 
-def check_element(check: Check, at: str, value: object, allowed: frozenset[str]) -> None:
+def check_element(check: Validator, at: str, value: object, allowed: frozenset[str]) -> None:
     kind = value.get("type") if isinstance(value, dict) else None
     if kind not in allowed or kind not in _ELEMENTS:
-        check.wrong(at, f"unsupported element type: {kind}")
+        check.add_error(at, f"unsupported element type: {kind}")
         return
-    element = check.shape(at, value, *_ELEMENTS[kind])
+    element = check.check_object(at, value, *_ELEMENTS[kind])
     check.string(f"{at}/action_id", element.get("action_id"), 255)
     check.plain(f"{at}/placeholder", element.get("placeholder"), 150)
     if "confirm" in element:
-        _confirm(check, f"{at}/confirm", element["confirm"])
+        _check_confirm(check, f"{at}/confirm", element["confirm"])
     if kind in ("button", "workflow_button"):
         check.plain(f"{at}/text", element.get("text"), 75)
         check.string(f"{at}/value", element.get("value"), 2000)
         check.string(f"{at}/url", element.get("url"), 3000)
         check.string(f"{at}/accessibility_label", element.get("accessibility_label"), 75)
-        check.one_of(f"{at}/style", element.get("style"), ("primary", "danger"))
+        check.check_choice(f"{at}/style", element.get("style"), ("primary", "danger"))
     elif kind == "image":
         check_image(check, at, element)
     elif kind in _TYPED:
@@ -88,48 +88,48 @@ def check_element(check: Check, at: str, value: object, allowed: frozenset[str])
         if isinstance(element.get("initial_value"), str):
             check.string(f"{at}/initial_value", element["initial_value"], element.get("max_length") or 3000, 0)
     elif kind in _MENUS:
-        _options(check, at, kind, element)
+        _check_options(check, at, kind, element)
 
 
-def check_image(check: Check, at: str, image: Json) -> None:
+def check_image(check: Validator, at: str, image: Json) -> None:
     """Of an image as a block, an accessory or a part of a context."""
     check.string(f"{at}/alt_text", image.get("alt_text"), 2000)
     check.string(f"{at}/image_url", image.get("image_url"), 3000)
     if (image.get("image_url") is None) == (image.get("slack_file") is None):
-        check.wrong(at, "must have image_url or slack_file, and not both")
+        check.add_error(at, "must have image_url or slack_file, and not both")
 
 
-def check_context(check: Check, at: str, value: object) -> None:
+def check_context(check: Validator, at: str, value: object) -> None:
     if isinstance(value, dict) and value.get("type") == "image":
         check_element(check, at, value, frozenset({"image"}))
     else:
         check.text(at, value, 3000)
 
 
-def _confirm(check: Check, at: str, value: object) -> None:
-    confirm = check.shape(at, value, "title text confirm deny", "style")
+def _check_confirm(check: Validator, at: str, value: object) -> None:
+    confirm = check.check_object(at, value, "title text confirm deny", "style")
     check.plain(f"{at}/title", confirm.get("title"), 100)
     check.text(f"{at}/text", confirm.get("text"), 300)
     check.plain(f"{at}/confirm", confirm.get("confirm"), 30)
     check.plain(f"{at}/deny", confirm.get("deny"), 30)
-    check.one_of(f"{at}/style", confirm.get("style"), ("primary", "danger"))
+    check.check_choice(f"{at}/style", confirm.get("style"), ("primary", "danger"))
 
 
-def _options(check: Check, at: str, kind: str, element: Json) -> None:
-    few = {"overflow": 5, "radio_buttons": 10, "checkboxes": 10}
+def _check_options(check: Validator, at: str, kind: str, element: Json) -> None:
+    limits = {"overflow": 5, "radio_buttons": 10, "checkboxes": 10}
     if "static" in kind and ("options" in element) == ("option_groups" in element):
-        check.wrong(at, "must have options or option_groups, and not both")
+        check.add_error(at, "must have options or option_groups, and not both")
     if "options" in element:
-        _option_list(check, f"{at}/options", element["options"], few.get(kind, 100))
+        _check_option_list(check, f"{at}/options", element["options"], limits.get(kind, 100))
     for number, value in enumerate(element.get("option_groups") or ()):
-        group = check.shape(f"{at}/option_groups/{number}", value, "label options")
+        group = check.check_object(f"{at}/option_groups/{number}", value, "label options")
         check.plain(f"{at}/option_groups/{number}/label", group.get("label"), 75)
-        _option_list(check, f"{at}/option_groups/{number}/options", group.get("options"), 100)
+        _check_option_list(check, f"{at}/option_groups/{number}/options", group.get("options"), 100)
 
 
-def _option_list(check: Check, at: str, value: object, most: int) -> None:
+def _check_option_list(check: Validator, at: str, value: object, most: int) -> None:
     for number, item in enumerate(check.items(at, value, most)):
-        option = check.shape(f"{at}/{number}", item, "text value", "description url")
+        option = check.check_object(f"{at}/{number}", item, "text value", "description url")
         check.text(f"{at}/{number}/text", option.get("text"), 75)
         check.text(f"{at}/{number}/description", option.get("description"), 75)
         check.string(f"{at}/{number}/value", option.get("value"), 150)

@@ -5,8 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from rigs.slack.installation import Installation
-from rigs.slack.record import Record
-from rigs.slack.refusal import Refusal
+from rigs.slack.record import SlackRecord
+from rigs.slack.refusal import SlackRefusal
 from rigs.slack.workspace import Channel, Json
 
 
@@ -27,74 +27,74 @@ class Conversation:
 class Conversations:
     """Those of the installation, and the direct messages that the local Slack opened."""
 
-    def __init__(self, installation: Installation, record: Record) -> None:
+    def __init__(self, installation: Installation, record: SlackRecord) -> None:
         self._installation, self._record = installation, record
 
-    def of(self, named: object) -> Conversation | None:
+    def of(self, reference: object) -> Conversation | None:
         """What an argument `channel` means: an id, a name, or a person's id."""
-        name = str(named or "")
+        name = str(reference or "")
         if channel := self._installation.workspace.channel(name):
             return Conversation(channel.id, channel)
         if name in self._record.direct:
             return Conversation(name, None, self._record.direct[name])
         if self._installation.workspace.person(name):
-            known = (channel for channel, person in self._record.direct.items() if person == name)
-            return Conversation(next(known, name), None, name)
+            channels = (channel for channel, person in self._record.direct.items() if person == name)
+            return Conversation(next(channels, name), None, name)
         return None
 
-    def to_post(self, args: Json) -> Conversation:
+    def resolve_for_post(self, args: Json) -> Conversation:
         """Where the app may post. Raises Refusal."""
-        found = self._found(args)
-        if found.channel is None:
-            self._reachable(found.person, "channel_not_found")
-        elif found.channel.archived:
-            raise Refusal("is_archived")
-        elif not found.channel.with_app:
+        conversation = self._resolve(args)
+        if conversation.channel is None:
+            self._check_reachable(conversation.person, "channel_not_found")
+        elif conversation.channel.archived:
+            raise SlackRefusal("is_archived")
+        elif not conversation.channel.with_app:
             public = "chat:write.public" in self._installation.scopes
-            if found.channel.private or not public:
-                raise Refusal("channel_not_found" if found.channel.private else "not_in_channel")
-        return found
+            if conversation.channel.private or not public:
+                raise SlackRefusal("channel_not_found" if conversation.channel.private else "not_in_channel")
+        return conversation
 
-    def to_whisper(self, args: Json) -> Conversation:
+    def resolve_for_ephemeral(self, args: Json) -> Conversation:
         """Where the app may show something to one person. Raises Refusal."""
-        found = self.to_post(args)
+        conversation = self.resolve_for_post(args)
         user = str(args.get("user", ""))
         person = self._installation.workspace.person(user)
-        inside = user in found.channel.members if found.channel else user == found.person
+        inside = user in conversation.channel.members if conversation.channel else user == conversation.person
         if person is None or person.deactivated or not inside:
-            raise Refusal("user_not_in_channel")
-        return found
+            raise SlackRefusal("user_not_in_channel")
+        return conversation
 
-    def to_read(self, args: Json) -> Conversation:
+    def resolve_for_read(self, args: Json) -> Conversation:
         """What the app may read. Raises Refusal."""
-        found = self._found(args)
-        if found.channel is not None and not found.channel.with_app:
-            raise Refusal("channel_not_found" if found.channel.private else "not_in_channel")
-        return found
+        conversation = self._resolve(args)
+        if conversation.channel is not None and not conversation.channel.with_app:
+            raise SlackRefusal("channel_not_found" if conversation.channel.private else "not_in_channel")
+        return conversation
 
-    def to_look_up(self, args: Json) -> Conversation:
+    def resolve_for_lookup(self, args: Json) -> Conversation:
         """What the app may know of. Raises Refusal."""
-        found = self._found(args)
-        if found.channel is not None and found.channel.private and not found.channel.with_app:
-            raise Refusal("channel_not_found")
-        return found
+        conversation = self._resolve(args)
+        if conversation.channel is not None and conversation.channel.private and not conversation.channel.with_app:
+            raise SlackRefusal("channel_not_found")
+        return conversation
 
-    def _reachable(self, user: str, error: str) -> None:
+    def _check_reachable(self, user: str, error: str) -> None:
         person = self._installation.workspace.person(user)
         if person is None or person.deactivated or person.bot:
-            raise Refusal(error)
+            raise SlackRefusal(error)
 
-    def to_open(self, args: Json) -> Conversation:
+    def resolve_for_open(self, args: Json) -> Conversation:
         """Whom the app may write to. Raises Refusal."""
         user = str(args.get("users") or "")
         person = self._installation.workspace.person(user)
         if person is None:
-            raise Refusal("user_not_found")
-        self._reachable(user, "cannot_dm_bot" if person.bot else "user_disabled")
+            raise SlackRefusal("user_not_found")
+        self._check_reachable(user, "cannot_dm_bot" if person.bot else "user_disabled")
         return Conversation(user, None, user)
 
-    def _found(self, args: Json) -> Conversation:
-        found = self.of(args.get("channel"))
-        if found is None:
-            raise Refusal("channel_not_found")
-        return found
+    def _resolve(self, args: Json) -> Conversation:
+        conversation = self.of(args.get("channel"))
+        if conversation is None:
+            raise SlackRefusal("channel_not_found")
+        return conversation

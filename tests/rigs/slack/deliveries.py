@@ -10,8 +10,8 @@ from dataclasses import dataclass, replace
 from typing import Final
 from uuid import uuid4
 
-from rigs.slack.envelopes import Ack, Delivery, Envelope, Kind, Retry, Route
-from rigs.slack.record import Record
+from rigs.slack.envelopes import Ack, Delivery, DeliveryRoute, Envelope, EnvelopeKind, Retry
+from rigs.slack.record import SlackRecord
 from rigs.slack.tickets import Clock
 from rigs.slack.workspace import Json
 
@@ -29,59 +29,62 @@ EVENTS: Final = frozenset(
 
 @dataclass(frozen=True, slots=True, eq=False)
 class _Expected:
-    """A payload that somebody waits for. `kept`: it is theirs, and does not go to the app."""
+    """A payload that somebody waits for. `intercepted`: it is theirs, and does not go to the app."""
 
-    holds: Callable[[Kind, Json], bool]
+    matches: Callable[[EnvelopeKind, Json], bool]
     copies: int
-    kept: bool
-    came: asyncio.Future[Delivery]
+    intercepted: bool
+    future: asyncio.Future[Delivery]
 
 
 class Deliveries:
-    """All of them. `dress` makes a payload of the local Slack one of Slack's; `answer` gives it the acknowledgement."""
+    """All of them. `complete` makes a payload of the local Slack one of Slack's; `answer` gives it the acknowledgement."""
 
     def __init__(
         self,
-        record: Record,
+        record: SlackRecord,
         clock: Clock,
-        dress: Callable[[Kind, Json], Json],
+        complete: Callable[[EnvelopeKind, Json], Json],
         answer: Callable[[str, Json], Awaitable[None]],
     ) -> None:
-        self.route: Route | None = None
+        self.route: DeliveryRoute | None = None
         self.ack_within = ACK_WITHIN
         self.retries: tuple[float, ...] = RETRIES
         self.events = EVENTS
         """What the app subscribed to."""
         self.log: list[Delivery] = []
         self.broken: list[BaseException] = []
-        self._record, self._clock, self._dress, self._answer = record, clock, dress, answer
+        self._record, self._clock, self._complete, self._answer = record, clock, complete, answer
         self._expected: list[_Expected] = []
         self._tasks: set[asyncio.Task[None]] = set()
 
     def expect(
-        self, holds: Callable[[Kind, Json], bool], *, copies: int = 1, kept: bool = False
+        self, matches: Callable[[EnvelopeKind, Json], bool], *, copies: int = 1, intercepted: bool = False
     ) -> asyncio.Future[Delivery]:
         """What comes of the next payload for which this holds."""
-        came: asyncio.Future[Delivery] = asyncio.get_running_loop().create_future()
-        self._expected.append(_Expected(holds, copies, kept, came))
-        return came
+        future: asyncio.Future[Delivery] = asyncio.get_running_loop().create_future()
+        self._expected.append(_Expected(matches, copies, intercepted, future))
+        return future
 
-    async def arrived(self, frame: Json) -> None:
+    async def receive_frame(self, frame: Json) -> None:
         """An envelope of the local Slack."""
-        kind = Kind(frame["type"])
-        if kind is Kind.EVENT:  # it waits for the acknowledgement of one event before it tells of the next
+        kind = EnvelopeKind(frame["type"])
+        if kind is EnvelopeKind.EVENT:  # it waits for the acknowledgement of one event before it tells of the next
             await self._answer(frame["envelope_id"], {})
-            if not self._subscribed(frame["payload"]["event"]):
+            if not self._is_subscribed(frame["payload"]["event"]):
                 return
-        payload = self._dress(kind, frame["payload"])
+        payload = self._complete(kind, frame["payload"])
         envelope = Envelope(frame["envelope_id"], kind, payload)
-        expected = next((one for one in self._expected if not one.came.done() and one.holds(kind, payload)), None)
+        expected = next(
+            (expected for expected in self._expected if not expected.future.done() and expected.matches(kind, payload)),
+            None,
+        )
         if expected is not None:
             self._expected.remove(expected)
-            if expected.kept:
-                expected.came.set_result(Delivery(envelope, 0, 0, 0.0, {}))
+            if expected.intercepted:
+                expected.future.set_result(Delivery(envelope, 0, 0, 0.0, {}))
                 return
-        self._spawn(self._bring(envelope, expected))
+        self._spawn(self._deliver(envelope, expected))
 
     async def send(self, envelope: Envelope, copies: int = 1) -> Delivery:
         """Deliver it so many times at once, and wait for the acknowledgements until Slack's deadline."""
@@ -92,31 +95,31 @@ class Deliveries:
         payload = next((ack.payload for ack in acks if ack.payload), {})
         delivery = Delivery(envelope, len(acks), copies, first[0] if first else float("inf"), payload)
         if payload:
-            self._record.heard.append(json.dumps(payload, ensure_ascii=False))
+            self._record.other_payloads.append(json.dumps(payload, ensure_ascii=False))
         self.log.append(delivery)
         self._record.changed()
         return delivery
 
-    async def again(self, delivery: Delivery, retry: Retry | None = None, *, same_envelope: bool = False) -> Delivery:
+    async def resend(self, delivery: Delivery, retry: Retry | None = None, *, same_envelope: bool = False) -> Delivery:
         """Deliver the same payload once more, in a new envelope or in the same."""
         envelope = delivery.envelope if same_envelope else replace(delivery.envelope, id=str(uuid4()))
         return await self.send(replace(envelope, retry=retry))
 
-    async def shut(self) -> None:
+    async def close(self) -> None:
         for task in tuple(self._tasks):
             task.cancel()
         await asyncio.gather(*self._tasks, return_exceptions=True)
         if self.broken:
             raise self.broken[0]
 
-    async def _bring(self, envelope: Envelope, expected: _Expected | None) -> None:
+    async def _deliver(self, envelope: Envelope, expected: _Expected | None) -> None:
         delivery = await self.send(envelope, expected.copies if expected else 1)
-        if expected is not None and not expected.came.done():
-            expected.came.set_result(delivery)
-        if envelope.kind is Kind.EVENT:
+        if expected is not None and not expected.future.done():
+            expected.future.set_result(delivery)
+        if envelope.kind is EnvelopeKind.EVENT:
             await self._redeliver(delivery)
         elif delivery.acked:
-            await self._answer(envelope.id, _for_one_person(envelope.kind, delivery.payload))
+            await self._answer(envelope.id, _make_ephemeral(envelope.kind, delivery.payload))
 
     async def _redeliver(self, delivery: Delivery) -> None:
         for attempt, pause in enumerate(self.retries, 1):
@@ -124,7 +127,7 @@ class Deliveries:
                 return
             await asyncio.sleep(pause)
             await self.route.ready()
-            delivery = await self.again(delivery, Retry(attempt))
+            delivery = await self.resend(delivery, Retry(attempt))
 
     async def _attempt(self, envelope: Envelope, began: float, first: list[float]) -> Ack | None:
         if self.route is None:
@@ -137,7 +140,7 @@ class Deliveries:
                 return ack
         return None
 
-    def _subscribed(self, event: Json) -> bool:
+    def _is_subscribed(self, event: Json) -> bool:
         name = event["type"]
         if name == "message":
             name = "message.im" if event.get("channel_type") == "im" else "message.channels"
@@ -146,16 +149,16 @@ class Deliveries:
     def _spawn(self, work: Coroutine[object, object, None]) -> None:
         task = asyncio.get_running_loop().create_task(work)
         self._tasks.add(task)
-        task.add_done_callback(self._finished)
+        task.add_done_callback(self._on_task_done)
 
-    def _finished(self, task: asyncio.Task[None]) -> None:
+    def _on_task_done(self, task: asyncio.Task[None]) -> None:
         self._tasks.discard(task)
         if not task.cancelled() and (error := task.exception()) is not None:
             self.broken.append(error)
 
 
-def _for_one_person(kind: Kind, payload: Json) -> Json:
+def _make_ephemeral(kind: EnvelopeKind, payload: Json) -> Json:
     """What a command is answered in its acknowledgement is for the person alone; the local Slack shows it to all."""
-    if kind is Kind.COMMAND and payload:
+    if kind is EnvelopeKind.COMMAND and payload:
         return {"response_type": "ephemeral", **payload}
     return payload

@@ -17,78 +17,80 @@ _DRAWN: Final = frozenset({"actions", "context", "divider", "header", "image", "
 _TITLED: Final = frozenset({"data_table", "data_visualization"})
 
 
-def drawable(value: object) -> object:
+def make_drawable(value: object) -> object:
     """The same JSON, with all blocks in it such as the page draws."""
     if isinstance(value, list):
-        return [drawable(inner) for inner in value]
+        return [make_drawable(inner) for inner in value]
     if not isinstance(value, dict):
         return value
-    shown = {name: drawable(inner) for name, inner in value.items() if name != "blocks"}
+    result = {name: make_drawable(inner) for name, inner in value.items() if name != "blocks"}
     if isinstance(value.get("blocks"), list):
-        shown["blocks"] = [drawn for block in value["blocks"] for drawn in _blocks(block)]
+        result["blocks"] = [drawn for block in value["blocks"] for drawn in _simplify_block(block)]
     if value.get("type") in ("mrkdwn", "message") and isinstance(value.get("text"), str):
-        shown["text"] = html.unescape(value["text"])  # the page shows entities as they are
-    return shown
+        result["text"] = html.unescape(value["text"])  # the page shows entities as they are
+    return result
 
 
-def _blocks(block: Json) -> Iterator[object]:
+def _simplify_block(block: Json) -> Iterator[object]:
     if block["type"] in _DRAWN:
-        yield drawable(block)
+        yield make_drawable(block)
         return
     if block["type"] == "container":
-        yield _section([f"*{block['title']['text']}*"])
+        yield _make_section([f"*{block['title']['text']}*"])
         for child in block["child_blocks"]:
-            yield from _blocks(child)
+            yield from _simplify_block(child)
         return
-    yield _section(list(_lines(block)))
+    yield _make_section(list(_render_lines(block)))
 
 
-def _section(lines: Sequence[str]) -> Json:
+def _make_section(lines: Sequence[str]) -> Json:
     return {"type": "section", "text": {"type": "mrkdwn", "text": "\n".join(lines)}}
 
 
-def _lines(block: Json) -> Iterator[str]:
+def _render_lines(block: Json) -> Iterator[str]:
     if block["type"] in _TITLED:
         yield f"*{block.get('caption') or block.get('title')}*"
     match block:
         case {"type": "rich_text", "elements": elements}:
             for element in elements:
-                yield from _rich(element)
+                yield from _render_rich_text(element)
         case {"type": "table" | "data_table", "rows": rows}:
-            yield from _columns([[_cell(cell) for cell in row] for row in rows])
+            yield from _align_columns([[_render_cell(cell) for cell in row] for row in rows])
         case {"type": "data_visualization", "chart": {"segments": segments}}:
-            yield from _columns([[point["label"], str(point["value"])] for point in segments])
+            yield from _align_columns([[point["label"], str(point["value"])] for point in segments])
         case {"type": "data_visualization", "chart": {"series": series}}:
-            yield from _columns([[line["name"], *(str(point["value"]) for point in line["data"])] for line in series])
+            yield from _align_columns(
+                [[line["name"], *(str(point["value"]) for point in line["data"])] for line in series]
+            )
         case {"type": "markdown", "text": text}:
             yield text
         case _:
             yield f"_({block['type']})_"
 
 
-def _rich(element: Json) -> Iterator[str]:
+def _render_rich_text(element: Json) -> Iterator[str]:
     inside = element["elements"]
     match element["type"]:
         case "rich_text_list":
             for number, item in enumerate(inside, 1):
                 mark = f"{number}." if element["style"] == "ordered" else "•"
-                yield f"{mark} {_words(item['elements'])}"
+                yield f"{mark} {_render_elements(item['elements'])}"
         case "rich_text_preformatted":
-            yield from map(_code, "".join(part.get("text", "") for part in inside).split("\n"))
+            yield from map(_format_code, "".join(part.get("text", "") for part in inside).split("\n"))
         case "rich_text_quote":
-            yield from (f"│ {line}" for line in _words(inside).split("\n"))
+            yield from (f"│ {line}" for line in _render_elements(inside).split("\n"))
         case _:
-            yield _words(inside)
+            yield _render_elements(inside)
 
 
-def _words(elements: Sequence[Json]) -> str:
-    return "".join(map(_inline, elements))
+def _render_elements(elements: Sequence[Json]) -> str:
+    return "".join(map(_render_inline, elements))
 
 
-def _inline(element: Json) -> str:
+def _render_inline(element: Json) -> str:
     match element:
         case {"type": "text", "text": text, "style": {"code": True}}:
-            return _code(text)
+            return _format_code(text)
         case {"type": "text", "text": text, "style": {"bold": True}}:
             return f"*{text}*" if text.strip() else text
         case {"type": "text", "text": text}:
@@ -105,17 +107,17 @@ def _inline(element: Json) -> str:
             return f"({element['type']})"
 
 
-def _cell(cell: Json) -> str:
+def _render_cell(cell: Json) -> str:
     if cell["type"] == "rich_text":
-        return " ".join(line for element in cell["elements"] for line in _rich(element))
+        return " ".join(line for element in cell["elements"] for line in _render_rich_text(element))
     return str(cell.get("text") or cell.get("value", ""))
 
 
-def _columns(rows: Sequence[Sequence[str]]) -> Iterator[str]:
+def _align_columns(rows: Sequence[Sequence[str]]) -> Iterator[str]:
     widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
     for row in rows:
-        yield _code("  ".join(cell.ljust(width) for cell, width in zip(row, widths, strict=True)))
+        yield _format_code("  ".join(cell.ljust(width) for cell, width in zip(row, widths, strict=True)))
 
 
-def _code(line: str) -> str:
+def _format_code(line: str) -> str:
     return f"`{line.replace('`', _NO_BACKTICK).replace(' ', _KEPT_SPACE)}`" if line else ""

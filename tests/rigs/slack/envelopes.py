@@ -9,7 +9,7 @@ from typing import Protocol
 from rigs.slack.workspace import Json
 
 
-class Kind(StrEnum):
+class EnvelopeKind(StrEnum):
     COMMAND = "slash_commands"
     INTERACTIVE = "interactive"
     EVENT = "events_api"
@@ -28,7 +28,7 @@ class Envelope:
     """One payload on its way to the app."""
 
     id: str
-    kind: Kind
+    kind: EnvelopeKind
     payload: Json
     retry: Retry | None = None
 
@@ -58,7 +58,7 @@ class Delivery:
         return self.acks > 0
 
 
-class Route(Protocol):
+class DeliveryRoute(Protocol):
     """A way to the app."""
 
     async def deliver(self, envelope: Envelope) -> Ack | None:

@@ -29,17 +29,17 @@ class Fault:
     after_effect: bool = False
 
     @property
-    def spoils(self) -> bool:
+    def alters_response(self) -> bool:
         """The answer is not the true one."""
         return bool(self.lost or self.error) or self.status != 200
 
     @property
-    def instead(self) -> bool:
+    def skips_effect(self) -> bool:
         """The call has no effect."""
-        return self.lost == "before" or (self.spoils and not self.after_effect and not self.lost)
+        return self.lost == "before" or (self.alters_response and not self.after_effect and not self.lost)
 
 
-def spoilt(request: web.Request, fault: Fault) -> web.StreamResponse:
+def make_fault_response(request: web.Request, fault: Fault) -> web.StreamResponse:
     """What is answered in the place of the answer, if anything."""
     if fault.lost:
         if request.transport is not None:
@@ -51,16 +51,16 @@ def spoilt(request: web.Request, fault: Fault) -> web.StreamResponse:
     return web.json_response({"ok": False, "error": fault.error}, status=fault.status, headers=headers)
 
 
-def ratelimited(retry_after: int = 1) -> Fault:
+def make_rate_limit_fault(retry_after: int = 1) -> Fault:
     return Fault(status=429, error="ratelimited", retry_after=retry_after)
 
 
-def reply_lost() -> Fault:
+def make_lost_reply_fault() -> Fault:
     """It was accepted, and nobody is told."""
     return Fault(lost="after")
 
 
-class Plan:
+class FaultPlan:
     """The faults to come. What is scripted for a method goes first, once each; then the mixture decides."""
 
     def __init__(self) -> None:
@@ -102,7 +102,7 @@ class Rate:
     burst: int = 1
 
 
-class Buckets:
+class RateBuckets:
     """Slack's own limits, where a test switches them on: by default one knows none and refuses nothing.
 
     `posts` is for each channel, `edits` for chat.update in all channels together (a method's tier is the app's).

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field, replace
 
 from rigs.slack import scopes
-from rigs.slack.faults import Buckets, Plan
+from rigs.slack.faults import FaultPlan, RateBuckets
 from rigs.slack.workspace import APP_TOKEN, BOT_TOKEN, WORKSPACE, Channel, Group, Person, Workspace
 
 
@@ -17,23 +17,23 @@ class Installation:
     scopes: frozenset[str] = scopes.DEFAULT
     refused: frozenset[str] = frozenset()
     revoked: str = ""
-    faults: Plan = field(default_factory=Plan)
-    rates: Buckets = field(default_factory=Buckets)
+    faults: FaultPlan = field(default_factory=FaultPlan)
+    rates: RateBuckets = field(default_factory=RateBuckets)
 
     def change(self, *new: Person | Channel | Group) -> None:
         """These facts are new; the ids are known to the local Slack already (groups need not be)."""
-        self.workspace = self.workspace.having(*new)
+        self.workspace = self.workspace.with_entries(*new)
 
     def set_paid(self, *, paid: bool) -> None:
         """On a plan that has user groups, or not."""
         self.workspace = replace(self.workspace, paid=paid)
 
-    def token_error(self, token: str, method: str) -> str:
+    def find_token_error(self, token: str, method: str) -> str:
         """Slack's error for this token and method, or nothing."""
         if not token:
             return "not_authed"
         if token not in (BOT_TOKEN, APP_TOKEN):
             return "invalid_auth"
-        if (token == APP_TOKEN) != (method in scopes.OF_THE_APP) and method != "api.test":
+        if (token == APP_TOKEN) != (method in scopes.APP_TOKEN_METHODS) and method != "api.test":
             return "not_allowed_token_type"
         return self.revoked if token == BOT_TOKEN else ""

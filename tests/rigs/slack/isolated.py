@@ -23,7 +23,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Final
 
-DOOR: Final = "door"
+SOCKET_NAME: Final = "door"
 """The name of the Unix socket in the folder."""
 
 READY: Final = "ready"
@@ -46,20 +46,20 @@ def _die_with_parent() -> None:
     ctypes.CDLL(None).prctl(_DIE_WITH_PARENT, signal.SIGKILL)
 
 
-async def _port(said: asyncio.StreamReader) -> int:
-    words = b""
-    while _LAST_LINE not in words:
-        line = await said.readline()
+async def _read_port(output: asyncio.StreamReader) -> int:
+    text = b""
+    while _LAST_LINE not in text:
+        line = await output.readline()
         if not line:
-            raise SystemExit(f"the local Slack ended: {words.decode(errors='replace').strip()}")
-        words += line
-    found = re.search(rb"Web UI:\s+http://[^:]+:(\d+)", words)
-    if found is None:
-        raise SystemExit(f"the local Slack does not say where it is: {words.decode(errors='replace').strip()}")
-    return int(found[1])
+            raise SystemExit(f"the local Slack ended: {text.decode(errors='replace').strip()}")
+        text += line
+    match = re.search(rb"Web UI:\s+http://[^:]+:(\d+)", text)
+    if match is None:
+        raise SystemExit(f"the local Slack does not say where it is: {text.decode(errors='replace').strip()}")
+    return int(match[1])
 
 
-async def _carry(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+async def _copy_stream(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
     with suppress(OSError):
         while chunk := await reader.read(_CHUNK):
             writer.write(chunk)
@@ -67,7 +67,7 @@ async def _carry(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> 
         writer.write_eof()
 
 
-async def _to_the_end(reader: asyncio.StreamReader) -> None:
+async def _drain(reader: asyncio.StreamReader) -> None:
     while await reader.read(_CHUNK):
         pass
 
@@ -83,23 +83,23 @@ async def _main(program: str, config: str, folder: Path) -> None:
         preexec_fn=_die_with_parent,
     )
     assert slack.stdout is not None
-    port = await _port(slack.stdout)
+    port = await _read_port(slack.stdout)
 
-    async def visited(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+    async def handle_connection(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         inner_reader, inner_writer = await asyncio.open_connection("127.0.0.1", port)
         try:
-            await asyncio.gather(_carry(reader, inner_writer), _carry(inner_reader, writer))
+            await asyncio.gather(_copy_stream(reader, inner_writer), _copy_stream(inner_reader, writer))
         finally:
             inner_writer.close()
             writer.close()
 
-    door = await asyncio.start_unix_server(visited, folder / DOOR)
+    server = await asyncio.start_unix_server(handle_connection, folder / SOCKET_NAME)
     print(READY, flush=True)  # noqa: T201 - it is what whoever started this program waits for
-    wishes = asyncio.StreamReader()
-    await asyncio.get_running_loop().connect_read_pipe(lambda: asyncio.StreamReaderProtocol(wishes), sys.stdin)
-    ends = (asyncio.ensure_future(wishes.read()), asyncio.ensure_future(_to_the_end(slack.stdout)))
+    stdin = asyncio.StreamReader()
+    await asyncio.get_running_loop().connect_read_pipe(lambda: asyncio.StreamReaderProtocol(stdin), sys.stdin)
+    ends = (asyncio.ensure_future(stdin.read()), asyncio.ensure_future(_drain(slack.stdout)))
     await asyncio.wait(ends, return_when=asyncio.FIRST_COMPLETED)
-    door.close()
+    server.close()
     with suppress(ProcessLookupError):
         slack.terminate()
     with suppress(TimeoutError):

@@ -13,36 +13,36 @@ from aiohttp import ClientWebSocketResponse, WSMsgType
 from rigs.slack.workspace import APP_TOKEN, BOT_TOKEN, Json
 from yarl import URL
 
-_WITHIN: Final = aiohttp.ClientTimeout(total=30)
-_A_LOG_LINE: Final = '{"t":"log"'
+_TIMEOUT: Final = aiohttp.ClientTimeout(total=30)
+_LOG_LINE_PREFIX: Final = '{"t":"log"'
 _CONNECTIONS: Final = 64
 """At once; the rest waits. The other end of the door has so many files open as well, and twice."""
-_LONGEST: Final = 64 * 1024 * 1024
+_MAX_MESSAGE_BYTES: Final = 64 * 1024 * 1024
 
 
-class Local:
+class LocalSlackClient:
     """Connected between `start` and `stop`. `base` is the address that it believes to have."""
 
-    def __init__(self, door: Path) -> None:
+    def __init__(self, socket_path: Path) -> None:
         self.base = ""
-        self._door = door
+        self._socket_path = socket_path
         self._tasks: list[asyncio.Task[None]] = []
 
     async def start(self, on_envelope: Callable[[Json], Awaitable[None]], on_frame: Callable[[Json], None]) -> None:
         """Wipe it clean, and listen: to its deliveries as an app, to what it shows as a page."""
-        connector = aiohttp.UnixConnector(str(self._door), limit=_CONNECTIONS)
+        connector = aiohttp.UnixConnector(str(self._socket_path), limit=_CONNECTIONS)
         self.session = aiohttp.ClientSession(
-            "http://slack", connector=connector, timeout=_WITHIN, auto_decompress=False
+            "http://slack", connector=connector, timeout=_TIMEOUT, auto_decompress=False
         )
         async with self.session.post("/_control/reset") as reset:
             reset.raise_for_status()
         url = URL((await self.call("apps.connections.open", {}, APP_TOKEN))["url"])
         self.base = f"http://{url.host}:{url.port}"
-        self._intake = await self.session.ws_connect(url.path, max_msg_size=_LONGEST)
-        self._page = await self.session.ws_connect("/ui", max_msg_size=_LONGEST)
+        self._intake = await self.session.ws_connect(url.path, max_msg_size=_MAX_MESSAGE_BYTES)
+        self._page = await self.session.ws_connect("/ui", max_msg_size=_MAX_MESSAGE_BYTES)
         self._tasks = [
-            asyncio.create_task(_read(self._intake, on_envelope)),
-            asyncio.create_task(_look(self._page, on_frame)),
+            asyncio.create_task(_read_envelopes(self._intake, on_envelope)),
+            asyncio.create_task(_read_page_frames(self._page, on_frame)),
         ]
 
     async def stop(self) -> None:
@@ -64,23 +64,23 @@ class Local:
             answer: Json = await response.json(content_type=None)
         return answer
 
-    async def act(self, what: str, **details: object) -> None:
+    async def act(self, action_type: str, **details: object) -> None:
         """Do on its page what a person does there."""
-        await self._page.send_str(json.dumps({"t": what, **details}))
+        await self._page.send_str(json.dumps({"t": action_type, **details}))
 
     async def acknowledge(self, envelope: str, payload: Json) -> None:
         await self._intake.send_str(json.dumps({"envelope_id": envelope, **({"payload": payload} if payload else {})}))
 
 
-async def _read(socket: ClientWebSocketResponse, heard: Callable[[Json], Awaitable[None]]) -> None:
+async def _read_envelopes(socket: ClientWebSocketResponse, on_envelope: Callable[[Json], Awaitable[None]]) -> None:
     async for message in socket:
         if message.type is WSMsgType.TEXT:
             frame = json.loads(message.data)
             if "envelope_id" in frame:
-                await heard(frame)
+                await on_envelope(frame)
 
 
-async def _look(socket: ClientWebSocketResponse, seen: Callable[[Json], None]) -> None:
+async def _read_page_frames(socket: ClientWebSocketResponse, on_frame: Callable[[Json], None]) -> None:
     async for message in socket:
-        if message.type is WSMsgType.TEXT and not message.data.startswith(_A_LOG_LINE):
-            seen(json.loads(message.data))
+        if message.type is WSMsgType.TEXT and not message.data.startswith(_LOG_LINE_PREFIX):
+            on_frame(json.loads(message.data))

@@ -6,46 +6,46 @@ from collections.abc import Callable, Mapping
 from typing import Final, TypeAlias
 
 from rigs.slack import conversation_methods, message_methods, view_methods
-from rigs.slack.state import Slack
+from rigs.slack.state import SlackState
 from rigs.slack.workspace import Json
 
-_Before: TypeAlias = Callable[[Slack, Json], Json | None]
-_After: TypeAlias = Callable[[Slack, Json, Json], None]
+_Before: TypeAlias = Callable[[SlackState, Json], Json | None]
+_After: TypeAlias = Callable[[SlackState, Json, Json], None]
 
 BEFORE: Final[Mapping[str, _Before]] = {
     "api.test": lambda _slack, args: {"ok": True, "args": args},
-    "chat.delete": message_methods.delete,
-    "chat.getPermalink": message_methods.permalink,
-    "chat.postEphemeral": message_methods.whisper,
-    "chat.postMessage": message_methods.post,
-    "chat.update": message_methods.update,
-    "conversations.history": conversation_methods.readable,
-    "conversations.info": conversation_methods.look_up,
-    "conversations.members": conversation_methods.readable,
-    "conversations.open": conversation_methods.open_conversation,
-    "conversations.replies": conversation_methods.readable,
-    "files.completeUploadExternal": message_methods.shared_file,
-    "usergroups.list": conversation_methods.groups,
-    "usergroups.users.list": conversation_methods.members,
-    "views.open": view_methods.new_view,
-    "views.publish": view_methods.home,
-    "views.push": view_methods.new_view,
-    "views.update": view_methods.changed_view,
+    "chat.delete": message_methods.check_delete,
+    "chat.getPermalink": message_methods.get_permalink,
+    "chat.postEphemeral": message_methods.check_ephemeral,
+    "chat.postMessage": message_methods.check_post,
+    "chat.update": message_methods.check_update,
+    "conversations.history": conversation_methods.check_readable,
+    "conversations.info": conversation_methods.check_visible,
+    "conversations.members": conversation_methods.check_readable,
+    "conversations.open": conversation_methods.check_openable,
+    "conversations.replies": conversation_methods.check_readable,
+    "files.completeUploadExternal": message_methods.share_files,
+    "usergroups.list": conversation_methods.list_groups,
+    "usergroups.users.list": conversation_methods.list_group_members,
+    "views.open": view_methods.check_open,
+    "views.publish": view_methods.check_publish,
+    "views.push": view_methods.check_open,
+    "views.update": view_methods.check_update,
 }
 """They check the arguments and complete them; where one answers, that is the answer. They raise Refusal."""
 
 AFTER: Final[Mapping[str, _After]] = {
-    "chat.postMessage": message_methods.posted,
-    "chat.update": message_methods.keep_metadata,
-    "conversations.history": conversation_methods.history,
-    "conversations.info": conversation_methods.channel_facts,
-    "conversations.list": conversation_methods.channels,
-    "conversations.open": conversation_methods.opened,
-    "conversations.replies": conversation_methods.history,
-    "files.getUploadURLExternal": message_methods.new_file,
-    "users.conversations": conversation_methods.channels,
-    "users.info": conversation_methods.one_person,
-    "users.list": conversation_methods.everybody,
-    "users.lookupByEmail": conversation_methods.one_person,
+    "chat.postMessage": message_methods.record_post,
+    "chat.update": message_methods.record_metadata,
+    "conversations.history": conversation_methods.filter_history,
+    "conversations.info": conversation_methods.add_channel_details,
+    "conversations.list": conversation_methods.filter_channels,
+    "conversations.open": conversation_methods.record_direct_channel,
+    "conversations.replies": conversation_methods.filter_history,
+    "files.getUploadURLExternal": message_methods.record_file,
+    "users.conversations": conversation_methods.filter_channels,
+    "users.info": conversation_methods.complete_user,
+    "users.list": conversation_methods.complete_users,
+    "users.lookupByEmail": conversation_methods.complete_user,
 }
 """They complete the answer."""

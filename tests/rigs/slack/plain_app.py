@@ -39,10 +39,10 @@ class PlainApp:
 
     async def call(self, method: str, token: str = BOT_TOKEN, /, **args: object) -> Json:
         """A method; whatever status the answer has. Raises aiohttp.ClientError where there is no answer."""
-        answer, _, _ = await self.answered(method, token, **args)
+        answer, _, _ = await self.call_with_status(method, token, **args)
         return answer
 
-    async def answered(self, method: str, token: str = BOT_TOKEN, /, **args: object) -> tuple[Json, int, str]:
+    async def call_with_status(self, method: str, token: str = BOT_TOKEN, /, **args: object) -> tuple[Json, int, str]:
         """The answer, its status, and how long one is to wait (Retry-After)."""
         headers = {"Authorization": f"Bearer {token}"} if token else {}
         async with self._session.post(self._api_url + method, json=args, headers=headers) as response:

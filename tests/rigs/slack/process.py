@@ -14,8 +14,8 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Final
 
-from rigs.slack.isolated import DOOR, READY
-from rigs.slack.program import NoSlack, binary, namespace
+from rigs.slack.isolated import READY, SOCKET_NAME
+from rigs.slack.program import NoSlack, fetch_binary, isolate_command
 from rigs.slack.workspace import Workspace
 
 _STARTS_WITHIN: Final = 30.0
@@ -24,9 +24,9 @@ _STOPS_WITHIN: Final = 10.0
 
 @dataclass(frozen=True, slots=True)
 class LocalSlack:
-    """A running local Slack with a workspace; `door` is the Unix socket that leads to it, and the only way to it."""
+    """A running local Slack with a workspace; `socket_path` is the Unix socket that leads to it, and the only way to it."""
 
-    door: Path
+    socket_path: Path
     workspace: Workspace
 
 
@@ -36,15 +36,15 @@ def local_slack(workspace: Workspace) -> Iterator[LocalSlack]:
 
     It blocks: call it outside of a loop, or in a thread.
     """
-    program = binary()
+    program = fetch_binary()
     folder = Path(tempfile.mkdtemp(prefix="slack-rig-"))  # for its owner alone, and with it the door
     try:
         config = folder / "config.json"
         config.write_text(json.dumps(workspace.config()))
-        said = folder / "said"
-        with said.open("wb") as errors:
+        error_log = folder / "said"
+        with error_log.open("wb") as errors:
             process = subprocess.Popen(
-                namespace(
+                isolate_command(
                     sys.executable,
                     "-I",
                     str(Path(__file__).with_name("isolated.py")),
@@ -58,15 +58,15 @@ def local_slack(workspace: Workspace) -> Iterator[LocalSlack]:
                 start_new_session=True,  # Ctrl-C is for whoever started it
             )
         try:
-            _wait_until_ready(process, said)
-            yield LocalSlack(folder / DOOR, workspace)
+            _wait_until_ready(process, error_log)
+            yield LocalSlack(folder / SOCKET_NAME, workspace)
         finally:
             _stop(process)
     finally:
         shutil.rmtree(folder, ignore_errors=True)
 
 
-def _wait_until_ready(process: subprocess.Popen[bytes], said: Path) -> None:
+def _wait_until_ready(process: subprocess.Popen[bytes], error_log: Path) -> None:
     assert process.stdout is not None
     # A pipe has no deadline of its own: at the deadline the process ends, and with it the wait.
     deadline = threading.Timer(_STARTS_WITHIN, process.kill)
@@ -77,8 +77,8 @@ def _wait_until_ready(process: subprocess.Popen[bytes], said: Path) -> None:
         deadline.cancel()
     if line.strip() != READY.encode():
         process.wait(_STOPS_WITHIN)
-        words = said.read_text(errors="replace").strip()
-        raise NoSlack(f"the local Slack did not start: {words or 'no word within the deadline'}")
+        output = error_log.read_text(errors="replace").strip()
+        raise NoSlack(f"the local Slack did not start: {output or 'no word within the deadline'}")
 
 
 def _stop(process: subprocess.Popen[bytes]) -> None:

@@ -1,6 +1,6 @@
 """The third-party Slack as a program: one exact version from npm, checked, and kept in a folder outside the repository.
 
-`why_not` says in one sentence why there is none on this machine; `binary` brings it.
+`find_obstacle` says in one sentence why there is none on this machine; `binary` brings it.
 """
 
 from __future__ import annotations
@@ -37,52 +37,55 @@ class NoSlack(Exception):
 
 
 @cache
-def _unshare() -> tuple[str, ...]:
+def _find_unshare_command() -> tuple[str, ...]:
     """How this machine lets us have a network namespace; () where it does not. Without root it takes a user's too."""
-    for way in (("unshare", "--map-root-user", "--net", "--"), ("unshare", "--net", "--")):
+    for command in (("unshare", "--map-root-user", "--net", "--"), ("unshare", "--net", "--")):
         with suppress(OSError, subprocess.TimeoutExpired):
-            if subprocess.run([*way, "true"], capture_output=True, timeout=_TRIED_WITHIN, check=False).returncode == 0:
-                return way
+            if (
+                subprocess.run([*command, "true"], capture_output=True, timeout=_TRIED_WITHIN, check=False).returncode
+                == 0
+            ):
+                return command
     return ()
 
 
-def namespace(*command: str) -> tuple[str, ...]:
+def isolate_command(*command: str) -> tuple[str, ...]:
     """The command, to be run in a network namespace of its own: without any interface but its own loopback."""
-    return (*_unshare(), *command)
+    return (*_find_unshare_command(), *command)
 
 
-def why_not() -> str:
+def find_obstacle() -> str:
     """Why the local Slack cannot run here, or nothing. Asks the machine only, not the network."""
     if sys.platform != "linux" or platform.machine() != "x86_64":
         return f"the local Slack runs on Linux x86-64 only, and this is {sys.platform} {platform.machine()}"
-    if not _kept().exists() and shutil.which("npm") is None:
+    if not _get_cache_path().exists() and shutil.which("npm") is None:
         return "npm is not installed, which brings the local Slack (Debian: apt install npm)"
-    if not _unshare():
+    if not _find_unshare_command():
         return "the local Slack would listen on every interface, and this machine gives us no namespace to shut it into"
     return ""
 
 
-def binary() -> Path:
+def fetch_binary() -> Path:
     """The program, fetched from npm the first time (37 MB). Raises NoSlack."""
-    if why := why_not():
-        raise NoSlack(why)
-    kept = _kept()
-    if not kept.exists():
-        kept.parent.mkdir(parents=True, exist_ok=True)
-        with (kept.parent / "lock").open("a") as lock:
+    if reason := find_obstacle():
+        raise NoSlack(reason)
+    cached = _get_cache_path()
+    if not cached.exists():
+        cached.parent.mkdir(parents=True, exist_ok=True)
+        with (cached.parent / "lock").open("a") as lock:
             fcntl.flock(lock, fcntl.LOCK_EX)
-            if not kept.exists():
-                _fetch(kept)
-    return kept
+            if not cached.exists():
+                _fetch(cached)
+    return cached
 
 
-def _kept() -> Path:
+def _get_cache_path() -> Path:
     cache_home = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache")
     return cache_home / "steersman-slack" / f"{PACKAGE}-{VERSION}" / "local-slack"
 
 
-def _fetch(kept: Path) -> None:
-    with tempfile.TemporaryDirectory(dir=kept.parent) as scratch:
+def _fetch(cached: Path) -> None:
+    with tempfile.TemporaryDirectory(dir=cached.parent) as scratch:
         command = ("npm", "pack", "--json", "--silent", "--ignore-scripts", f"{PACKAGE}@{VERSION}")
         try:
             packed = subprocess.run(
@@ -105,4 +108,4 @@ def _fetch(kept: Path) -> None:
             with inside, new.open("wb") as out:
                 shutil.copyfileobj(inside, out)
         new.chmod(0o755)
-        new.replace(kept)  # last, in one step: a half of it is never found
+        new.replace(cached)  # last, in one step: a half of it is never found

@@ -2,41 +2,43 @@
 
 from __future__ import annotations
 
-from rigs.slack.envelopes import Kind
+from rigs.slack.envelopes import EnvelopeKind
 from rigs.slack.installation import Installation
-from rigs.slack.local import Local
-from rigs.slack.record import Record
+from rigs.slack.local import LocalSlackClient
+from rigs.slack.record import SlackRecord
 from rigs.slack.tickets import Tickets
 from rigs.slack.workspace import TEAM, Json
 
 
-class Dressing:
+class PayloadCompleter:
     """`base` is the rig's own address."""
 
-    def __init__(self, installation: Installation, record: Record, tickets: Tickets, local: Local, base: str) -> None:
+    def __init__(
+        self, installation: Installation, record: SlackRecord, tickets: Tickets, local: LocalSlackClient, base: str
+    ) -> None:
         self._installation, self._record, self._tickets = installation, record, tickets
         self._local, self._base = local, base
 
-    def __call__(self, kind: Kind, payload: Json) -> Json:
-        self._hand_out(payload)
+    def __call__(self, kind: EnvelopeKind, payload: Json) -> Json:
+        self._issue_tickets(payload)
         match kind:
-            case Kind.COMMAND:
+            case EnvelopeKind.COMMAND:
                 pass
-            case Kind.INTERACTIVE:
-                self._interactive(payload)
-            case Kind.EVENT:
-                self._event(payload)
+            case EnvelopeKind.INTERACTIVE:
+                self._complete_interactive(payload)
+            case EnvelopeKind.EVENT:
+                self._complete_event(payload)
         return payload
 
-    def _hand_out(self, payload: Json) -> None:
+    def _issue_tickets(self, payload: Json) -> None:
         if trigger := payload.get("trigger_id"):
             self._tickets.issue_trigger(trigger)
         if url := payload.get("response_url"):
             self._tickets.issue_response(url.rpartition("/")[2])
             payload["response_url"] = url.replace(self._local.base, self._base)
 
-    def _interactive(self, payload: Json) -> None:
-        payload["user"]["team_id"] = self._team(payload["user"]["id"])
+    def _complete_interactive(self, payload: Json) -> None:
+        payload["user"]["team_id"] = self._find_team(payload["user"]["id"])
         payload["enterprise"] = None
         container = payload.get("container", {})
         message = self._record.message(container.get("channel_id", ""), container.get("message_ts", ""))
@@ -46,16 +48,16 @@ class Dressing:
         if message is not None and message.thread_ts:
             container["thread_ts"] = message.thread_ts
 
-    def _event(self, payload: Json) -> None:
+    def _complete_event(self, payload: Json) -> None:
         event = payload["event"]
         channel = self._installation.workspace.channel(event.get("channel", ""))
         payload["is_ext_shared_channel"] = channel is not None and channel.shared
-        event["team"] = self._team(event.get("user", ""))
+        event["team"] = self._find_team(event.get("user", ""))
         if event["team"] != TEAM:
             event |= {"user_team": event["team"], "source_team": event["team"]}
         if event["type"] == "app_home_opened" and (home := self._record.homes.get(event["user"])):
             event["view"] = home
 
-    def _team(self, user: str) -> str:
+    def _find_team(self, user: str) -> str:
         person = self._installation.workspace.person(user)
         return person.team if person else TEAM

@@ -12,16 +12,16 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from typing import Final, TypeVar
 
-from rigs.slack.block_kit import texts
+from rigs.slack.block_kit import iter_texts
 from rigs.slack.workspace import BOT_USER, Json
 
-_LOOKS_AGAIN: Final = 0.05  # a condition may also hang on something that is not recorded here
+_POLL_SECONDS: Final = 0.05  # a condition may also hang on something that is not recorded here
 
 T = TypeVar("T")
 
 
 @dataclass(slots=True)
-class Call:
+class MethodCall:
     """One call of a method. `answer` is "" while it is under way, then "ok", Slack's error, a status, or "lost"."""
 
     method: str
@@ -31,7 +31,7 @@ class Call:
 
 
 @dataclass(frozen=True, slots=True)
-class Version:
+class MessageVersion:
     """What a message said from `at` on, in the rig's seconds."""
 
     text: str
@@ -41,17 +41,17 @@ class Version:
     @property
     def words(self) -> str:
         """Everything that one could read in it, and its fallback, one string a line."""
-        return "\n".join((self.text, *texts(self.blocks)))
+        return "\n".join((self.text, *iter_texts(self.blocks)))
 
 
 @dataclass(slots=True)
-class Message:
+class SlackMessage:
     """One message; `versions` in order, the newest last. `seen_by`: who alone sees it, where it is ephemeral."""
 
     channel: str
     ts: str
     user: str
-    versions: list[Version]
+    versions: list[MessageVersion]
     thread_ts: str = ""
     seen_by: str = ""
     files: tuple[str, ...] = ()
@@ -89,11 +89,11 @@ class File:
 
 
 @dataclass(slots=True)
-class Record:
+class SlackRecord:
     """All of it, since the last reset."""
 
     now: Callable[[], float]
-    calls: list[Call] = field(default_factory=list)
+    calls: list[MethodCall] = field(default_factory=list)
     files: dict[str, File] = field(default_factory=dict)
     views: list[Json] = field(default_factory=list)
     """The open forms, the one on top last. The local Slack has one stack for everybody."""
@@ -103,42 +103,42 @@ class Record:
     """By channel and ts."""
     direct: dict[str, str] = field(default_factory=dict)
     """Whose direct messages a channel is for."""
-    heard: list[str] = field(default_factory=list)
+    other_payloads: list[str] = field(default_factory=list)
     """What came otherwise than as a call, as JSON: acknowledgements and what was sent to response URLs."""
-    _messages: dict[tuple[str, str], Message] = field(default_factory=dict)
+    _messages: dict[tuple[str, str], SlackMessage] = field(default_factory=dict)
     _changed: asyncio.Event = field(default_factory=asyncio.Event)
 
     def changed(self) -> None:
         self._changed.set()
 
-    def begin(self, method: str, args: Json) -> Call:
-        call = Call(method, args, self.now())
-        self.calls.append(call)
+    def begin(self, method: str, args: Json) -> MethodCall:
+        method_call = MethodCall(method, args, self.now())
+        self.calls.append(method_call)
         self.changed()
-        return call
+        return method_call
 
     def take(self, frame: Json) -> None:
         """One frame of the local Slack's page."""
         match frame:
             case {"t": "message", "message": message} if (message["channel"], message["ts"]) not in self._messages:
-                self._messages[message["channel"], message["ts"]] = Message(
+                self._messages[message["channel"], message["ts"]] = SlackMessage(
                     message["channel"],
                     message["ts"],
                     message.get("user", ""),
-                    [self._version(message)],
+                    [self._make_version(message)],
                     message.get("thread_ts", ""),
                     message.get("ephemeral_to", ""),
                     tuple(file["id"] for file in message.get("files", ())),
                 )
             case {"t": "message_update", "message": message}:
-                known = self._messages.get((message["channel"], message["ts"]))
-                version = self._version(message)
+                stored = self._messages.get((message["channel"], message["ts"]))
+                version = self._make_version(message)
                 # Reactions and the like are updates too.
-                if known and (version.text, version.blocks) != (known.text, known.blocks):
-                    known.versions.append(version)
+                if stored and (version.text, version.blocks) != (stored.text, stored.blocks):
+                    stored.versions.append(version)
             case {"t": "message_delete", "channel": channel, "ts": ts}:
-                if known := self._messages.get((channel, ts)):
-                    known.deleted = True
+                if stored := self._messages.get((channel, ts)):
+                    stored.deleted = True
             case {"t": "view", "stack": stack}:
                 self.views, self.form_errors = stack, {}
             case {"t": "view_errors", "errors": errors}:
@@ -151,8 +151,8 @@ class Record:
                 return
         self.changed()
 
-    def _version(self, message: Json) -> Version:
-        return Version(message.get("text") or "", tuple(message.get("blocks") or ()), self.now())
+    def _make_version(self, message: Json) -> MessageVersion:
+        return MessageVersion(message.get("text") or "", tuple(message.get("blocks") or ()), self.now())
 
     def uploaded(self, ticket: str, data: bytes) -> None:
         """The bytes of a file came to the address with this ticket."""
@@ -161,55 +161,55 @@ class Record:
             file.data = data
             self.changed()
 
-    def called(self, method: str) -> list[Call]:
-        return [call for call in self.calls if call.method == method]
+    def called(self, method: str) -> list[MethodCall]:
+        return [method_call for method_call in self.calls if method_call.method == method]
 
-    def message(self, channel: str, ts: str) -> Message | None:
+    def message(self, channel: str, ts: str) -> SlackMessage | None:
         return self._messages.get((channel, ts))
 
-    def messages(self, channel: str = "") -> list[Message]:
+    def messages(self, channel: str = "") -> list[SlackMessage]:
         """In the order they came; of one channel or of all. Deleted and ephemeral ones are among them."""
         return [message for message in self._messages.values() if channel in ("", message.channel)]
 
-    def posts(self, channel: str = "") -> list[Message]:
+    def posts(self, channel: str = "") -> list[SlackMessage]:
         """What the bot posted for everybody in the channel to see, and did not delete."""
         return [m for m in self.messages(channel) if m.by_bot and not m.seen_by and not m.deleted]
 
-    def ephemerals(self, user: str = "") -> list[Message]:
+    def ephemerals(self, user: str = "") -> list[SlackMessage]:
         """What the bot said to one person alone (or to anybody alone) and did not delete."""
         return [m for m in self.messages() if m.seen_by and user in ("", m.seen_by) and not m.deleted]
 
-    def thread(self, channel: str, ts: str) -> list[Message]:
+    def thread(self, channel: str, ts: str) -> list[SlackMessage]:
         """The replies to a message."""
         return [message for message in self.messages(channel) if message.thread_ts == ts and message.ts != ts]
 
-    def find(self, words: str, channel: str = "") -> Message | None:
+    def find(self, words: str, channel: str = "") -> SlackMessage | None:
         """The newest message of the bot that says this now, be it for everybody or for one person."""
-        found = (m for m in reversed(self.messages(channel)) if m.by_bot and not m.deleted and words in m.words)
-        return next(found, None)
+        messages = (m for m in reversed(self.messages(channel)) if m.by_bot and not m.deleted and words in m.words)
+        return next(messages, None)
 
-    def everything(self) -> Iterator[str]:
+    def iter_all_texts(self) -> Iterator[str]:
         """Every string that ever came from the bot, for whoever looks for what must not be there."""
-        for call in self.calls:
-            yield f"{call.method} {json.dumps(call.args, ensure_ascii=False)}"
-        yield from self.heard
+        for method_call in self.calls:
+            yield f"{method_call.method} {json.dumps(method_call.args, ensure_ascii=False)}"
+        yield from self.other_payloads
         for file in self.files.values():
             yield file.data.decode(errors="replace")
 
-    async def until(self, wanted: Callable[[], T | None], within: float = 30.0) -> T:
-        """What `wanted` answers as soon as that is true (not empty, not None). AssertionError after the deadline."""
+    async def until(self, condition: Callable[[], T | None], within: float = 30.0) -> T:
+        """What `condition` answers as soon as that is true (not empty, not None). AssertionError after the deadline."""
         try:
             async with asyncio.timeout(within):
-                while not (found := wanted()):
+                while not (result := condition()):
                     self._changed.clear()
                     try:
-                        async with asyncio.timeout(_LOOKS_AGAIN):
+                        async with asyncio.timeout(_POLL_SECONDS):
                             await self._changed.wait()
                     except TimeoutError:
                         continue
         except TimeoutError:
             last = [f"{m.channel} {m.ts}: {m.text[:200]!r}" for m in self.messages()[-5:]]
-            calls = [f"{call.method}: {call.answer or 'under way'}" for call in self.calls[-8:]]
-            told = "\n".join(("it did not come about; the newest messages and calls:", *last, *calls))
-            raise AssertionError(told) from None
-        return found
+            calls = [f"{method_call.method}: {method_call.answer or 'under way'}" for method_call in self.calls[-8:]]
+            text = "\n".join(("it did not come about; the newest messages and calls:", *last, *calls))
+            raise AssertionError(text) from None
+        return result

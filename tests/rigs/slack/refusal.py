@@ -5,7 +5,7 @@ from __future__ import annotations
 from rigs.slack.workspace import Json
 
 
-class Refusal(Exception):
+class SlackRefusal(Exception):
     """`error` is Slack's word; `more` what the answer holds besides."""
 
     def __init__(self, error: str, **more: object) -> None:
@@ -17,6 +17,6 @@ class Refusal(Exception):
         return {"ok": False, "error": self.error, **self.more}
 
     @classmethod
-    def of(cls, error: str, found: list[str]) -> Refusal:
+    def of(cls, error: str, errors: list[str]) -> SlackRefusal:
         """With the sentences that Slack gives to blocks and views."""
-        return cls(error, errors=found, response_metadata={"messages": [f"[ERROR] {what}" for what in found]})
+        return cls(error, errors=errors, response_metadata={"messages": [f"[ERROR] {message}" for message in errors]})

@@ -23,22 +23,22 @@ from rigs.slack.conversations import Conversations
 from rigs.slack.deliveries import Deliveries
 from rigs.slack.faults import Fault
 from rigs.slack.installation import Installation
-from rigs.slack.local import Local
+from rigs.slack.local import LocalSlackClient
 from rigs.slack.page import Page
 from rigs.slack.process import LocalSlack, local_slack
-from rigs.slack.real_payloads import Dressing
-from rigs.slack.record import Record
+from rigs.slack.real_payloads import PayloadCompleter
+from rigs.slack.record import SlackRecord
 from rigs.slack.signed_http import SignedHttp
 from rigs.slack.socket_mode import SocketMode
-from rigs.slack.state import Slack
+from rigs.slack.state import SlackState
 from rigs.slack.tickets import Clock, Tickets
-from rigs.slack.user_actions import Hands
+from rigs.slack.user_actions import UserActions
 from rigs.slack.web_api import WebApi
 from rigs.slack.workspace import WORKSPACE, Channel, Json, Workspace
 
 T = TypeVar("T")
 
-_LARGEST: Final = 64 * 1024 * 1024
+_MAX_BODY_BYTES: Final = 64 * 1024 * 1024
 _STOPS_WITHIN: Final = 0.2
 
 
@@ -51,20 +51,20 @@ class SlackRig:
         """Where the Web API's methods are, with a slash at its end."""
         self.page_url = f"{base}/"
         """The workspace's web page, for a person with a browser on this machine."""
-        self.door = slack.door
+        self.socket_path = slack.socket_path
         self.clock = Clock()
         self.installation = Installation(slack.workspace)
-        self.record = Record(self.clock.now)
+        self.record = SlackRecord(self.clock.now)
         self.sockets = SocketMode()
         self._listening = listening
-        self._local = Local(slack.door)
+        self._local = LocalSlackClient(slack.socket_path)
         tickets = Tickets(self.clock)
-        inner = Slack(self.installation, self.record, Conversations(self.installation, self.record), tickets)
-        dressing = Dressing(self.installation, self.record, tickets, self._local, base)
-        self.deliveries = Deliveries(self.record, self.clock, dressing, self._local.acknowledge)
+        inner = SlackState(self.installation, self.record, Conversations(self.installation, self.record), tickets)
+        completer = PayloadCompleter(self.installation, self.record, tickets, self._local, base)
+        self.deliveries = Deliveries(self.record, self.clock, completer, self._local.acknowledge)
         self.deliveries.route = self.sockets
-        self.hands = Hands(self._local, self.record, self.deliveries)
-        application = web.Application(client_max_size=_LARGEST)
+        self.users = UserActions(self._local, self.record, self.deliveries)
+        application = web.Application(client_max_size=_MAX_BODY_BYTES)
         application.router.add_get("/link", self.sockets.handle)
         application.router.add_route("*", "/api/{method}", WebApi(inner, self._local, self.sockets, base).handle)
         Page(inner, self._local, base).add_to(application)
@@ -72,17 +72,17 @@ class SlackRig:
         self._session: aiohttp.ClientSession | None = None
 
     async def start(self) -> None:
-        await self._local.start(self.deliveries.arrived, self.record.take)
+        await self._local.start(self.deliveries.receive_frame, self.record.take)
         await self._runner.setup()
         await web.SockSite(self._runner, self._listening).start()
 
     async def stop(self) -> None:
-        await self.sockets.shut()
+        await self.sockets.close()
         await self._runner.cleanup()
         if self._session is not None:
             await self._session.close()
         try:
-            await self.deliveries.shut()
+            await self.deliveries.close()
         finally:
             await self._local.stop()
 
@@ -98,18 +98,18 @@ class SlackRig:
         """The next so many calls of the method (or of any `response_url`) go wrong like this."""
         self.installation.faults.script(method, fault, times)
 
-    def weather(self, seed: int, mixture: Mapping[Fault, float], methods: Collection[str]) -> None:
+    def mix_faults(self, seed: int, mixture: Mapping[Fault, float], methods: Collection[str]) -> None:
         """From now on calls of these methods go wrong by chance, each fault with its probability."""
         self.installation.faults.mix(seed, mixture, methods)
 
-    async def until(self, wanted: Callable[[], T | None], within: float = 30.0) -> T:
-        """What `wanted` answers as soon as that is true. AssertionError after the deadline."""
-        return await self.record.until(wanted, within)
+    async def until(self, condition: Callable[[], T | None], within: float = 30.0) -> T:
+        """What `condition` answers as soon as that is true. AssertionError after the deadline."""
+        return await self.record.until(condition, within)
 
-    async def new_channel(self, name: str, *members: str) -> Channel:
+    async def create_channel(self, name: str, *members: str) -> Channel:
         """A public channel that is not in the workspace's description, with the app in it."""
-        made = (await self._local.call("conversations.create", {"name": name}))["channel"]
-        channel = Channel(made["id"], name, members)
+        created = (await self._local.call("conversations.create", {"name": name}))["channel"]
+        channel = Channel(created["id"], name, members)
         self.installation.change(channel)
         return channel
 
@@ -119,7 +119,7 @@ class SlackRig:
 
 
 @asynccontextmanager
-async def rig_on(slack: LocalSlack, port: int = 0) -> AsyncIterator[SlackRig]:
+async def attach_rig(slack: LocalSlack, port: int = 0) -> AsyncIterator[SlackRig]:
     """A rig in front of a local Slack that runs already, which is wiped clean first. `port`: 0 for any."""
     with socket.create_server(("127.0.0.1", port)) as listening:
         rig = SlackRig(slack, listening)
@@ -131,12 +131,12 @@ async def rig_on(slack: LocalSlack, port: int = 0) -> AsyncIterator[SlackRig]:
 
 
 @asynccontextmanager
-async def slack_rig(workspace: Workspace = WORKSPACE, port: int = 0) -> AsyncIterator[SlackRig]:
+async def run_slack_rig(workspace: Workspace = WORKSPACE, port: int = 0) -> AsyncIterator[SlackRig]:
     """A rig with a local Slack of its own. Raises NoSlack where there can be none; its message says why."""
     running = local_slack(workspace)
     slack = await asyncio.to_thread(running.__enter__)
     try:
-        async with rig_on(slack, port) as rig:
+        async with attach_rig(slack, port) as rig:
             yield rig
     finally:
         await asyncio.to_thread(running.__exit__, None, None, None)

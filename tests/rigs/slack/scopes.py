@@ -13,7 +13,7 @@ DEFAULT: Final = frozenset(
 )
 """What the app was installed with, where a test says nothing else."""
 
-OF_THE_APP: Final = frozenset({"apps.connections.open"})
+APP_TOKEN_METHODS: Final = frozenset({"apps.connections.open"})
 """What wants the app-level token, and nothing else does."""
 
 _BY_CONVERSATION: Final = {
@@ -59,11 +59,11 @@ NEEDED: Final[Mapping[str, str]] = {
 """Every method that the rig has, without those of `_BY_CONVERSATION`, whose scope hangs on what the channel is."""
 
 
-def known(method: str) -> bool:
+def is_known_method(method: str) -> bool:
     return method in NEEDED or method in _BY_CONVERSATION
 
 
-def needed(method: str, family: str) -> str:
+def get_needed_scope(method: str, family: str) -> str:
     """The scope, empty where any token will do. `family`: channels, groups or im, of the conversation that is meant."""
     action = _BY_CONVERSATION.get(method)
     return f"{family}:{action}" if action else NEEDED[method]

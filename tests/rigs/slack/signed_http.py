@@ -12,14 +12,14 @@ from typing import Final
 from urllib.parse import urlencode
 
 import aiohttp
-from rigs.slack.envelopes import Ack, Envelope, Kind
+from rigs.slack.envelopes import Ack, Envelope, EnvelopeKind
 from rigs.slack.workspace import SIGNING_SECRET, Json
 
 FORM: Final = "application/x-www-form-urlencoded"
 
 
 @dataclass(frozen=True, slots=True)
-class Signed:
+class SignedRequest:
     """A request as it goes over the wire."""
 
     body: bytes
@@ -27,40 +27,40 @@ class Signed:
 
 
 @dataclass(frozen=True, slots=True)
-class Answer:
+class HttpAnswer:
     status: int
     body: str
 
 
-def signature(secret: str, timestamp: str, body: bytes) -> str:
+def compute_signature(secret: str, timestamp: str, body: bytes) -> str:
     """Slack's v0: HMAC-SHA256 over `v0:timestamp:body`."""
     mac = hmac.new(secret.encode(), f"v0:{timestamp}:".encode() + body, hashlib.sha256)
     return f"v0={mac.hexdigest()}"
 
 
-def signed(envelope: Envelope, *, secret: str = SIGNING_SECRET, skew: float = 0.0) -> Signed:
+def sign_envelope(envelope: Envelope, *, secret: str = SIGNING_SECRET, skew: float = 0.0) -> SignedRequest:
     """The request for an envelope; `skew` seconds are added to its time, and another secret makes it a forgery."""
-    body, content_type = _written(envelope)
+    body, content_type = _encode_body(envelope)
     timestamp = str(int(time.time() + skew))
     headers = {
         "Content-Type": content_type,
         "User-Agent": "Slackbot 1.0 (+https://api.slack.com/robots)",
         "X-Slack-Request-Timestamp": timestamp,
-        "X-Slack-Signature": signature(secret, timestamp, body),
+        "X-Slack-Signature": compute_signature(secret, timestamp, body),
     }
     if envelope.retry is not None:
         headers["X-Slack-Retry-Num"] = str(envelope.retry.attempt)
         headers["X-Slack-Retry-Reason"] = f"http_{envelope.retry.reason}"
-    return Signed(body, headers)
+    return SignedRequest(body, headers)
 
 
-def _written(envelope: Envelope) -> tuple[bytes, str]:
+def _encode_body(envelope: Envelope) -> tuple[bytes, str]:
     match envelope.kind:
-        case Kind.COMMAND:
+        case EnvelopeKind.COMMAND:
             return urlencode(envelope.payload).encode(), FORM
-        case Kind.INTERACTIVE:
+        case EnvelopeKind.INTERACTIVE:
             return urlencode({"payload": json.dumps(envelope.payload)}).encode(), FORM
-        case Kind.EVENT:
+        case EnvelopeKind.EVENT:
             return json.dumps(envelope.payload).encode(), "application/json"
 
 
@@ -73,7 +73,7 @@ class SignedHttp:
 
     async def deliver(self, envelope: Envelope) -> Ack | None:
         try:
-            answer = await self.send(signed(envelope))
+            answer = await self.send(sign_envelope(envelope))
         except aiohttp.ClientError:
             return None
         if answer.status != 200 or not answer.body:
@@ -87,12 +87,12 @@ class SignedHttp:
     async def ready(self) -> None:
         """HTTP needs no connection beforehand."""
 
-    async def send(self, request: Signed) -> Answer:
+    async def send(self, request: SignedRequest) -> HttpAnswer:
         """Send it as it is: signed, forged, mutated or once more."""
         async with self._session.post(self.url, data=request.body, headers=request.headers) as response:
-            return Answer(response.status, await response.text())
+            return HttpAnswer(response.status, await response.text())
 
-    async def verify_url(self, challenge: str) -> Answer:
+    async def verify_url(self, challenge: str) -> HttpAnswer:
         """What Slack asks of an address once, when it is entered into the app's settings."""
         payload: Json = {"type": "url_verification", "token": "verification-token", "challenge": challenge}
-        return await self.send(signed(Envelope("", Kind.EVENT, payload)))
+        return await self.send(sign_envelope(Envelope("", EnvelopeKind.EVENT, payload)))

@@ -11,17 +11,17 @@ from itertools import count
 from typing import Final, Literal, TypeAlias
 
 from aiohttp import WSMsgType, web
-from rigs.slack.envelopes import Ack, Envelope, Kind
+from rigs.slack.envelopes import Ack, Envelope, EnvelopeKind
 from rigs.slack.workspace import APP, Json
 
 Reason: TypeAlias = Literal["warning", "refresh_requested", "link_disabled", "too_many_websockets"]
 
-MOST_SOCKETS: Final = 10
+MAX_SOCKETS: Final = 10
 _CLOSES_WITHIN: Final = 1.0
 
 
 @dataclass(slots=True, eq=False)
-class Link:
+class SocketLink:
     """One socket of the app. `deaf`: half open, nothing is heard on it any more. `mute`: alive, but gets nothing."""
 
     number: int
@@ -49,7 +49,7 @@ class SocketMode:
         """So many handshakes to come are never answered."""
         self.opened = 0
         """How many sockets there have been."""
-        self._links: list[Link] = []
+        self._links: list[SocketLink] = []
         self._tickets: set[str] = set()
         self._numbers = count(1)
         self._turn = 0
@@ -59,7 +59,7 @@ class SocketMode:
         self._closing: set[asyncio.Task[None]] = set()
 
     @property
-    def links(self) -> tuple[Link, ...]:
+    def links(self) -> tuple[SocketLink, ...]:
         """The sockets that are open, oldest first."""
         return tuple(self._links)
 
@@ -70,10 +70,10 @@ class SocketMode:
         return ticket
 
     async def deliver(self, envelope: Envelope) -> Ack | None:
-        taking = [link for link in self._links if link.accepting]
-        if not taking:
+        accepting = [link for link in self._links if link.accepting]
+        if not accepting:
             return None
-        link = taking[self._turn % len(taking)]
+        link = accepting[self._turn % len(accepting)]
         self._turn += 1
         acked: asyncio.Future[Ack] = asyncio.get_running_loop().create_future()
         self._acks.setdefault(envelope.id, []).append(acked)
@@ -81,7 +81,7 @@ class SocketMode:
             if not (link.deaf or link.mute):
                 link.delivered += 1
                 with suppress(ConnectionError):
-                    await link.socket.send_str(json.dumps(_frame(envelope)))
+                    await link.socket.send_str(json.dumps(_build_frame(envelope)))
             return await acked
         finally:
             self._forget(envelope.id, acked)
@@ -91,14 +91,14 @@ class SocketMode:
             self._changed.clear()
             await self._changed.wait()
 
-    async def until_open(self, sockets: int, within: float = 10.0) -> None:
+    async def wait_until_open(self, sockets: int, within: float = 10.0) -> None:
         """Wait until there are so many that take envelopes. Raises TimeoutError."""
         async with asyncio.timeout(within):
             while sum(link.accepting for link in self._links) < sockets:
                 self._changed.clear()
                 await self._changed.wait()
 
-    async def disconnect(self, reason: Reason, links: Iterable[Link] | None = None, grace: float = 0.5) -> None:
+    async def disconnect(self, reason: Reason, links: Iterable[SocketLink] | None = None, grace: float = 0.5) -> None:
         """Tell the app to leave these sockets (or all of them).
 
         After a `warning` they go on; otherwise they get nothing new, and are closed after `grace` seconds.
@@ -114,15 +114,15 @@ class SocketMode:
                 self._closing.add(closing)
                 closing.add_done_callback(self._closing.discard)
 
-    def cut(self, links: Iterable[Link] | None = None) -> int:
+    def cut(self, links: Iterable[SocketLink] | None = None) -> int:
         """Cut these sockets (or all of them); how many that were."""
-        doomed = self.links if links is None else tuple(links)
-        for link in doomed:
+        targets = self.links if links is None else tuple(links)
+        for link in targets:
             link.accepting = False
             link.cut()
-        return len(doomed)
+        return len(targets)
 
-    async def shut(self) -> None:
+    async def close(self) -> None:
         """Close everything: the rig ends."""
         for stalled in self._stalled:
             stalled.set()
@@ -148,8 +148,8 @@ class SocketMode:
         socket = web.WebSocketResponse(autoping=False, timeout=_CLOSES_WITHIN)
         await socket.prepare(request)
         self.opened += 1
-        link = Link(self.opened, socket, request)
-        await self._greet(link)
+        link = SocketLink(self.opened, socket, request)
+        await self._send_hello(link)
         self._links.append(link)
         self._changed.set()
         try:
@@ -158,7 +158,7 @@ class SocketMode:
             self._links.remove(link)
         return socket
 
-    async def _greet(self, link: Link) -> None:
+    async def _send_hello(self, link: SocketLink) -> None:
         hello = {
             "type": "hello",
             "num_connections": len(self._links) + 1,
@@ -168,10 +168,10 @@ class SocketMode:
         await link.socket.send_str(json.dumps(hello))
         if not self.on:
             await self.disconnect("link_disabled", (link,))
-        elif len(self._links) >= MOST_SOCKETS:
+        elif len(self._links) >= MAX_SOCKETS:
             await self.disconnect("too_many_websockets", (link,))
 
-    async def _listen(self, link: Link) -> None:
+    async def _listen(self, link: SocketLink) -> None:
         async for message in link.socket:
             if link.deaf:
                 continue
@@ -184,7 +184,7 @@ class SocketMode:
                 if acked is not None:
                     acked.set_result(Ack(frame.get("payload") or {}))
 
-    async def _close_after(self, link: Link, seconds: float) -> None:
+    async def _close_after(self, link: SocketLink, seconds: float) -> None:
         await asyncio.sleep(seconds)
         with suppress(ConnectionError, TimeoutError):
             async with asyncio.timeout(_CLOSES_WITHIN):
@@ -197,14 +197,14 @@ class SocketMode:
             del self._acks[envelope]
 
 
-def _frame(envelope: Envelope) -> Json:
+def _build_frame(envelope: Envelope) -> Json:
     frame: Json = {
         "envelope_id": envelope.id,
         "type": envelope.kind.value,
         "payload": envelope.payload,
-        "accepts_response_payload": envelope.kind is not Kind.EVENT,
+        "accepts_response_payload": envelope.kind is not EnvelopeKind.EVENT,
     }
-    if envelope.kind is Kind.EVENT:
+    if envelope.kind is EnvelopeKind.EVENT:
         frame["retry_attempt"] = envelope.retry.attempt if envelope.retry else 0
         frame["retry_reason"] = envelope.retry.reason if envelope.retry else ""
     return frame

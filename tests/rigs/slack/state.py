@@ -6,15 +6,15 @@ from dataclasses import dataclass
 
 from rigs.slack.conversations import Conversations
 from rigs.slack.installation import Installation
-from rigs.slack.record import Record
+from rigs.slack.record import SlackRecord
 from rigs.slack.tickets import Tickets
 
 
 @dataclass(frozen=True, slots=True)
-class Slack:
+class SlackState:
     """The Slack that a method is called on."""
 
     installation: Installation
-    record: Record
+    record: SlackRecord
     conversations: Conversations
     tickets: Tickets

@@ -6,8 +6,8 @@ import time
 from dataclasses import dataclass
 from typing import Final
 
-TRIGGER_LIVES: Final = 3.0
-RESPONSE_LIVES: Final = 30 * 60.0
+TRIGGER_LIFETIME: Final = 3.0
+RESPONSE_LIFETIME: Final = 30 * 60.0
 RESPONSE_USES: Final = 5
 
 
@@ -52,7 +52,7 @@ class Tickets:
         issued = self._triggers.get(trigger)
         if issued is None:
             return "invalid_trigger_id"
-        if self._clock.now() - issued > TRIGGER_LIVES:
+        if self._clock.now() - issued > TRIGGER_LIFETIME:
             return "expired_trigger_id"
         self._exchanged.add(trigger)
         return ""
@@ -60,7 +60,7 @@ class Tickets:
     def respond(self, ticket: str) -> str:
         """Slack's error for posting to this response URL now, or nothing: then one use of it is gone."""
         response = self._responses.get(ticket)
-        if response is None or self._clock.now() - response.issued > RESPONSE_LIVES:
+        if response is None or self._clock.now() - response.issued > RESPONSE_LIFETIME:
             return "expired_url"
         if response.used >= RESPONSE_USES:
             return "used_url"

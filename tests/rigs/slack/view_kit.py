@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Collection
 from typing import Final
 
-from rigs.slack.block_kit import block_errors
-from rigs.slack.checking import Check
+from rigs.slack.block_kit import find_block_errors
+from rigs.slack.checking import Validator
 from rigs.slack.workspace import Json
 
 _MODAL: Final = (
@@ -14,36 +14,36 @@ _MODAL: Final = (
     "submit close private_metadata callback_id clear_on_close notify_on_close external_id submit_disabled",
 )
 _HOME: Final = ("blocks", "private_metadata callback_id external_id")
-_MOST_METADATA: Final = 3000
-_MOST_BYTES: Final = 250_000
+_MAX_METADATA: Final = 3000
+_MAX_BYTES: Final = 250_000
 
 
-def view_errors(view: object, refused: Collection[str] = ()) -> list[str]:
+def find_view_errors(view: object, refused: Collection[str] = ()) -> list[str]:
     """All that Slack would say against this view."""
-    check = Check()
+    check = Validator()
     kind = view.get("type") if isinstance(view, dict) else None
     if not isinstance(view, dict) or kind not in ("modal", "home"):
-        check.wrong("/view/type", f"unsupported type: {kind}")
+        check.add_error("/view/type", f"unsupported type: {kind}")
         return check.errors
-    check.shape("/view", view, *(_MODAL if kind == "modal" else _HOME))
+    check.check_object("/view", view, *(_MODAL if kind == "modal" else _HOME))
     for name in ("title", "submit", "close"):
         check.plain(f"/view/{name}", view.get(name), 24)
-    check.string("/view/private_metadata", view.get("private_metadata"), _MOST_METADATA, 0)
+    check.string("/view/private_metadata", view.get("private_metadata"), _MAX_METADATA, 0)
     check.string("/view/callback_id", view.get("callback_id"), 255, 0)
     check.string("/view/external_id", view.get("external_id"), 255, 0)
     blocks = view.get("blocks")
     if kind == "modal" and view.get("submit") is None and any(_is_input(block) for block in blocks or ()):
-        check.wrong("/view/submit", "missing required field: submit")
-    if len(str(view).encode()) > _MOST_BYTES:
-        check.wrong("/view", "view_too_large")
-    return check.errors + block_errors(blocks, kind, refused)
+        check.add_error("/view/submit", "missing required field: submit")
+    if len(str(view).encode()) > _MAX_BYTES:
+        check.add_error("/view", "view_too_large")
+    return check.errors + find_block_errors(blocks, kind, refused)
 
 
 def _is_input(block: object) -> bool:
     return isinstance(block, dict) and block.get("type") == "input"
 
 
-def state_of(view: Json, answers: Json) -> Json:
+def build_form_state(view: Json, answers: Json) -> Json:
     """The form's `state.values` after somebody filled in `answers`, by action_id, as Slack's client lets one.
 
     A text, or the value (for several: the values) of what is chosen. AssertionError where the client would not let it
@@ -58,12 +58,12 @@ def state_of(view: Json, answers: Json) -> Json:
         answer = answers.get(element["action_id"])
         unknown.discard(element["action_id"])
         assert answer or block.get("optional"), f"the form's field {block['label']['text']!r} must be filled in"
-        values[block["block_id"]] = {element["action_id"]: _answered(element, answer)}
+        values[block["block_id"]] = {element["action_id"]: _build_field_state(element, answer)}
     assert not unknown, f"the form has no field {', '.join(sorted(unknown))}"
     return values
 
 
-def _answered(element: Json, answer: object) -> Json:
+def _build_field_state(element: Json, answer: object) -> Json:
     kind = element["type"]
     by_value = {option["value"]: option for option in element.get("options", ())}
     if kind.startswith("multi_") or kind == "checkboxes":

@@ -32,9 +32,9 @@ class Person:
     enterprise: str = ""
     email: str = ""
 
-    def facts(self) -> Json:
+    def to_json(self) -> Json:
         """What users.info says beyond what the local Slack knows of anybody."""
-        facts: Json = {
+        details: Json = {
             "team_id": self.team,
             "deleted": self.deactivated,
             "is_bot": self.bot,
@@ -43,7 +43,7 @@ class Person:
             "updated": 1700000000,
         }
         if self.team == TEAM and not self.deactivated:  # absent for everybody else
-            facts |= {
+            details |= {
                 "is_admin": self.admin,
                 "is_owner": False,
                 "is_primary_owner": False,
@@ -51,8 +51,12 @@ class Person:
                 "is_ultra_restricted": self.guest == "single-channel",
             }
         if self.enterprise:
-            facts["enterprise_user"] = {"id": f"W{self.id[1:]}", "enterprise_id": self.enterprise, "teams": [self.team]}
-        return facts
+            details["enterprise_user"] = {
+                "id": f"W{self.id[1:]}",
+                "enterprise_id": self.enterprise,
+                "teams": [self.team],
+            }
+        return details
 
 
 @dataclass(frozen=True, slots=True)
@@ -72,7 +76,7 @@ class Channel:
         """The family of scopes that reading it asks for."""
         return "groups" if self.private else "channels"
 
-    def facts(self) -> Json:
+    def to_json(self) -> Json:
         """What conversations.info says beyond what the local Slack knows of any channel."""
         return {
             "is_member": self.with_app,
@@ -94,8 +98,8 @@ class Group:
     users: tuple[str, ...] = ()
     enabled: bool = True
 
-    def facts(self, *, with_users: bool) -> Json:
-        facts: Json = {
+    def to_json(self, *, with_users: bool) -> Json:
+        details: Json = {
             "id": self.id,
             "team_id": TEAM,
             "is_usergroup": True,
@@ -106,7 +110,7 @@ class Group:
             "date_delete": 0 if self.enabled else 1700000000,
             "user_count": len(self.users),
         }
-        return facts | {"users": list(self.users)} if with_users else facts
+        return details | {"users": list(self.users)} if with_users else details
 
 
 @dataclass(frozen=True, slots=True)
@@ -127,15 +131,15 @@ class Workspace:
     def person(self, user: str) -> Person | None:
         return self._people.get(user)
 
-    def channel(self, named: str) -> Channel | None:
+    def channel(self, reference: str) -> Channel | None:
         """By id, or by name with or without its #."""
-        bare = named.removeprefix("#")
+        bare = reference.removeprefix("#")
         return next((channel for channel in self.channels if bare in (channel.id, channel.name)), None)
 
     def group(self, group: str) -> Group | None:
-        return next((known for known in self.groups if known.id == group), None)
+        return next((candidate for candidate in self.groups if candidate.id == group), None)
 
-    def having(self, *new: Person | Channel | Group) -> Workspace:
+    def with_entries(self, *new: Person | Channel | Group) -> Workspace:
         """The same with these in it, each in the place of the one with its id where there is one."""
         ids = {value.id for value in new}
         return replace(

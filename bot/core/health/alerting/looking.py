@@ -3,69 +3,74 @@
 from dataclasses import replace
 from datetime import datetime
 
-from bot.core.alerts.incident import About, Finding, Look, Trouble
-from bot.core.health.assess import Assessment, assess
-from bot.core.health.grouping import ProblemGroup, grouped
+from bot.core.alerts.incident import AlertFinding, AlertSubject, FindingGroup, Observation
+from bot.core.health.assess import Assessment, assess_cluster
+from bot.core.health.grouping import ProblemGroup, group_problems
 from bot.core.health.problem import Problem, Subject
 from bot.core.health.snapshots.cluster import ClusterSnapshot
 from bot.core.health.snapshots.workloads import WorkloadSnapshot
 
 
-def look_at(snapshot: ClusterSnapshot, now: datetime, pace: int = 1) -> Look:
-    """Return a cluster's current and pending problems. The rules' hold times are divided by `pace`."""
-    assessment = assess(snapshot, now)
-    if pace != 1:
-        assessment = _hurried(assessment, now, pace)
-    workloads = {_about_workload(item): item for item in snapshot.workloads or ()}
-    return Look(
+def observe(snapshot: ClusterSnapshot, now: datetime, speedup: int = 1) -> Observation:
+    """Return a cluster's current and pending problems. The rules' hold times are divided by `speedup`."""
+    assessment = assess_cluster(snapshot, now)
+    if speedup != 1:
+        assessment = _shorten_pending_times(assessment, now, speedup)
+    workloads = {_to_workload_subject(item): item for item in snapshot.workloads or ()}
+    return Observation(
         cluster=snapshot.cluster,
-        troubles=tuple(_trouble(group) for group in grouped(assessment)),
-        pending=frozenset(_about(problem.subject) for problem in assessment.pending),
-        unjudged=frozenset(rule.value for rule in assessment.unassessed),
+        finding_groups=tuple(_to_finding_group(group) for group in group_problems(assessment)),
+        pending=frozenset(_to_alert_subject(problem.subject) for problem in assessment.pending),
+        unassessed_rules=frozenset(rule.value for rule in assessment.unassessed),
         due=min((problem.due for problem in assessment.pending if problem.due), default=None),
         workloads=None if snapshot.workloads is None else frozenset(workloads),
         stopped={
-            about: item.stopped_by
-            for about, item in workloads.items()
+            subject: item.stopped_by
+            for subject, item in workloads.items()
             if not item.workload.replicas and item.workload.kind.scalable
         },
     )
 
 
-def _hurried(assessment: Assessment, now: datetime, pace: int) -> Assessment:
-    found = [replace(one, hold=one.hold / pace) for one in (*assessment.problems, *assessment.pending)]
-    counting = tuple(one for one in found if one.counts(now))
-    return replace(assessment, problems=counting, pending=tuple(one for one in found if not one.counts(now)))
-
-
-def _trouble(group: ProblemGroup) -> Trouble:
-    shared = group.main.shared
-    return Trouble(
-        about=_about(group.subject),
-        severity=group.severity,
-        findings=tuple(_finding(problem) for problem in group.problems),
-        affects=tuple(_about(one.subject) for one in group.caused),
-        shared=_about(shared) if shared else None,
+def _shorten_pending_times(assessment: Assessment, now: datetime, speedup: int) -> Assessment:
+    problems = [
+        replace(problem, pending_for=problem.pending_for / speedup)
+        for problem in (*assessment.problems, *assessment.pending)
+    ]
+    counting = tuple(problem for problem in problems if problem.is_due(now))
+    return replace(
+        assessment, problems=counting, pending=tuple(problem for problem in problems if not problem.is_due(now))
     )
 
 
-def _finding(problem: Problem) -> Finding:
-    return Finding(
+def _to_finding_group(group: ProblemGroup) -> FindingGroup:
+    shared = group.main.shared_cause
+    return FindingGroup(
+        subject=_to_alert_subject(group.subject),
+        severity=group.severity,
+        findings=tuple(_to_finding(problem) for problem in group.problems),
+        affects=tuple(_to_alert_subject(problem_group.subject) for problem_group in group.caused),
+        shared_cause=_to_alert_subject(shared) if shared else None,
+    )
+
+
+def _to_finding(problem: Problem) -> AlertFinding:
+    return AlertFinding(
         rule=problem.rule.value,
         severity=problem.severity,
         title=problem.title,
         sentence=problem.sentence,
         line=problem.line,
         since=problem.since,
-        hold=problem.hold,
+        pending_for=problem.pending_for,
         values=problem.values,
-        pod=min(problem.pods, default=""),
+        pod=min(problem.list_pod_usage, default=""),
     )
 
 
-def _about_workload(item: WorkloadSnapshot) -> About:
-    return About(item.workload.place, item.workload.label)
+def _to_workload_subject(item: WorkloadSnapshot) -> AlertSubject:
+    return AlertSubject(item.workload.place, item.workload.label)
 
 
-def _about(subject: Subject) -> About:
-    return About(subject.place, subject.label)
+def _to_alert_subject(subject: Subject) -> AlertSubject:
+    return AlertSubject(subject.place, subject.label)

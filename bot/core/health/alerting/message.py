@@ -5,171 +5,191 @@ from dataclasses import replace
 from datetime import datetime
 from typing import Final, assert_never
 
-from bot.core.alerts.incident import About, Ending, Incident
-from bot.core.alerts.settings import concerned
-from bot.core.alerts.telling import Card, Event, Line, Shown
-from bot.core.listing import counted
-from bot.core.lock_messages import at
+from bot.core.alerts.incident import AlertSubject, Incident, Resolution
+from bot.core.alerts.settings import list_visible_subjects
+from bot.core.alerts.telling import IncidentCard, IncidentView, ThreadEvent, ThreadUpdate
+from bot.core.listing import pluralize
+from bot.core.lock_messages import format_lock_place
 from bot.core.plan import Place
 from bot.core.reply import Bullets, Button, Buttons, Link, Note, Part, Reply, Text, Tone, fields
 from bot.core.severity import Severity
-from bot.core.text.calendar import format_time, zone_named
-from bot.core.text.durations import span
+from bot.core.text.calendar import format_time, parse_zone
+from bot.core.text.durations import format_rounded_duration
 
-_UTC: Final = zone_named("UTC")
-_MOST_NAMED: Final = 10
-_MOST_LINES: Final = 30
+_UTC: Final = parse_zone("UTC")
+_MAX_NAMES: Final = 10
+_MAX_LINES: Final = 30
 _TONES: Final = {Severity.CRITICAL: Tone.BAD, Severity.WARNING: Tone.WARN, Severity.INFO: Tone.PLAIN}
 
 
-def card_reply(card: Card, now: datetime) -> Reply:
+def render_card(card: IncidentCard, now: datetime) -> Reply:
     """Return the message of an incident, or of several that share one, as it is now."""
     if card.summary:
-        return _summary(card, now)
-    (shown,) = card.incidents
-    return incident_reply(shown, card.channel, card.places, now)
+        return _render_summary(card, now)
+    (view,) = card.incidents
+    return render_incident(view, card.channel, card.places, now)
 
 
-def incident_reply(shown: Shown, channel: str, places: Collection[Place], now: datetime) -> Reply:
+def render_incident(view: IncidentView, channel: str, places: Collection[Place], now: datetime) -> Reply:
     """Render one incident, limited to what the readers of these places may see."""
-    incident = shown.incident
-    here = concerned(incident, places)
-    whole = incident.about in here
-    name = incident.about.label
-    place = str(incident.about.place if whole or not here else here[0].place)
+    incident = view.incident
+    visible_subjects = list_visible_subjects(incident, places)
+    subject_visible = incident.subject in visible_subjects
+    name = incident.subject.label
+    place = str(incident.subject.place if subject_visible or not visible_subjects else visible_subjects[0].place)
     since = format_time(incident.since, _UTC, now)
     if incident.resolved:
-        past = fields((("It was", _title(incident)), ("Since", since), ("Just before", _change(incident))))
-        return replace(_ended(incident, now), parts=(past, *_story(incident, channel)), place=place)
-    sentences = dict.fromkeys(finding.sentence for finding in incident.findings) if whole else ()
-    others = [about for about in here if about != incident.about]
-    facts = fields(
+        past_fields = fields(
+            (("It was", _get_title(incident)), ("Since", since), ("Just before", _describe_change(incident)))
+        )
+        return replace(
+            _render_resolution(incident, now), parts=(past_fields, *_link_to_change(incident, channel)), place=place
+        )
+    sentences = dict.fromkeys(finding.sentence for finding in incident.findings) if subject_visible else ()
+    others = [subject for subject in visible_subjects if subject != incident.subject]
+    detail_fields = fields(
         (
             ("Since", since),
-            ("Just before", _change(incident)),
-            ("In trouble because of it", _names(others, whole=whole)),
-            ("Acknowledged by", f"@{shown.acknowledged.owner.name}" if shown.acknowledged else None),
+            ("Just before", _describe_change(incident)),
+            ("In trouble because of it", _format_names(others, subject_visible=subject_visible)),
+            ("Acknowledged by", f"@{view.acknowledged.owner.name}" if view.acknowledged else None),
         )
     )
     parts: tuple[Part, ...] = (
         *((Text(" ".join(sentences)),) if sentences else ()),
-        facts,
-        *_story(incident, channel),
-        *_notes(shown, now),
-        *((_buttons(shown),) if whole else ()),
+        detail_fields,
+        *_link_to_change(incident, channel),
+        *_build_notes(view, now),
+        *((_build_buttons(view),) if subject_visible else ()),
     )
-    return Reply(f"{name}: {_title(incident)}.", _TONES[incident.severity], parts, place)
+    return Reply(f"{name}: {_get_title(incident)}.", _TONES[incident.severity], parts, place)
 
 
-def line_reply(line: Line, now: datetime) -> Reply:
+def render_thread_update(update: ThreadUpdate, now: datetime) -> Reply:
     """Render a thread update. One that also appears in the channel names its subject."""
-    incident = line.incident
-    name, title = incident.about.label, _title(incident)
-    buttons = Buttons((_acknowledge(incident),))
-    match line.event:
-        case Event.WORSE:
+    incident = update.incident
+    name, title = incident.subject.label, _get_title(incident)
+    buttons = Buttons((_build_ack_button(incident),))
+    match update.event:
+        case ThreadEvent.WORSE:
             return Reply(f"{name} got worse: {title}.", Tone.BAD, (buttons,))
-        case Event.RETURNED:
+        case ThreadEvent.RETURNED:
             times = f" It recovered in between {len(incident.returned)} times." if len(incident.returned) > 1 else ""
             return Reply(f"{name} is in trouble again: {title}.{times}", _TONES[incident.severity], (buttons,))
-        case Event.REMINDER:
-            lasted = span(now - incident.began)
-            asks = Note("No one has acknowledged this yet.")
-            return Reply(f"{name}: {title}, for {lasted} now.", Tone.BAD, (asks, buttons))
-        case Event.RESOLVED:
-            return _ended(incident, now)
+        case ThreadEvent.REMINDER:
+            lasted = format_rounded_duration(now - incident.began)
+            note = Note("No one has acknowledged this yet.")
+            return Reply(f"{name}: {title}, for {lasted} now.", Tone.BAD, (note, buttons))
+        case ThreadEvent.RESOLVED:
+            return _render_resolution(incident, now)
         case _:
-            assert_never(line.event)
+            assert_never(update.event)
 
 
-def _ended(incident: Incident, now: datetime) -> Reply:
+def _render_resolution(incident: Incident, now: datetime) -> Reply:
     """Describe how an incident ended. A stopped workload is not reported as recovered."""
-    name, by = incident.about.label, f" by {incident.ended_by}" if incident.ended_by else ""
-    match incident.ending:
-        case Ending.WELL:
-            return Reply(f"{name}: resolved after {span((incident.resolved or now) - incident.began)}.", Tone.GOOD)
-        case Ending.STOPPED | Ending.DELETED:
-            return Reply(f"{name} was {incident.ending}{by}.")
+    name, by = incident.subject.label, f" by {incident.ended_by}" if incident.ended_by else ""
+    match incident.resolution:
+        case Resolution.RECOVERED:
+            return Reply(
+                f"{name}: resolved after {format_rounded_duration((incident.resolved or now) - incident.began)}.",
+                Tone.GOOD,
+            )
+        case Resolution.STOPPED | Resolution.DELETED:
+            return Reply(f"{name} was {incident.resolution}{by}.")
         case _:
-            assert_never(incident.ending)
+            assert_never(incident.resolution)
 
 
-def _summary(card: Card, now: datetime) -> Reply:
+def _render_summary(card: IncidentCard, now: datetime) -> Reply:
     """Return one message for many incidents: a line each, the worst first."""
-    still = [one for one in card.incidents if one.incident.resolved is None]
-    over = len(card.incidents) - len(still)
-    ranked = sorted(card.incidents, key=_worst_first)
-    lines = [_line(one.incident, card.places) for one in ranked[:_MOST_LINES]]
-    if len(ranked) > _MOST_LINES:
-        lines.append(f"and {len(ranked) - _MOST_LINES} more")
-    worst = max((one.incident.severity for one in still), default=None)
-    done = f", {over} more {'is' if over == 1 else 'are'} over" if over else ""
-    headline = f"{counted(len(still), 'problem')}{done}." if still else f"All {len(card.incidents)} problems are over."
-    cluster = card.incidents[0].incident.about.place.cluster
-    buttons = (Buttons((Button("Alerts", f"alerts{at(Place(cluster, ''))}"),)),) if still else ()
-    notes = (Note("They share one message, so that this channel stays readable."),) if still else ()
+    open_views = [incident for incident in card.incidents if incident.incident.resolved is None]
+    resolved_count = len(card.incidents) - len(open_views)
+    ranked = sorted(card.incidents, key=_rank_worst_first)
+    lines = [_format_summary_line(incident_view.incident, card.places) for incident_view in ranked[:_MAX_LINES]]
+    if len(ranked) > _MAX_LINES:
+        lines.append(f"and {len(ranked) - _MAX_LINES} more")
+    worst = max((view.incident.severity for view in open_views), default=None)
+    done = f", {resolved_count} more {'is' if resolved_count == 1 else 'are'} over" if resolved_count else ""
+    headline = (
+        f"{pluralize(len(open_views), 'problem')}{done}."
+        if open_views
+        else f"All {len(card.incidents)} problems are over."
+    )
+    cluster = card.incidents[0].incident.subject.place.cluster
+    buttons = (Buttons((Button("Alerts", f"alerts{format_lock_place(Place(cluster, ''))}"),)),) if open_views else ()
+    notes = (Note("They share one message, so that this channel stays readable."),) if open_views else ()
     tone = _TONES[worst] if worst else Tone.GOOD
     return Reply(headline, tone, (Bullets("", tuple(lines)), *notes, *buttons), cluster)
 
 
-def _worst_first(shown: Shown) -> tuple[bool, int, About]:
-    return shown.incident.resolved is not None, -shown.incident.severity, shown.incident.about
+def _rank_worst_first(view: IncidentView) -> tuple[bool, int, AlertSubject]:
+    return view.incident.resolved is not None, -view.incident.severity, view.incident.subject
 
 
-def _line(incident: Incident, places: Collection[Place]) -> str:
-    about = next(iter(concerned(incident, places)), incident.about)
-    namespace = f"`{about.place.namespace}` " if about.place.namespace else ""
-    mark = ("over: " if incident.ending is Ending.WELL else f"{incident.ending}: ") if incident.resolved else ""
+def _format_summary_line(incident: Incident, places: Collection[Place]) -> str:
+    subject = next(iter(list_visible_subjects(incident, places)), incident.subject)
+    namespace = f"`{subject.place.namespace}` " if subject.place.namespace else ""
+    mark = (
+        ("over: " if incident.resolution is Resolution.RECOVERED else f"{incident.resolution}: ")
+        if incident.resolved
+        else ""
+    )
     critical = " (critical)" if incident.severity is Severity.CRITICAL and not incident.resolved else ""
-    return f"{mark}{namespace}`{about.label}`: {_title(incident)}{critical}"
+    return f"{mark}{namespace}`{subject.label}`: {_get_title(incident)}{critical}"
 
 
-def _title(incident: Incident) -> str:
+def _get_title(incident: Incident) -> str:
     return incident.main.title
 
 
-def _change(incident: Incident) -> str | None:
+def _describe_change(incident: Incident) -> str | None:
     return (
-        f"{incident.change.words} ({format_time(incident.change.at, _UTC, incident.opened)})"
+        f"{incident.change.description} ({format_time(incident.change.at, _UTC, incident.opened)})"
         if incident.change
         else None
     )
 
 
-def _story(incident: Incident, channel: str) -> Iterator[Link]:
+def _link_to_change(incident: Incident, channel: str) -> Iterator[Link]:
     """Yield a link to the change's message, unless the alert is in that message's thread."""
     if incident.change and incident.change.key and incident.change.channel != channel:
         yield Link("Go to the message of this change", incident.change.key)
 
 
-def _names(others: Sequence[About], *, whole: bool) -> str | None:
-    names = [f"{one.place.namespace} {one.label}" if whole and one.place.namespace else one.label for one in others]
-    more = f" and {len(names) - _MOST_NAMED} more" if len(names) > _MOST_NAMED else ""
-    return f"{', '.join(names[:_MOST_NAMED])}{more}" if names else None
+def _format_names(others: Sequence[AlertSubject], *, subject_visible: bool) -> str | None:
+    names = [
+        f"{alert_subject.place.namespace} {alert_subject.label}"
+        if subject_visible and alert_subject.place.namespace
+        else alert_subject.label
+        for alert_subject in others
+    ]
+    more = f" and {len(names) - _MAX_NAMES} more" if len(names) > _MAX_NAMES else ""
+    return f"{', '.join(names[:_MAX_NAMES])}{more}" if names else None
 
 
-def _notes(shown: Shown, now: datetime) -> Iterator[Note]:
-    if shown.incident.behind:
-        yield Note(f"This is a part of the trouble with {shown.incident.behind}.")
-    if silence := shown.silence:
+def _build_notes(view: IncidentView, now: datetime) -> Iterator[Note]:
+    if view.incident.caused_by:
+        yield Note(f"This is a part of the trouble with {view.incident.caused_by}.")
+    if silence := view.silence:
         reason = f": {silence.reason}" if silence.reason else ""
         yield Note(f"Silent until {format_time(silence.until, _UTC, now)} by @{silence.owner.name}{reason}")
-    if len(shown.incident.returned) > 1:
-        yield Note(f"It comes back again and again: {len(shown.incident.returned)} times within an hour.", Tone.WARN)
+    if len(view.incident.returned) > 1:
+        yield Note(f"It comes back again and again: {len(view.incident.returned)} times within an hour.", Tone.WARN)
 
 
-def _buttons(shown: Shown) -> Buttons:
+def _build_buttons(view: IncidentView) -> Buttons:
     """Return the button for the fix first, then those that manage the alert."""
-    incident = shown.incident
+    incident = view.incident
     lines = list(dict.fromkeys(finding.line for finding in incident.findings))
     if incident.change and incident.change.undo and not any(line.startswith("undo ") for line in lines[:2]):
         lines.insert(1, incident.change.undo)
     steps = [Button(line.split()[0].capitalize(), line) for line in lines][:2]
-    where = f" --cluster {incident.about.place.cluster}"
-    quiet = Button("Silence 2 h", f"silence {incident.id} 2h{where}")
-    mine = () if shown.acknowledged else (_acknowledge(incident),)
-    return Buttons((*steps, *mine, quiet, Button("Why", f"why {incident.id}{where}")))
+    cluster_option = f" --cluster {incident.subject.place.cluster}"
+    silence_button = Button("Silence 2 h", f"silence {incident.id} 2h{cluster_option}")
+    ack_buttons = () if view.acknowledged else (_build_ack_button(incident),)
+    return Buttons((*steps, *ack_buttons, silence_button, Button("Why", f"why {incident.id}{cluster_option}")))
 
 
-def _acknowledge(incident: Incident) -> Button:
-    return Button("Acknowledge", f"ack {incident.id} --cluster {incident.about.place.cluster}")
+def _build_ack_button(incident: Incident) -> Button:
+    return Button("Acknowledge", f"ack {incident.id} --cluster {incident.subject.place.cluster}")

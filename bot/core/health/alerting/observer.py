@@ -7,31 +7,31 @@ from dataclasses import dataclass, field, replace
 from datetime import datetime
 from typing import Final, Protocol
 
-from bot.core.alerts.evaluate import evaluate
-from bot.core.alerts.incident import AlertState, Look
-from bot.core.alerts.settings import Route, Setting, put
-from bot.core.alerts.store import Alerts
-from bot.core.alerts.telling import Card, Telling, Told, tell
-from bot.core.alerts.timing import Timing
+from bot.core.alerts.evaluate import evaluate_incidents
+from bot.core.alerts.incident import AlertState, Observation
+from bot.core.alerts.settings import AlertRoute, Setting, build_put_write
+from bot.core.alerts.store import AlertStore
+from bot.core.alerts.telling import IncidentCard, Notification, NotificationPlan, plan_notifications
+from bot.core.alerts.timing import AlertTiming
 from bot.core.clock import Clock, sleep_or_wake
-from bot.core.cluster import Clusters, Reach, Reader
+from bot.core.cluster import Clusters, NamespaceScope, Reader
 from bot.core.errors import Forbidden, Stale, SteersmanError, StoreUnavailable, Superseded, Unavailable
 from bot.core.health.alerting.access import RouteAccess
-from bot.core.health.alerting.details import change_before, details, stopped_by
-from bot.core.health.alerting.looking import look_at
+from bot.core.health.alerting.details import find_preceding_change, find_who_stopped, read_incident_details
+from bot.core.health.alerting.looking import observe
 from bot.core.health.alerting.writer import AlertWriter
 from bot.core.health.reading import read_snapshot
-from bot.core.json_values import digest
+from bot.core.json_values import compute_digest
 from bot.core.ledger import LedgerReader
 from bot.core.message import Outbox
 from bot.core.pod import Pod
 
-_PAUSE: Final = 0.5  # seconds between two looks, at least
-_REST: Final = 2  # minimum pause, as a multiple of the last check's duration
-_READ_WITHIN: Final = 5.0  # seconds, for the details of one incident
+_MIN_PAUSE: Final = 0.5  # seconds between two looks, at least
+_PAUSE_FACTOR: Final = 2  # minimum pause, as a multiple of the last check's duration
+_DETAILS_TIMEOUT: Final = 5.0  # seconds, for the details of one incident
 
 
-class PodNews(Protocol):
+class PodUpdate(Protocol):
     """What became of a pod."""
 
     @property
@@ -41,9 +41,9 @@ class PodNews(Protocol):
 
 
 class FollowedPods(Protocol):
-    """All pods of a cluster, kept up to date while `news` is iterated.
+    """All pods of a cluster, kept up to date while `iter_updates` is iterated.
 
-    They are complete once `synced`, and may be old while there is `trouble`.
+    They are complete once `synced`, and may be old while there is `error`.
     """
 
     @property
@@ -51,175 +51,191 @@ class FollowedPods(Protocol):
     @property
     def synced(self) -> bool: ...
     @property
-    def trouble(self) -> SteersmanError | None: ...
+    def error(self) -> SteersmanError | None: ...
 
-    def news(self) -> AsyncGenerator[PodNews, None]: ...
+    def iter_updates(self) -> AsyncGenerator[PodUpdate, None]: ...
 
 
 @dataclass(frozen=True, slots=True)
 class AlertObserver:
     """Finds incidents and tells channels of them. One of all replicas runs it.
 
-    `said` is called when messages wait in the outbox. `report` gets a cluster's errors. `follow` watches its pods.
+    `wake_outbox` is called when messages wait in the outbox. `report_error` gets a cluster's errors. `follow_pods` watches its pods.
     """
 
     clusters: Clusters
-    alerts: Alerts
+    alerts: AlertStore
     ledger: LedgerReader
     outbox: Outbox
     access: RouteAccess
     writer: AlertWriter
     clock: Clock
-    said: Callable[[], None]
-    report: Callable[[str, Exception], None]
-    follow: Callable[[str], FollowedPods]
-    timing: Timing = field(default_factory=Timing)
-    _blind: dict[str, datetime] = field(default_factory=dict)
-    _refused: set[str] = field(default_factory=set)
-    _reading: set[asyncio.Task[None]] = field(default_factory=set)
+    wake_outbox: Callable[[], None]
+    report_error: Callable[[str, Exception], None]
+    follow_pods: Callable[[str], FollowedPods]
+    timing: AlertTiming = field(default_factory=AlertTiming)
+    _unreadable_since: dict[str, datetime] = field(default_factory=dict)
+    _refused_routes: set[str] = field(default_factory=set)
+    _detail_tasks: set[asyncio.Task[None]] = field(default_factory=set)
 
     async def run(self) -> None:
         """Look at all clusters for ever. One that fails holds up no other."""
         try:
             async with asyncio.TaskGroup() as group:
                 for cluster in self.clusters.names:
-                    pods, news = self.follow(cluster), asyncio.Event()
-                    group.create_task(self._listen(cluster, pods, news), name=f"pods of {cluster}")
-                    group.create_task(self._watch(cluster, pods, news), name=f"alerts of {cluster}")
+                    pods, pod_failed = self.follow_pods(cluster), asyncio.Event()
+                    group.create_task(self._watch_pods(cluster, pods, pod_failed), name=f"pods of {cluster}")
+                    group.create_task(self._poll_forever(cluster, pods, pod_failed), name=f"alerts of {cluster}")
         finally:
-            for task in self._reading:
+            for task in self._detail_tasks:
                 task.cancel()
-            await asyncio.gather(*self._reading, return_exceptions=True)
+            await asyncio.gather(*self._detail_tasks, return_exceptions=True)
 
-    async def _listen(self, cluster: str, pods: FollowedPods, news: asyncio.Event) -> None:
+    async def _watch_pods(self, cluster: str, pods: FollowedPods, pod_failed: asyncio.Event) -> None:
         """Keep the pods of a cluster up to date, and tell when one of them gets into trouble."""
         try:
-            async with aclosing(pods.news()) as changes:
+            async with aclosing(pods.iter_updates()) as changes:
                 async for change in changes:
                     if change.is_bad:
-                        news.set()
+                        pod_failed.set()
         except SteersmanError as error:  # without the right to watch them they are listed at each look
-            self.report(f"watch of the pods of {cluster}", error)
+            self.report_error(f"watch of the pods of {cluster}", error)
 
-    async def _watch(self, cluster: str, pods: FollowedPods, news: asyncio.Event) -> None:
+    async def _poll_forever(self, cluster: str, pods: FollowedPods, pod_failed: asyncio.Event) -> None:
         while True:
             due, began = None, self.clock.now()
             try:
-                due = await self.look(cluster, pods)
+                due = await self.poll(cluster, pods)
             except (StoreUnavailable, Superseded):
                 pass  # the next look finds the same, here or in another process
             except Exception as error:  # noqa: BLE001 - one bad look must not end the others
-                self.report(f"alerts of {cluster}", error)
+                self.report_error(f"alerts of {cluster}", error)
             now = self.clock.now()
             # A cluster that takes long to read is read less often.
-            await self.clock.sleep(max(_PAUSE, _REST * (now - began).total_seconds()))
-            next_look = min(now + self.timing.every, due or now + self.timing.every)
-            if (left := (next_look - self.clock.now()).total_seconds()) > 0:
-                await sleep_or_wake(self.clock, left, news)
+            await self.clock.sleep(max(_MIN_PAUSE, _PAUSE_FACTOR * (now - began).total_seconds()))
+            next_poll = min(now + self.timing.poll_interval, due or now + self.timing.poll_interval)
+            if (seconds_left := (next_poll - self.clock.now()).total_seconds()) > 0:
+                await sleep_or_wake(self.clock, seconds_left, pod_failed)
 
-    async def look(self, cluster: str, pods: FollowedPods | None = None) -> datetime | None:
+    async def poll(self, cluster: str, pods: FollowedPods | None = None) -> datetime | None:
         """Look at a cluster once. Return when the next finding begins to count, if one does.
 
         Raises StoreUnavailable, and Superseded where another process does the same.
         """
-        seen = await self._look(cluster, pods)
+        observation = await self._observe_cluster(cluster, pods)
         now = self.clock.now()
-        known, settings = await asyncio.gather(self.alerts.state(cluster), self.alerts.settings())
-        state = await self._with_changes(known, evaluate(known, seen, now, self.timing))
-        told, readers = await self._permitted(state, settings, now, blind=bool(seen.blind))
-        if told.state != known:
-            messages = [await self.writer.message(one, now) for one in told.tellings]
-            await self.alerts.advance(told.state, messages)
+        stored_state, settings = await asyncio.gather(self.alerts.get_state(cluster), self.alerts.list_settings())
+        state = await self._attach_changes(
+            stored_state, evaluate_incidents(stored_state, observation, now, self.timing)
+        )
+        plan, readers = await self._plan_permitted_notifications(
+            state, settings, now, unreadable=bool(observation.read_error)
+        )
+        if plan.state != stored_state:
+            messages = [await self.writer.build_notification(notification, now) for notification in plan.notifications]
+            await self.alerts.save_state(plan.state, messages)
             if messages:
-                self.said()
-            if not seen.blind:
-                self._tell_more(told.tellings, readers, now)
-        return seen.due
+                self.wake_outbox()
+            if not observation.read_error:
+                self._start_detail_tasks(plan.notifications, readers, now)
+        return observation.due
 
-    async def _look(self, cluster: str, pods: FollowedPods | None) -> Look:
-        reader = self.clusters.reader(cluster, self.access.observer, Reach(("*",)))
-        known = tuple(pods.pods.values()) if pods and pods.synced and not pods.trouble else None
+    async def _observe_cluster(self, cluster: str, pods: FollowedPods | None) -> Observation:
+        reader = self.clusters.get_reader(cluster, self.access.observer, NamespaceScope(("*",)))
+        watched_pods = tuple(pods.pods.values()) if pods and pods.synced and not pods.error else None
         try:
-            snapshot = await read_snapshot(reader, None, known)
+            snapshot = await read_snapshot(reader, None, watched_pods)
         except (Unavailable, Forbidden) as error:
-            since = self._blind.setdefault(cluster, self.clock.now())
-            return Look(cluster, blind=error.message, blind_since=since)
-        self._blind.pop(cluster, None)
+            since = self._unreadable_since.setdefault(cluster, self.clock.now())
+            return Observation(cluster, read_error=error.message, unreadable_since=since)
+        self._unreadable_since.pop(cluster, None)
         # With thousands of pods it takes longer than the people who type commands should wait.
-        return await asyncio.to_thread(look_at, snapshot, self.clock.now(), self.timing.pace)
+        return await asyncio.to_thread(observe, snapshot, self.clock.now(), self.timing.speedup)
 
-    async def _with_changes(self, known: AlertState, state: AlertState) -> AlertState:
+    async def _attach_changes(self, stored_state: AlertState, state: AlertState) -> AlertState:
         """Add the preceding change to new incidents, and who stopped the workload to stopped ones."""
-        there = {incident.id: incident for incident in known.incidents}
+        stored_incidents = {incident.id: incident for incident in stored_state.incidents}
         incidents = []
-        for one in state.incidents:
-            if one.id not in there:
-                one = replace(one, change=await change_before(one, self.ledger))
-            elif one.ended_by != there[one.id].ended_by:
-                one = replace(one, ended_by=await stopped_by(one, self.ledger))
-            incidents.append(one)
+        for incident in state.incidents:
+            if incident.id not in stored_incidents:
+                incident = replace(incident, change=await find_preceding_change(incident, self.ledger))
+            elif incident.ended_by != stored_incidents[incident.id].ended_by:
+                incident = replace(incident, ended_by=await find_who_stopped(incident, self.ledger))
+            incidents.append(incident)
         return replace(state, incidents=tuple(incidents))
 
-    async def _permitted(
-        self, state: AlertState, settings: Sequence[Setting], now: datetime, *, blind: bool
-    ) -> tuple[Told, Mapping[Route, Reader]]:
+    async def _plan_permitted_notifications(
+        self, state: AlertState, settings: Sequence[Setting], now: datetime, *, unreadable: bool
+    ) -> tuple[NotificationPlan, Mapping[AlertRoute, Reader]]:
         """Return the messages that may be sent now, with a reader for each route's owner.
 
         Routes that are no longer permitted are ignored.
         """
-        readers: dict[Route, Reader] = {}
+        readers: dict[AlertRoute, Reader] = {}
         while True:
-            told = tell(state, settings, now, self.timing)
-            spoken = {one.channel for one in told.tellings}
-            routes = [one for one in settings if isinstance(one, Route) and one.place.cluster == state.cluster]
-            unsure = [one for one in routes if one.channel in spoken and not one.paused and one not in readers]
-            if not unsure:
-                return told, readers
-            for route in unsure:
+            plan = plan_notifications(state, settings, now, self.timing)
+            channels = {notification.channel for notification in plan.notifications}
+            routes = [
+                setting
+                for setting in settings
+                if isinstance(setting, AlertRoute) and setting.place.cluster == state.cluster
+            ]
+            unchecked_routes = [
+                route for route in routes if route.channel in channels and not route.paused and route not in readers
+            ]
+            if not unchecked_routes:
+                return plan, readers
+            for route in unchecked_routes:
                 try:
-                    readers[route] = await self.access.reader(route, blind=blind)
+                    readers[route] = await self.access.authorize_reader(route, unreadable=unreadable)
                 except (Forbidden, Unavailable) as error:
-                    settings = [one for one in settings if one != route]
+                    settings = [setting for setting in settings if setting != route]
                     if isinstance(error, Forbidden):
-                        await self._pause(route, error, now)
+                        await self._pause_route(route, error, now)
 
-    async def _pause(self, route: Route, why: Forbidden, now: datetime) -> None:
+    async def _pause_route(self, route: AlertRoute, error: Forbidden, now: datetime) -> None:
         """Pause a channel's alerts and tell the owner why. Routes from the policy file are retried at each check."""
         if route.declared:
-            if route.id not in self._refused:
-                self.report(f"alerts of {route.place} in {route.channel}", why)
-            self._refused.add(route.id)
+            if route.id not in self._refused_routes:
+                self.report_error(f"alerts of {route.place} in {route.channel}", error)
+            self._refused_routes.add(route.id)
             return
         with suppress(Stale):  # it was changed meanwhile
-            paused = put(replace(route, paused=why.message), route)
-            await self.alerts.apply(paused, digest([route.id, now.isoformat()]))
-            await self.outbox.post(self.writer.paused(route, why.message, now))
-            self.said()
+            paused = build_put_write(replace(route, paused=error.message), route)
+            await self.alerts.apply(paused, compute_digest([route.id, now.isoformat()]))
+            await self.outbox.post(self.writer.build_pause_notice(route, error.message, now))
+            self.wake_outbox()
 
-    def _tell_more(self, tellings: Sequence[Telling], readers: Mapping[Route, Reader], now: datetime) -> None:
+    def _start_detail_tasks(
+        self, notifications: Sequence[Notification], readers: Mapping[AlertRoute, Reader], now: datetime
+    ) -> None:
         """Begin to read the cause, the log and the events of new incidents, for the threads of their messages."""
-        for card in tellings:
+        for card in notifications:
             # In a rollout's thread, the rollout's message already has the details.
-            if isinstance(card, Card) and card.new and not card.summary and "~" not in card.key:
+            if isinstance(card, IncidentCard) and card.new and not card.summary and "~" not in card.key:
                 incident = card.incidents[0].incident
-                its = (one for route, one in readers.items() if route.channel == card.channel and route.wants(incident))
-                if reader := next(its, None):
+                route_readers = (
+                    reader
+                    for route, reader in readers.items()
+                    if route.channel == card.channel and route.matches(incident)
+                )
+                if reader := next(route_readers, None):
                     task = asyncio.create_task(self._post_details(card, reader, now), name=f"details of {card.key}")
-                    self._reading.add(task)
-                    task.add_done_callback(self._reading.discard)
+                    self._detail_tasks.add(task)
+                    task.add_done_callback(self._detail_tasks.discard)
 
-    async def _post_details(self, card: Card, reader: Reader, now: datetime) -> None:
+    async def _post_details(self, card: IncidentCard, reader: Reader, now: datetime) -> None:
         try:
-            async with asyncio.timeout(_READ_WITHIN):
-                more = await details(card.incidents[0].incident, reader, now)
-            if more is not None:
-                await self.outbox.post(await self.writer.details(card, more))
-                self.said()
+            async with asyncio.timeout(_DETAILS_TIMEOUT):
+                reply = await read_incident_details(card.incidents[0].incident, reader, now)
+            if reply is not None:
+                await self.outbox.post(await self.writer.build_details(card, reply))
+                self.wake_outbox()
         except (SteersmanError, TimeoutError):
             pass  # the alert itself was sent
         except Exception as error:  # noqa: BLE001 - it has no caller that could tell of it
-            self.report(f"details of {card.key}", error)
+            self.report_error(f"details of {card.key}", error)
 
-    async def settled(self) -> None:
+    async def wait_for_details(self) -> None:
         """Wait until the details of all new incidents are posted."""
-        await asyncio.gather(*self._reading)
+        await asyncio.gather(*self._detail_tasks)

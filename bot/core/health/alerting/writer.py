@@ -5,48 +5,52 @@ from dataclasses import dataclass, replace
 from datetime import datetime
 from typing import assert_never
 
-from bot.core.alerts.settings import Route
-from bot.core.alerts.telling import Card, Line, Telling
-from bot.core.health.alerting.message import card_reply, line_reply
+from bot.core.alerts.settings import AlertRoute
+from bot.core.alerts.telling import IncidentCard, Notification, ThreadUpdate
+from bot.core.health.alerting.message import render_card, render_thread_update
 from bot.core.ledger import Ledger
 from bot.core.message import Message, Notice
-from bot.core.plain_reply import plain_reply
+from bot.core.plain_reply import sanitize_reply
 from bot.core.reply import Mention, Note, Reply, Text, Tone
 from bot.core.responder import with_stored_buttons
 
 
 @dataclass(frozen=True, slots=True)
 class AlertWriter:
-    """Makes messages. `mention` names the people of a group of the policy. Its methods raise StoreUnavailable."""
+    """Makes messages. `build_mention` names the people of a group of the policy. Its methods raise StoreUnavailable."""
 
     ledger: Ledger
-    mention: Callable[[str], Mention]
+    build_mention: Callable[[str], Mention]
 
-    async def message(self, telling: Telling, now: datetime) -> Message:
+    async def build_notification(self, notification: Notification, now: datetime) -> Message:
         """Return what a channel is told."""
-        match telling:
-            case Card():
-                return await self._message(telling.key, telling, card_reply(telling, now), Notice.NONE)
-            case Line():
-                key = f"{telling.key}~{telling.event}{telling.number}"
-                notice = Notice.CHANNEL if telling.loud else Notice.THREAD
-                return await self._message(key, telling, line_reply(telling, now), notice)
+        match notification:
+            case IncidentCard():
+                return await self._build_message(
+                    notification.key, notification, render_card(notification, now), Notice.NONE
+                )
+            case ThreadUpdate():
+                key = f"{notification.key}~{notification.event}{notification.number}"
+                notice = Notice.CHANNEL if notification.is_broadcast else Notice.THREAD
+                return await self._build_message(key, notification, render_thread_update(notification, now), notice)
             case _:
-                assert_never(telling)
+                assert_never(notification)
 
-    async def details(self, card: Card, reply: Reply) -> Message:
+    async def build_details(self, card: IncidentCard, reply: Reply) -> Message:
         """Return the details message for a new alert's thread."""
         key = f"{card.key}~details"
-        return Message(key, card.channel, "", await with_stored_buttons(plain_reply(reply), key, self.ledger))
+        return Message(key, card.channel, "", await with_stored_buttons(sanitize_reply(reply), key, self.ledger))
 
-    def paused(self, route: Route, why: str, now: datetime) -> Message:
+    def build_pause_notice(self, route: AlertRoute, reason: str, now: datetime) -> Message:
         """Return what the owner is told, and nobody else, when their channel gets no alerts any more."""
-        parts = (Text(why), Note("Once that is fixed, `alerts here` in the channel sets them up again."))
+        parts = (Text(reason), Note("Once that is fixed, `alerts here` in the channel sets them up again."))
         reply = Reply("I paused the alerts of a channel.", Tone.WARN, parts, str(route.place))
         key = f"alerts-paused-{route.id}@{now:%Y-%m-%dT%H:%M:%S}"
-        return Message(key, "", route.owner.id, plain_reply(reply), private=True)
+        return Message(key, "", route.owner.id, sanitize_reply(reply), private=True)
 
-    async def _message(self, key: str, telling: Telling, reply: Reply, notice: Notice) -> Message:
-        called = tuple(self.mention(group) for group in telling.mentions)
-        shown = await with_stored_buttons(plain_reply(replace(reply, parts=(*called, *reply.parts))), key, self.ledger)
-        return Message(key, telling.channel, "", shown, notice=notice)
+    async def _build_message(self, key: str, notification: Notification, reply: Reply, notice: Notice) -> Message:
+        mentions = tuple(self.build_mention(group) for group in notification.mentions)
+        stored_reply = await with_stored_buttons(
+            sanitize_reply(replace(reply, parts=(*mentions, *reply.parts))), key, self.ledger
+        )
+        return Message(key, notification.channel, "", stored_reply, notice=notice)

@@ -4,73 +4,75 @@ from collections import defaultdict
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Final
 
-from bot.core.health.checks.check import Category, Check, Examine, Result, of_pods
-from bot.core.health.checks.inventory import Application, Inventory, Objects
-from bot.core.json_values import Json, items, mapping, text, words
+from bot.core.health.checks.check import Category, Check, CheckFunction, ObjectResult, build_workload_check
+from bot.core.health.checks.inventory import Application, Inventory, ObjectLists
+from bot.core.json_values import Json, get_items, get_mapping, get_strings, get_text
 from bot.core.severity import Severity
 
 _RBAC: Final = ("roles", "rolebindings", "clusterroles", "clusterrolebindings")
-_RAISING: Final = frozenset({"impersonate", "bind", "escalate"})
-_ENTERING: Final = frozenset({"pods/exec", "nodes/proxy"})
+_ESCALATING_VERBS: Final = frozenset({"impersonate", "bind", "escalate"})
+_EXEC_RESOURCES: Final = frozenset({"pods/exec", "nodes/proxy"})
 
 
-def _bindings(objects: Objects) -> Callable[[Application], Sequence[Json]]:
+def _index_bindings(objects: ObjectLists) -> Callable[[Application], Sequence[Json]]:
     """Return a lookup of the bindings that name the service account of a workload."""
-    found: defaultdict[tuple[str, str], list[Json]] = defaultdict(list)
+    by_account: defaultdict[tuple[str, str], list[Json]] = defaultdict(list)
     for binding in (*objects["rolebindings"], *objects["clusterrolebindings"]):
-        for one in items(binding, "subjects"):
-            if text(one, "kind") == "ServiceAccount":
-                found[text(one, "namespace") or text(binding, "metadata.namespace"), text(one, "name")].append(binding)
-    return lambda app: found.get((app.workload.place.namespace, app.account), ())
+        for one in get_items(binding, "subjects"):
+            if get_text(one, "kind") == "ServiceAccount":
+                by_account[
+                    get_text(one, "namespace") or get_text(binding, "metadata.namespace"), get_text(one, "name")
+                ].append(binding)
+    return lambda app: by_account.get((app.workload.place.namespace, app.account), ())
 
 
-def _of_rules(test: Callable[[Json, bool], str]) -> Examine:
+def _build_rule_check(test: Callable[[Json, bool], str]) -> CheckFunction:
     """Return a check of each rule of an account: `test` also gets whether the rule holds in the whole cluster."""
 
-    def examine(inventory: Inventory) -> Iterable[Result]:
-        bindings = _bindings(inventory.objects)
+    def examine(inventory: Inventory) -> Iterable[ObjectResult]:
+        bindings = _index_bindings(inventory.objects)
         roles: Mapping[str, Mapping[str, Json]] = {
-            "Role": inventory.objects.named("roles"),
-            "ClusterRole": inventory.objects.named("clusterroles"),
+            "Role": inventory.objects.index_by_name("roles"),
+            "ClusterRole": inventory.objects.index_by_name("clusterroles"),
         }
 
-        def allowed(app: Application) -> str | None:
+        def check_roles(app: Application) -> str | None:
             for binding in bindings(app):
-                name, everywhere = text(binding, "roleRef.name"), not text(binding, "metadata.namespace")
-                for rule in items(roles.get(text(binding, "roleRef.kind"), {}).get(name), "rules"):
-                    if not rule.get("resourceNames") and (what := test(rule, everywhere)):
-                        return f"the role {name} lets its account {app.account} {what}"
+                name, cluster_wide = get_text(binding, "roleRef.name"), not get_text(binding, "metadata.namespace")
+                for rule in get_items(roles.get(get_text(binding, "roleRef.kind"), {}).get(name), "rules"):
+                    if not rule.get("resourceNames") and (problem := test(rule, cluster_wide)):
+                        return f"the role {name} lets its account {app.account} {problem}"
             return "" if bindings(app) else None
 
-        return of_pods(allowed, "spec.template.spec.serviceAccountName")(inventory)
+        return build_workload_check(check_roles, "spec.template.spec.serviceAccountName")(inventory)
 
     return examine
 
 
-def _everything(rule: Json, everywhere: bool) -> str:
-    unlimited = all("*" in words(rule, field) for field in ("apiGroups", "resources", "verbs"))
-    return f"do everything in the {'cluster' if everywhere else 'namespace'}" if unlimited else ""
+def _check_unlimited_rights(rule: Json, cluster_wide: bool) -> str:
+    unlimited = all("*" in get_strings(rule, field) for field in ("apiGroups", "resources", "verbs"))
+    return f"do everything in the {'cluster' if cluster_wide else 'namespace'}" if unlimited else ""
 
 
-def _sensitive(rule: Json, everywhere: bool) -> str:
-    verbs = set(words(rule, "verbs"))
-    core = set(words(rule, "resources")) if {"", "*"} & set(words(rule, "apiGroups")) else set()
-    if everywhere and core & {"secrets", "*"} and verbs & {"get", "list", "watch", "*"}:
+def _check_sensitive_rights(rule: Json, cluster_wide: bool) -> str:
+    verbs = set(get_strings(rule, "verbs"))
+    core = set(get_strings(rule, "resources")) if {"", "*"} & set(get_strings(rule, "apiGroups")) else set()
+    if cluster_wide and core & {"secrets", "*"} and verbs & {"get", "list", "watch", "*"}:
         return "read all Secrets"
-    found = sorted(verbs & _RAISING | core & _ENTERING)
-    return f"use {', '.join(found)}" if found else ""
+    sensitive = sorted(verbs & _ESCALATING_VERBS | core & _EXEC_RESOURCES)
+    return f"use {', '.join(sensitive)}" if sensitive else ""
 
 
-def _token(inventory: Inventory) -> Iterable[Result]:
-    accounts, bindings = inventory.objects.named("serviceaccounts"), _bindings(inventory.objects)
+def _check_service_token(inventory: Inventory) -> Iterable[ObjectResult]:
+    accounts, bindings = inventory.objects.index_by_name("serviceaccounts"), _index_bindings(inventory.objects)
     field = "automountServiceAccountToken"
 
-    def spare(app: Application) -> str:
-        mounted = app.pod.get(field, mapping(accounts.get(app.account)).get(field))
+    def check_unused_token(app: Application) -> str:
+        mounted = app.pod.get(field, get_mapping(accounts.get(app.account)).get(field))
         unused = app.account == "default" and mounted is not False and not bindings(app)
         return "it gets a token of the default account" if unused else ""
 
-    return of_pods(spare, f"spec.template.spec.{field}")(inventory)
+    return build_workload_check(check_unused_token, f"spec.template.spec.{field}")(inventory)
 
 
 CHECKS: Final = (
@@ -81,7 +83,7 @@ CHECKS: Final = (
         "Gets a token that it does not need",
         "An attacker can ask the Kubernetes API as this account.",
         "Set `automountServiceAccountToken: false`.",
-        _token,
+        _check_service_token,
         ("serviceaccounts", "rolebindings"),
     ),
     Check(
@@ -91,7 +93,7 @@ CHECKS: Final = (
         "Its service account may do everything",
         "An attacker in one of its pods is an administrator.",
         "Bind a role that names the resources and verbs that the app uses.",
-        _of_rules(_everything),
+        _build_rule_check(_check_unlimited_rights),
         _RBAC,
     ),
     Check(
@@ -101,7 +103,7 @@ CHECKS: Final = (
         "Its service account can gain more rights",
         "An attacker in one of its pods can take over other accounts.",
         "Remove the rule, or limit it with `resourceNames`.",
-        _of_rules(_sensitive),
+        _build_rule_check(_check_sensitive_rights),
         _RBAC,
     ),
 )

@@ -7,7 +7,7 @@ from pydantic import model_validator
 
 from bot.core.args import AppRef, Arg, ChangeArgs, Label, Opt, PlaceArgs
 from bot.core.health.checks.fixes import FIXABLE
-from bot.core.health.checks.values import QUESTIONS
+from bot.core.health.checks.values import FIX_VALUES
 
 
 class CheckFixArgs(ChangeArgs, PlaceArgs):
@@ -20,10 +20,10 @@ class CheckFixArgs(ChangeArgs, PlaceArgs):
 
     @model_validator(mode="before")
     @classmethod
-    def _finding_first(cls, said: dict[str, Sequence[str]]) -> object:
+    def _parse_finding_first(cls, values: dict[str, Sequence[str]]) -> object:
         """Read `check fix seccomp` and `check fix seccomp myapp` too."""
-        words, able = [said.get("app"), *said.get("checks", ())], FIXABLE | QUESTIONS.keys()
-        if words[0] not in able:
-            return said
-        app = next((word for word in words if word not in able), None)
-        return {**said, "app": app, "checks": [word for word in words if word != app]}
+        words, fixable_checks = [values.get("app"), *values.get("checks", ())], FIXABLE | FIX_VALUES.keys()
+        if words[0] not in fixable_checks:
+            return values
+        app = next((word for word in words if word not in fixable_checks), None)
+        return {**values, "app": app, "checks": [word for word in words if word != app]}

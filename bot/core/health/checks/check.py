@@ -6,7 +6,7 @@ from enum import StrEnum
 from typing import TypeAlias
 
 from bot.core.health.checks.inventory import Application, Inventory
-from bot.core.json_values import Json, text
+from bot.core.json_values import Json, get_text
 from bot.core.severity import Severity
 
 
@@ -20,15 +20,15 @@ class Category(StrEnum):
 
 
 @dataclass(frozen=True, slots=True)
-class Result:
-    """What a check says of one object: `what` is wrong with its `field`, "" where the object passes.
+class ObjectResult:
+    """What a check says of one object: `problem` is wrong with its `field`, "" where the object passes.
 
     `users` are the workloads that use the object, empty for a workload itself.
     """
 
     object: str
     field: str = ""
-    what: str = ""
+    problem: str = ""
     users: tuple[str, ...] = ()
 
     @property
@@ -37,12 +37,12 @@ class Result:
         return self.users or (self.object,)
 
 
-Examine: TypeAlias = Callable[[Inventory], Iterable[Result]]
+CheckFunction: TypeAlias = Callable[[Inventory], Iterable[ObjectResult]]
 
 
 @dataclass(frozen=True, slots=True)
 class Check:
-    """A best practice. `title` names what is wrong, `why` says why that matters, `cure` what to do.
+    """A best practice. `title` names what is wrong, `rationale` says why that matters, `fix` what to do.
 
     `needs` are the resources without which it cannot be assessed.
     """
@@ -51,41 +51,45 @@ class Check:
     category: Category
     severity: Severity
     title: str
-    why: str
-    cure: str
-    examine: Examine
+    rationale: str
+    fix: str
+    examine: CheckFunction
     needs: tuple[str, ...] = ()
 
-    def cure_of(self, *results: Result) -> str:
+    def format_fix(self, *results: ObjectResult) -> str:
         """Return the cure, with the name of the workload in its commands where the results are about one."""
-        names = {name for one in results for name in one.workloads}
-        return self.cure.replace("<app>", names.pop()) if len(names) == 1 else self.cure
+        names = {name for result in results for name in result.workloads}
+        return self.fix.replace("<app>", names.pop()) if len(names) == 1 else self.fix
 
 
-def of_containers(test: Callable[[Json], str], field: str, *, init: bool = False) -> Examine:
+def build_container_check(test: Callable[[Json], str], field: str, *, init: bool = False) -> CheckFunction:
     """Return a check of each container, with `init` of init containers too: `test` returns what is wrong, or ""."""
 
-    def examine(inventory: Inventory) -> Iterable[Result]:
+    def examine(inventory: Inventory) -> Iterable[ObjectResult]:
         for app in inventory.applications:
-            wrong = [(one, what) for one in (app.all_containers if init else app.containers) if (what := test(one))]
-            if not wrong:
-                yield Result(app.label)
+            failures = [
+                (one, problem) for one in (app.all_containers if init else app.containers) if (problem := test(one))
+            ]
+            if not failures:
+                yield ObjectResult(app.label)
                 continue
-            first = wrong[0][0]
-            listed = "containers" if first in app.containers else "initContainers"
-            where = f"spec.template.spec.{listed}[name={text(first, 'name')}].{field}"
-            yield Result(app.label, where, "; ".join(f"{text(one, 'name')}: {what}" for one, what in wrong))
+            first = failures[0][0]
+            list_name = "containers" if first in app.containers else "initContainers"
+            path = f"spec.template.spec.{list_name}[name={get_text(first, 'name')}].{field}"
+            yield ObjectResult(
+                app.label, path, "; ".join(f"{get_text(one, 'name')}: {problem}" for one, problem in failures)
+            )
 
     return examine
 
 
-def of_pods(test: Callable[[Application], str | None], field: str) -> Examine:
+def build_workload_check(test: Callable[[Application], str | None], field: str) -> CheckFunction:
     """Return a check of each workload: `test` returns what is wrong with it, None where it does not apply."""
 
-    def examine(inventory: Inventory) -> Iterable[Result]:
+    def examine(inventory: Inventory) -> Iterable[ObjectResult]:
         for app in inventory.applications:
-            what = test(app)
-            if what is not None:
-                yield Result(app.label, field if what else "", what)
+            problem = test(app)
+            if problem is not None:
+                yield ObjectResult(app.label, field if problem else "", problem)
 
     return examine

@@ -5,26 +5,30 @@ from dataclasses import replace
 from datetime import datetime
 from typing import Final
 
-from bot.core.health.checks.inventory import Objects, inventory
-from bot.core.health.checks.score import CHECKS, assess
-from bot.core.json_values import Json, items, text
+from bot.core.health.checks.inventory import ObjectLists, build_inventory
+from bot.core.health.checks.score import CHECKS, run_checks
+from bot.core.json_values import Json, get_items, get_text
 from bot.core.reply import Note, Tone
 from bot.core.rollouts.deploy_targets import DeployTarget
 from bot.core.severity import Severity
 
-_OF_THE_WORKLOAD: Final = tuple(one for one in CHECKS if one.severity is Severity.CRITICAL and not one.needs)
+_CRITICAL_WORKLOAD_CHECKS: Final = tuple(
+    check for check in CHECKS if check.severity is Severity.CRITICAL and not check.needs
+)
 
 
-def new_dangers(target: DeployTarget, image: str, now: datetime) -> Iterator[Note]:
+def find_new_dangers(target: DeployTarget, image: str, now: datetime) -> Iterator[Note]:
     """Yield the dangers that `check` finds with this image and not with the present one. Nothing is read."""
-    before = inventory([target.workload], Objects({}), now)
+    before = build_inventory([target.workload], ObjectLists({}), now)
     [app] = before.applications
     containers: list[Json] = [
-        {**one, "image": image} if text(one, "name") == target.container.name else one
-        for one in items(app.pod, target.list_name)
+        {**one, "image": image} if get_text(one, "name") == target.container.name else one
+        for one in get_items(app.pod, target.list_name)
     ]
     after = replace(before, applications=(replace(app, pod={**app.pod, target.list_name: containers}),))
-    known = {one.check.id for one in assess(before, _OF_THE_WORKLOAD).findings if one.failed}
-    for one in assess(after, _OF_THE_WORKLOAD).findings:
-        if one.failed and one.check.id not in known:
-            yield Note(f"New danger in production, `{one.check.id}`: {one.check.why}", Tone.WARN)
+    already_failing = {
+        finding.check.id for finding in run_checks(before, _CRITICAL_WORKLOAD_CHECKS).findings if finding.failed
+    }
+    for finding in run_checks(after, _CRITICAL_WORKLOAD_CHECKS).findings:
+        if finding.failed and finding.check.id not in already_failing:
+            yield Note(f"New danger in production, `{finding.check.id}`: {finding.check.rationale}", Tone.WARN)

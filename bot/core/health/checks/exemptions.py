@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from datetime import date
 from typing import Final, Self
 
-from bot.core.health.snapshots.objects import IGNORE
+from bot.core.health.snapshots.objects import IGNORE_ANNOTATION
 
 _PREFIX: Final = "exempt.steersman.dev/"
 
@@ -27,22 +27,22 @@ class Exemption:
         return f"{self.until} {self.reason}"
 
 
-def annotation(check: str) -> str:
+def build_exemption_key(check: str) -> str:
     """Return the name of the annotation that exempts a workload from a check."""
     return f"{_PREFIX}{check}"
 
 
-def exemptions(annotations: Mapping[str, str]) -> Mapping[str, Exemption]:
+def parse_exemptions(annotations: Mapping[str, str]) -> Mapping[str, Exemption]:
     """Return the exemptions of a workload by their checks, also those that are over."""
-    return dict(_exemptions(annotations))
+    return dict(_iter_exemptions(annotations))
 
 
-def switched_off(annotations: Mapping[str, str]) -> frozenset[str]:
+def parse_ignored_checks(annotations: Mapping[str, str]) -> frozenset[str]:
     """Return the checks that `steersman.dev/ignore` names."""
-    return frozenset(annotations.get(IGNORE, "").replace(",", " ").split())
+    return frozenset(annotations.get(IGNORE_ANNOTATION, "").replace(",", " ").split())
 
 
-def _exemptions(annotations: Mapping[str, str]) -> Iterator[tuple[str, Exemption]]:
+def _iter_exemptions(annotations: Mapping[str, str]) -> Iterator[tuple[str, Exemption]]:
     for key, value in annotations.items():
         if key.startswith(_PREFIX):
             try:

@@ -7,19 +7,19 @@ from dataclasses import dataclass
 from datetime import datetime
 from typing import Final
 
-from bot.core.apps import app_name
+from bot.core.apps import get_app_name
 from bot.core.cluster import Reader
-from bot.core.health.checks.fixes import FIXABLE, fixable
+from bot.core.health.checks.fixes import FIXABLE, find_fixable
 from bot.core.health.checks.inventory import Inventory
 from bot.core.health.checks.reading import read_inventories
-from bot.core.health.checks.score import assess_apps, change, score
-from bot.core.samples import HOUR, Points, SampledHour, Score, hour_of
+from bot.core.health.checks.score import assess_apps, compute_score, compute_score_change
+from bot.core.samples import HOUR, Points, SampledHour, Score, floor_to_hour
 
-_WINS: Final = 3
+_MAX_WINS: Final = 3
 
 
 @dataclass(frozen=True, slots=True)
-class Standing:
+class ScoreTrend:
     """A score, by how much it rose, and its cheapest `wins`: checks with the number of workloads that have a fix."""
 
     score: int
@@ -27,44 +27,51 @@ class Standing:
     wins: tuple[tuple[str, int], ...]
 
 
-async def take_scores(reader: Reader, now: datetime) -> tuple[Score, ...]:
+async def compute_scores(reader: Reader, now: datetime) -> tuple[Score, ...]:
     """Return the score of every namespace and of every app that the reader sees."""
-    found = await read_inventories(reader, await reader.workloads.list(None), now)
-    return await asyncio.to_thread(lambda: tuple(one for name in found for one in _scores(name, found[name])))
+    inventories = await read_inventories(reader, await reader.workloads.list(None), now)
+    return await asyncio.to_thread(
+        lambda: tuple(score for name in inventories for score in _score_namespace(name, inventories[name]))
+    )
 
 
-def _scores(namespace: str, inventory: Inventory) -> Iterator[Score]:
+def _score_namespace(namespace: str, inventory: Inventory) -> Iterator[Score]:
     apps = inventory.by_label
-    for name, found in assess_apps(inventory, {label: app_name(one.workload) for label, one in apps.items()}).items():
-        wins = tuple((check, len(labels)) for check, labels in fixable(found, apps).items())
-        yield Score(namespace, name, found.points, wins)
+    for name, assessment in assess_apps(
+        inventory, {label: get_app_name(application.workload) for label, application in apps.items()}
+    ).items():
+        wins = tuple((check, len(labels)) for check, labels in find_fixable(assessment, apps).items())
+        yield Score(namespace, name, assessment.points, wins)
 
 
-def last_other(hours: Sequence[SampledHour], now: Score) -> tuple[datetime, tuple[Points, ...]] | None:
+def find_last_different_score(
+    hours: Sequence[SampledHour], current: Score
+) -> tuple[datetime, tuple[Points, ...]] | None:
     """Return the newest hour in which a category of this namespace or app scored otherwise, with its points."""
     for hour in reversed(hours):
-        for one in hour.scores:
-            if (one.namespace, one.app) == (now.namespace, now.app) and any(
-                change([then], [points]) for then, points in zip(one.points, now.points, strict=False)
+        for score in hour.scores:
+            if (score.namespace, score.app) == (current.namespace, current.app) and any(
+                compute_score_change([then], [points])
+                for then, points in zip(score.points, current.points, strict=False)
             ):
-                return hour.hour, one.points
+                return hour.hour, score.points
     return None
 
 
-def standing(
-    hours: Sequence[SampledHour], since: datetime, now: datetime, wanted: Callable[[Score], bool]
-) -> Standing | None:
-    """Return the newest of the `wanted` scores as one, and its change since then. None without a recent one."""
-    scored = [hour for hour in hours if hour.scores and hour.hour >= hour_of(since) - HOUR]
+def compute_score_trend(
+    hours: Sequence[SampledHour], since: datetime, now: datetime, is_included: Callable[[Score], bool]
+) -> ScoreTrend | None:
+    """Return the newest of the `is_included` scores as one, and its change since then. None without a recent one."""
+    scored = [hour for hour in hours if hour.scores and hour.hour >= floor_to_hour(since) - HOUR]
     if not scored or now - scored[-1].at > HOUR:
         return None
-    newest = list(filter(wanted, scored[-1].scores))
-    oldest = {one.namespace: one for hour in reversed(scored) for one in filter(wanted, hour.scores)}
-    points = [part for one in newest for part in one.points]
-    if (total := score(points)) is None:
+    newest = list(filter(is_included, scored[-1].scores))
+    oldest = {score.namespace: score for hour in reversed(scored) for score in filter(is_included, hour.scores)}
+    points = [part for score in newest for part in score.points]
+    if (total := compute_score(points)) is None:
         return None
     wins: Counter[str] = Counter()
-    for one in newest:
-        wins.update({check: count for check, count in one.wins if check in FIXABLE})
-    before = [part for one in newest for part in oldest[one.namespace].points]
-    return Standing(total, change(before, points), tuple(wins.most_common(_WINS)))
+    for score in newest:
+        wins.update({check: count for check, count in score.fixable if check in FIXABLE})
+    before = [part for score in newest for part in oldest[score.namespace].points]
+    return ScoreTrend(total, compute_score_change(before, points), tuple(wins.most_common(_MAX_WINS)))

@@ -5,14 +5,14 @@ from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 
-from bot.core.autoscaling.vertical import VerticalAutoscaler, vertical_autoscaler
-from bot.core.json_values import Json, JsonValue, items, mapping, number, pick, text
-from bot.core.objects.label_selectors import Requirement, requirements
+from bot.core.autoscaling.vertical import VerticalAutoscaler, parse_vertical_autoscaler
+from bot.core.json_values import Json, JsonValue, get_int, get_items, get_mapping, get_path, get_text
+from bot.core.objects.label_selectors import Requirement, parse_requirements
 from bot.core.workload import Workload
 
 
 @dataclass(frozen=True, slots=True)
-class Objects:
+class ObjectLists:
     """The objects of a namespace and of its cluster, by resource. `missing` resources could not be read."""
 
     lists: Mapping[str, Sequence[Json]]
@@ -21,16 +21,16 @@ class Objects:
     def __getitem__(self, resource: str) -> Sequence[Json]:
         return self.lists.get(resource, ())
 
-    def named(self, resource: str) -> Mapping[str, Json]:
+    def index_by_name(self, resource: str) -> Mapping[str, Json]:
         """Return the objects of a resource by their names."""
-        return {text(one, "metadata.name"): one for one in self[resource]}
+        return {get_text(one, "metadata.name"): one for one in self[resource]}
 
 
 @dataclass(frozen=True, slots=True)
 class Application:
     """A workload with what selects and scales its pods. `autoscaler` is empty where it has none.
 
-    `claims` are those that all its pods share; `least` and `most` replicas are what it may have. `monitored`: a
+    `claims` are those that all its pods share; `min_replicas` and `max_replicas` replicas are what it may have. `monitored`: a
     ServiceMonitor or a PodMonitor selects it.
     """
 
@@ -39,12 +39,12 @@ class Application:
     annotations: Json
     services: tuple[Json, ...]
     autoscaler: Json
-    verticals: tuple[VerticalAutoscaler, ...]
+    vertical_autoscalers: tuple[VerticalAutoscaler, ...]
     budgets: tuple[Json, ...]
     policies: tuple[Json, ...]
     claims: tuple[Json, ...]
-    least: int
-    most: int
+    min_replicas: int
+    max_replicas: int
     monitored: bool
 
     @property
@@ -53,23 +53,23 @@ class Application:
 
     @property
     def containers(self) -> tuple[Json, ...]:
-        return items(self.pod, "containers")
+        return get_items(self.pod, "containers")
 
     @property
     def all_containers(self) -> tuple[Json, ...]:
-        return (*self.containers, *items(self.pod, "initContainers"))
+        return (*self.containers, *get_items(self.pod, "initContainers"))
 
     @property
     def account(self) -> str:
-        return text(self.pod, "serviceAccountName") or "default"
+        return get_text(self.pod, "serviceAccountName") or "default"
 
     @property
     def storage_classes(self) -> tuple[str, ...]:
-        return tuple(text(claim, "spec.storageClassName") for claim in self.claims)
+        return tuple(get_text(claim, "spec.storageClassName") for claim in self.claims)
 
     @property
     def service_names(self) -> tuple[str, ...]:
-        return tuple(text(one, "metadata.name") for one in self.services)
+        return tuple(get_text(service, "metadata.name") for service in self.services)
 
 
 @dataclass(frozen=True, slots=True)
@@ -77,7 +77,7 @@ class Inventory:
     """The workloads to check, and all objects of their namespace. `alerted`: a channel gets its alerts."""
 
     applications: tuple[Application, ...]
-    objects: Objects
+    objects: ObjectLists
     now: datetime
     alerted: bool = False
 
@@ -85,73 +85,79 @@ class Inventory:
     def by_label(self) -> Mapping[str, Application]:
         return {app.label: app for app in self.applications}
 
-    def users(self, names: Callable[[Application], Iterable[str]]) -> Mapping[str, tuple[str, ...]]:
+    def index_users(self, names: Callable[[Application], Iterable[str]]) -> Mapping[str, tuple[str, ...]]:
         """Return the workloads by the `names` of what they use."""
-        found: defaultdict[str, dict[str, None]] = defaultdict(dict)
+        labels_by_name: defaultdict[str, dict[str, None]] = defaultdict(dict)
         for app in self.applications:
             for name in names(app):
-                found[name][app.label] = None
-        return {name: tuple(labels) for name, labels in found.items()}
+                labels_by_name[name][app.label] = None
+        return {name: tuple(labels) for name, labels in labels_by_name.items()}
 
 
-def inventory(workloads: Sequence[Workload], objects: Objects, now: datetime) -> Inventory:
+def build_inventory(workloads: Sequence[Workload], objects: ObjectLists, now: datetime) -> Inventory:
     """Return workloads with the objects that belong to each."""
-    services = _selecting(objects["services"], _service_selector)
+    services = _index_by_selector(objects["services"], _get_service_selector)
     budgets, pod_monitors, service_monitors = (
-        _selecting(objects[resource], lambda one: pick(one, "spec.selector"))
+        _index_by_selector(objects[resource], lambda one: get_path(one, "spec.selector"))
         for resource in ("poddisruptionbudgets", "podmonitors", "servicemonitors")
     )
-    policies = _selecting(objects["networkpolicies"], lambda one: mapping(one, "spec.podSelector"))
-    autoscalers = _by_target(objects["horizontalpodautoscalers"], "spec.scaleTargetRef")
-    verticals = _by_target(objects["verticalpodautoscalers"], "spec.targetRef")
-    claims = objects.named("persistentvolumeclaims")
+    policies = _index_by_selector(objects["networkpolicies"], lambda one: get_mapping(one, "spec.podSelector"))
+    autoscalers = _index_by_target(objects["horizontalpodautoscalers"], "spec.scaleTargetRef")
+    verticals = _index_by_target(objects["verticalpodautoscalers"], "spec.targetRef")
+    claims = objects.index_by_name("persistentvolumeclaims")
 
-    def application(workload: Workload) -> Application:
-        template, target = mapping(workload.manifest, "spec.template"), (workload.kind.kind, workload.name)
-        shared = [text(one, "persistentVolumeClaim.claimName") for one in items(template, "spec.volumes")]
-        autoscaler, served = autoscalers.get(target, [{}])[0], services(template)
+    def build_application(workload: Workload) -> Application:
+        template, target = get_mapping(workload.manifest, "spec.template"), (workload.kind.kind, workload.name)
+        shared = [get_text(one, "persistentVolumeClaim.claimName") for one in get_items(template, "spec.volumes")]
+        autoscaler, app_services = autoscalers.get(target, [{}])[0], services(template)
         return Application(
             workload=workload,
-            pod=mapping(template, "spec"),
-            annotations=mapping(template, "metadata.annotations"),
-            services=served,
+            pod=get_mapping(template, "spec"),
+            annotations=get_mapping(template, "metadata.annotations"),
+            services=app_services,
             autoscaler=autoscaler,
-            verticals=tuple(filter(None, (vertical_autoscaler(one, workload) for one in verticals.get(target, ())))),
+            vertical_autoscalers=tuple(
+                filter(None, (parse_vertical_autoscaler(one, workload) for one in verticals.get(target, ())))
+            ),
             budgets=budgets(template),
             policies=policies(template),
             claims=tuple(claims[name] for name in shared if name in claims),
-            least=number(autoscaler, "spec.minReplicas") or 1 if autoscaler else workload.replicas,
-            most=number(autoscaler, "spec.maxReplicas") if autoscaler else workload.replicas,
-            monitored=bool(pod_monitors(template)) or any(map(service_monitors, served)),
+            min_replicas=get_int(autoscaler, "spec.minReplicas") or 1 if autoscaler else workload.replicas,
+            max_replicas=get_int(autoscaler, "spec.maxReplicas") if autoscaler else workload.replicas,
+            monitored=bool(pod_monitors(template)) or any(map(service_monitors, app_services)),
         )
 
-    return Inventory(tuple(map(application, workloads)), objects, now)
+    return Inventory(tuple(map(build_application, workloads)), objects, now)
 
 
-def _service_selector(service: Json) -> Json | None:
-    labels = mapping(service, "spec.selector")
+def _get_service_selector(service: Json) -> Json | None:
+    labels = get_mapping(service, "spec.selector")
     return {"matchLabels": labels} if labels else None
 
 
-def _selecting(objects: Iterable[Json], selector: Callable[[Json], JsonValue]) -> Callable[[Json], tuple[Json, ...]]:
+def _index_by_selector(
+    objects: Iterable[Json], selector: Callable[[Json], JsonValue]
+) -> Callable[[Json], tuple[Json, ...]]:
     """Return a lookup of the objects that select another one. An empty selector selects all, a missing one nothing."""
     # Each is filed under one label that it asks for, so that a lookup does not try them all.
-    filed: defaultdict[tuple[str, str] | None, list[tuple[Json, tuple[Requirement, ...]]]] = defaultdict(list)
+    by_label: defaultdict[tuple[str, str] | None, list[tuple[Json, tuple[Requirement, ...]]]] = defaultdict(list)
     for one in objects:
-        if (wanted := selector(one)) is not None:
-            label = next(((key, text(value)) for key, value in mapping(wanted, "matchLabels").items()), None)
-            filed[label].append((one, requirements(mapping(wanted))))
+        if (label_selector := selector(one)) is not None:
+            label = next(
+                ((key, get_text(value)) for key, value in get_mapping(label_selector, "matchLabels").items()), None
+            )
+            by_label[label].append((one, parse_requirements(get_mapping(label_selector))))
 
-    def lookup(labelled: Json) -> tuple[Json, ...]:
-        labels = {key: text(value) for key, value in mapping(labelled, "metadata.labels").items()}
-        candidates = (entry for label in (None, *labels.items()) for entry in filed.get(label, ()))
-        return tuple(one for one, terms in candidates if all(term.holds(labels) for term in terms))
+    def find_selecting(labelled: Json) -> tuple[Json, ...]:
+        labels = {key: get_text(value) for key, value in get_mapping(labelled, "metadata.labels").items()}
+        candidates = (entry for label in (None, *labels.items()) for entry in by_label.get(label, ()))
+        return tuple(one for one, terms in candidates if all(term.matches(labels) for term in terms))
 
-    return lookup
+    return find_selecting
 
 
-def _by_target(objects: Iterable[Json], path: str) -> Mapping[tuple[str, str], Sequence[Json]]:
-    found: defaultdict[tuple[str, str], list[Json]] = defaultdict(list)
+def _index_by_target(objects: Iterable[Json], path: str) -> Mapping[tuple[str, str], Sequence[Json]]:
+    by_target: defaultdict[tuple[str, str], list[Json]] = defaultdict(list)
     for one in objects:
-        found[text(one, f"{path}.kind"), text(one, f"{path}.name")].append(one)
-    return found
+        by_target[get_text(one, f"{path}.kind"), get_text(one, f"{path}.name")].append(one)
+    return by_target

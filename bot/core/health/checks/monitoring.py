@@ -3,49 +3,51 @@
 from collections.abc import Iterable
 from typing import Final
 
-from bot.core.health.checks.check import Category, Check, Result, of_containers, of_pods
+from bot.core.health.checks.check import Category, Check, ObjectResult, build_container_check, build_workload_check
 from bot.core.health.checks.inventory import Application, Inventory
-from bot.core.json_values import Json, items, mapping, number, text
+from bot.core.json_values import Json, get_int, get_items, get_mapping, get_text
 from bot.core.severity import Severity
 
 _SCRAPE: Final = "prometheus.io/scrape"
 _PORT: Final = "prometheus.io/port"
 _TRACING: Final = ("OTEL_EXPORTER_", "instrumentation.opentelemetry.io/inject-", "sidecar.istio.io/", "linkerd.io/")
-_OWNERS: Final = ("team", "owner", "app.kubernetes.io/part-of")
+_OWNER_LABELS: Final = ("team", "owner", "app.kubernetes.io/part-of")
 
 
-def _metrics(app: Application) -> str | None:
-    read = app.monitored or text(app.annotations.get(_SCRAPE)) == "true"
-    return "" if read else "no annotation and no monitor of its namespace names it"
+def _check_metrics(app: Application) -> str | None:
+    is_scraped = app.monitored or get_text(app.annotations.get(_SCRAPE)) == "true"
+    return "" if is_scraped else "no annotation and no monitor of its namespace names it"
 
 
-def _metrics_port(app: Application) -> str | None:
-    wanted = text(app.annotations.get(_PORT))
-    if text(app.annotations.get(_SCRAPE)) != "true" or not wanted:
+def _check_metrics_port(app: Application) -> str | None:
+    metrics_port = get_text(app.annotations.get(_PORT))
+    if get_text(app.annotations.get(_SCRAPE)) != "true" or not metrics_port:
         return None
-    ports = [str(number(port, "containerPort")) for one in app.containers for port in items(one, "ports")]
-    return "" if wanted in ports else f"no container names the port {wanted}"
+    ports = [
+        str(get_int(port, "containerPort")) for container in app.containers for port in get_items(container, "ports")
+    ]
+    return "" if metrics_port in ports else f"no container names the port {metrics_port}"
 
 
-def _owner(app: Application) -> str | None:
-    labels = {**app.workload.labels, **mapping(app.workload.manifest, "spec.template.metadata.labels")}
-    return "" if any(labels.get(key) for key in _OWNERS) else "no label names its team"
+def _check_owner_label(app: Application) -> str | None:
+    labels = {**app.workload.labels, **get_mapping(app.workload.manifest, "spec.template.metadata.labels")}
+    return "" if any(labels.get(key) for key in _OWNER_LABELS) else "no label names its team"
 
 
-def _log_files(container: Json) -> str:
-    paths = [text(one, "mountPath") for one in items(container, "volumeMounts") if not one.get("readOnly")]
+def _check_log_files(container: Json) -> str:
+    paths = [get_text(one, "mountPath") for one in get_items(container, "volumeMounts") if not one.get("readOnly")]
     return next((f"it may write to {path}" for path in paths if f"{path}/".startswith("/var/log/")), "")
 
 
-def _tracing(app: Application) -> str | None:
+def _check_tracing(app: Application) -> str | None:
     if not app.services:
         return None
-    names = (*app.annotations, *(text(one, "name") for each in app.containers for one in items(each, "env")))
+    names = (*app.annotations, *(get_text(one, "name") for each in app.containers for one in get_items(each, "env")))
     return "" if any(name.startswith(_TRACING) for name in names) else "no variable or annotation sets it up"
 
 
-def _alerts(inventory: Inventory) -> Iterable[Result]:
-    return of_pods(lambda _: "" if inventory.alerted else "I post its alerts to no channel", "")(inventory)
+def _check_alerts(inventory: Inventory) -> Iterable[ObjectResult]:
+    return build_workload_check(lambda _: "" if inventory.alerted else "I post its alerts to no channel", "")(inventory)
 
 
 CHECKS: Final = (
@@ -56,7 +58,7 @@ CHECKS: Final = (
         "Prometheus is not told to read its metrics",
         "Its load and its errors may not be recorded.",
         f'Add `{_SCRAPE}: "true"` to the pods, or create a ServiceMonitor.',
-        of_pods(_metrics, "spec.template.metadata.annotations"),
+        build_workload_check(_check_metrics, "spec.template.metadata.annotations"),
         ("services", "servicemonitors", "podmonitors"),
     ),
     Check(
@@ -66,7 +68,7 @@ CHECKS: Final = (
         "Metrics are read from a closed port",
         "Nothing is recorded, and nothing says so.",
         f"Correct `{_PORT}`.",
-        of_pods(_metrics_port, "spec.template.metadata.annotations"),
+        build_workload_check(_check_metrics_port, "spec.template.metadata.annotations"),
     ),
     Check(
         "owner",
@@ -75,7 +77,7 @@ CHECKS: Final = (
         "No label names its team",
         "At night it takes long to find out who can help.",
         "`check fix <app> owner` adds the label `team`.",
-        of_pods(_owner, "metadata.labels"),
+        build_workload_check(_check_owner_label, "metadata.labels"),
     ),
     Check(
         "log-files",
@@ -84,7 +86,7 @@ CHECKS: Final = (
         "Logs may go to files",
         "`logs` and most log agents read only the standard output.",
         "Log to the standard output.",
-        of_containers(_log_files, "volumeMounts"),
+        build_container_check(_check_log_files, "volumeMounts"),
     ),
     Check(
         "tracing",
@@ -93,7 +95,7 @@ CHECKS: Final = (
         "No sign of tracing",
         "A slow request cannot be followed from one service to the next.",
         "Set `OTEL_EXPORTER_OTLP_ENDPOINT`, if the app supports OpenTelemetry.",
-        of_pods(_tracing, "spec.template.spec.containers"),
+        build_workload_check(_check_tracing, "spec.template.spec.containers"),
         ("services",),
     ),
     Check(
@@ -103,6 +105,6 @@ CHECKS: Final = (
         "No channel gets its alerts",
         "Its users may notice an outage before its team does.",
         "Type `alerts here` in the team's channel.",
-        _alerts,
+        _check_alerts,
     ),
 )

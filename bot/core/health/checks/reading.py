@@ -8,14 +8,14 @@ from typing import Final
 
 from bot.core.cluster import Reader, Right, ServedKind
 from bot.core.command import list_
-from bot.core.config_maps.uses import config_maps_of
+from bot.core.config_maps.uses import list_config_map_names
 from bot.core.errors import Forbidden, NotFound, Unavailable
-from bot.core.health.checks.inventory import Inventory, Objects, inventory
-from bot.core.json_values import Json, mapping, text
-from bot.core.masking import holds_secret
+from bot.core.health.checks.inventory import Inventory, ObjectLists, build_inventory
+from bot.core.json_values import Json, get_mapping, get_text
+from bot.core.masking import contains_secret
 from bot.core.workload import Workload
 
-_OF_THE_CLUSTER: Final = {
+_CLUSTER_KINDS: Final = {
     "nodes": "v1 Node",
     "storageclasses": "storage.k8s.io/v1 StorageClass",
     "ingressclasses": "networking.k8s.io/v1 IngressClass",
@@ -36,65 +36,73 @@ _KINDS: Final = {
     "rolebindings": "rbac.authorization.k8s.io/v1 RoleBinding",
     "servicemonitors": "monitoring.coreos.com/v1 ServiceMonitor",
     "podmonitors": "monitoring.coreos.com/v1 PodMonitor",
-    **_OF_THE_CLUSTER,
+    **_CLUSTER_KINDS,
 }
 
 
-def _right(resource: str) -> Right:
+def _build_list_right(resource: str) -> Right:
     group, slash, _ = _KINDS[resource].split()[0].partition("/")
     return list_(f"{resource}.{group}" if slash else resource)
 
 
-READ: Final = tuple(_right(resource) for resource in _KINDS)
+INVENTORY_RIGHTS: Final = tuple(_build_list_right(resource) for resource in _KINDS)
 """The rights that `read_inventories` uses."""
 
 
 async def read_inventories(reader: Reader, workloads: Sequence[Workload], now: datetime) -> Mapping[str, Inventory]:
     """Return workloads with what belongs to them, by namespace. A kind that cannot be read is named as missing."""
-    spaces: defaultdict[str, list[Workload]] = defaultdict(list)
+    by_namespace: defaultdict[str, list[Workload]] = defaultdict(list)
     for workload in workloads:
-        spaces[workload.place.namespace].append(workload)
-    used = {(one.place.namespace, name) for one in workloads for name in config_maps_of(one)}
-    makers: Mapping[str, Callable[[Json], Json]] = {
-        "nodes": lambda one: {"metadata": {"labels": mapping(one, "metadata.labels")}},
-        "configmaps": lambda one: _keys(one) if (_namespace(one), text(one, "metadata.name")) in used else {},
+        by_namespace[workload.place.namespace].append(workload)
+    used = {(workload.place.namespace, name) for workload in workloads for name in list_config_map_names(workload)}
+    converters: Mapping[str, Callable[[Json], Json]] = {
+        "nodes": lambda one: {"metadata": {"labels": get_mapping(one, "metadata.labels")}},
+        "configmaps": lambda one: (
+            _summarize_config_map(one) if (_get_namespace(one), get_text(one, "metadata.name")) in used else {}
+        ),
     }
-    found: defaultdict[str, dict[str, list[Json]]] = defaultdict(dict)
+    objects: defaultdict[str, dict[str, list[Json]]] = defaultdict(dict)
     missing: set[str] = set()
 
-    async def read(resource: str) -> None:
+    async def read_resource(resource: str) -> None:
         version, kind = _KINDS[resource].split()
-        served = ServedKind(version, kind, resource, kind.lower(), (), resource not in _OF_THE_CLUSTER, ("list",))
-        namespace = next(iter(spaces)) if len(spaces) == 1 else None
+        served = ServedKind(version, kind, resource, kind.lower(), (), resource not in _CLUSTER_KINDS, ("list",))
+        namespace = next(iter(by_namespace)) if len(by_namespace) == 1 else None
         try:
-            for one in filter(None, await reader.objects.each(served, namespace, makers.get(resource, _slim))):
-                found[_namespace(one)].setdefault(resource, []).append(one)
+            for one in filter(
+                None,
+                await reader.objects.map_objects(served, namespace, converters.get(resource, _drop_managed_fields)),
+            ):
+                objects[_get_namespace(one)].setdefault(resource, []).append(one)
         except NotFound:  # the cluster has no such kind
             return
         except (Forbidden, Unavailable):
             missing.add(resource)
 
-    def related() -> Mapping[str, Inventory]:
-        lacking = frozenset(missing)
-        return {name: inventory(own, Objects(found[""] | found[name], lacking), now) for name, own in spaces.items()}
+    def build_inventories() -> Mapping[str, Inventory]:
+        unreadable = frozenset(missing)
+        return {
+            name: build_inventory(own, ObjectLists(objects[""] | objects[name], unreadable), now)
+            for name, own in by_namespace.items()
+        }
 
-    await asyncio.gather(*map(read, _KINDS))
-    return await asyncio.to_thread(related)
-
-
-def _namespace(manifest: Json) -> str:
-    return text(manifest, "metadata.namespace")
-
-
-def _slim(manifest: Json) -> Json:
-    return {**manifest, "metadata": {**mapping(manifest, "metadata"), "managedFields": None}}
+    await asyncio.gather(*map(read_resource, _KINDS))
+    return await asyncio.to_thread(build_inventories)
 
 
-def _keys(config_map: Json) -> Json:
+def _get_namespace(manifest: Json) -> str:
+    return get_text(manifest, "metadata.namespace")
+
+
+def _drop_managed_fields(manifest: Json) -> Json:
+    return {**manifest, "metadata": {**get_mapping(manifest, "metadata"), "managedFields": None}}
+
+
+def _summarize_config_map(config_map: Json) -> Json:
     """Return a ConfigMap without its values: the keys that hold `files`, and those that seem to hold `secrets`."""
-    data = {key: text(value) for key, value in mapping(config_map, "data").items()}
+    data = {key: get_text(value) for key, value in get_mapping(config_map, "data").items()}
     return {
-        "metadata": {"name": text(config_map, "metadata.name"), "namespace": _namespace(config_map)},
+        "metadata": {"name": get_text(config_map, "metadata.name"), "namespace": _get_namespace(config_map)},
         "files": [key for key, value in data.items() if "\n" in value.strip() or "." in key],
-        "secrets": [key for key, value in data.items() if holds_secret(key, value)],
+        "secrets": [key for key, value in data.items() if contains_secret(key, value)],
     }

@@ -2,54 +2,64 @@
 
 from typing import Final
 
-from bot.core.health.checks.check import Category, Check, Examine, of_containers, of_pods
+from bot.core.health.checks.check import Category, Check, CheckFunction, build_container_check, build_workload_check
 from bot.core.health.checks.inventory import Application
-from bot.core.json_values import Json, items, mapping, number, pick, text, words
+from bot.core.json_values import Json, get_int, get_items, get_mapping, get_path, get_strings, get_text
 from bot.core.severity import Severity
 
-STRONG: Final = frozenset({"ALL", "SYS_ADMIN", "NET_ADMIN", "NET_RAW", "SYS_PTRACE", "SYS_MODULE", "BPF"})
+DANGEROUS_CAPABILITIES: Final = frozenset(
+    {"ALL", "SYS_ADMIN", "NET_ADMIN", "NET_RAW", "SYS_PTRACE", "SYS_MODULE", "BPF"}
+)
 
 
-def _allowed(field: str, wanted: bool) -> Examine:
+def _build_context_check(field: str, expected: bool) -> CheckFunction:
     """Return a check that a container's security context has a field set to a value."""
 
     def test(container: Json) -> str:
-        return "" if pick(container, f"securityContext.{field}") is wanted else f"{field} is not {str(wanted).lower()}"
+        return (
+            ""
+            if get_path(container, f"securityContext.{field}") is expected
+            else f"{field} is not {str(expected).lower()}"
+        )
 
-    return of_containers(test, f"securityContext.{field}", init=True)
+    return build_container_check(test, f"securityContext.{field}", init=True)
 
 
-def as_root(app: Application) -> str:
+def check_runs_as_root(app: Application) -> str:
     """Say which container may run as root, "" for none."""
-    shared = mapping(app.pod, "securityContext")
+    shared = get_mapping(app.pod, "securityContext")
     for container in app.all_containers:
-        own = mapping(container, "securityContext")
-        user = pick(own, "runAsUser") if "runAsUser" in own else pick(shared, "runAsUser")
-        barred = pick(own, "runAsNonRoot") if "runAsNonRoot" in own else pick(shared, "runAsNonRoot")
-        if user == 0 or (user is None and barred is not True):
-            return f"{text(container, 'name')} may run as root"
+        own = get_mapping(container, "securityContext")
+        user = get_path(own, "runAsUser") if "runAsUser" in own else get_path(shared, "runAsUser")
+        non_root = get_path(own, "runAsNonRoot") if "runAsNonRoot" in own else get_path(shared, "runAsNonRoot")
+        if user == 0 or (user is None and non_root is not True):
+            return f"{get_text(container, 'name')} may run as root"
     return ""
 
 
-def _capabilities(container: Json) -> str:
-    added = sorted(set(words(container, "securityContext.capabilities.add")) & STRONG)
+def _check_capabilities(container: Json) -> str:
+    added = sorted(set(get_strings(container, "securityContext.capabilities.add")) & DANGEROUS_CAPABILITIES)
     if added:
         return f"it has {', '.join(added)}"
-    return "" if "ALL" in words(container, "securityContext.capabilities.drop") else "it keeps those of the runtime"
+    return (
+        "" if "ALL" in get_strings(container, "securityContext.capabilities.drop") else "it keeps those of the runtime"
+    )
 
 
-def _seccomp(app: Application) -> str | None:
-    shared = text(app.pod, "securityContext.seccompProfile.type")
-    kinds = [text(one, "securityContext.seccompProfile.type") or shared for one in app.all_containers]
+def _check_seccomp(app: Application) -> str | None:
+    shared = get_text(app.pod, "securityContext.seccompProfile.type")
+    kinds = [get_text(container, "securityContext.seccompProfile.type") or shared for container in app.all_containers]
     return "" if all(kind in ("RuntimeDefault", "Localhost") for kind in kinds) else "no seccomp profile is set"
 
 
-def _host(app: Application) -> str | None:
-    found = [field for field in ("hostNetwork", "hostPID", "hostIPC") if app.pod.get(field) is True]
-    ports = [number(port, "hostPort") for one in app.all_containers for port in items(one, "ports")]
-    found += [f"port {port}" for port in ports if port]
-    found += [f"the folder {path}" for one in items(app.pod, "volumes") if (path := text(one, "hostPath.path"))]
-    return f"it uses {', '.join(found)} of the node" if found else ""
+def _check_host_access(app: Application) -> str | None:
+    host_uses = [field for field in ("hostNetwork", "hostPID", "hostIPC") if app.pod.get(field) is True]
+    ports = [get_int(port, "hostPort") for container in app.all_containers for port in get_items(container, "ports")]
+    host_uses += [f"port {port}" for port in ports if port]
+    host_uses += [
+        f"the folder {path}" for one in get_items(app.pod, "volumes") if (path := get_text(one, "hostPath.path"))
+    ]
+    return f"it uses {', '.join(host_uses)} of the node" if host_uses else ""
 
 
 CHECKS: Final = (
@@ -60,8 +70,8 @@ CHECKS: Final = (
         "Privileged container",
         "It controls the whole node.",
         "Remove `privileged: true`.",
-        of_containers(
-            lambda one: "it is privileged" if pick(one, "securityContext.privileged") is True else "",
+        build_container_check(
+            lambda one: "it is privileged" if get_path(one, "securityContext.privileged") is True else "",
             "securityContext.privileged",
             init=True,
         ),
@@ -73,7 +83,7 @@ CHECKS: Final = (
         "May gain rights",
         "A bug in the app can lead to root rights in the container.",
         "Set `allowPrivilegeEscalation: false`.",
-        _allowed("allowPrivilegeEscalation", wanted=False),
+        _build_context_check("allowPrivilegeEscalation", expected=False),
     ),
     Check(
         "run-as-root",
@@ -82,7 +92,7 @@ CHECKS: Final = (
         "May run as root",
         "An attacker who breaks out of the container is root on the node.",
         "Set `runAsNonRoot: true` and a `runAsUser`, if the image can run so.",
-        of_pods(as_root, "spec.template.spec.securityContext"),
+        build_workload_check(check_runs_as_root, "spec.template.spec.securityContext"),
     ),
     Check(
         "writable-root",
@@ -91,7 +101,7 @@ CHECKS: Final = (
         "Writable root file system",
         "An attacker can change the program.",
         "Set `readOnlyRootFilesystem: true`, with an `emptyDir` for `/tmp`.",
-        _allowed("readOnlyRootFilesystem", wanted=True),
+        _build_context_check("readOnlyRootFilesystem", expected=True),
     ),
     Check(
         "capabilities",
@@ -100,7 +110,7 @@ CHECKS: Final = (
         "Keeps capabilities",
         "The container may do more on the node than it needs.",
         "Drop `ALL`, and add only what it needs.",
-        of_containers(_capabilities, "securityContext.capabilities", init=True),
+        build_container_check(_check_capabilities, "securityContext.capabilities", init=True),
     ),
     Check(
         "seccomp",
@@ -109,7 +119,7 @@ CHECKS: Final = (
         "No seccomp profile",
         "The container may use every call of the kernel.",
         "Set `seccompProfile: {type: RuntimeDefault}`.",
-        of_pods(_seccomp, "spec.template.spec.securityContext.seccompProfile"),
+        build_workload_check(_check_seccomp, "spec.template.spec.securityContext.seccompProfile"),
     ),
     Check(
         "host-access",
@@ -118,6 +128,6 @@ CHECKS: Final = (
         "Uses the node itself",
         "It can see or change what belongs to other pods.",
         "Remove it, unless this is an agent of the node.",
-        of_pods(_host, "spec.template.spec"),
+        build_workload_check(_check_host_access, "spec.template.spec"),
     ),
 )

@@ -8,31 +8,37 @@ from typing import Final, TypeAlias
 
 from bot.core.alerts.store import AlertsReader
 from bot.core.clock import Clock
-from bot.core.cluster import Clusters, Reach
+from bot.core.cluster import Clusters, NamespaceScope
 from bot.core.command import CommandRegistry
-from bot.core.errors import Forbidden, Judge, Unavailable
-from bot.core.health.digest.findings import Findings, findings
-from bot.core.health.digest.message import digest_message
-from bot.core.health.digest.report import Report, Sources, gather
-from bot.core.health.digest.subscribed import check_readable, is_declared, scope_of, since_last, whole
+from bot.core.errors import Forbidden, RefusedBy, Unavailable
+from bot.core.health.digest.findings import PlaceSummary, summarize_report
+from bot.core.health.digest.message import render_digest
+from bot.core.health.digest.report import DigestReport, ReportSources, gather_report
+from bot.core.health.digest.subscribed import (
+    check_readable,
+    compute_period_start,
+    decode_scope,
+    is_declared,
+    to_policy_place,
+)
 from bot.core.ledger import Ledger
-from bot.core.lock_messages import at
-from bot.core.locks import HoldsReader
+from bot.core.lock_messages import format_lock_place
+from bot.core.locks import LockReader
 from bot.core.message import Message
 from bot.core.people import Actor, Directory, Identity
-from bot.core.plain_reply import plain_reply
+from bot.core.plain_reply import sanitize_reply
 from bot.core.plan import Place
 from bot.core.policy.engine import Deny, Policy
-from bot.core.policy.rules import least_risk
+from bot.core.policy.rules import get_min_risk
 from bot.core.reply import Button, Buttons, Note, Reply, Text, Tone
 from bot.core.responder import with_stored_buttons
 from bot.core.samples import SamplesReader
-from bot.core.schedules.posting import Rendered
+from bot.core.schedules.posting import RenderedSlot
 from bot.core.schedules.subscriptions import Pause, Slot, Subscription
-from bot.core.text.calendar import zone_named
-from bot.core.text.durations import span
+from bot.core.text.calendar import parse_zone
+from bot.core.text.durations import format_rounded_duration
 
-_ASKED_WITHIN: Final = 5.0  # seconds; with reading the cluster it stays below what a slot may take
+_ACCESS_CHECK_TIMEOUT: Final = 5.0  # seconds; with reading the cluster it stays below what a slot may take
 
 ChannelCheck: TypeAlias = Callable[[str], Awaitable[str]]
 """Says why nothing may be posted to a channel, "" where it may. Raises Unavailable where that cannot be found out."""
@@ -51,51 +57,61 @@ class DigestRenderer:
     clusters: Clusters
     samples: SamplesReader
     ledger: Ledger
-    holds: HoldsReader
+    locks: LockReader
     alerts: AlertsReader
     registry: CommandRegistry
     clock: Clock
-    objection: ChannelCheck
+    check_channel: ChannelCheck
     log: Callable[[str, str], None]
     observer: Identity
 
-    async def __call__(self, slot: Slot) -> Rendered:
+    async def __call__(self, slot: Slot) -> RenderedSlot:
         """Return the digest or, if it is no longer permitted, a pause and a message to its owner.
 
         Raises Unavailable where it cannot be found out who may read it: then it is tried again.
         """
-        subscription, scope = slot.subscription, scope_of(slot.subscription)
-        why = await self.objection(subscription.channel)
-        silent: Sequence[str] = [""] * len(scope.places)
-        if not why and not is_declared(subscription):
+        subscription, scope = slot.subscription, decode_scope(slot.subscription)
+        reason = await self.check_channel(subscription.channel)
+        read_errors: Sequence[str] = [""] * len(scope.places)
+        if not reason and not is_declared(subscription):
             try:
-                silent = await asyncio.gather(*(self._silent(subscription.owner, place) for place in scope.places))
+                read_errors = await asyncio.gather(
+                    *(self._check_owner_access(subscription.owner, place) for place in scope.places)
+                )
             except Forbidden as error:
-                why = error.message
-        if why:
-            return await self._paused(slot, why)
-        told = map(partial(self._findings, subscription), scope.places, silent)
-        shown = digest_message(await asyncio.gather(*told))
-        late = (Note(f"This digest is {span(slot.late)} late: I could not post it in time."),) if slot.late else ()
-        messages = [await self._message(slot, "", replace(shown.main, parts=(*late, *shown.main.parts)))]
-        if shown.details is not None:
-            messages.append(await self._message(slot, "~details", shown.details))
-        return Rendered(messages)
+                reason = error.message
+        if reason:
+            return await self._pause_digest(slot, reason)
+        summaries = map(partial(self._summarize_place, subscription), scope.places, read_errors)
+        rendered = render_digest(await asyncio.gather(*summaries))
+        late = (
+            (Note(f"This digest is {format_rounded_duration(slot.late)} late: I could not post it in time."),)
+            if slot.late
+            else ()
+        )
+        messages = [await self._build_message(slot, "", replace(rendered.main, parts=(*late, *rendered.main.parts)))]
+        if rendered.details is not None:
+            messages.append(await self._build_message(slot, "~details", rendered.details))
+        return RenderedSlot(messages)
 
-    async def _silent(self, owner: Actor, place: Place) -> str:
+    async def _check_owner_access(self, owner: Actor, place: Place) -> str:
         """Check the owner's access to a place. Return "" if it is granted, or why it cannot be checked now.
 
         Raises Forbidden where they may not read all of it any more.
         """
         command = self.registry.find("digest")
-        person = await self.directory.person(owner.id, fresh=True)
+        person = await self.directory.get_person(owner.id, fresh=True)
         policy = self.policy()
-        if command is None or isinstance(policy.decide(person, command, whole(place), least_risk(command)), Deny):
-            raise Forbidden(f"The policy does not let you read all of {place} any more.", judge=Judge.POLICY)
-        identity = await self.directory.identity(person, place.cluster)
-        reader = self.clusters.reader(place.cluster, identity, policy.reach(person, place.cluster, command))
+        if command is None or isinstance(
+            policy.decide(person, command, to_policy_place(place), get_min_risk(command)), Deny
+        ):
+            raise Forbidden(f"The policy does not let you read all of {place} any more.", refused_by=RefusedBy.POLICY)
+        identity = await self.directory.get_identity(person, place.cluster)
+        reader = self.clusters.get_reader(
+            place.cluster, identity, policy.find_visible_namespaces(person, place.cluster, command)
+        )
         try:
-            async with asyncio.timeout(_ASKED_WITHIN):
+            async with asyncio.timeout(_ACCESS_CHECK_TIMEOUT):
                 await check_readable(reader, place)
         except Unavailable as error:
             return error.message
@@ -103,35 +119,35 @@ class DigestRenderer:
             return f"{place.cluster} does not answer."
         return ""
 
-    async def _findings(self, subscription: Subscription, place: Place, silent: str) -> Findings:
-        """Return what there is to tell of a place; of a cluster that is `silent`, only that and why."""
-        now, app = self.clock.now(), scope_of(subscription).app
-        since = since_last(subscription, now)
-        if silent:
-            report = Report(place=place, now=now, since=since, health=None, app=app, unread=silent)
+    async def _summarize_place(self, subscription: Subscription, place: Place, read_error: str) -> PlaceSummary:
+        """Return what there is to tell of a place; of a cluster that is `read_error`, only that and why."""
+        now, app = self.clock.now(), decode_scope(subscription).app
+        since = compute_period_start(subscription, now)
+        if read_error:
+            report = DigestReport(place=place, now=now, since=since, health=None, app=app, read_error=read_error)
         else:
-            reader = self.clusters.reader(place.cluster, self.observer, Reach((place.namespace or "*",)))
-            sources = Sources(reader, self.samples, self.ledger, self.holds, self.alerts, subscription.channel)
-            report = await gather(sources, place, since, now, app)
-        cure = f"`steersman rbac --cluster {place.cluster}` prints the rights to apply."
-        return findings(report, zone_named(subscription.schedule.zone), cure)
+            reader = self.clusters.get_reader(place.cluster, self.observer, NamespaceScope((place.namespace or "*",)))
+            sources = ReportSources(reader, self.samples, self.ledger, self.locks, self.alerts, subscription.channel)
+            report = await gather_report(sources, place, since, now, app)
+        hint = f"`steersman rbac --cluster {place.cluster}` prints the rights to apply."
+        return summarize_report(report, parse_zone(subscription.schedule.zone), hint)
 
-    async def _message(self, slot: Slot, behind: str, reply: Reply) -> Message:
-        key = f"{slot.key}{behind}"
-        shown = await with_stored_buttons(plain_reply(reply), key, self.ledger)
-        return Message(key, slot.subscription.channel, slot.subscription.owner.id, shown)
+    async def _build_message(self, slot: Slot, key_suffix: str, reply: Reply) -> Message:
+        key = f"{slot.key}{key_suffix}"
+        stored_reply = await with_stored_buttons(sanitize_reply(reply), key, self.ledger)
+        return Message(key, slot.subscription.channel, slot.subscription.owner.id, stored_reply)
 
-    async def _paused(self, slot: Slot, why: str) -> Rendered:
+    async def _pause_digest(self, slot: Slot, reason: str) -> RenderedSlot:
         """Notify only the owner.
 
         A digest from the policy file has none, so it is logged and retried at the next slot.
         """
         subscription = slot.subscription
         if is_declared(subscription):
-            self.log(subscription.id, why)
-            return Rendered(())
-        resume = Button("Resume", f"digest resume --id {subscription.id}{at(subscription.place)}")
-        parts = (Text(why), Note("After that is corrected, it can go on."), Buttons((resume,)))
-        reply = Reply(f"I paused the digest that comes {subscription.schedule.words}.", Tone.WARN, parts)
-        message = await self._message(slot, "", replace(reply, place=str(subscription.place)))
-        return Rendered([replace(message, channel="", private=True)], Pause(None, why))
+            self.log(subscription.id, reason)
+            return RenderedSlot(())
+        resume = Button("Resume", f"digest resume --id {subscription.id}{format_lock_place(subscription.place)}")
+        parts = (Text(reason), Note("After that is corrected, it can go on."), Buttons((resume,)))
+        reply = Reply(f"I paused the digest that comes {subscription.schedule.description}.", Tone.WARN, parts)
+        message = await self._build_message(slot, "", replace(reply, place=str(subscription.place)))
+        return RenderedSlot([replace(message, channel="", private=True)], Pause(None, reason))

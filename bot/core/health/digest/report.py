@@ -10,48 +10,48 @@ from types import MappingProxyType
 from typing import Final, TypeAlias
 
 from bot.core.alerts.store import AlertsReader
-from bot.core.alerts.telling import Shown, shown_with
+from bot.core.alerts.telling import IncidentView, build_incident_view
 from bot.core.args import AppRef
 from bot.core.cluster import Reader
 from bot.core.errors import Forbidden, Unavailable
-from bot.core.health.assess import Assessment, assess
-from bot.core.health.checks.history import Standing, standing
-from bot.core.health.digest.trends import Trends, trends
-from bot.core.health.one_app import subjects_of
+from bot.core.health.assess import Assessment, assess_cluster
+from bot.core.health.checks.history import ScoreTrend, compute_score_trend
+from bot.core.health.digest.trends import Trends, compute_trends
+from bot.core.health.one_app import list_app_subjects
 from bot.core.health.problem import Subject
 from bot.core.health.reading import read_snapshot
-from bot.core.health.snapshots.cluster import ClusterSnapshot, Facts
-from bot.core.ledger import ActionRecord, LedgerReader, Record, Span, State
-from bot.core.locks import ChangeLock, HoldsReader
-from bot.core.objects.managed_fields import tool
-from bot.core.plan import OURS, Place
+from bot.core.health.snapshots.cluster import ClusterIndex, ClusterSnapshot
+from bot.core.ledger import ActionRecord, ActionState, AuditQuery, AuditRecord, LedgerReader
+from bot.core.locks import ChangeLock, LockReader
+from bot.core.objects.managed_fields import name_tool
+from bot.core.plan import INTERNAL_API_VERSION, Place
 from bot.core.samples import DAY as DAY
 from bot.core.samples import HOUR, SamplesReader, Score
-from bot.core.text.tokenizer import words
+from bot.core.text.tokenizer import tokenize
 from bot.core.unread import collect_unread
 
 WEEK: Final = timedelta(days=7)
 
-_MOST_RECORDS: Final = 2_000
-_MOST_CHANGES: Final = 30
-_MOST_WAITING: Final = 100
+_MAX_RECORDS: Final = 2_000
+_MAX_CHANGES: Final = 30
+_MAX_WAITING: Final = 100
 
-_Here: TypeAlias = Callable[[Place, Collection[str]], bool]
+_ScopeFilter: TypeAlias = Callable[[Place, Collection[str]], bool]
 """Tells whether something at a place, about apps and workloads of these names, belongs into a report."""
 
 
 @dataclass(frozen=True, slots=True)
-class Change:
+class ReportedChange:
     """A change: when, who made it, and what in a few words."""
 
     at: datetime
-    who: str
-    what: str
+    author: str
+    summary: str
     failed: bool = False
 
 
 @dataclass(frozen=True, slots=True)
-class Deploys:
+class DeployCounts:
     """How often an app was deployed, and how often that failed."""
 
     total: int = 0
@@ -59,7 +59,7 @@ class Deploys:
 
 
 @dataclass(frozen=True, slots=True)
-class Health:
+class PlaceHealth:
     """A place's current health. `ready` of its `workloads` have all of their replicas."""
 
     assessment: Assessment
@@ -68,174 +68,202 @@ class Health:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Report:
+class DigestReport:
     """All that a digest tells of one place, or of an app there, and of the time from `since` to `now`.
 
-    Without `health`, `unread` says why; `denied` tells that rights are missing. With it, `left_out` says what
+    Without `health`, `read_error` says why; `denied` tells that rights are missing. With it, `left_out` says what
     the cluster refused to list.
 
-    `begun` is when the history begins, None where there is none. `changes` are the newest, oldest first;
-    `deploys` are all, by app. `alerts` are the open ones, and `alerted` counts the messages that the channel got.
-    `cut` tells that the time has more audit records than were read.
+    `history_start` is when the history begins, None where there is none. `changes` are the newest, oldest first;
+    `deploys` are all, by app. `alerts` are the open ones, and `alert_message_count` counts the messages that the channel got.
+    `truncated` tells that the time has more audit records than were read.
     """
 
     place: Place
     now: datetime
     since: datetime
-    health: Health | None
+    health: PlaceHealth | None
     app: AppRef | None = None
-    unread: str = ""
+    read_error: str = ""
     denied: bool = False
     left_out: str = ""
     trends: Trends | None = None
-    begun: datetime | None = None
-    changes: Sequence[Change] = ()
-    deploys: Mapping[str, Deploys] = field(default_factory=lambda: MappingProxyType({}))
+    history_start: datetime | None = None
+    changes: Sequence[ReportedChange] = ()
+    deploys: Mapping[str, DeployCounts] = field(default_factory=lambda: MappingProxyType({}))
     waiting: Sequence[ActionRecord] = ()
     locks: Sequence[ChangeLock] = ()
-    alerts: Sequence[Shown] = ()
-    alerted: int = 0
-    standing: Standing | None = None
-    cut: bool = False
+    alerts: Sequence[IncidentView] = ()
+    alert_message_count: int = 0
+    score_trend: ScoreTrend | None = None
+    truncated: bool = False
 
 
 @dataclass(frozen=True, slots=True)
-class Sources:
+class ReportSources:
     """Where a report comes from, and the channel that reads it. The reader decides what may be seen of the cluster."""
 
     reader: Reader
     samples: SamplesReader
     ledger: LedgerReader
-    holds: HoldsReader
+    locks: LockReader
     alerts: AlertsReader
     channel: str
 
 
-async def gather(sources: Sources, place: Place, since: datetime, now: datetime, app: AppRef | None = None) -> Report:
+async def gather_report(
+    sources: ReportSources, place: Place, since: datetime, now: datetime, app: AppRef | None = None
+) -> DigestReport:
     """Return the report of a place; without a namespace, of all namespaces that the reader may see.
 
     A cluster that does not answer is reported as such. Raises StoreUnavailable.
     """
     hours, locks, waiting, records = await asyncio.gather(
-        sources.samples.hours(place.cluster, since - (now - since) - HOUR),
-        sources.holds.standing((place.cluster,)),
-        sources.ledger.pending(_MOST_WAITING),
-        sources.ledger.records(Span(since, places=(place,), limit=_MOST_RECORDS)),
+        sources.samples.list_hours(place.cluster, since - (now - since) - HOUR),
+        sources.locks.list_active((place.cluster,)),
+        sources.ledger.list_pending(_MAX_WAITING),
+        sources.ledger.list_records(AuditQuery(since, places=(place,), limit=_MAX_RECORDS)),
     )
     try:
         with collect_unread() as left_out:
             snapshot = await read_snapshot(sources.reader, place.namespace or None)
-        visible = {place.namespace} if place.namespace else set(await sources.reader.namespaces())
+        visible = {place.namespace} if place.namespace else set(await sources.reader.list_namespaces())
     except (Unavailable, Forbidden) as error:
         denied = isinstance(error, Forbidden)
-        return Report(place=place, now=now, since=since, health=None, app=app, unread=error.message, denied=denied)
+        return DigestReport(
+            place=place, now=now, since=since, health=None, app=app, read_error=error.message, denied=denied
+        )
 
-    subjects = None if app is None else subjects_of(Facts(snapshot, now), app)
-    objects = None if subjects is None else {(one.place.namespace, one.label) for one in subjects}
-    names = {str(app and app.name), *(one.name for one in subjects or ())}
+    subjects = None if app is None else list_app_subjects(ClusterIndex(snapshot, now), app)
+    objects = None if subjects is None else {(subject.place.namespace, subject.label) for subject in subjects}
+    names = {str(app and app.name), *(subject.name for subject in subjects or ())}
 
-    def within(namespace: str, label: str) -> bool:
+    def is_visible(namespace: str, label: str) -> bool:
         if objects is not None:
             return (namespace, label) in objects
-        return namespace in visible or (not namespace and snapshot.nodes is not None)
+        return namespace in visible or (not namespace and snapshot.list_node_usage is not None)
 
-    closed = left_out.namespaces - {""}
+    unreadable_namespaces = left_out.namespaces - {""}
 
-    def compared(namespace: str, label: str) -> bool:
+    def is_comparable(namespace: str, label: str) -> bool:
         """What could not be read must not seem to have recovered."""
-        return within(namespace, label) and namespace not in closed
+        return is_visible(namespace, label) and namespace not in unreadable_namespaces
 
-    def here(other: Place, about: Collection[str]) -> bool:
+    def is_in_scope(other: Place, related: Collection[str]) -> bool:
         inside = other.cluster == place.cluster and (not other.namespace or other.namespace in visible)
-        return inside and (app is None or not names.isdisjoint(about))
+        return inside and (app is None or not names.isdisjoint(related))
 
-    def scored(one: Score) -> bool:
+    def is_score_in_scope(score: Score) -> bool:
         """The score of a cluster leaves out the namespaces of Kubernetes itself."""
-        system = not place.namespace and one.namespace.startswith("kube-")
-        return one.namespace in visible and one.app == str(app or "") and not system
+        system = not place.namespace and score.namespace.startswith("kube-")
+        return score.namespace in visible and score.app == str(app or "") and not system
 
-    def as_seen(alert: Shown) -> Iterator[Shown]:
+    def with_visible_subject(alert: IncidentView) -> Iterator[IncidentView]:
         """Name an alert by a subject that the reader may see: for a lost node, perhaps a workload that ran on it."""
         incident = alert.incident
-        about = [one for one in (incident.about, *incident.affects) if within(one.place.namespace, one.label)]
-        if about:
-            yield replace(alert, incident=replace(incident, about=about[0]))
+        related = [
+            alert_subject
+            for alert_subject in (incident.subject, *incident.affects)
+            if is_visible(alert_subject.place.namespace, alert_subject.label)
+        ]
+        if related:
+            yield replace(alert, incident=replace(incident, subject=related[0]))
 
-    return Report(
+    return DigestReport(
         place=place,
         now=now,
         since=since,
-        health=health_of(snapshot, now, visible, subjects),
+        health=compute_health(snapshot, now, visible, subjects),
         app=app,
         left_out=left_out.describe(),
-        trends=trends(hours, since, now, compared),
-        standing=standing(hours, since, now, scored),
-        begun=hours[0].hour if hours else None,
-        changes=_newest(await _changes(sources.ledger, records, here), _by_other_tools(snapshot, place, since, here)),
-        deploys=_deploys(records, here),
-        cut=len(records) >= _MOST_RECORDS,
-        waiting=[action for action in waiting if here(action.place, action.names)],
-        alerts=[one for alert in await _alerts(sources.alerts, place.cluster, now) for one in as_seen(alert)],
-        alerted=await sources.alerts.posted(sources.channel, since),
-        locks=[lock for lock in locks if here(lock.place, (lock.name, *lock.workloads) if lock.name else names)],
+        trends=compute_trends(hours, since, now, is_comparable),
+        score_trend=compute_score_trend(hours, since, now, is_score_in_scope),
+        history_start=hours[0].hour if hours else None,
+        changes=_take_newest(
+            await _list_bot_changes(sources.ledger, records, is_in_scope),
+            _list_external_changes(snapshot, place, since, is_in_scope),
+        ),
+        deploys=_count_deploys(records, is_in_scope),
+        truncated=len(records) >= _MAX_RECORDS,
+        waiting=[action for action in waiting if is_in_scope(action.place, action.names)],
+        alerts=[
+            incident_view
+            for alert in await _list_open_alerts(sources.alerts, place.cluster, now)
+            for incident_view in with_visible_subject(alert)
+        ],
+        alert_message_count=await sources.alerts.count_posted(sources.channel, since),
+        locks=[lock for lock in locks if is_in_scope(lock.place, (lock.name, *lock.workloads) if lock.name else names)],
     )
 
 
-async def _alerts(alerts: AlertsReader, cluster: str, now: datetime) -> Sequence[Shown]:
+async def _list_open_alerts(alerts: AlertsReader, cluster: str, now: datetime) -> Sequence[IncidentView]:
     """Return the open alerts of a cluster, the oldest first, with who takes care of them or silenced them."""
-    state, settings = await asyncio.gather(alerts.state(cluster), alerts.settings())
-    still = sorted((one for one in state.incidents if one.resolved is None), key=lambda one: one.since)
-    return [shown_with(one, settings, now) for one in still]
+    state, settings = await asyncio.gather(alerts.get_state(cluster), alerts.list_settings())
+    open_incidents = sorted(
+        (incident for incident in state.incidents if incident.resolved is None), key=lambda incident: incident.since
+    )
+    return [build_incident_view(incident, settings, now) for incident in open_incidents]
 
 
-def health_of(
+def compute_health(
     snapshot: ClusterSnapshot, now: datetime, visible: Collection[str], subjects: Collection[Subject] | None = None
-) -> Health:
+) -> PlaceHealth:
     """Return the health of these namespaces, or of only these objects in them, from a snapshot."""
-    found, seen = assess(snapshot, now).within(visible), snapshot.workloads or ()
+    assessment, workloads = assess_cluster(snapshot, now).filter_by_namespaces(visible), snapshot.workloads or ()
     if subjects is not None:
-        facts = Facts(snapshot, now)
-        found, seen = found.about(subjects), [item for item in seen if facts.of_workload(item) in subjects]
-    ready = sum(one.workload.status.available >= one.workload.replicas for one in seen)
-    return Health(found, len(seen), ready)
+        index = ClusterIndex(snapshot, now)
+        assessment, workloads = (
+            assessment.filter_by_subjects(subjects),
+            [item for item in workloads if index.get_workload_subject(item) in subjects],
+        )
+    ready = sum(workload.workload.status.available >= workload.workload.replicas for workload in workloads)
+    return PlaceHealth(assessment, len(workloads), ready)
 
 
-async def _changes(ledger: LedgerReader, records: Sequence[Record], here: _Here) -> Sequence[Change]:
+async def _list_bot_changes(
+    ledger: LedgerReader, records: Sequence[AuditRecord], is_in_scope: _ScopeFilter
+) -> Sequence[ReportedChange]:
     """Return the newest of what was changed through the bot."""
-    changes: list[Change] = []
+    changes: list[ReportedChange] = []
     for name in dict.fromkeys(record.action for record in reversed(records) if record.kind == "STARTED"):
-        one = await ledger.action(name)
-        if here(one.place, one.names) and any(target.api_version != OURS for target in one.targets):
-            failed = one.state is State.FAILED
-            changes.append(Change(one.began or one.created, f"@{one.actor.name}", one.summary, failed))
-        if len(changes) == _MOST_CHANGES:
+        action = await ledger.get_action(name)
+        if is_in_scope(action.place, action.names) and any(
+            target.api_version != INTERNAL_API_VERSION for target in action.targets
+        ):
+            failed = action.state is ActionState.FAILED
+            changes.append(
+                ReportedChange(action.began or action.created, f"@{action.actor.name}", action.summary, failed)
+            )
+        if len(changes) == _MAX_CHANGES:
             break
     return changes
 
 
-def _by_other_tools(snapshot: ClusterSnapshot, place: Place, since: datetime, here: _Here) -> Iterator[Change]:
+def _list_external_changes(
+    snapshot: ClusterSnapshot, place: Place, since: datetime, is_in_scope: _ScopeFilter
+) -> Iterator[ReportedChange]:
     """Yield the last change that each other tool made to a workload."""
     for item in snapshot.workloads or ():
-        one = item.workload
-        where = "" if place.namespace else f" in {one.place.namespace}"
-        if here(one.place, (one.name,)):
+        workload = item.workload
+        place_text = "" if place.namespace else f" in {workload.place.namespace}"
+        if is_in_scope(workload.place, (workload.name,)):
             yield from (
-                Change(edit.at, tool(edit.manager), f"changed {one.label}{where}")
-                for edit in one.edits
+                ReportedChange(edit.at, name_tool(edit.manager), f"changed {workload.label}{place_text}")
+                for edit in workload.edits
                 if edit.at and edit.at >= since
             )
 
 
-def _newest(*changes: Iterable[Change]) -> Sequence[Change]:
-    return sorted(chain(*changes), key=lambda one: one.at)[-_MOST_CHANGES:]
+def _take_newest(*changes: Iterable[ReportedChange]) -> Sequence[ReportedChange]:
+    return sorted(chain(*changes), key=lambda reported_change: reported_change.at)[-_MAX_CHANGES:]
 
 
-def _deploys(records: Iterable[Record], here: _Here) -> Mapping[str, Deploys]:
+def _count_deploys(records: Iterable[AuditRecord], is_in_scope: _ScopeFilter) -> Mapping[str, DeployCounts]:
     """Count the deploys of each app."""
-    found: defaultdict[str, Deploys] = defaultdict(Deploys)
+    counts: defaultdict[str, DeployCounts] = defaultdict(DeployCounts)
     for record in records:
-        match [word.text for word in words(record.line)]:
-            case ["deploy", app, *_] if here(record.place, (app,)):
+        match [word.text for word in tokenize(record.line)]:
+            case ["deploy", app, *_] if is_in_scope(record.place, (app,)):
                 began, failed = (int(record.kind == kind) for kind in ("STARTED", "FAILED"))
-                found[app] = Deploys(found[app].total + began, found[app].failed + failed)
-    return found
+                counts[app] = DeployCounts(counts[app].total + began, counts[app].failed + failed)
+    return counts

@@ -7,14 +7,14 @@ from dataclasses import dataclass, field, replace
 from types import MappingProxyType
 
 from bot.core.clock import Clock
-from bot.core.cluster import Clusters, Reach
+from bot.core.cluster import Clusters, NamespaceScope
 from bot.core.errors import Forbidden, SteersmanError, StoreUnavailable, Unavailable
-from bot.core.health.checks.history import take_scores
-from bot.core.health.digest.sampling import add_sample, replaced
+from bot.core.health.checks.history import compute_scores
+from bot.core.health.digest.sampling import add_sample, find_replaced_revisions
 from bot.core.health.reading import read_snapshot
-from bot.core.ledger import Fate, Ledger, RevisionFate
-from bot.core.policy.rules import THE_OBSERVER
-from bot.core.samples import HOUR, Samples, hour_of
+from bot.core.ledger import Ledger, RevisionOutcome, RevisionRecord
+from bot.core.policy.rules import OBSERVER_IDENTITY
+from bot.core.samples import HOUR, SampleStore, floor_to_hour
 
 
 @dataclass(frozen=True, slots=True)
@@ -22,7 +22,7 @@ class Sampler:
     """Samples clusters. `log` is called with the reason when a cluster starts to fail."""
 
     clusters: Clusters
-    samples: Samples
+    samples: SampleStore
     ledger: Ledger
     clock: Clock
     log: Callable[[str, SteersmanError], None]
@@ -30,11 +30,11 @@ class Sampler:
 
     async def sample_all(self) -> None:
         """Add one sample of each cluster. One that cannot be read has a gap then."""
-        await asyncio.gather(*(self._try(cluster) for cluster in self.clusters.names))
+        await asyncio.gather(*(self._try_sample(cluster) for cluster in self.clusters.names))
 
-    async def _try(self, cluster: str) -> None:
+    async def _try_sample(self, cluster: str) -> None:
         try:
-            await self._sample(cluster)
+            await self._sample_cluster(cluster)
         except StoreUnavailable:
             return
         except SteersmanError as error:
@@ -44,25 +44,29 @@ class Sampler:
         else:
             self._failing.discard(cluster)
 
-    async def _sample(self, cluster: str) -> None:
-        reader = self.clusters.reader(cluster, THE_OBSERVER, Reach(("*",)))
+    async def _sample_cluster(self, cluster: str) -> None:
+        reader = self.clusters.get_reader(cluster, OBSERVER_IDENTITY, NamespaceScope(("*",)))
         snapshot = await read_snapshot(reader, None)
         now = self.clock.now()
         # Read each time: another replica may have taken samples meanwhile.
-        known = await self.samples.hours(cluster, hour_of(now) - HOUR)
-        before = known[-1] if known else None
+        recent_hours = await self.samples.list_hours(cluster, floor_to_hour(now) - HOUR)
+        before = recent_hours[-1] if recent_hours else None
         hour = add_sample(before, snapshot, now)
         if hour is None:
             return
         if not hour.scores:
             with suppress(Forbidden, Unavailable):  # the next sample tries again
-                hour = replace(hour, scores=await take_scores(reader, now))
+                hour = replace(hour, scores=await compute_scores(reader, now))
         if before is not None:
-            for uid, revision in replaced(before, snapshot):
-                await self.ledger.fate(RevisionFate(uid, revision, Fate.HEALTHY_BEFORE, before.at))
-        await self.samples.keep(hour)
+            for uid, revision in find_replaced_revisions(before, snapshot):
+                await self.ledger.record_revision(
+                    RevisionRecord(uid, revision, RevisionOutcome.HEALTHY_BEFORE, before.at)
+                )
+        await self.samples.save_hour(hour)
         if before is not None and before.hour != hour.hour:  # only the newest hour is compared with the next sample
-            nothing: MappingProxyType[str, str] = MappingProxyType({})
-            same = set(hour.scores)
-            changed = tuple(one for one in before.scores if one not in same)
-            await self.samples.keep(replace(before, restarts=MappingProxyType({}), well=nothing, scores=changed))
+            empty: MappingProxyType[str, str] = MappingProxyType({})
+            current_scores = set(hour.scores)
+            changed = tuple(score for score in before.scores if score not in current_scores)
+            await self.samples.save_hour(
+                replace(before, restarts=MappingProxyType({}), healthy_revisions=empty, scores=changed)
+            )

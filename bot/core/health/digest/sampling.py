@@ -6,17 +6,17 @@ from dataclasses import replace
 from datetime import datetime, timedelta
 from typing import Final
 
-from bot.core.health.assess import assess
-from bot.core.health.digest.trends import joined
+from bot.core.health.assess import assess_cluster
+from bot.core.health.digest.trends import merge_sampled_problems
 from bot.core.health.problem import Problem, Rule, Severity, Subject
-from bot.core.health.snapshots.cluster import ClusterSnapshot, Facts
+from bot.core.health.snapshots.cluster import ClusterIndex, ClusterSnapshot
 from bot.core.health.snapshots.workloads import WorkloadSnapshot
 from bot.core.pod import Pod
-from bot.core.samples import Counts, SampledHour, SeenProblem, hour_of
-from bot.core.workload import Kind
+from bot.core.samples import Counts, SampledHour, SampledProblem, floor_to_hour
+from bot.core.workload import WorkloadKind
 
 _OUT_OF_MEMORY: Final = "OOMKilled"
-_CALM: Final = timedelta(minutes=5)  # a container that crashes again and again is ready for a while in between
+_STABLE_AFTER: Final = timedelta(minutes=5)  # a container that crashes again and again is ready for a while in between
 
 
 def add_sample(before: SampledHour | None, snapshot: ClusterSnapshot, now: datetime) -> SampledHour | None:
@@ -24,17 +24,17 @@ def add_sample(before: SampledHour | None, snapshot: ClusterSnapshot, now: datet
 
     Return None where the workloads or the pods could not be read: that is no sample.
     """
-    if snapshot.workloads is None or snapshot.pods is None:
+    if snapshot.workloads is None or snapshot.list_pod_usage is None:
         return None
-    facts = Facts(snapshot, now)
-    hour = SampledHour(snapshot.cluster, hour_of(now), now)
+    index = ClusterIndex(snapshot, now)
+    hour = SampledHour(snapshot.cluster, floor_to_hour(now), now)
     if before is not None and before.hour == hour.hour:
         hour = before
     workloads = defaultdict(Counts, hour.workloads)
     namespaces = defaultdict(Counts, hour.namespaces)
-    for subject, counts in _counted(facts, None if before is None else before.restarts):
+    for subject, counts in _count_workloads(index, None if before is None else before.restarts):
         namespaces[subject.place.namespace] += counts
-        if counts.ready < counts.wanted or counts.restarts:
+        if counts.ready < counts.desired or counts.restarts:
             workloads[f"{subject.place.namespace}/{subject.label}"] += counts
     return replace(
         hour,
@@ -42,81 +42,86 @@ def add_sample(before: SampledHour | None, snapshot: ClusterSnapshot, now: datet
         samples=hour.samples + 1,
         namespaces=dict(namespaces),
         workloads=dict(workloads),
-        problems=_merged(hour.problems, assess(snapshot, now).problems, now),
-        restarts=_counters(facts.pods),
-        well=dict(_running_well(facts)),
+        problems=_merge_problems(hour.problems, assess_cluster(snapshot, now).problems, now),
+        restarts=_count_restarts(index.list_pod_usage),
+        healthy_revisions=dict(_find_healthy_revisions(index)),
     )
 
 
-def replaced(before: SampledHour, snapshot: ClusterSnapshot) -> Iterator[tuple[str, str]]:
+def find_replaced_revisions(before: SampledHour, snapshot: ClusterSnapshot) -> Iterator[tuple[str, str]]:
     """Yield the revisions that ran well until another took their place, each with the uid of its workload."""
-    facts = Facts(snapshot, before.at)
-    for item in facts.workloads:
-        revision = before.well.get(item.workload.uid)
-        if revision is not None and _revisions(facts, item) - {revision}:
+    index = ClusterIndex(snapshot, before.at)
+    for item in index.workloads:
+        revision = before.healthy_revisions.get(item.workload.uid)
+        if revision is not None and _list_revisions(index, item) - {revision}:
             yield item.workload.uid, revision
 
 
-def _counted(facts: Facts, before: Mapping[str, int] | None) -> Iterator[tuple[Subject, Counts]]:
+def _count_workloads(index: ClusterIndex, before: Mapping[str, int] | None) -> Iterator[tuple[Subject, Counts]]:
     """Yield what this sample counts of each workload. Without an earlier sample no restart is known to be new."""
-    for item in facts.workloads:
-        subject = facts.of_workload(item)
-        wanted = item.workload.replicas
-        counts = Counts(wanted, min(item.workload.status.available, wanted))
+    for item in index.workloads:
+        subject = index.get_workload_subject(item)
+        desired = item.workload.replicas
+        counts = Counts(desired, min(item.workload.status.available, desired))
         if before is not None:
-            for key, restarts, killed in _restarted(facts.pods_of(subject)):
+            for key, restarts, killed in _iter_restarted_containers(index.list_pods(subject)):
                 if (more := restarts - before.get(key, 0)) > 0:
-                    counts += Counts(restarts=more, killed=int(killed))
+                    counts += Counts(restarts=more, oom_kills=int(killed))
         yield subject, counts
 
 
-def _restarted(pods: Iterable[Pod]) -> Iterator[tuple[str, int, bool]]:
+def _iter_restarted_containers(pods: Iterable[Pod]) -> Iterator[tuple[str, int, bool]]:
     """Yield the containers that have ever restarted: a key, how often, and whether the last was an OOM kill."""
     for pod in pods:
         for container in pod.containers:
             if container.restarts and (container.sidecar or not container.init):
-                ended = container.terminated or container.last
+                ended = container.terminated or container.last_termination
                 yield f"{pod.uid}/{container.name}", container.restarts, bool(ended and ended.reason == _OUT_OF_MEMORY)
 
 
-def _counters(pods: Iterable[Pod]) -> Mapping[str, int]:
-    return {key: restarts for key, restarts, _ in _restarted(pods)}
+def _count_restarts(pods: Iterable[Pod]) -> Mapping[str, int]:
+    return {key: restarts for key, restarts, _ in _iter_restarted_containers(pods)}
 
 
-def _merged(known: Sequence[SeenProblem], found: Iterable[Problem], now: datetime) -> tuple[SeenProblem, ...]:
+def _merge_problems(
+    earlier: Sequence[SampledProblem], current: Iterable[Problem], now: datetime
+) -> tuple[SampledProblem, ...]:
     """Return the problems of an hour with those of one more sample: what is broken, and autoscalers at their limit."""
-    problems = {(one.namespace, one.label, one.rule): one for one in known}
-    for one in found:
-        if one.severity is Severity.INFO and one.rule is not Rule.AUTOSCALER_AT_MAXIMUM:
+    problems = {
+        (sampled_problem.namespace, sampled_problem.label, sampled_problem.rule): sampled_problem
+        for sampled_problem in earlier
+    }
+    for problem in current:
+        if problem.severity is Severity.INFO and problem.rule is not Rule.AUTOSCALER_AT_MAXIMUM:
             continue
-        subject = one.subject
-        key = (subject.place.namespace, subject.label, one.rule.value)
-        seen = SeenProblem(*key, one.title, one.severity.value, now, now)
-        problems[key] = joined(problems[key], seen) if key in problems else seen
+        subject = problem.subject
+        key = (subject.place.namespace, subject.label, problem.rule.value)
+        sampled = SampledProblem(*key, problem.title, problem.severity.value, now, now)
+        problems[key] = merge_sampled_problems(problems[key], sampled) if key in problems else sampled
     return tuple(problems.values())
 
 
-def _running_well(facts: Facts) -> Iterator[tuple[str, str]]:
+def _find_healthy_revisions(index: ClusterIndex) -> Iterator[tuple[str, str]]:
     """Yield the uid of each workload that has been complete for a while, with its one revision."""
-    for item in facts.workloads:
-        workload, pods = item.workload, facts.pods_of(facts.of_workload(item))
-        now, revisions = workload.status, _revisions(facts, item)
-        complete = 0 < workload.replicas == now.available == now.updated == len(pods)
-        observed = now.observed_generation >= workload.generation
-        if len(revisions) == 1 and observed and complete and all(_calm(pod, facts.now) for pod in pods):
+    for item in index.workloads:
+        workload, pods = item.workload, index.list_pods(index.get_workload_subject(item))
+        status, revisions = workload.status, _list_revisions(index, item)
+        complete = 0 < workload.replicas == status.available == status.updated == len(pods)
+        observed = status.observed_generation >= workload.generation
+        if len(revisions) == 1 and observed and complete and all(_is_stable(pod, index.now) for pod in pods):
             yield workload.uid, next(iter(revisions))
 
 
-def _calm(pod: Pod, now: datetime) -> bool:
-    return pod.ready and pod.turned is not None and now - pod.turned >= _CALM
+def _is_stable(pod: Pod, now: datetime) -> bool:
+    return pod.ready and pod.ready_changed_at is not None and now - pod.ready_changed_at >= _STABLE_AFTER
 
 
-def _revisions(facts: Facts, item: WorkloadSnapshot) -> frozenset[str]:
+def _list_revisions(index: ClusterIndex, item: WorkloadSnapshot) -> frozenset[str]:
     """Return the names of the revisions that a workload runs or rolls out; none for a kind whose pods do not tell."""
     match item.workload.kind:
-        case Kind.DEPLOYMENT:
-            return frozenset(pod.owner for pod in facts.pods_of(facts.of_workload(item)) if not pod.deleting)
-        case Kind.STATEFUL_SET:
+        case WorkloadKind.DEPLOYMENT:
+            return frozenset(pod.owner for pod in index.list_pods(index.get_workload_subject(item)) if not pod.deleting)
+        case WorkloadKind.STATEFUL_SET:
             return frozenset({item.workload.status.update_revision} - {""})
-        case Kind.DAEMON_SET:
+        case WorkloadKind.DAEMON_SET:
             return frozenset()

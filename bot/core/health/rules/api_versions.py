@@ -3,20 +3,20 @@
 from collections.abc import Iterator
 
 from bot.core.health.problem import Problem, Rule, Severity
-from bot.core.health.snapshots.cluster import Facts
+from bot.core.health.snapshots.cluster import ClusterIndex
 
 
-def deprecated_apis(facts: Facts) -> Iterator[Problem]:
+def find_deprecated_apis(index: ClusterIndex) -> Iterator[Problem]:
     """Yield the objects that were last written with a deprecated API version."""
-    for one in (*facts.cron_jobs, *facts.autoscalers, *facts.budgets, *facts.ingresses, *facts.certificates):
-        if one.old_api:
-            writer, version = one.old_api
+    for item in (*index.cron_jobs, *index.autoscalers, *index.budgets, *index.ingresses, *index.certificates):
+        if item.deprecated_api:
+            writer, version = item.deprecated_api
             yield Problem(
                 rule=Rule.DEPRECATED_API,
                 severity=Severity.INFO,
-                subject=facts.of(one),
+                subject=index.get_subject(item),
                 title=f"written with the deprecated API {version}",
                 sentence=f"{writer} last wrote it as {version}. That fails on a cluster without this API version.",
-                command=f"show {facts.of(one).label}",
+                command=f"show {index.get_subject(item).label}",
                 since=None,
             )

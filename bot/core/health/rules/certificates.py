@@ -5,52 +5,54 @@ from datetime import timedelta
 from typing import Final
 
 from bot.core.health.problem import Problem, Rule, Severity
-from bot.core.health.snapshots.cluster import Facts
-from bot.core.health.snapshots.objects import condition
-from bot.core.text.durations import span
+from bot.core.health.snapshots.cluster import ClusterIndex
+from bot.core.health.snapshots.objects import find_condition
+from bot.core.text.durations import format_rounded_duration
 
 _NOTICE: Final = ((timedelta(days=3), Severity.CRITICAL), (timedelta(days=14), Severity.WARNING))
 _FIRST_NOTICE: Final = timedelta(days=30)
-_RENEWS: Final = timedelta(hours=1)  # a renewal takes a few minutes, and is tried again
-_HOLD: Final = timedelta(hours=1)
+_RENEWAL_GRACE: Final = timedelta(hours=1)  # a renewal takes a few minutes, and is tried again
+_PENDING_FOR: Final = timedelta(hours=1)
 
 
-def expiring_certificates(facts: Facts) -> Iterator[Problem]:
+def find_expiring_certificates(index: ClusterIndex) -> Iterator[Problem]:
     """Yield the certificates that run out within a month and should have been renewed: some last for days only."""
-    for certificate in facts.certificates:
-        if certificate.expires is None or (certificate.renews and facts.now < certificate.renews + _RENEWS):
+    for certificate in index.certificates:
+        if certificate.expires is None or (certificate.renews and index.now < certificate.renews + _RENEWAL_GRACE):
             continue
-        left = certificate.expires - facts.now
-        if left >= _FIRST_NOTICE:
+        remaining = certificate.expires - index.now
+        if remaining >= _FIRST_NOTICE:
             continue
         hosts = ", ".join(certificate.hosts) or certificate.name
-        over = left <= timedelta()
+        expired = remaining <= timedelta()
         yield Problem(
             rule=Rule.CERTIFICATE_EXPIRES,
-            severity=next((severity for notice, severity in _NOTICE if left < notice), Severity.INFO),
-            subject=facts.of(certificate),
-            title="certificate has expired" if over else f"certificate expires in {span(left)}",
-            sentence=f"The certificate for {hosts} {'has expired' if over else f'expires in {span(left)}'}.",
+            severity=next((severity for notice, severity in _NOTICE if remaining < notice), Severity.INFO),
+            subject=index.get_subject(certificate),
+            title="certificate has expired"
+            if expired
+            else f"certificate expires in {format_rounded_duration(remaining)}",
+            sentence=f"The certificate for {hosts} {'has expired' if expired else f'expires in {format_rounded_duration(remaining)}'}.",
             command=f"show certificate/{certificate.name}",
             since=certificate.renews,
             values=(("expires", f"{certificate.expires:%Y-%m-%d %H:%M} UTC"),),
         )
 
 
-def unissued_certificates(facts: Facts) -> Iterator[Problem]:
+def find_unissued_certificates(index: ClusterIndex) -> Iterator[Problem]:
     """Yield the certificates that their issuer does not issue or renew."""
-    for certificate in facts.certificates:
-        ready = condition(certificate.conditions, "Ready", "False")
+    for certificate in index.certificates:
+        ready = find_condition(certificate.conditions, "Ready", "False")
         if ready is None:
             continue
         yield Problem(
             rule=Rule.CERTIFICATE_NOT_ISSUED,
             severity=Severity.WARNING,
-            subject=facts.of(certificate),
+            subject=index.get_subject(certificate),
             title="certificate is not issued",
             sentence=f"Certificate {certificate.name} is not ready: {ready.message.rstrip('.') or ready.reason}.",
             command=f"show certificate/{certificate.name}",
             since=ready.since,
-            hold=_HOLD,
+            pending_for=_PENDING_FOR,
             values=(("reason", ready.reason),),
         )

@@ -12,41 +12,41 @@ from bot.core.pod import CRASH_LOOP_BACK_OFF, ContainerState, Terminated
 # with the sixth restart, the restarts after that tell it too.
 _FIRST_WAIT: Final = timedelta(seconds=10)
 _LONGEST_WAIT: Final = timedelta(minutes=5)
-_RESTARTS_BEFORE: Final = 6
-_CALM: Final = timedelta(minutes=10)
-_RESTARTS: Final = 3
-_REMEMBERED: Final = timedelta(minutes=60)
-_SLACK: Final = timedelta(seconds=30)
+_RESTARTS_TO_LONGEST_WAIT: Final = 6
+_BACK_OFF_RESET: Final = timedelta(minutes=10)
+_MIN_RESTARTS: Final = 3
+_OOM_WINDOW: Final = timedelta(minutes=60)
+_TOLERANCE: Final = timedelta(seconds=30)
 
 
-def crashing_since(container: ContainerState, now: datetime) -> datetime | None:
+def estimate_crash_start(container: ContainerState, now: datetime) -> datetime | None:
     """Return since when, at least, a container has been crashing again and again; None where it does not.
 
     Between two crashes it runs, and may even be ready: it has recovered once it runs longer than it did before.
     """
-    begun = container.running or (container.terminated.started if container.terminated else None)
-    ended = container.last if begun else container.last or container.terminated
-    if container.restarts < _RESTARTS or ended is None or ended.finished is None:
+    run_started = container.running_since or (container.terminated.started if container.terminated else None)
+    ended = container.last_termination if run_started else container.last_termination or container.terminated
+    if container.restarts < _MIN_RESTARTS or ended is None or ended.finished is None:
         return None
     started = ended.started or ended.finished
     lasted = ended.finished - started
-    if lasted >= _CALM or (container.running and now - container.running > lasted + _SLACK):
+    if lasted >= _BACK_OFF_RESET or (container.running_since and now - container.running_since > lasted + _TOLERANCE):
         return None
-    waited = begun - ended.finished if begun else _wait(container)
+    waited = run_started - ended.finished if run_started else _parse_back_off(container)
     before = started - max(timedelta(), waited - _FIRST_WAIT)
-    more = container.restarts - _RESTARTS_BEFORE - bool(begun) if waited >= _LONGEST_WAIT else 0
+    more = container.restarts - _RESTARTS_TO_LONGEST_WAIT - bool(run_started) if waited >= _LONGEST_WAIT else 0
     return before - max(0, more) * (_LONGEST_WAIT + lasted)
 
 
-def out_of_memory(container: ContainerState, now: datetime) -> Terminated | None:
+def find_oom_kill(container: ContainerState, now: datetime) -> Terminated | None:
     """Return the newest run that was killed for its memory, for an hour. An exit code of 137 alone proves nothing."""
-    ended = container.terminated or container.last
+    ended = container.terminated or container.last_termination
     if ended is None or ended.reason != "OOMKilled" or ended.finished is None:
         return None
-    return ended if now - ended.finished < _REMEMBERED else None
+    return ended if now - ended.finished < _OOM_WINDOW else None
 
 
-def _wait(container: ContainerState) -> timedelta:
+def _parse_back_off(container: ContainerState) -> timedelta:
     """Return the wait that the kubelet names: `back-off 2m40s restarting failed container=…`."""
     waiting = container.waiting
     words = waiting.message.split() if waiting is not None and waiting.reason == CRASH_LOOP_BACK_OFF else []

@@ -5,43 +5,43 @@ from collections.abc import Iterator, Sequence
 
 from bot.core.health.problem import Problem, Rule, Subject
 from bot.core.health.rules import owners
-from bot.core.health.rules.pod_troubles import Trouble, troubles
-from bot.core.health.snapshots.cluster import Facts
+from bot.core.health.rules.pod_troubles import PodProblem, diagnose_pod
+from bot.core.health.snapshots.cluster import ClusterIndex
 
 
-def pod_problems(facts: Facts) -> Iterator[Problem]:
+def find_pod_problems(index: ClusterIndex) -> Iterator[Problem]:
     """Yield what keeps pods from running. Pods that end, or are ended on purpose, do not count."""
-    seen: defaultdict[tuple[Rule, Subject], list[Trouble]] = defaultdict(list)
-    for pod in facts.pods:
-        if not (pod.deleting or pod.disrupted or pod.phase in ("Succeeded", "Failed")):
-            for trouble in troubles(facts, pod):
-                seen[trouble.rule, facts.owner(pod)].append(trouble)
-    for (_, subject), found in seen.items():
-        yield _problem(facts, subject, found)
+    by_rule_and_owner: defaultdict[tuple[Rule, Subject], list[PodProblem]] = defaultdict(list)
+    for pod in index.list_pod_usage:
+        if not (pod.deleting or pod.disruption_reason or pod.phase in ("Succeeded", "Failed")):
+            for pod_problem in diagnose_pod(index, pod):
+                by_rule_and_owner[pod_problem.rule, index.get_owner(pod)].append(pod_problem)
+    for (_, subject), problems in by_rule_and_owner.items():
+        yield _merge_pod_problems(index, subject, problems)
 
 
-def _problem(facts: Facts, subject: Subject, found: Sequence[Trouble]) -> Problem:
-    first = min(found, key=lambda trouble: (trouble.due, trouble.pod.name))
-    pods = tuple(dict.fromkeys(trouble.pod.name for trouble in found))
+def _merge_pod_problems(index: ClusterIndex, subject: Subject, problems: Sequence[PodProblem]) -> Problem:
+    first = min(problems, key=lambda pod_problem: (pod_problem.due, pod_problem.pod.name))
+    pods = tuple(dict.fromkeys(pod_problem.pod.name for pod_problem in problems))
     return Problem(
         rule=first.rule,
-        severity=owners.severity(facts, subject),
+        severity=owners.rate_severity(index, subject),
         subject=subject,
         title=first.title,
         sentence=first.sentence,
-        command=_command(facts, subject, first),
+        command=_suggest_command(index, subject, first),
         since=first.since,
-        hold=first.due - first.since,
-        values=(*owners.counts(facts, subject), *first.values),
-        pods=pods,
-        nodes=frozenset(trouble.pod.node for trouble in found),
-        shared=first.shared,
+        pending_for=first.due - first.since,
+        values=(*owners.describe_ready_count(index, subject), *first.values),
+        list_pod_usage=pods,
+        list_node_usage=frozenset(pod_problem.pod.node for pod_problem in problems),
+        shared_cause=first.shared_cause,
     )
 
 
-def _command(facts: Facts, subject: Subject, trouble: Trouble) -> str:
-    match trouble.rule:
+def _suggest_command(index: ClusterIndex, subject: Subject, pod_problem: PodProblem) -> str:
+    match pod_problem.rule:
         case Rule.CRASH_LOOP | Rule.OUT_OF_MEMORY | Rule.NOT_READY:
-            return owners.logs(facts, subject, trouble.pod.name)
+            return owners.build_logs_command(index, subject, pod_problem.pod.name)
         case _:
-            return owners.cure(facts, subject)
+            return owners.suggest_fix_command(index, subject)

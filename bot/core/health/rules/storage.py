@@ -6,81 +6,95 @@ from datetime import timedelta
 from typing import Final
 
 from bot.core.health.problem import Problem, Rule, Severity, Subject
-from bot.core.health.snapshots.cluster import Facts
+from bot.core.health.snapshots.cluster import ClusterIndex
 from bot.core.health.snapshots.storage import ClaimSnapshot
 from bot.core.pod import Pod
 
-_HOLD: Final = timedelta(minutes=5)
-_HOLD_FILE_SYSTEM: Final = timedelta(minutes=15)
+_PENDING_FOR: Final = timedelta(minutes=5)
+_FILE_SYSTEM_PENDING_FOR: Final = timedelta(minutes=15)
 _ERRORS: Final = frozenset({"ControllerResizeError", "NodeResizeError", "ModifyVolumeError"})
-_UNFINISHED: Final = "FileSystemResizePending"
+_RESIZE_PENDING: Final = "FileSystemResizePending"
 
 
-def unbound_claims(facts: Facts) -> Iterator[Problem]:
+def find_unbound_claims(index: ClusterIndex) -> Iterator[Problem]:
     """Yield the claims whose volume is lost, and those that pods wait for.
 
     A claim may wait for its first pod by design, and a pod for a node: both are told apart from a claim in trouble.
     """
-    users = _users(facts)
-    for claim in facts.claims:
+    users = _index_pods_by_claim(index)
+    for claim in index.claims:
         pods = users[claim.namespace, claim.name]
         failed = [
             event
-            for event in facts.events_of(claim.kind, claim.namespace, claim.name)
+            for event in index.list_events(claim.kind, claim.namespace, claim.name)
             if event.reason == "ProvisioningFailed"
         ]
         lost = claim.phase == "Lost"
         waiting = [pod for pod in pods if not pod.unschedulable or "volume" in pod.unschedulable.lower()]
         if not lost and (claim.phase != "Pending" or not (failed or waiting)):
             continue
-        why = f": {failed[-1].message.rstrip('.')}" if failed else ""
+        reason = f": {failed[-1].message.rstrip('.')}" if failed else ""
         yield Problem(
             rule=Rule.CLAIM_UNBOUND,
             severity=Severity.CRITICAL if lost else Severity.WARNING,
-            subject=_subject(facts, claim, pods),
+            subject=_get_subject(index, claim, pods),
             title="volume is lost" if lost else "volume claim is not bound",
-            sentence=f"Volume claim {claim.name} has {'lost its' if lost else 'no'} volume{why}.",
+            sentence=f"Volume claim {claim.name} has {'lost its' if lost else 'no'} volume{reason}.",
             command=f"show pvc/{claim.name}",
             since=None if lost else max(claim.created, min((pod.created for pod in pods), default=claim.created)),
-            hold=timedelta() if lost else _HOLD,
+            pending_for=timedelta() if lost else _PENDING_FOR,
             values=(("claim", claim.name), ("phase", claim.phase), ("storage class", claim.storage_class or "default")),
-            pods=tuple(pod.name for pod in pods),
+            list_pod_usage=tuple(pod.name for pod in pods),
         )
 
 
-def unfinished_resizes(facts: Facts) -> Iterator[Problem]:
+def find_unfinished_resizes(index: ClusterIndex) -> Iterator[Problem]:
     """Yield the claims that were asked to grow and do not."""
-    users = _users(facts)
-    for claim in facts.claims:
-        told = [one for one in claim.conditions if one.status == "True" and one.type in (*_ERRORS, _UNFINISHED)]
-        if not told and not claim.infeasible:
+    users = _index_pods_by_claim(index)
+    for claim in index.claims:
+        resize_conditions = [
+            condition
+            for condition in claim.conditions
+            if condition.status == "True" and condition.type in (*_ERRORS, _RESIZE_PENDING)
+        ]
+        if not resize_conditions and not claim.infeasible:
             continue
-        pending = bool(told) and all(one.type == _UNFINISHED for one in told) and not claim.infeasible
-        why = "it grows when its pod restarts" if pending else told[0].message.rstrip(".") if told else "refused"
+        pending = (
+            bool(resize_conditions)
+            and all(condition.type == _RESIZE_PENDING for condition in resize_conditions)
+            and not claim.infeasible
+        )
+        reason = (
+            "it grows when its pod restarts"
+            if pending
+            else resize_conditions[0].message.rstrip(".")
+            if resize_conditions
+            else "refused"
+        )
         yield Problem(
             rule=Rule.CLAIM_RESIZE,
             severity=Severity.WARNING,
-            subject=_subject(facts, claim, users[claim.namespace, claim.name]),
+            subject=_get_subject(index, claim, users[claim.namespace, claim.name]),
             title="volume does not grow",
-            sentence=f"Volume claim {claim.name} has {claim.size} instead of {claim.wanted}: {why}.",
+            sentence=f"Volume claim {claim.name} has {claim.size} instead of {claim.requested_size}: {reason}.",
             command=f"show pvc/{claim.name}",
-            since=min((one.since for one in told if one.since), default=None),
-            hold=_HOLD_FILE_SYSTEM if pending else _HOLD,
-            values=(("claim", claim.name), ("size", claim.size), ("wanted", claim.wanted)),
+            since=min((condition.since for condition in resize_conditions if condition.since), default=None),
+            pending_for=_FILE_SYSTEM_PENDING_FOR if pending else _PENDING_FOR,
+            values=(("claim", claim.name), ("size", claim.size), ("wanted", claim.requested_size)),
         )
 
 
-def _users(facts: Facts) -> defaultdict[tuple[str, str], list[Pod]]:
+def _index_pods_by_claim(index: ClusterIndex) -> defaultdict[tuple[str, str], list[Pod]]:
     """Return the pods that mount each claim."""
-    found: defaultdict[tuple[str, str], list[Pod]] = defaultdict(list)
-    for pod in facts.pods:
+    pods_by_claim: defaultdict[tuple[str, str], list[Pod]] = defaultdict(list)
+    for pod in index.list_pod_usage:
         for claim in pod.claims:
-            found[pod.namespace, claim].append(pod)
-    return found
+            pods_by_claim[pod.namespace, claim].append(pod)
+    return pods_by_claim
 
 
-def _subject(facts: Facts, claim: ClaimSnapshot, pods: Sequence[Pod]) -> Subject:
+def _get_subject(index: ClusterIndex, claim: ClaimSnapshot, pods: Sequence[Pod]) -> Subject:
     """Return the workload whose pods mount a claim, else the claim."""
     if pods:
-        return facts.owner(pods[0])
-    return facts.of(claim)
+        return index.get_owner(pods[0])
+    return index.get_subject(claim)

@@ -3,8 +3,8 @@
 from dataclasses import dataclass
 from typing import ClassVar
 
-from bot.core.health.snapshots.objects import ObjectSnapshot, conditions, identity, old_api
-from bot.core.json_values import Json, number, pick, text
+from bot.core.health.snapshots.objects import ObjectSnapshot, find_deprecated_api, parse_common_fields, parse_conditions
+from bot.core.json_values import Json, get_int, get_path, get_text
 from bot.core.workload import Condition
 
 
@@ -22,16 +22,16 @@ class AutoscalerSnapshot(ObjectSnapshot):
     conditions: tuple[Condition, ...]
 
 
-def autoscaler_snapshot(manifest: Json) -> AutoscalerSnapshot:
+def parse_autoscaler_snapshot(manifest: Json) -> AutoscalerSnapshot:
     """Return a HorizontalPodAutoscaler (autoscaling/v2) of the API as a snapshot."""
-    least = pick(manifest, "spec.minReplicas")
+    min_replicas = get_path(manifest, "spec.minReplicas")
     return AutoscalerSnapshot(
-        **identity(manifest),
-        old_api=old_api(manifest),
-        target_kind=text(manifest, "spec.scaleTargetRef.kind"),
-        target=text(manifest, "spec.scaleTargetRef.name"),
-        minimum=least if isinstance(least, int) else 1,
-        maximum=number(manifest, "spec.maxReplicas"),
-        current=number(manifest, "status.currentReplicas"),
-        conditions=conditions(manifest),
+        **parse_common_fields(manifest),
+        deprecated_api=find_deprecated_api(manifest),
+        target_kind=get_text(manifest, "spec.scaleTargetRef.kind"),
+        target=get_text(manifest, "spec.scaleTargetRef.name"),
+        minimum=min_replicas if isinstance(min_replicas, int) else 1,
+        maximum=get_int(manifest, "spec.maxReplicas"),
+        current=get_int(manifest, "status.currentReplicas"),
+        conditions=parse_conditions(manifest),
     )

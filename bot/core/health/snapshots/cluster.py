@@ -27,11 +27,11 @@ class ClusterSnapshot:
     """
 
     cluster: str
-    pods: Sequence[Pod] | None = None
+    list_pod_usage: Sequence[Pod] | None = None
     workloads: Sequence[WorkloadSnapshot] | None = None
     jobs: Sequence[JobSnapshot] | None = None
     cron_jobs: Sequence[CronJobSnapshot] | None = None
-    nodes: Sequence[NodeSnapshot] | None = None
+    list_node_usage: Sequence[NodeSnapshot] | None = None
     namespaces: Sequence[NamespaceSnapshot] | None = None
     claims: Sequence[ClaimSnapshot] | None = None
     autoscalers: Sequence[AutoscalerSnapshot] | None = None
@@ -44,17 +44,17 @@ class ClusterSnapshot:
     events: Sequence[Event] | None = None
 
 
-class Facts:
+class ClusterIndex:
     """A snapshot with indexes, and the time at which it is judged. A list that could not be read is empty here."""
 
     def __init__(self, snapshot: ClusterSnapshot, now: datetime) -> None:
         self.cluster = snapshot.cluster
         self.now = now
-        self.pods = snapshot.pods or ()
+        self.list_pod_usage = snapshot.list_pod_usage or ()
         self.workloads = snapshot.workloads or ()
         self.jobs = snapshot.jobs or ()
         self.cron_jobs = snapshot.cron_jobs or ()
-        self.nodes = snapshot.nodes or ()
+        self.list_node_usage = snapshot.list_node_usage or ()
         self.claims = snapshot.claims or ()
         self.autoscalers = snapshot.autoscalers or ()
         self.quotas = snapshot.quotas or ()
@@ -66,66 +66,74 @@ class Facts:
         self.events = snapshot.events or ()
         self._places: dict[str, Place] = {}
         self._jobs = {(job.namespace, job.name): job for job in self.jobs}
-        self._workloads = {self.of_workload(item): item for item in self.workloads}
+        self._workloads = {self.get_workload_subject(item): item for item in self.workloads}
         self._pods: defaultdict[Subject, list[Pod]] = defaultdict(list)
-        for pod in self.pods:
-            self._pods[self.owner(pod)].append(pod)
-        named: Iterable[ObjectSnapshot] = chain(
+        for pod in self.list_pod_usage:
+            self._pods[self.get_owner(pod)].append(pod)
+        objects: Iterable[ObjectSnapshot] = chain(
             snapshot.namespaces or (),
-            *(self.jobs, self.cron_jobs, self.nodes, self.claims, self.autoscalers, self.quotas, self.budgets),
+            *(
+                self.jobs,
+                self.cron_jobs,
+                self.list_node_usage,
+                self.claims,
+                self.autoscalers,
+                self.quotas,
+                self.budgets,
+            ),
             *(self.services, self.ingresses, self.certificates),
         )
         self._ignores = {
-            **{self.of(item): item.ignores for item in named if item.ignores},
+            **{self.get_subject(item): item.ignores for item in objects if item.ignores},
             **{subject: item.ignores for subject, item in self._workloads.items() if item.ignores},
         }
         self._events: defaultdict[tuple[str, str, str], list[Event]] = defaultdict(list)
         for event in self.events:
             self._events[event.kind, event.namespace, event.name].append(event)
 
-    def subject(self, kind: str, namespace: str, name: str) -> Subject:
+    def build_subject(self, kind: str, namespace: str, name: str) -> Subject:
         """Return an object of this cluster as a subject."""
         place = self._places.get(namespace)
         if place is None:
             place = self._places[namespace] = Place(self.cluster, namespace)
         return Subject(place, kind, name)
 
-    def of(self, item: ObjectSnapshot) -> Subject:
+    def get_subject(self, item: ObjectSnapshot) -> Subject:
         """Return an object of the snapshot as a subject."""
-        return self.subject(item.kind, item.namespace, item.name)
+        return self.build_subject(item.kind, item.namespace, item.name)
 
-    def of_workload(self, item: WorkloadSnapshot) -> Subject:
+    def get_workload_subject(self, item: WorkloadSnapshot) -> Subject:
         """Return a workload as a subject."""
-        return self.subject(item.workload.kind.kind, item.workload.place.namespace, item.workload.name)
+        return self.build_subject(item.workload.kind.kind, item.workload.place.namespace, item.workload.name)
 
-    def owner(self, pod: Pod) -> Subject:
+    def get_owner(self, pod: Pod) -> Subject:
         """Return the workload that a pod belongs to, the CronJob of its Job, or the pod itself."""
         if pod.app_kind == "Job":
             job = self._jobs.get((pod.namespace, pod.app))
             if job is not None and job.cron_job:
-                return self.subject("CronJob", pod.namespace, job.cron_job)
+                return self.build_subject("CronJob", pod.namespace, job.cron_job)
         if pod.app_kind:
-            return self.subject(pod.app_kind, pod.namespace, pod.app)
-        return self.subject("Pod", pod.namespace, pod.name)
+            return self.build_subject(pod.app_kind, pod.namespace, pod.app)
+        return self.build_subject("Pod", pod.namespace, pod.name)
 
-    def workload(self, subject: Subject) -> WorkloadSnapshot | None:
+    def find_workload(self, subject: Subject) -> WorkloadSnapshot | None:
         """Return the workload that a subject is, None for other kinds."""
         return self._workloads.get(subject)
 
-    def pods_of(self, subject: Subject) -> Sequence[Pod]:
+    def list_pods(self, subject: Subject) -> Sequence[Pod]:
         """Return the pods that belong to a subject."""
         return self._pods.get(subject, ())
 
-    def ignores(self, subject: Subject) -> str:
+    def get_ignored_rules(self, subject: Subject) -> str:
         """Return which rules annotations switch off for an object or its namespace, separated by commas."""
-        namespace = self.subject("Namespace", "", subject.place.namespace)
+        namespace = self.build_subject("Namespace", "", subject.place.namespace)
         return ",".join(filter(None, (self._ignores.get(subject), self._ignores.get(namespace))))
 
-    def events_of(self, kind: str, namespace: str, name: str) -> Sequence[Event]:
+    def list_events(self, kind: str, namespace: str, name: str) -> Sequence[Event]:
         """Return the events of one object, oldest first."""
         return self._events.get((kind, namespace, name), ())
 
-    def selected(self, namespace: str, labels: Mapping[str, str]) -> Iterable[WorkloadSnapshot]:
+    def select_workloads(self, namespace: str, labels: Mapping[str, str]) -> Iterable[WorkloadSnapshot]:
         """Yield the workloads of a namespace whose pods have all of these labels."""
         for item in self.workloads:
             if item.workload.place.namespace == namespace and labels.items() <= item.pod_labels.items():

@@ -4,8 +4,15 @@ from dataclasses import dataclass
 from datetime import datetime, timedelta
 from typing import ClassVar
 
-from bot.core.health.snapshots.objects import ObjectSnapshot, condition, conditions, controller, identity, old_api
-from bot.core.json_values import Json, items, number, pick, text, time
+from bot.core.health.snapshots.objects import (
+    ObjectSnapshot,
+    find_condition,
+    find_controller,
+    find_deprecated_api,
+    parse_common_fields,
+    parse_conditions,
+)
+from bot.core.json_values import Json, get_int, get_items, get_path, get_text, get_time
 from bot.core.workload import Condition
 
 
@@ -40,34 +47,34 @@ class CronJobSnapshot(ObjectSnapshot):
     last_success: datetime | None
 
 
-def job_snapshot(manifest: Json) -> JobSnapshot:
+def parse_job_snapshot(manifest: Json) -> JobSnapshot:
     """Return a Job of the API as a snapshot."""
-    kind, owner = controller(manifest)
-    found = conditions(manifest)
+    kind, owner = find_controller(manifest)
+    job_conditions = parse_conditions(manifest)
     return JobSnapshot(
-        **identity(manifest),
+        **parse_common_fields(manifest),
         cron_job=owner if kind == "CronJob" else "",
         owned=bool(kind),
-        suspended=pick(manifest, "spec.suspend") is True,
-        active=number(manifest, "status.active"),
-        started=time(manifest, "status.startTime"),
-        complete=condition(found, "Complete") is not None,
-        failed=condition(found, "Failed"),
+        suspended=get_path(manifest, "spec.suspend") is True,
+        active=get_int(manifest, "status.active"),
+        started=get_time(manifest, "status.startTime"),
+        complete=find_condition(job_conditions, "Complete") is not None,
+        failed=find_condition(job_conditions, "Failed"),
     )
 
 
-def cron_job_snapshot(manifest: Json) -> CronJobSnapshot:
+def parse_cron_job_snapshot(manifest: Json) -> CronJobSnapshot:
     """Return a CronJob of the API as a snapshot."""
-    deadline = pick(manifest, "spec.startingDeadlineSeconds")
+    deadline = get_path(manifest, "spec.startingDeadlineSeconds")
     return CronJobSnapshot(
-        **identity(manifest),
-        old_api=old_api(manifest),
-        schedule=text(manifest, "spec.schedule"),
-        zone=text(manifest, "spec.timeZone"),
-        suspended=pick(manifest, "spec.suspend") is True,
-        exclusive=text(manifest, "spec.concurrencyPolicy") == "Forbid",
+        **parse_common_fields(manifest),
+        deprecated_api=find_deprecated_api(manifest),
+        schedule=get_text(manifest, "spec.schedule"),
+        zone=get_text(manifest, "spec.timeZone"),
+        suspended=get_path(manifest, "spec.suspend") is True,
+        exclusive=get_text(manifest, "spec.concurrencyPolicy") == "Forbid",
         deadline=timedelta(seconds=deadline) if isinstance(deadline, int) else None,
-        active=len(items(manifest, "status.active")),
-        last_run=time(manifest, "status.lastScheduleTime"),
-        last_success=time(manifest, "status.lastSuccessfulTime"),
+        active=len(get_items(manifest, "status.active")),
+        last_run=get_time(manifest, "status.lastScheduleTime"),
+        last_success=get_time(manifest, "status.lastSuccessfulTime"),
     )

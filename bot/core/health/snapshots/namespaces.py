@@ -5,10 +5,10 @@ from dataclasses import dataclass
 from fractions import Fraction
 from typing import ClassVar
 
-from bot.core.health.snapshots.objects import ObjectSnapshot, conditions, identity, old_api
-from bot.core.json_values import Json, mapping, number, text
-from bot.core.objects.label_selectors import Requirement, requirements
-from bot.core.objects.quantity import quantity
+from bot.core.health.snapshots.objects import ObjectSnapshot, find_deprecated_api, parse_common_fields, parse_conditions
+from bot.core.json_values import Json, get_int, get_mapping, get_text
+from bot.core.objects.label_selectors import Requirement, parse_requirements
+from bot.core.objects.quantity import parse_quantity
 from bot.core.workload import Condition
 
 
@@ -20,7 +20,7 @@ class NamespaceSnapshot(ObjectSnapshot):
 
 
 @dataclass(frozen=True, slots=True)
-class Allowance:
+class QuotaUsage:
     """One resource of a quota, as the cluster writes it; `share` is how much of it is used, 1 for all."""
 
     resource: str
@@ -35,61 +35,64 @@ class QuotaSnapshot(ObjectSnapshot):
 
     kind: ClassVar[str] = "ResourceQuota"
 
-    allowances: tuple[Allowance, ...]
+    usages: tuple[QuotaUsage, ...]
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class BudgetSnapshot(ObjectSnapshot):
-    """A PodDisruptionBudget. `expected` pods exist, `healthy` of them are; `wanted` have to be."""
+    """A PodDisruptionBudget. `expected` pods exist, `healthy` of them are; `desired_healthy` have to be."""
 
     kind: ClassVar[str] = "PodDisruptionBudget"
 
     selector: tuple[Requirement, ...]
     expected: int
     healthy: int
-    wanted: int
-    allowed: int
+    desired_healthy: int
+    disruptions_allowed: int
     conditions: tuple[Condition, ...]
 
     def selects(self, labels: Mapping[str, str]) -> bool:
         """Tell whether it protects pods with these labels."""
-        return all(requirement.holds(labels) for requirement in self.selector)
+        return all(requirement.matches(labels) for requirement in self.selector)
 
 
-def namespace_snapshot(manifest: Json) -> NamespaceSnapshot:
+def parse_namespace_snapshot(manifest: Json) -> NamespaceSnapshot:
     """Return a Namespace of the API as a snapshot."""
-    return NamespaceSnapshot(**identity(manifest))
+    return NamespaceSnapshot(**parse_common_fields(manifest))
 
 
-def quota_snapshot(manifest: Json) -> QuotaSnapshot:
+def parse_quota_snapshot(manifest: Json) -> QuotaSnapshot:
     """Return a ResourceQuota of the API as a snapshot."""
-    used = mapping(manifest, "status.used")
-    found = (_allowance(name, text(used.get(name)), text(hard)) for name, hard in _hard(manifest).items())
-    return QuotaSnapshot(**identity(manifest), allowances=tuple(one for one in found if one is not None))
+    used = get_mapping(manifest, "status.used")
+    usages = (
+        _parse_quota_usage(name, get_text(used.get(name)), get_text(hard))
+        for name, hard in _get_hard_limits(manifest).items()
+    )
+    return QuotaSnapshot(**parse_common_fields(manifest), usages=tuple(usage for usage in usages if usage is not None))
 
 
-def budget_snapshot(manifest: Json) -> BudgetSnapshot:
+def parse_budget_snapshot(manifest: Json) -> BudgetSnapshot:
     """Return a PodDisruptionBudget of the API as a snapshot."""
     return BudgetSnapshot(
-        **identity(manifest),
-        old_api=old_api(manifest),
-        selector=requirements(mapping(manifest, "spec.selector")),
-        expected=number(manifest, "status.expectedPods"),
-        healthy=number(manifest, "status.currentHealthy"),
-        wanted=number(manifest, "status.desiredHealthy"),
-        allowed=number(manifest, "status.disruptionsAllowed"),
-        conditions=conditions(manifest),
+        **parse_common_fields(manifest),
+        deprecated_api=find_deprecated_api(manifest),
+        selector=parse_requirements(get_mapping(manifest, "spec.selector")),
+        expected=get_int(manifest, "status.expectedPods"),
+        healthy=get_int(manifest, "status.currentHealthy"),
+        desired_healthy=get_int(manifest, "status.desiredHealthy"),
+        disruptions_allowed=get_int(manifest, "status.disruptionsAllowed"),
+        conditions=parse_conditions(manifest),
     )
 
 
-def _hard(manifest: Json) -> Json:
+def _get_hard_limits(manifest: Json) -> Json:
     """Return the limits that the quota's controller has counted by."""
-    return mapping(manifest, "status.hard")
+    return get_mapping(manifest, "status.hard")
 
 
-def _allowance(name: str, used: str, hard: str) -> Allowance | None:
+def _parse_quota_usage(name: str, used: str, hard: str) -> QuotaUsage | None:
     try:
-        limit, amount = quantity(hard), quantity(used or "0")
+        limit, amount = parse_quantity(hard), parse_quantity(used or "0")
     except ValueError:
         return None
-    return Allowance(name, used or "0", hard, amount / limit) if limit > 0 else None
+    return QuotaUsage(name, used or "0", hard, amount / limit) if limit > 0 else None

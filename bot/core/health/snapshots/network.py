@@ -5,25 +5,35 @@ from dataclasses import dataclass
 from datetime import datetime
 from typing import ClassVar, Final
 
-from bot.core.health.snapshots.objects import ObjectSnapshot, conditions, identity, old_api
-from bot.core.json_values import Json, JsonValue, items, mapping, number, pick, text, time, words
+from bot.core.health.snapshots.objects import ObjectSnapshot, find_deprecated_api, parse_common_fields, parse_conditions
+from bot.core.json_values import (
+    Json,
+    JsonValue,
+    get_int,
+    get_items,
+    get_mapping,
+    get_path,
+    get_strings,
+    get_text,
+    get_time,
+)
 from bot.core.workload import Condition
 
-_SERVICE: Final = 'metadata.labels."kubernetes.io/service-name"'
-_CHANGED: Final = 'metadata.annotations."endpoints.kubernetes.io/last-change-trigger-time"'
-_CLASS: Final = 'metadata.annotations."kubernetes.io/ingress.class"'
+_SERVICE_NAME_PATH: Final = 'metadata.labels."kubernetes.io/service-name"'
+_LAST_CHANGE_PATH: Final = 'metadata.annotations."endpoints.kubernetes.io/last-change-trigger-time"'
+_INGRESS_CLASS_PATH: Final = 'metadata.annotations."kubernetes.io/ingress.class"'
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ServiceSnapshot(ObjectSnapshot):
-    """A Service. `ports` are their names and numbers, as an ingress may write them; `addressed`: it has an address."""
+    """A Service. `ports` are their names and numbers, as an ingress may write them; `has_address`: it has an address."""
 
     kind: ClassVar[str] = "Service"
 
     type: str
     selector: Mapping[str, str]
     ports: frozenset[str]
-    addressed: bool
+    has_address: bool
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -54,7 +64,7 @@ class IngressSnapshot(ObjectSnapshot):
 
     backends: tuple[Backend, ...]
     controller: str
-    addressed: bool
+    has_address: bool
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -69,66 +79,68 @@ class CertificateSnapshot(ObjectSnapshot):
     conditions: tuple[Condition, ...]
 
 
-def service_snapshot(manifest: Json) -> ServiceSnapshot:
+def parse_service_snapshot(manifest: Json) -> ServiceSnapshot:
     """Return a Service of the API as a snapshot."""
-    ports = items(manifest, "spec.ports")
+    ports = get_items(manifest, "spec.ports")
     return ServiceSnapshot(
-        **identity(manifest),
-        type=text(manifest, "spec.type") or "ClusterIP",
-        selector={key: text(value) for key, value in mapping(manifest, "spec.selector").items()},
-        ports=frozenset(name for port in ports for name in (text(port, "name"), text(port, "port")) if name),
-        addressed=bool(items(manifest, "status.loadBalancer.ingress")),
+        **parse_common_fields(manifest),
+        type=get_text(manifest, "spec.type") or "ClusterIP",
+        selector={key: get_text(value) for key, value in get_mapping(manifest, "spec.selector").items()},
+        ports=frozenset(name for port in ports for name in (get_text(port, "name"), get_text(port, "port")) if name),
+        has_address=bool(get_items(manifest, "status.loadBalancer.ingress")),
     )
 
 
-def endpoints_snapshot(manifest: Json) -> EndpointsSnapshot:
+def parse_endpoints_snapshot(manifest: Json) -> EndpointsSnapshot:
     """Return an EndpointSlice (discovery.k8s.io/v1) of the API as a snapshot."""
     # A condition that is not set counts as true.
-    ready = [item for item in items(manifest, "endpoints") if pick(item, "conditions.ready") is not False]
+    ready = [item for item in get_items(manifest, "endpoints") if get_path(item, "conditions.ready") is not False]
     return EndpointsSnapshot(
-        **identity(manifest),
-        service=text(manifest, _SERVICE),
-        ready=sum(len(words(item, "addresses")) for item in ready),
-        changed=time(manifest, _CHANGED),
+        **parse_common_fields(manifest),
+        service=get_text(manifest, _SERVICE_NAME_PATH),
+        ready=sum(len(get_strings(item, "addresses")) for item in ready),
+        changed=get_time(manifest, _LAST_CHANGE_PATH),
     )
 
 
-def ingress_snapshot(manifest: Json) -> IngressSnapshot:
+def parse_ingress_snapshot(manifest: Json) -> IngressSnapshot:
     """Return an Ingress of the API as a snapshot."""
     return IngressSnapshot(
-        **identity(manifest),
-        old_api=old_api(manifest),
-        backends=tuple(_backends(manifest)),
-        controller=text(manifest, "spec.ingressClassName") or text(manifest, _CLASS),
-        addressed=bool(items(manifest, "status.loadBalancer.ingress")),
+        **parse_common_fields(manifest),
+        deprecated_api=find_deprecated_api(manifest),
+        backends=tuple(_iter_backends(manifest)),
+        controller=get_text(manifest, "spec.ingressClassName") or get_text(manifest, _INGRESS_CLASS_PATH),
+        has_address=bool(get_items(manifest, "status.loadBalancer.ingress")),
     )
 
 
-def certificate_snapshot(manifest: Json) -> CertificateSnapshot:
+def parse_certificate_snapshot(manifest: Json) -> CertificateSnapshot:
     """Return a Certificate of cert-manager as a snapshot."""
     return CertificateSnapshot(
-        **identity(manifest),
-        old_api=old_api(manifest),
-        hosts=words(manifest, "spec.dnsNames"),
-        expires=time(manifest, "status.notAfter"),
-        renews=time(manifest, "status.renewalTime"),
-        conditions=conditions(manifest),
+        **parse_common_fields(manifest),
+        deprecated_api=find_deprecated_api(manifest),
+        hosts=get_strings(manifest, "spec.dnsNames"),
+        expires=get_time(manifest, "status.notAfter"),
+        renews=get_time(manifest, "status.renewalTime"),
+        conditions=parse_conditions(manifest),
     )
 
 
-def _backends(manifest: Json) -> Iterator[Backend]:
-    if found := _backend("every other path", pick(manifest, "spec.defaultBackend")):
-        yield found
-    for rule in items(manifest, "spec.rules"):
-        for path in items(rule, "http.paths"):
-            if found := _backend(f"{text(rule, 'host')}{text(path, 'path') or '/'}", pick(path, "backend")):
-                yield found
+def _iter_backends(manifest: Json) -> Iterator[Backend]:
+    if backend := _parse_backend("every other path", get_path(manifest, "spec.defaultBackend")):
+        yield backend
+    for rule in get_items(manifest, "spec.rules"):
+        for path in get_items(rule, "http.paths"):
+            if backend := _parse_backend(
+                f"{get_text(rule, 'host')}{get_text(path, 'path') or '/'}", get_path(path, "backend")
+            ):
+                yield backend
 
 
-def _backend(url: str, value: JsonValue) -> Backend | None:
+def _parse_backend(url: str, value: JsonValue) -> Backend | None:
     """Return a backend; None for one that is not a Service."""
-    service = text(value, "service.name")
+    service = get_text(value, "service.name")
     if not service:
         return None
-    port = number(value, "service.port.number")
-    return Backend(url, service, str(port) if port else text(value, "service.port.name"))
+    port = get_int(value, "service.port.number")
+    return Backend(url, service, str(port) if port else get_text(value, "service.port.name"))

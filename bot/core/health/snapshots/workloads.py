@@ -6,14 +6,14 @@ from datetime import datetime
 from typing import Final
 
 from bot.core.apps import APP_LABELS
-from bot.core.health.snapshots.objects import IGNORE
-from bot.core.json_values import Json, items, mapping, text
-from bot.core.objects.managed_fields import CONTROLLERS, OURSELVES, edits
-from bot.core.rollouts.app_state import Health, health
+from bot.core.health.snapshots.objects import IGNORE_ANNOTATION
+from bot.core.json_values import Json, get_items, get_mapping, get_text
+from bot.core.objects.managed_fields import CONTROLLERS, OWN_FIELD_MANAGER, list_edits
+from bot.core.rollouts.app_state import WorkloadHealth, assess_workload
 from bot.core.rollouts.exact_undo import ExactUndo
-from bot.core.workload import Kind, Workload
+from bot.core.workload import Workload, WorkloadKind
 
-_NO_TOOLS: Final = CONTROLLERS | {OURSELVES}
+_IGNORED_MANAGERS: Final = CONTROLLERS | {OWN_FIELD_MANAGER}
 _REVISION: Final = "deployment.kubernetes.io/revision"
 
 
@@ -34,53 +34,60 @@ class WorkloadSnapshot:
     stopped_by: str = ""
 
 
-def workload_snapshot(workload: Workload) -> WorkloadSnapshot:
+def build_workload_snapshot(workload: Workload) -> WorkloadSnapshot:
     """Return a workload, as `bot.core.cluster.Workloads` reads it, as a snapshot."""
-    template = mapping(workload.manifest, "spec.template")
+    template = get_mapping(workload.manifest, "spec.template")
     return WorkloadSnapshot(
         workload=replace(
             workload,
             labels={key: workload.labels[key] for key in APP_LABELS if key in workload.labels},
             annotations={},
-            edits=tuple(edit for edit in workload.edits if edit.manager not in _NO_TOOLS),
-            manifest=_limits(template),
+            edits=tuple(edit for edit in workload.edits if edit.manager not in _IGNORED_MANAGERS),
+            manifest=_extract_memory_limits(template),
         ),
         edited=max((edit.at for edit in workload.edits if edit.at is not None), default=workload.created),
-        pod_labels={key: text(value) for key, value in mapping(template, "metadata.labels").items()},
-        ignores=workload.annotations.get(IGNORE, ""),
-        undo=_write_undo(workload),
-        stopped_by="" if workload.replicas else _scaled_by(workload),
+        pod_labels={key: get_text(value) for key, value in get_mapping(template, "metadata.labels").items()},
+        ignores=workload.annotations.get(IGNORE_ANNOTATION, ""),
+        undo=_build_undo_line(workload),
+        stopped_by="" if workload.replicas else _find_replicas_editor(workload),
     )
 
 
-def _scaled_by(workload: Workload) -> str:
-    return next((edit.who for edit in edits(workload.manifest) if "spec.replicas" in edit.fields), "")
+def _find_replicas_editor(workload: Workload) -> str:
+    return next((edit.tool_name for edit in list_edits(workload.manifest) if "spec.replicas" in edit.fields), "")
 
 
-def _write_undo(workload: Workload) -> str:
-    rolling = health(workload) in (Health.ROLLING, Health.STUCK)
-    return f"undo {workload.label} --exactly {ExactUndo.of(workload)}" if rolling and _returnable(workload) else ""
+def _build_undo_line(workload: Workload) -> str:
+    rolling = assess_workload(workload) in (WorkloadHealth.ROLLING, WorkloadHealth.STUCK)
+    return (
+        f"undo {workload.label} --exactly {ExactUndo.from_workload(workload)}"
+        if rolling and _has_earlier_revision(workload)
+        else ""
+    )
 
 
-def _returnable(workload: Workload) -> bool:
+def _has_earlier_revision(workload: Workload) -> bool:
     """Tell whether there was another version: the controllers of the three kinds leave different traces of it."""
-    now = workload.status
+    status = workload.status
     match workload.kind:
-        case Kind.DEPLOYMENT:
+        case WorkloadKind.DEPLOYMENT:
             return workload.annotations.get(_REVISION, "1") != "1"
-        case Kind.STATEFUL_SET:
-            return now.current_revision != now.update_revision
-        case Kind.DAEMON_SET:
-            return now.updated < workload.replicas
+        case WorkloadKind.STATEFUL_SET:
+            return status.current_revision != status.update_revision
+        case WorkloadKind.DAEMON_SET:
+            return status.updated < workload.replicas
 
 
-def _limits(template: Json) -> Json:
+def _extract_memory_limits(template: Json) -> Json:
     """Return a manifest with only the limits, which the out-of-memory message needs."""
-    kept: Json = {
+    containers: Json = {
         key: [
-            {"name": text(item, "name"), "resources": {"limits": {"memory": text(item, "resources.limits.memory")}}}
-            for item in items(template, f"spec.{key}")
+            {
+                "name": get_text(item, "name"),
+                "resources": {"limits": {"memory": get_text(item, "resources.limits.memory")}},
+            }
+            for item in get_items(template, f"spec.{key}")
         ]
         for key in ("containers", "initContainers")
     }
-    return {"spec": {"template": {"spec": kept}}}
+    return {"spec": {"template": {"spec": containers}}}

@@ -7,102 +7,124 @@ from datetime import datetime
 from fractions import Fraction
 from typing import Final
 
-from bot.core.json_values import Json, items, mapping, number, text, time
-from bot.core.objects.describe.metadata import about, conditions
-from bot.core.objects.quantity import quantity
+from bot.core.json_values import Json, get_int, get_items, get_mapping, get_text, get_time
+from bot.core.objects.describe.metadata import describe_conditions, describe_metadata
+from bot.core.objects.quantity import parse_quantity
 from bot.core.reply import Part, Table, fields
-from bot.core.text.durations import ago
+from bot.core.text.durations import format_ago
 
 _TOLERANCE: Final = Fraction(1, 10)
 
 
 @dataclass(frozen=True, slots=True)
-class Measure:
+class ScalingMetric:
     """An autoscaler's metric: its current value, its target, and the replicas that it asks for (0 if unknown)."""
 
     name: str
-    now: str
+    current: str
     target: str
-    asks: int
+    desired_replicas: int
 
 
-def autoscaler(manifest: Json, now: datetime) -> tuple[Part, ...]:
+def describe_autoscaler(manifest: Json, now: datetime) -> tuple[Part, ...]:
     """Target and bounds, each metric now against its target, how fast it scales, conditions."""
-    spec, status = mapping(manifest, "spec"), mapping(manifest, "status")
-    scaled = time(status, "lastScaleTime")
+    spec, status = get_mapping(manifest, "spec"), get_mapping(manifest, "status")
+    scaled = get_time(status, "lastScaleTime")
     head = fields(
         [
-            ("Scales", f"{text(spec, 'scaleTargetRef.kind').lower()}/{text(spec, 'scaleTargetRef.name')}"),
-            ("Bounds", f"{text(spec, 'minReplicas') or '1'} to {text(spec, 'maxReplicas')} replicas"),
-            ("Replicas", f"{number(status, 'currentReplicas')} now, {number(status, 'desiredReplicas')} wanted"),
-            ("Last scaled", ago(scaled, now) if scaled else "never"),
-            ("Scaling up", _behavior(mapping(spec, "behavior.scaleUp"))),
-            ("Scaling down", _behavior(mapping(spec, "behavior.scaleDown"))),
+            ("Scales", f"{get_text(spec, 'scaleTargetRef.kind').lower()}/{get_text(spec, 'scaleTargetRef.name')}"),
+            ("Bounds", f"{get_text(spec, 'minReplicas') or '1'} to {get_text(spec, 'maxReplicas')} replicas"),
+            ("Replicas", f"{get_int(status, 'currentReplicas')} now, {get_int(status, 'desiredReplicas')} wanted"),
+            ("Last scaled", format_ago(scaled, now) if scaled else "never"),
+            ("Scaling up", _describe_behavior(get_mapping(spec, "behavior.scaleUp"))),
+            ("Scaling down", _describe_behavior(get_mapping(spec, "behavior.scaleDown"))),
         ]
     )
-    return (head, *measured(measures(manifest)), about(manifest, now), *conditions(manifest, now))
+    return (
+        head,
+        *build_metrics_table(read_metrics(manifest)),
+        describe_metadata(manifest, now),
+        *describe_conditions(manifest, now),
+    )
 
 
-def measures(manifest: Json) -> tuple[Measure, ...]:
+def read_metrics(manifest: Json) -> tuple[ScalingMetric, ...]:
     """Return an autoscaler's metrics, in the order of its spec."""
-    replicas = number(manifest, "status.currentReplicas")
-    current = {_metric(item): mapping(_source(item), "current") for item in items(manifest, "status.currentMetrics")}
-    found = []
-    for item in items(manifest, "spec.metrics"):
-        name, target = _metric(item), mapping(_source(item), "target")
-        now = current.get(name, {})
-        found.append(Measure(name, _value(now) or "unknown", _value(target), _asked(replicas, now, target)))
-    return tuple(found)
+    replicas = get_int(manifest, "status.currentReplicas")
+    current = {
+        _format_metric_name(item): get_mapping(_get_metric_source(item), "current")
+        for item in get_items(manifest, "status.currentMetrics")
+    }
+    metrics = []
+    for item in get_items(manifest, "spec.metrics"):
+        name, target = _format_metric_name(item), get_mapping(_get_metric_source(item), "target")
+        current_value = current.get(name, {})
+        metrics.append(
+            ScalingMetric(
+                name,
+                _format_metric_value(current_value) or "unknown",
+                _format_metric_value(target),
+                _compute_desired_replicas(replicas, current_value, target),
+            )
+        )
+    return tuple(metrics)
 
 
-def measured(found: Sequence[Measure]) -> tuple[Part, ...]:
+def build_metrics_table(metrics: Sequence[ScalingMetric]) -> tuple[Part, ...]:
     """Return the table of the measures, where there are any."""
-    rows = tuple((one.name, one.now, one.target, str(one.asks or "")) for one in found)
+    rows = tuple((metric.name, metric.current, metric.target, str(metric.desired_replicas or "")) for metric in metrics)
     return (Table(("Metric", "Now", "Target", "Asks for"), rows),) if rows else ()
 
 
-def _asked(replicas: int, now: Json, target: Json) -> int:
+def _compute_desired_replicas(replicas: int, current: Json, target: Json) -> int:
     """The controller's own formula (pkg/controller/podautoscaler/replica_calculator.go): within 10% nothing moves."""
     for field in ("averageUtilization", "averageValue", "value"):
         try:
-            ratio = quantity(text(now, field)) / quantity(text(target, field))
+            ratio = parse_quantity(get_text(current, field)) / parse_quantity(get_text(target, field))
         except (ValueError, ZeroDivisionError):
             continue
         return replicas if abs(ratio - 1) <= _TOLERANCE else math.ceil(replicas * ratio)
     return 0
 
 
-def _source(item: Json) -> Json:
+def _get_metric_source(item: Json) -> Json:
     """The part of a metric that its type names: `Resource` → `resource`, `ContainerResource` → `containerResource`."""
-    kind = text(item, "type")
-    return mapping(item, kind[:1].lower() + kind[1:])
+    kind = get_text(item, "type")
+    return get_mapping(item, kind[:1].lower() + kind[1:])
 
 
-def _metric(item: Json) -> str:
-    source = _source(item)
-    name = text(source, "name") or text(source, "metric.name")
-    about = text(source, "container") or text(source, "describedObject.name")
-    return f"{name} of {about}" if about else name
+def _format_metric_name(item: Json) -> str:
+    source = _get_metric_source(item)
+    name = get_text(source, "name") or get_text(source, "metric.name")
+    subject = get_text(source, "container") or get_text(source, "describedObject.name")
+    return f"{name} of {subject}" if subject else name
 
 
-def _value(value: Json) -> str:
-    if found := text(value, "averageUtilization"):
-        return f"{found}%"
-    if found := text(value, "averageValue"):
-        return f"{found} a pod"
-    return text(value, "value")
+def _format_metric_value(value: Json) -> str:
+    if average := get_text(value, "averageUtilization"):
+        return f"{average}%"
+    if average := get_text(value, "averageValue"):
+        return f"{average} a pod"
+    return get_text(value, "value")
 
 
-def _behavior(rules: Json) -> str:
+def _describe_behavior(rules: Json) -> str:
     if not rules:
         return ""
-    if text(rules, "selectPolicy") == "Disabled":
+    if get_text(rules, "selectPolicy") == "Disabled":
         return "never"
     units = {"Percent": "%", "Pods": " pods"}
     steps = [
-        f"{text(item, 'value')}{units.get(text(item, 'type'), '')} per {text(item, 'periodSeconds')} s"
-        for item in items(rules, "policies")
+        f"{get_text(item, 'value')}{units.get(get_text(item, 'type'), '')} per {get_text(item, 'periodSeconds')} s"
+        for item in get_items(rules, "policies")
     ]
-    waits = text(rules, "stabilizationWindowSeconds")
-    choice = f" ({text(rules, 'selectPolicy').lower()} of them)" if len(steps) > 1 and "selectPolicy" in rules else ""
-    return "; ".join([*([f"looks back {waits} s"] if waits else []), *([" or ".join(steps) + choice] if steps else [])])
+    window_seconds = get_text(rules, "stabilizationWindowSeconds")
+    choice = (
+        f" ({get_text(rules, 'selectPolicy').lower()} of them)" if len(steps) > 1 and "selectPolicy" in rules else ""
+    )
+    return "; ".join(
+        [
+            *([f"looks back {window_seconds} s"] if window_seconds else []),
+            *([" or ".join(steps) + choice] if steps else []),
+        ]
+    )

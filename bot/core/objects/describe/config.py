@@ -6,9 +6,9 @@ from collections.abc import Iterator, Mapping
 from datetime import datetime
 from itertools import islice
 
-from bot.core.json_values import Json, mapping, text
-from bot.core.masking import hidden_value
-from bot.core.objects.describe.metadata import about
+from bot.core.json_values import Json, get_mapping, get_text
+from bot.core.masking import redact_value
+from bot.core.objects.describe.metadata import describe_metadata
 from bot.core.reply import Code, Note, Part, Table, Text, fields
 
 _KEYS = 200
@@ -17,33 +17,38 @@ _CHARACTERS = 800
 _ALL_CHARACTERS = 6000
 
 
-def config_map(manifest: Json, now: datetime) -> tuple[Part, ...]:
+def describe_config_map(manifest: Json, now: datetime) -> tuple[Part, ...]:
     """Keys and sizes, then the contents, long ones cut. What looks like a password is hidden."""
-    data = {key: text(value) for key, value in mapping(manifest, "data").items()}
-    binary = mapping(manifest, "binaryData")
+    data = {key: get_text(value) for key, value in get_mapping(manifest, "data").items()}
+    binary = get_mapping(manifest, "binaryData")
     rows = (
-        *((key, size(len(value.encode())), str(len(value.splitlines()))) for key, value in data.items()),
-        *((key, size(_decoded_length(text(value))), "binary") for key, value in binary.items()),
+        *((key, format_bytes(len(value.encode())), str(len(value.splitlines()))) for key, value in data.items()),
+        *((key, format_bytes(_count_decoded_bytes(get_text(value))), "binary") for key, value in binary.items()),
     )
     table = Table(("Key", "Size", "Lines"), rows[:_KEYS], len(rows)) if rows else Text("It holds no keys.")
-    return (*_unchangeable(manifest), table, *contents(dict(islice(data.items(), _KEYS))), about(manifest, now))
-
-
-def secret(manifest: Json, now: datetime) -> tuple[Part, ...]:
-    """Type, keys and sizes. Annotations are named only: a copy of the applied object holds the values."""
-    data = mapping(manifest, "data")
-    rows = tuple((key, size(_decoded_length(text(value)))) for key, value in data.items())
-    table = Table(("Key", "Size"), rows[:_KEYS], len(rows)) if rows else Text("It holds no keys.")
     return (
-        fields([("Type", text(manifest, "type"))]),
-        *_unchangeable(manifest),
+        *_note_immutable(manifest),
         table,
-        Note("Values of Secrets are never shown here."),
-        about(manifest, now, annotation_values=False),
+        *preview_contents(dict(islice(data.items(), _KEYS))),
+        describe_metadata(manifest, now),
     )
 
 
-def size(count: int) -> str:
+def describe_secret(manifest: Json, now: datetime) -> tuple[Part, ...]:
+    """Type, keys and sizes. Annotations are named only: a copy of the applied object holds the values."""
+    data = get_mapping(manifest, "data")
+    rows = tuple((key, format_bytes(_count_decoded_bytes(get_text(value)))) for key, value in data.items())
+    table = Table(("Key", "Size"), rows[:_KEYS], len(rows)) if rows else Text("It holds no keys.")
+    return (
+        fields([("Type", get_text(manifest, "type"))]),
+        *_note_immutable(manifest),
+        table,
+        Note("Values of Secrets are never shown here."),
+        describe_metadata(manifest, now, annotation_values=False),
+    )
+
+
+def format_bytes(count: int) -> str:
     """Bytes in words: `512 B`, `1.5 KiB`."""
     if count < 1024:
         return f"{count} B"
@@ -51,26 +56,26 @@ def size(count: int) -> str:
     return f"{amount:.1f} {unit}"
 
 
-def contents(data: Mapping[str, str]) -> Iterator[Part]:
+def preview_contents(data: Mapping[str, str]) -> Iterator[Part]:
     """Yield the texts of a ConfigMap, long ones cut, and what looks like a password hidden."""
-    left = _ALL_CHARACTERS
+    remaining = _ALL_CHARACTERS
     for key, value in data.items():
-        start = "".join(value[: min(_CHARACTERS, left)].splitlines(keepends=True)[:_LINES])
+        start = "".join(value[: min(_CHARACTERS, remaining)].splitlines(keepends=True)[:_LINES])
         if not start:
             continue
-        shown = "\n".join(start.splitlines())
-        left -= len(shown)
-        whole = len(start) >= len(value.rstrip("\r\n"))
+        excerpt = "\n".join(start.splitlines())
+        remaining -= len(excerpt)
+        complete = len(start) >= len(value.rstrip("\r\n"))
         count = len(start.rstrip("\r\n").encode())
-        cut = "" if whole else f"The first {size(count)} of {size(len(value.encode()))}."
-        yield Code(hidden_value(key, shown), title=key, cut=cut)
+        cut = "" if complete else f"The first {format_bytes(count)} of {format_bytes(len(value.encode()))}."
+        yield Code(redact_value(key, excerpt), title=key, cut=cut)
 
 
-def _unchangeable(manifest: Json) -> tuple[Part, ...]:
+def _note_immutable(manifest: Json) -> tuple[Part, ...]:
     return (Note("It is immutable: to change it, make a new one."),) if manifest.get("immutable") is True else ()
 
 
-def _decoded_length(value: str) -> int:
+def _count_decoded_bytes(value: str) -> int:
     try:
         return len(b64decode(value, validate=True))
     except (binascii.Error, ValueError):

@@ -2,59 +2,72 @@
 
 from datetime import datetime
 
-from bot.core.json_values import Json, items, mapping, number, text, time
-from bot.core.objects.describe.formatting import seconds
-from bot.core.objects.describe.metadata import about, conditions
-from bot.core.objects.describe.podspec import pod_spec
+from bot.core.json_values import Json, get_int, get_items, get_mapping, get_text, get_time
+from bot.core.objects.describe.formatting import format_seconds_field
+from bot.core.objects.describe.metadata import describe_conditions, describe_metadata
+from bot.core.objects.describe.podspec import describe_pod_spec
 from bot.core.reply import Note, Part, Tone, fields
-from bot.core.text.durations import ago, span
+from bot.core.text.durations import format_ago, format_rounded_duration
 
 
-def job(manifest: Json, now: datetime) -> tuple[Part, ...]:
+def describe_job(manifest: Json, now: datetime) -> tuple[Part, ...]:
     """Describe a Job: progress, duration and pods."""
-    spec, status = mapping(manifest, "spec"), mapping(manifest, "status")
-    started, ended = time(status, "startTime"), time(status, "completionTime")
-    failed = mapping(status, "conditions[type=Failed]")
+    spec, status = get_mapping(manifest, "spec"), get_mapping(manifest, "status")
+    started, completed = get_time(status, "startTime"), get_time(status, "completionTime")
+    failed = get_mapping(status, "conditions[type=Failed]")
     head = fields(
         [
-            ("Pods", f"{number(status, 'succeeded')} of {number(spec, 'completions') or 1} succeeded"),
-            ("Running", text(status, "active")),
+            ("Pods", f"{get_int(status, 'succeeded')} of {get_int(spec, 'completions') or 1} succeeded"),
+            ("Running", get_text(status, "active")),
             (
                 "Failed",
-                f"{text(status, 'failed')}, {text(spec, 'backoffLimit') or 6} retries" if status.get("failed") else "",
+                f"{get_text(status, 'failed')}, {get_text(spec, 'backoffLimit') or 6} retries"
+                if status.get("failed")
+                else "",
             ),
-            ("At once", text(spec, "parallelism")),
-            ("Started", ago(started, now) if started else "not yet"),
-            ("Took", span(ended - started) if started and ended else None),
-            ("Time limit", seconds(spec, "activeDeadlineSeconds")),
-            ("Deleted after", seconds(spec, "ttlSecondsAfterFinished")),
+            ("At once", get_text(spec, "parallelism")),
+            ("Started", format_ago(started, now) if started else "not yet"),
+            ("Took", format_rounded_duration(completed - started) if started and completed else None),
+            ("Time limit", format_seconds_field(spec, "activeDeadlineSeconds")),
+            ("Deleted after", format_seconds_field(spec, "ttlSecondsAfterFinished")),
         ]
     )
     notes = (
-        [f"It failed: {text(failed, 'message').rstrip('.') or text(failed, 'reason')}."]
-        if text(failed, "status") == "True"
+        [f"It failed: {get_text(failed, 'message').rstrip('.') or get_text(failed, 'reason')}."]
+        if get_text(failed, "status") == "True"
         else []
     )
     if spec.get("suspend") is True:
         notes.append("It is suspended: no pod starts.")
-    told = (Note(note, Tone.WARN) for note in notes)
-    return (head, *told, about(manifest, now), *pod_spec(mapping(spec, "template.spec")), *conditions(manifest, now))
+    warnings = (Note(note, Tone.WARN) for note in notes)
+    return (
+        head,
+        *warnings,
+        describe_metadata(manifest, now),
+        *describe_pod_spec(get_mapping(spec, "template.spec")),
+        *describe_conditions(manifest, now),
+    )
 
 
-def cron_job(manifest: Json, now: datetime) -> tuple[Part, ...]:
+def describe_cron_job(manifest: Json, now: datetime) -> tuple[Part, ...]:
     """Describe a CronJob: schedule, last runs and pods."""
-    spec, status = mapping(manifest, "spec"), mapping(manifest, "status")
-    last, well = time(status, "lastScheduleTime"), time(status, "lastSuccessfulTime")
+    spec, status = get_mapping(manifest, "spec"), get_mapping(manifest, "status")
+    last, last_success = get_time(status, "lastScheduleTime"), get_time(status, "lastSuccessfulTime")
     overlap = {"Forbid": "a run that is due is left out", "Replace": "the new run replaces the old one"}
     head = fields(
         [
-            ("Schedule", f"{text(spec, 'schedule')} ({text(spec, 'timeZone') or 'time zone of the cluster'})"),
-            ("Last run", ago(last, now) if last else "never"),
-            ("Last success", ago(well, now) if well else "never"),
-            ("Running", ", ".join(f"job/{text(one, 'name')}" for one in items(status, "active"))),
-            ("While one runs", overlap.get(text(spec, "concurrencyPolicy"), "the next run starts beside it")),
-            ("May start late by", seconds(spec, "startingDeadlineSeconds")),
+            ("Schedule", f"{get_text(spec, 'schedule')} ({get_text(spec, 'timeZone') or 'time zone of the cluster'})"),
+            ("Last run", format_ago(last, now) if last else "never"),
+            ("Last success", format_ago(last_success, now) if last_success else "never"),
+            ("Running", ", ".join(f"job/{get_text(job_ref, 'name')}" for job_ref in get_items(status, "active"))),
+            ("While one runs", overlap.get(get_text(spec, "concurrencyPolicy"), "the next run starts beside it")),
+            ("May start late by", format_seconds_field(spec, "startingDeadlineSeconds")),
         ]
     )
     suspended = (Note("It is suspended: no run starts.", Tone.WARN),) if spec.get("suspend") is True else ()
-    return (head, *suspended, about(manifest, now), *pod_spec(mapping(spec, "jobTemplate.spec.template.spec")))
+    return (
+        head,
+        *suspended,
+        describe_metadata(manifest, now),
+        *describe_pod_spec(get_mapping(spec, "jobTemplate.spec.template.spec")),
+    )

@@ -6,7 +6,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Final
 
-from bot.core.parsing.free_text.filler_words import cleaned
+from bot.core.parsing.free_text.filler_words import remove_filler
 from bot.core.parsing.free_text.word_classifier import KnownNames
 from bot.core.text.tokenizer import Token
 
@@ -66,79 +66,88 @@ _JOB: Final = re.compile(r"(?!the )(?<!\S)(?:(?:cron)?job ([a-z][\w-]+)|(?<= )([
 
 @dataclass(frozen=True, slots=True)
 class Sentence:
-    """`facts` holds the values of each kind, such as `app` or `span`; `words` are all others, in small letters.
+    """`entities` holds the values of each kind, such as `app` or `span`; `words` are all others, in small letters.
 
     The fact `rest` is the text after the last value, and `source` the cluster that an app is promoted from.
     """
 
-    facts: Mapping[str, Sequence[str]]
+    entities: Mapping[str, Sequence[str]]
     words: tuple[str, ...]
 
 
-def read_sentence(words: Sequence[Token], names: KnownNames) -> Sentence:
+def extract_entities(words: Sequence[Token], names: KnownNames) -> Sentence:
     """Sort the words of a line. A place counts inside a reason too: `restart cart because it hangs in prod`."""
-    facts: defaultdict[str, list[str]] = defaultdict(list)
-    tokens = cleaned(words)
+    entities: defaultdict[str, list[str]] = defaultdict(list)
+    tokens = remove_filler(words)
     texts = [word.text for word in tokens]
     end = next((at for at, text in enumerate(texts) if text.lower() in ("because", "reason")), len(texts))
     if reason := texts[end + 1 :]:
-        facts["reason"].append(" ".join(word.typed or word.text for word in tokens[end + 1 :]).removeprefix("of "))
-    texts = [*texts[:end], *(text for text in reason if names.place(text.lower()))]
+        entities["reason"].append(" ".join(word.typed or word.text for word in tokens[end + 1 :]).removeprefix("of "))
+    texts = [*texts[:end], *(text for text in reason if names.is_place(text.lower()))]
     line = " ".join(texts)
     for pattern, replacement in _SETTING_SPELLINGS:
         line = pattern.sub(replacement, line)
     parts = _ASSIGNMENT.split(line)  # every second part is a value, which stays as typed
-    line = " ".join(part if at % 2 else _respell(part.split()) for at, part in enumerate(parts))
-    said, label = ["", *line.split(), ""], ""
+    line = " ".join(part if at % 2 else _normalize_amounts(part.split()) for at, part in enumerate(parts))
+    padded, label = ["", *line.split(), ""], ""
     others: list[str] = []
     rest: list[str] = []
-    for before, word, after in zip(said, said[1:], said[2:], strict=False):
-        found = _facts(before.lower(), word, after.lower(), names)
+    for before, word, after in zip(padded, padded[1:], padded[2:], strict=False):
+        word_entities = _classify_word(before.lower(), word, after.lower(), names)
         if label and word.isdecimal():
-            found, label = [(label, word)], ""
+            word_entities, label = [(label, word)], ""
         label = word.lower() if word.lower() in _LABELS else label
-        for kind, value in found:
-            facts[kind] += [] if value in facts[kind] else [value]
-        others += word.split("-") if ("name", word) in found else [] if found else [word.lower().replace("'", "")]
-        rest = [] if found else [*rest, word]
-    if facts and rest and not reason:
-        facts["rest"] = [" ".join(rest).removeprefix("for ")]
+        for kind, value in word_entities:
+            entities[kind] += [] if value in entities[kind] else [value]
+        others += (
+            word.split("-")
+            if ("name", word) in word_entities
+            else []
+            if word_entities
+            else [word.lower().replace("'", "")]
+        )
+        rest = [] if word_entities else [*rest, word]
+    if entities and rest and not reason:
+        entities["rest"] = [" ".join(rest).removeprefix("for ")]
     if job := _JOB.search(line):
-        facts["job"] = facts.pop("name", [job[1] or job[2]])
+        entities["job"] = entities.pop("name", [job[1] or job[2]])
     earlier = (*names.clusters.get("staging", ()), *names.clusters.get("development", ()))
-    facts["source"] = [one for one in earlier if one not in facts.get("cluster", ())][:1]
-    return Sentence(dict(facts), tuple(others))
+    entities["source"] = [cluster for cluster in earlier if cluster not in entities.get("cluster", ())][:1]
+    return Sentence(dict(entities), tuple(others))
 
 
-def _respell(texts: Sequence[str]) -> str:
+def _normalize_amounts(texts: Sequence[str]) -> str:
     """Write numbers, times and sizes as the commands take them."""
     digits = " ".join(str(_NUMBERS.index(text)) if text in _NUMBERS else text for text in texts)
-    line = _AM_PM.sub(_time, _SPAN.sub(_span, digits))
+    line = _AM_PM.sub(_format_time, _SPAN.sub(_format_duration, digits))
     for pattern, replacement in _SPELLINGS:
         line = pattern.sub(replacement, line)
     return line
 
 
-def _time(found: re.Match[str]) -> str:
-    return f"{int(found[1]) % 12 + 12 * (found[3] == 'p'):02}{found[2] or ':00'}"
+def _format_time(match: re.Match[str]) -> str:
+    return f"{int(match[1]) % 12 + 12 * (match[3] == 'p'):02}{match[2] or ':00'}"
 
 
-def _span(found: re.Match[str]) -> str:
-    times, unit = next(length for start, length in _UNITS.items() if found["unit"].lower().startswith(start))
-    return f"{int(found['count'] or 1) * times}{unit}"
+def _format_duration(match: re.Match[str]) -> str:
+    times, unit = next(length for start, length in _UNITS.items() if match["unit"].lower().startswith(start))
+    return f"{int(match['count'] or 1) * times}{unit}"
 
 
-def _facts(before: str, word: str, after: str, names: KnownNames) -> list[tuple[str, str]]:
+def _classify_word(before: str, word: str, after: str, names: KnownNames) -> list[tuple[str, str]]:
     text = word.lower().removesuffix("'s")
     cluster, _, namespace = text.partition("/")
     if cluster in names.clusters and not (text == "production" and after in ("ready", "readiness")):
-        return [*(("cluster", one) for one in names.clusters[cluster]), *([("namespace", namespace)] * bool(namespace))]
+        return [
+            *(("cluster", name) for name in names.clusters[cluster]),
+            *([("namespace", namespace)] * bool(namespace)),
+        ]
     if text in names.namespaces and (text not in names.apps or before == "in" or "namespace" in (before, after)):
         return [("namespace", text)]
     if text in names.apps:
         return [("app", text)]
-    if names.pod_owner(text):
+    if names.find_pod_owner(text):
         return [("pod", text)]
     if before in ("did", "has") and after in ("do", "done") and text not in ("i", "we", "you", "it", "that"):
         return [("person", f"@{text.removeprefix('@')}")]
-    return [(kind, found[1]) for kind, shape in _SHAPES.items() if (found := shape.fullmatch(word))][:1]
+    return [(kind, match[1]) for kind, shape in _SHAPES.items() if (match := shape.fullmatch(word))][:1]

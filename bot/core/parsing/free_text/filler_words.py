@@ -5,11 +5,11 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Final
 
-from bot.core.parsing.free_text.vocabulary import NOISE, OPENERS, POLITE
+from bot.core.parsing.free_text.vocabulary import FILLER_WORDS, OPENERS, POLITE_WORDS
 from bot.core.parsing.place_words import PREPOSITIONS
 from bot.core.text.tokenizer import Token
 
-END: Final = "!?.,;:…)"
+END_MARKS: Final = "!?.,;:…)"
 _EMOJI: Final = re.compile(r":[a-z0-9_+-]+:")
 _SPAN: Final = re.compile(r"[0-9]+[mhd]")
 _BEFORE_SPAN: Final = (Token("last"), Token("past"))
@@ -17,24 +17,30 @@ _TEXT_OPTIONS: Final = ("--reason", "--break-glass", "--value")
 _LONGEST_OPENER: Final = max(len(opener.split()) for opener in OPENERS)
 
 
-def cleaned(words: Sequence[Token]) -> tuple[Token, ...]:
+def remove_filler(words: Sequence[Token]) -> tuple[Token, ...]:
     """Drop politeness, emoji and the marks at the end of sentences. Values stay as they are."""
-    said = [word for word in _quote_texts(words) if word.quoted or not _EMOJI.fullmatch(word.text)]
-    ended = [word if word.is_value else replace(word, text=word.text.rstrip(END)) for word in said]
-    kept = [word for word in ended if word.is_value or any(map(str.isalnum, word.text))]
-    kept = _shortened(kept)
-    while len(kept) > 1:
-        start = ["" if word.quoted else word.text.lower() for word in kept[:_LONGEST_OPENER]]
-        sizes = range(min(_LONGEST_OPENER, len(kept) - 1), 0, -1)
+    without_emoji = [word for word in _quote_texts(words) if word.quoted or not _EMOJI.fullmatch(word.text)]
+    without_marks = [
+        word if word.is_value else replace(word, text=word.text.rstrip(END_MARKS)) for word in without_emoji
+    ]
+    remaining = [word for word in without_marks if word.is_value or any(map(str.isalnum, word.text))]
+    remaining = _shorten_durations(remaining)
+    while len(remaining) > 1:
+        start = ["" if word.quoted else word.text.lower() for word in remaining[:_LONGEST_OPENER]]
+        sizes = range(min(_LONGEST_OPENER, len(remaining) - 1), 0, -1)
         if opener := next((size for size in sizes if " ".join(start[:size]) in OPENERS), 0):
-            del kept[:opener]
-        elif start[0] in POLITE and not kept[0].quoted:
-            del kept[0]
-        elif kept[-1].text.lower() in POLITE and not kept[-1].quoted and not kept[-2].text.startswith("-"):
-            del kept[-1]  # it is no option's value
+            del remaining[:opener]
+        elif start[0] in POLITE_WORDS and not remaining[0].quoted:
+            del remaining[0]
+        elif (
+            remaining[-1].text.lower() in POLITE_WORDS
+            and not remaining[-1].quoted
+            and not remaining[-2].text.startswith("-")
+        ):
+            del remaining[-1]  # it is no option's value
         else:
             break
-    return tuple(kept)
+    return tuple(remaining)
 
 
 def _quote_texts(words: Sequence[Token]) -> Iterator[Token]:
@@ -48,17 +54,17 @@ def _quote_texts(words: Sequence[Token]) -> Iterator[Token]:
         elif name in _TEXT_OPTIONS and equals and not word.quoted:
             yield from (Token(name), Token((word.typed or word.text).partition("=")[2], quoted=True))
         else:
-            in_text = in_text and word.text.lower().rstrip(END) in NOISE - POLITE - PREPOSITIONS
+            in_text = in_text and word.text.lower().rstrip(END_MARKS) in FILLER_WORDS - POLITE_WORDS - PREPOSITIONS
             yield replace(word, quoted=True) if in_text else word  # the `it` of `--reason fix it` is no filler
 
 
-def _shortened(words: Sequence[Token]) -> list[Token]:
+def _shorten_durations(words: Sequence[Token]) -> list[Token]:
     """Write `last 2h` as `2h`."""
     pairs = zip(words, (*words[1:], Token("")), strict=False)
     return [word for word, after in pairs if not (word in _BEFORE_SPAN and _SPAN.fullmatch(after.text))]
 
 
-def commands_of(words: Sequence[Token]) -> list[tuple[Token, ...]]:
+def split_commands(words: Sequence[Token]) -> list[tuple[Token, ...]]:
     """Split a line at `;` and `&&`."""
     parts: list[list[Token]] = [[]]
     for word in words:

@@ -5,10 +5,10 @@ from itertools import pairwise
 from typing import Final
 
 from bot.core.parsing.command_parser import Parsed
-from bot.core.parsing.usage import parameters
+from bot.core.parsing.usage import list_parameters
 from bot.core.reply import Note
-from bot.core.text.suggest import listed
-from bot.core.text.tokenizer import Token, short
+from bot.core.text.suggest import join_names
+from bot.core.text.tokenizer import Token, shorten
 
 _IGNORED: Final = {
     ("-w", "--watch", "-f", "--follow"): "an answer shows the state of now",
@@ -19,20 +19,20 @@ _IGNORED: Final = {
 """The options that are dropped when a line of kubectl is translated, and why."""
 
 
-def note_ignored(words: Sequence[Token], parsed: Parsed) -> tuple[Note, ...]:
+def describe_ignored_options(words: Sequence[Token], parsed: Parsed) -> tuple[Note, ...]:
     """Return a note for each group of typed options that the command did not take."""
-    given = (
-        parameter for parameter in parameters(type(parsed.args)) if parameter.field in parsed.args.model_fields_set
+    set_parameters = (
+        parameter for parameter in list_parameters(type(parsed.args)) if parameter.field in parsed.args.model_fields_set
     )
-    used = {spelling for parameter in given for spelling in parameter.spellings}
+    used = {spelling for parameter in set_parameters for spelling in parameter.spellings}
     typed = dict.fromkeys(word.text.partition("=")[0] for word in words if not word.quoted)
     notes = [
-        Note(f"I ignored {listed(ignored)}: {why}.")
-        for options, why in _IGNORED.items()
+        Note(f"I ignored {join_names(ignored)}: {reason}.")
+        for options, reason in _IGNORED.items()
         if (ignored := [option for option in typed if option in options and option not in used])
     ]
     if parsed.command.name == "job run" and (name := _find_job_name(words, parsed)):
-        notes.append(Note(f"I ignored the name `{short(name)}`: the Job is named after its CronJob."))
+        notes.append(Note(f"I ignored the name `{shorten(name)}`: the Job is named after its CronJob."))
     return tuple(notes)
 
 
@@ -43,4 +43,4 @@ def _find_job_name(words: Sequence[Token], parsed: Parsed) -> str:
         return ""
     pairs = list(pairwise(texts))[texts.index("create") + 1 :]
     names = (text for before, text in pairs if before == "job" or "cronjob/" in before or "cj/" in before)
-    return next((name for name in names if name[:1].isalpha() and name not in parsed.said.split()), "")
+    return next((name for name in names if name[:1].isalpha() and name not in parsed.full_line.split()), "")

@@ -10,16 +10,16 @@ from dataclasses import replace
 from itertools import pairwise
 from typing import Final
 
-from bot.core.args import AppRef, Where
+from bot.core.args import AppRef, TypedPlace
 from bot.core.command import Query
 from bot.core.errors import Ambiguous, Choice, UsageError
 from bot.core.parsing.command_parser import CommandParser, Parsed
-from bot.core.parsing.free_text.filler_words import END, commands_of
-from bot.core.parsing.free_text.keywords import find_nearest_change, matches, offers
-from bot.core.parsing.free_text.kubectl_options import with_our_options
-from bot.core.parsing.free_text.kubectl_words import translated, unserved, without_tool
+from bot.core.parsing.free_text.filler_words import END_MARKS, split_commands
+from bot.core.parsing.free_text.keywords import find_keyword_matches, find_nearest_change, suggest_readings
+from bot.core.parsing.free_text.kubectl_options import translate_kubectl_options
+from bot.core.parsing.free_text.kubectl_words import find_unsupported_command, strip_kubectl, translate_kubectl
 from bot.core.parsing.free_text.lexicon import Lexicon
-from bot.core.parsing.free_text.phrase_matcher import FILTERED, LONGEST_PHRASE, PhraseMatcher, tokens
+from bot.core.parsing.free_text.phrase_matcher import FILTER_COMMANDS, LONGEST_PHRASE, PhraseMatcher, split_tokens
 from bot.core.parsing.free_text.readers import LONGEST_SENTENCE, read_line
 from bot.core.parsing.free_text.refusals import explain_condition, explain_words
 from bot.core.parsing.free_text.results import (
@@ -32,9 +32,9 @@ from bot.core.parsing.free_text.results import (
     Unknown,
     Unsure,
 )
-from bot.core.parsing.free_text.vocabulary import ASIDE, CONDITIONS, POLITE, QUESTIONS
-from bot.core.parsing.free_text.word_classifier import KnownNames, is_change, is_name, mistyped
-from bot.core.parsing.place_words import PREPOSITIONS, place_options
+from bot.core.parsing.free_text.vocabulary import CONDITIONS, POLITE_WORDS, QUERY_FILLERS, QUESTION_WORDS
+from bot.core.parsing.free_text.word_classifier import KnownNames, correct_typo, is_change, is_name
+from bot.core.parsing.place_words import PREPOSITIONS, format_place_options
 from bot.core.text.tokenizer import Token
 
 _SENTENCE_WORDS: Final = frozenset({"the", "me", "my", "i", "you", "we", "please", "pls"})  # never names
@@ -79,22 +79,22 @@ class FreeTextInterpreter:
 
     def _refuse_unsupported(self, words: Sequence[Token], names: KnownNames) -> Refuse | None:
         """Refuse `exec` and its like, with the nearest alternative for the named app."""
-        if not (answer := unserved(words)):
+        if not (answer := find_unsupported_command(words)):
             return None
         message, hint, line = answer
         app_words = () if line.startswith("help ") else words  # help takes no app
         parts = [part for word in app_words for part in re.split("[/:]", word.text.lower())]
-        target = next((part for part in parts if part in names.apps or names.pod_owner(part)), "")
+        target = next((part for part in parts if part in names.apps or names.find_pod_owner(part)), "")
         choices = dict.fromkeys(
             _make_choice(reading.parsed)
-            for name in (target, names.pod_owner(target) or target)
-            for reading in read_line(self._lexicon, tokens(f"{line} {name}"), names)[:1]
+            for name in (target, names.find_pod_owner(target) or target)
+            for reading in read_line(self._lexicon, split_tokens(f"{line} {name}"), names)[:1]
         )
         return Refuse(UsageError(message, hint=hint, choices=list(choices)), ReaderName.UNSUPPORTED)
 
     def _split_commands(self, words: Sequence[Token], names: KnownNames) -> Suggest | None:
         """Offer each command of `a; b` as a button."""
-        if len(parts := commands_of(words)) <= 1:
+        if len(parts := split_commands(words)) <= 1:
             return None
         choices = [
             _make_choice(reading.parsed) for part in parts for reading in read_line(self._lexicon, part, names)[:1]
@@ -104,37 +104,40 @@ class FreeTextInterpreter:
     def _collect_readings(self, words: Sequence[Token], names: KnownNames, *, guess: bool) -> Sequence[Reading]:
         """Ask the readers. If none is sure, correct the first word, or else add what the keywords suggest."""
         readings = read_line(self._lexicon, words, names, guess=guess)
-        if any(names.lacks(reading.parsed) for reading in readings) and self._fits_keywords(words, names):
+        if any(names.has_unknown_name(reading.parsed) for reading in readings) and self._fits_keywords(words, names):
             readings = ()
         if any(reading.sure for reading in readings) or not 0 < len(words) <= LONGEST_SENTENCE:
             return readings
         corrected = self._correct_command(words, names, guess=guess)
         if corrected is not None:
             return corrected
-        return offers(self._lexicon, without_tool(words), names, readings, guess=guess)
+        return suggest_readings(self._lexicon, strip_kubectl(words), names, readings, guess=guess)
 
     def _fits_keywords(self, words: Sequence[Token], names: KnownNames) -> bool:
         """Return whether keywords explain a line better than taking an unknown word for a name does."""
-        command, _ = self._parser.find(without_tool(words))
+        command, _ = self._parser.find_command(strip_kubectl(words))
         if command and len(words) <= _SHORT:
             return False
-        return any(match.score > 1 and (match.whole or not command) for match in matches(self._lexicon, words, names))
+        return any(
+            match.score > 1 and (match.explains_all or not command)
+            for match in find_keyword_matches(self._lexicon, words, names)
+        )
 
     def _correct_command(self, words: Sequence[Token], names: KnownNames, *, guess: bool) -> list[Reading] | None:
         """Read the line with a mistyped first word corrected. None leaves the line to the keywords."""
-        command, _ = self._parser.find(without_tool(words))
+        command, _ = self._parser.find_command(strip_kubectl(words))
         first = words[0].text.lower()
-        if command or is_name(words[0], names) or self._lexicon.is_keyword(first) or first in ASIDE:
+        if command or is_name(words[0], names) or self._lexicon.is_keyword(first) or first in QUERY_FILLERS:
             return None
-        if not (name := mistyped(first, self._parser.registry.names)):
+        if not (name := correct_typo(first, self._parser.registry.names)):
             return None
-        readings = read_line(self._lexicon, (*tokens(name), *words[1:]), names, guess=False)
+        readings = read_line(self._lexicon, (*split_tokens(name), *words[1:]), names, guess=False)
         if guess and not readings:
             return None
         return [
             Reading(reading.parsed, sure=False, reader=ReaderName.MISTYPED_COMMAND, rule=name)
             for reading in readings
-            if guess or names.place(words[-1].text)
+            if guess or names.is_place(words[-1].text)
         ]
 
     def _refuse_unclear_change(
@@ -142,12 +145,12 @@ class FreeTextInterpreter:
     ) -> Refuse | None:
         """Give the true reason, if a line asks for a change that no command makes as it is typed."""
         answers = [reading.parsed for reading in readings if reading.sure or is_change(reading.parsed)]
-        if not all(map(names.lacks, answers)):
+        if not all(map(names.has_unknown_name, answers)):
             return None
-        if not 0 < len(words) <= LONGEST_SENTENCE or words[0].text.lower() in QUESTIONS - CONDITIONS:
+        if not 0 < len(words) <= LONGEST_SENTENCE or words[0].text.lower() in QUESTION_WORDS - CONDITIONS:
             return None
         change = PhraseMatcher(self._lexicon).find_change(words, names)
-        typed_command, _ = self._parser.find(without_tool(words))
+        typed_command, _ = self._parser.find_command(strip_kubectl(words))
         command = change.command if change else find_nearest_change(self._lexicon, words, names)
         if command is None or isinstance(typed_command, Query):
             return None
@@ -156,7 +159,7 @@ class FreeTextInterpreter:
         ]
         error, rule = explain_condition(command, words, names), "condition"
         # `my deploy of myapp hangs` asks for no change, and a name that is not known has its own error.
-        if error is None and change and (change.leads or not queries) and not answers:
+        if error is None and change and (change.starts_line or not queries) and not answers:
             error, rule = explain_words(self._parser, change, words, names), "words"
         if error is None:
             return None
@@ -167,19 +170,19 @@ class FreeTextInterpreter:
         self, words: Sequence[Token], names: KnownNames, readings: Sequence[Reading], *, guess: bool
     ) -> Suggest | None:
         """Offer the line for each app of the channel's place, and for `status` the list of all."""
-        if readings or names.topic:
+        if readings or names.default_app:
             return None
         lines = [
             reading.parsed
-            for app in names.here[:_MOST_CHOICES]
-            for reading in read_line(self._lexicon, words, replace(names, topic=app), guess=guess)[:1]
-            if not names.lacks(reading.parsed)
+            for app in names.channel_apps[:_MOST_CHOICES]
+            for reading in read_line(self._lexicon, words, replace(names, default_app=app), guess=guess)[:1]
+            if not names.has_unknown_name(reading.parsed)
         ]
         if not lines:
             return None
         choices = list(map(_make_choice, lines))
         if lines[0].command.name == "rollout status":
-            choices.insert(0, Choice("All apps", f"apps{place_options(lines[0].where)}"))
+            choices.insert(0, Choice("All apps", f"apps{format_place_options(lines[0].where)}"))
         return Suggest(Ambiguous("Which app do you mean?", choices=choices), ReaderName.MISSING_APP)
 
     def _run_or_suggest(
@@ -191,7 +194,7 @@ class FreeTextInterpreter:
         best = readings[0]
         if len(readings) == 1 and best.sure:
             return Run(best.parsed, best.reader, best.rule)
-        if all(names.lacks(reading.parsed) for reading in readings) and self._parser.find(words)[0]:
+        if all(names.has_unknown_name(reading.parsed) for reading in readings) and self._parser.find_command(words)[0]:
             return None  # the command's own error names the unknown app or place
         return Suggest(
             Unsure([_make_choice(reading.parsed) for reading in readings[:_MOST_CHOICES]]), best.reader, best.rule
@@ -199,9 +202,9 @@ class FreeTextInterpreter:
 
     def _parse_kubectl(self, words: Sequence[Token]) -> Run | Refuse | None:
         """Parse a line that begins with `kubectl` strictly, so that the error says what is wrong with it."""
-        if len(without_tool(words)) == len(words):
+        if len(strip_kubectl(words)) == len(words):
             return None
-        command, rest = self._parser.find(translated(with_our_options(words)))
+        command, rest = self._parser.find_command(translate_kubectl(translate_kubectl_options(words)))
         if command is None:
             choices = [Choice("List the commands", "help")]
             return Refuse(UsageError("I do not have this command of kubectl.", choices=choices), ReaderName.KUBECTL)
@@ -216,15 +219,17 @@ class FreeTextInterpreter:
         Commands that take any words take sentences too, and places without a preposition: `audit bob prod`.
         """
         end = next((at for at, word in enumerate(words) if word.quoted or word.text.startswith("-")), len(words))
-        texts = [word.text.lower().rstrip(END) for word in words[:end]]
-        name_length = len(words) - len(self._parser.find(words)[1])
+        texts = [word.text.lower().rstrip(END_MARKS) for word in words[:end]]
+        name_length = len(words) - len(self._parser.find_command(words)[1])
         sizes = range(min(LONGEST_PHRASE, len(texts)), name_length, -1)
         if _SENTENCE_WORDS.intersection(texts) or any(tuple(texts[:size]) in self._lexicon.phrases for size in sizes):
             return True
         if parsed.command.name in ("get", "show") and len(texts) > 2 and texts[2] in _ABOUT_APPS:
             return True
         loose = [text for before, text in pairwise(texts) if before not in PREPOSITIONS]
-        if parsed.command.name in FILTERED and any(self._lexicon.is_keyword(text) or text in ASIDE for text in loose):
+        if parsed.command.name in FILTER_COMMANDS and any(
+            self._lexicon.is_keyword(text) or text in QUERY_FILLERS for text in loose
+        ):
             return True
         return self._parser.takes_words(parsed.command) and any(text in clusters for text in loose)
 
@@ -242,15 +247,15 @@ class FreeTextInterpreter:
     def _read_stray_word(self, literal: Parsed, word: str, names: KnownNames) -> Run | Suggest | Unknown:
         """Drop a polite word that was taken for a version. Ask if the word is the name of a place, too."""
         text = word.lower()
-        if text in POLITE:
-            return Run(self._parser.changed(literal, version=""), ReaderName.STRAY_WORD)
-        places = [Where(cluster=cluster) for cluster in names.clusters.get(text, ())]
-        places += [Where(namespace=text)] if text in names.namespaces else []
+        if text in POLITE_WORDS:
+            return Run(self._parser.replace_args(literal, version=""), ReaderName.STRAY_WORD)
+        places = [TypedPlace(cluster=cluster) for cluster in names.clusters.get(text, ())]
+        places += [TypedPlace(namespace=text)] if text in names.namespaces else []
         if literal.where or not places:
             return Unknown()
-        lines = [self._parser.changed(literal, version="", where=place) for place in places]
-        choices = [Choice(f"Deploy to {line.where.cluster or line.where.namespace}…", line.said) for line in lines]
-        choices.append(Choice(f"The version {word}", literal.said))
+        lines = [self._parser.replace_args(literal, version="", where=place) for place in places]
+        choices = [Choice(f"Deploy to {line.where.cluster or line.where.namespace}…", line.full_line) for line in lines]
+        choices.append(Choice(f"The version {word}", literal.full_line))
         return Suggest(Ambiguous(f"Is `{word}` the place or the version?", choices=choices), ReaderName.STRAY_WORD)
 
 
@@ -261,4 +266,4 @@ def _find_stray_word(parsed: Parsed) -> str:
 
 
 def _make_choice(parsed: Parsed) -> Choice:
-    return Choice(parsed.said, parsed.said)
+    return Choice(parsed.full_line, parsed.full_line)

@@ -5,9 +5,9 @@ from collections.abc import Sequence
 from typing import Final
 
 from bot.core.errors import UsageError
-from bot.core.parsing.free_text.kubectl_words import translated, without_tool
+from bot.core.parsing.free_text.kubectl_words import strip_kubectl, translate_kubectl
 from bot.core.text.tokenizer import Token
-from bot.core.text.tokenizer import words as split_words
+from bot.core.text.tokenizer import tokenize as split_words
 
 # Only what changes how a terminal shows an answer is dropped. `--force` and filters stay, and are refused.
 _REWRITES: Final = tuple(
@@ -33,10 +33,10 @@ _AMOUNTS: Final = re.compile(r" --(requests|limits)[= ](\S+)")
 _DRY_RUN: Final = re.compile(r"(?<!\S)[-\u2013\u2014]{1,2}dry-run=(?:server|client|true|(none|false))\b", re.IGNORECASE)
 
 
-def spell_dry_run(line: str) -> str:
+def normalize_dry_run(line: str) -> str:
     """Write kubectl's `--dry-run=server` and `=client` as our switch, and drop `=none`. Quoted text stays as it is."""
-    for found in reversed(list(_DRY_RUN.finditer(line))[-2:]):
-        rewritten = f"{line[: found.start()]}{'' if found[1] else '--dry-run'}{line[found.end() :]}"
+    for match in reversed(list(_DRY_RUN.finditer(line))[-2:]):
+        rewritten = f"{line[: match.start()]}{'' if match[1] else '--dry-run'}{line[match.end() :]}"
         if _count_dry_run_values(rewritten) < _count_dry_run_values(line):
             line = rewritten
     return line
@@ -46,34 +46,34 @@ def _count_dry_run_values(line: str) -> int:
     return sum(not word.quoted and _DRY_RUN.match(word.text) is not None for word in split_words(line))
 
 
-def with_our_options(words: Sequence[Token]) -> tuple[Token, ...]:
+def translate_kubectl_options(words: Sequence[Token]) -> tuple[Token, ...]:
     """Rewrite a line that begins with `kubectl` or one of its verbs. All from a quoted word on stays as it is."""
-    if len(without_tool(words)) == len(words) and not _VERB.match(" ".join(word.text for word in words)):
+    if len(strip_kubectl(words)) == len(words) and not _VERB.match(" ".join(word.text for word in words)):
         return tuple(words)
     end = next((at for at, word in enumerate(words) if word.quoted or " " in word.text), len(words))
     line = " ".join(word.text for word in words[:end])
     for pattern, replacement in _REWRITES:
         line = pattern.sub(replacement, line)
     if "set resources " in line:
-        line = _resources(line)
+        line = _translate_resources(line)
     return (*map(Token, line.split()), *words[end:])
 
 
 def is_mistyped_option(words: Sequence[Token], error: UsageError) -> bool:
     """Return whether the error corrects an option, and that option is none of kubectl's."""
     corrects = bool(error.choices) and any(name.startswith("--") for name in error.suggestions)
-    return corrects and translated(with_our_options(words)) == tuple(words)
+    return corrects and translate_kubectl(translate_kubectl_options(words)) == tuple(words)
 
 
-def _resources(line: str) -> str:
+def _translate_resources(line: str) -> str:
     """Write `--requests=cpu=1 --limits=cpu=2` as `cpu=1/2`."""
     amounts: dict[str, str] = {}
     repeated = []
     for option, pairs in sorted(_AMOUNTS.findall(line), reverse=True):
         for name, _, amount in (pair.partition("=") for pair in pairs.split(",")):
-            written = amount if option == "requests" else f"/{amount}"
+            amount_text = amount if option == "requests" else f"/{amount}"
             if name in amounts and (option == "requests" or "/" in amounts[name]):
-                repeated.append(f"{name}={written}")  # `resources` refuses it
+                repeated.append(f"{name}={amount_text}")  # `resources` refuses it
             else:
-                amounts[name] = amounts.get(name, "") + written
+                amounts[name] = amounts.get(name, "") + amount_text
     return " ".join((_AMOUNTS.sub("", line), *(f"{name}={amount}" for name, amount in amounts.items()), *repeated))

@@ -4,8 +4,8 @@ import re
 from typing import Final
 
 from bot.core.parsing.command_parser import CommandParser
-from bot.core.parsing.free_text.vocabulary import ASKING, POLITE, QUESTIONS
-from bot.core.text.tokenizer import Token, words
+from bot.core.parsing.free_text.vocabulary import MODAL_WORDS, POLITE_WORDS, QUESTION_WORDS
+from bot.core.text.tokenizer import Token, tokenize
 
 # Slack sends the emoji of a question mark by its name.
 _MARK: Final = (
@@ -17,15 +17,15 @@ _QUOTATION_MARKS: Final = re.compile(r"(?:(?:>|&gt;)\s*)+")
 _ADDRESSED: Final = frozenset({"you", "u"})
 
 
-def is_quotation(grammar: CommandParser, line: str) -> bool:
+def is_quotation(parser: CommandParser, line: str) -> bool:
     """Return whether a line stands in quotes, or has a word that begins with `>`, as Slack's quotations do."""
-    marked = any(word.text.startswith(">") and not word.quoted for word in words(line))
-    return marked or drop_quotation_marks(grammar, line) != line
+    marked = any(word.text.startswith(">") and not word.quoted for word in tokenize(line))
+    return marked or drop_quotation_marks(parser, line) != line
 
 
-def drop_quotation_marks(grammar: CommandParser, line: str) -> str:
+def drop_quotation_marks(parser: CommandParser, line: str) -> str:
     """Return the line that a quotation quotes; any other line stays as it is."""
-    match grammar.words(line):
+    match parser.split_words(line):
         case [Token(text, quoted=True)] if " " in text.strip():
             return text
         case [Token(text, quoted=False), *_] if text.startswith(">"):
@@ -39,12 +39,12 @@ def is_question(line: str) -> bool:
 
     A mark that ends an unquoted value counts: `A=1?`. `can you …` without a mark is a polite order.
     """
-    tokens = words(line)
+    tokens = tokenize(line)
     texts = [word.text.lower() for word in tokens if not word.quoted]
     if any(_MARKS.search(text) for text in texts if "=" not in text and "://" not in text):
         return True
-    if len(words(_CLOSING_MARKS.sub(" .", line))) > len(tokens):  # a space splits a word only outside quotes
+    if len(tokenize(_CLOSING_MARKS.sub(" .", line))) > len(tokens):  # a space splits a word only outside quotes
         return True
-    spoken = [text for text in texts if text[:1].isalpha() and text.rstrip(",!.") not in POLITE]
-    first, second, *_ = (*spoken, "", "")
-    return first in ASKING | QUESTIONS and second not in _ADDRESSED
+    plain_words = [text for text in texts if text[:1].isalpha() and text.rstrip(",!.") not in POLITE_WORDS]
+    first, second, *_ = (*plain_words, "", "")
+    return first in MODAL_WORDS | QUESTION_WORDS and second not in _ADDRESSED

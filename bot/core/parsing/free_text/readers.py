@@ -10,10 +10,10 @@ from typing import Final
 
 from bot.core.command import Query
 from bot.core.parsing.command_parser import CommandParser
-from bot.core.parsing.free_text.filler_words import END
-from bot.core.parsing.free_text.keywords import clear_match
+from bot.core.parsing.free_text.filler_words import END_MARKS
+from bot.core.parsing.free_text.keywords import find_clear_query
 from bot.core.parsing.free_text.lexicon import Lexicon
-from bot.core.parsing.free_text.phrase_matcher import PhraseMatcher, normalize_words, tokens
+from bot.core.parsing.free_text.phrase_matcher import PhraseMatcher, normalize_words, split_tokens
 from bot.core.parsing.free_text.results import ReaderName, Reading
 from bot.core.parsing.free_text.word_classifier import KnownNames
 from bot.core.text.tokenizer import Token
@@ -38,7 +38,7 @@ def _read_how_to(lexicon: Lexicon, line: _Line) -> Sequence[Reading]:
     """Read `how do i restart` as `help rollout restart`, unless the line names an app."""
     if not line.how_to or any(word.text.lower() in line.names.apps for word in line.words):
         return ()
-    command = PhraseMatcher(lexicon).find_command(tokens(line.how_to), line.names)
+    command = PhraseMatcher(lexicon).find_command(split_tokens(line.how_to), line.names)
     parsed = lexicon.parser.parse(f"help {command.name if command else ''}")
     return (Reading(parsed, sure=True, reader=ReaderName.HOW_TO),)
 
@@ -50,7 +50,7 @@ def _read_phrases(lexicon: Lexicon, line: _Line) -> Sequence[Reading]:
 
 def _read_keywords(lexicon: Lexicon, line: _Line) -> Sequence[Reading]:
     """Find the query whose keywords explain every word: `any exceptions in myapp`."""
-    match = clear_match(lexicon, line.words, line.names)
+    match = find_clear_query(lexicon, line.words, line.names)
     return (Reading(match.parsed, sure=True, reader=ReaderName.KEYWORDS, rule=match.rule),) if match else ()
 
 
@@ -64,7 +64,7 @@ def _read_bare_version(lexicon: Lexicon, line: _Line) -> Sequence[Reading]:
     return [
         Reading(reading.parsed, sure=False, reader=ReaderName.BARE_VERSION)
         for reading in PhraseMatcher(lexicon).read_as("deploy", (), line.words, line.names, lenient=False)
-        if getattr(reading.parsed.args, "version", "") and not line.names.lacks(reading.parsed)
+        if getattr(reading.parsed.args, "version", "") and not line.names.has_unknown_name(reading.parsed)
     ]
 
 
@@ -84,7 +84,7 @@ def read_line(
     if len(normalized) > LONGEST_SENTENCE:
         return ()
     texts = [word.text.lower() for word in words if not word.quoted]
-    question = _HOW_TO.search(" ".join(text.rstrip(END) for text in texts))
+    question = _HOW_TO.search(" ".join(text.rstrip(END_MARKS) for text in texts))
     line = _Line(normalized, names, (question[1] or question[2]) if question else "")
     results = (reader(lexicon, line) for reader in (_GUESSING_READERS if guess else _READERS))
     readings = next(filter(None, results), ())
@@ -102,6 +102,6 @@ def _doubt_number(parser: CommandParser, reading: Reading, text: str) -> tuple[R
     if _AMOUNT.fullmatch(version) or (version.isdecimal() and _MAY_COUNT.search(text)):
         return (unsure,)
     if parsed.command.name == "scale" and (step := _STEP.search(text)):
-        relative = parser.changed(parsed, more=step[1] == "up", fewer=step[1] == "down")
-        return (reading,) if relative.said == parsed.said else (replace(unsure, parsed=relative), unsure)
+        relative = parser.replace_args(parsed, more=step[1] == "up", fewer=step[1] == "down")
+        return (reading,) if relative.full_line == parsed.full_line else (replace(unsure, parsed=relative), unsure)
     return (reading,)

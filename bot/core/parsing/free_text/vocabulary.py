@@ -3,18 +3,18 @@
 from typing import Final
 
 
-def _phrases(text: str) -> frozenset[str]:
+def _split_phrases(text: str) -> frozenset[str]:
     return frozenset(" ".join(phrase.split()) for phrase in text.split(","))
 
 
-POLITE: Final = _phrases(
+POLITE_WORDS: Final = _split_phrases(
     """please, pls, plz, plss, thanks, thx, ty, cheers, asap, quickly, urgent, urgently, now, hey, hi, hello, yo,
     so, just, bot, steersman, again, everyone, team, folks, guys, real quick, quick, sorry, um, uh, and, then,
     oops, ugh, hmm, actually"""
 )
 """Words around a command that say nothing about it."""
 
-OPENERS: Final = _phrases(
+OPENERS: Final = _split_phrases(
     """can you, could you, would you, will you, can u, could u, can we, could we, can i see, can i get, can i have,
     could i see, could i get, may i see, i want to, i need to, we need to, we want to, i want, i need, i would like to,
     i'd like to, id like to, let me, let me see, let's, lets, help me, tell me, give me, show me, how do i, how can i,
@@ -23,7 +23,7 @@ OPENERS: Final = _phrases(
 )
 """How a request begins when people speak to a person. What follows is the command."""
 
-NOISE: Final = _phrases(
+FILLER_WORDS: Final = _split_phrases(
     """a, an, the, my, our, this, that, these, of, for, with, me, us, it, its, there, app, application, service,
     cluster, namespace, ns, env, environment, version, tag, replica, replicas, instance, instances, copies, pod,
     pods, back, up, down, out, here, some, new, latest, ok, okay, give, since, i, you, u, we, please,
@@ -31,10 +31,12 @@ NOISE: Final = _phrases(
 )
 """Words that may stand between a command and its names."""
 
-EARLIER: Final = _phrases("previous, last, change, deploy, deployment, release, update, upgrade, rollout, one")
+UNDO_FILLERS: Final = _split_phrases(
+    "previous, last, change, deploy, deployment, release, update, upgrade, rollout, one"
+)
 """Words that say to an undo what it does anyway: `undo my last deploy of myapp`."""
 
-ASIDE: Final = _phrases(
+QUERY_FILLERS: Final = _split_phrases(
     """is, are, was, does, do, did, has, have, been, be, can, still, really, so, then, right, ok, okay, fine, healthy,
     alive, running, ready, working, work, green, red, good, well, broken, failing, crashing, crashed, dead, slow,
     stuck, restarting, unhealthy, bad, not, happened, happening, going, today, current, currently, doing, any, last,
@@ -46,37 +48,41 @@ ASIDE: Final = _phrases(
 )
 """Words that a question may hold besides; a change that holds one of them is not understood."""
 
-CONDITIONS: Final = _phrases("if, when, unless, once, after, before, until, every, later, tomorrow, tonight")
+CONDITIONS: Final = _split_phrases("if, when, unless, once, after, before, until, every, later, tomorrow, tonight")
 """Words that begin a time or a condition. They explain a refusal, and never become a name or a reason."""
 
-NEGATIONS: Final = _phrases("not, never, dont, shouldnt, except, but")
+NEGATIONS: Final = _split_phrases("not, never, dont, shouldnt, except, but")
 """Words that never become the reason of a change."""
 
-WISHING: Final = _phrases("want, need, make, do, get, all, one, as, over, onto, nvm")
+CHANGE_FILLERS: Final = _split_phrases("want, need, make, do, get, all, one, as, over, onto, nvm")
 """More words that a change may hold beside its keywords."""
 
-OWN: Final = _phrases("my, mine")
+POSSESSIVES: Final = _split_phrases("my, mine")
 """Words that limit an undo to the requester's own change."""
 
-DEPLOYS: Final = _phrases("deploy, deployment, release, upgrade")
+DEPLOY_WORDS: Final = _split_phrases("deploy, deployment, release, upgrade")
 """Words that limit an undo to a new image."""
 
-ASKING: Final = _phrases("can, could, would, will, should, shall, may, how")
+MODAL_WORDS: Final = _split_phrases("can, could, would, will, should, shall, may, how")
 """A sentence that begins with one of these words asks about a change."""
 
-_APP_VERBS: Final = _phrases("restart, reboot, bounce, revert, rollback, scale, lock, unlock, mute, snooze, unmute")
+_APP_VERBS: Final = _split_phrases(
+    "restart, reboot, bounce, revert, rollback, scale, lock, unlock, mute, snooze, unmute"
+)
 VERB_OBJECTS: Final = dict.fromkeys(_APP_VERBS, "app") | {"freeze": "cluster"}
 """What the word after each of these verbs names, even if there is no such thing."""
 
-QUESTIONS: Final = _phrases("what, whats, which, who, whos, why, when, where, is, are, was, were, did, does, has, any")
+QUESTION_WORDS: Final = _split_phrases(
+    "what, whats, which, who, whos, why, when, where, is, are, was, were, did, does, has, any"
+)
 """A sentence that begins with one of these words asks for facts, not for a change."""
 
-SMALL_WORDS: Final = _phrases(
+SMALL_WORDS: Final = _split_phrases(
     "as, at, by, from, over, past, most, anyone, anybody, someone, anything, something, active, find, seems, looks"
 )
 """More words that a question may hold beside its keywords."""
 
-WEAK: Final = _phrases(
+WEAK_VERBS: Final = _split_phrases(
     """get, show, list, see, check, give, display, view, describe, find, read, is, are, did, has, how is, how are,
     how's, hows"""
 )

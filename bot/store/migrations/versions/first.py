@@ -17,8 +17,8 @@ def upgrade() -> None:
     if op.get_bind().dialect.name == "postgresql":
         # A database whose encoding lacks this character refuses it here, and not later in the middle of a change.
         op.execute("SELECT '\N{ROCKET}'")
-    _actions()
-    _audit()
+    _create_action_tables()
+    _create_audit_tables()
     op.create_table(
         "fates",
         sa.Column("seq", _COUNTER, nullable=False),
@@ -64,7 +64,7 @@ def upgrade() -> None:
     op.create_index("ix_outbox_position", "outbox", ["position"])
 
 
-def _actions() -> None:
+def _create_action_tables() -> None:
     op.create_table(
         "actions",
         sa.Column("seq", _COUNTER, nullable=False),
@@ -90,7 +90,7 @@ def _actions() -> None:
     )
 
 
-def _audit() -> None:
+def _create_audit_tables() -> None:
     op.create_table(
         "audit",
         sa.Column("seq", _COUNTER, nullable=False),

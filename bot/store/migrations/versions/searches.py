@@ -20,8 +20,8 @@ _ACTION: Final = {
 
 def upgrade() -> None:
     dialect = op.get_bind().dialect.name
-    kept = "VIRTUAL" if dialect == "sqlite" else "STORED"
-    op.execute(f"ALTER TABLE audit ADD COLUMN action TEXT GENERATED ALWAYS AS ({_ACTION[dialect]}) {kept}")
+    storage = "VIRTUAL" if dialect == "sqlite" else "STORED"
+    op.execute(f"ALTER TABLE audit ADD COLUMN action TEXT GENERATED ALWAYS AS ({_ACTION[dialect]}) {storage}")
     for name in ("action", "actor"):
         op.create_index(f"ix_audit_{name}_at", "audit", [name, "at"])
     if "card" not in {column["name"] for column in sa.inspect(op.get_bind()).get_columns("actions")}:
