@@ -49,7 +49,7 @@ demo: $(DEMO_READY)  ## the guided tour: two clusters, no Slack, nothing to inst
 	@exec $(BIN)/steersman demo
 
 demo-slack: $(TEST_READY)  ## the same in a browser, in a third party's local Slack (needs npm and Linux on x64)
-	@exec $(BIN)/python tests/rigs/slack_demo.py $(ARGS)
+	@exec $(BIN)/python scripts/slack_demo.py $(ARGS)
 
 # Tests wait a third of their time. The real control plane uses that time; without it, more workers do.
 WORKERS = $(if $(findstring --real=never,$(ARGS)),4,2)
@@ -79,10 +79,10 @@ soak: $(TEST_READY)  ## the tests with their full counts, then under shifted clo
 	@$(MAKE) --no-print-directory clocks
 
 clocks: $(TEST_READY)  ## the tests at five awkward moments, such as the end of a year, in other time zones
-	@$(BIN)/python tests/rigs/shifted_clocks.py -n 4 --dist loadgroup --inline-snapshot=disable $(ARGS)
+	@$(BIN)/python scripts/shifted_clocks.py -n 4 --dist loadgroup --inline-snapshot=disable $(ARGS)
 
 words:  ## all sentences that users may read, each with its place (ARGS="commands bot/slack" for some of them)
-	@"$(PYTHON)" tests/rigs/user_sentences.py $(ARGS)
+	@"$(PYTHON)" scripts/user_sentences.py $(ARGS)
 
 # Hashes and versions only: no index, no host. Pins stay where they still fit; ARGS=--upgrade takes the newest.
 LOCK = pip compile --quiet --universal --python-version 3.11 --generate-hashes --no-emit-index-url --no-annotate --no-header $(ARGS)

@@ -1,6 +1,6 @@
 """The command line: options and exit codes of each `steersman` command.
 
-The work is wired in `bot.app`. This module imports little besides click, so that `--help` is fast: each command imports
+The work is wired in `bot.runtime.wiring`. This module imports little besides click, so that `--help` is fast: each command imports
 its own heavy dependencies.
 
 Exit codes: 0 done, 1 a bug, 2 something that the message explains, 130 interrupted.
@@ -31,7 +31,7 @@ class _Steersman(click.Group):
                 raise
             code, message, hint = _describe_error(error)
             if as_json:
-                from bot.app import log_exit
+                from bot.runtime.wiring import log_exit
 
                 log_exit(message, hint, error if debug else None)
             else:
@@ -253,8 +253,8 @@ def doctor(file: Path) -> int:
 
     Each line that begins with WRONG says how to fix it. Exit codes: 0 in order, 2 something to correct.
     """
-    from bot.app import SystemClock
     from bot.cli.doctor import run_doctor
+    from bot.runtime.wiring import SystemClock
 
     return run_doctor(file, SystemClock(), click.echo)
 

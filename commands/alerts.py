@@ -5,6 +5,7 @@ from dataclasses import replace
 from typing import Annotated, ClassVar, Final, Literal
 
 from bot.core.alerts.incident import UNREACHABLE, AlertState, Incident
+from bot.core.alerts.permissions import check_all_readable
 from bot.core.alerts.settings import (
     Acknowledgement,
     AlertRoute,
@@ -19,7 +20,6 @@ from bot.core.args import Arg, ChangeArgs, Opt, WidePlaceArgs
 from bot.core.command import Context, action, list_, query
 from bot.core.command_words import Keywords
 from bot.core.errors import Choice, Forbidden, NotFound, Refused, UsageError
-from bot.core.health.alerting.readable import check_all_readable
 from bot.core.listing import listing, pluralize
 from bot.core.lock_messages import format_lock_place
 from bot.core.objects.lookup import NOT_EVERYTHING

@@ -12,8 +12,11 @@ from bot.core.apps import group_into_apps, list_app_aliases
 from bot.core.args import AppArgs, WidePlaceArgs
 from bot.core.command import Context, list_, query
 from bot.core.command_words import Keywords
+from bot.core.diagnosis.rollout_snapshot import RolloutSnapshot, take_snapshot
+from bot.core.following.messages import describe_cause
 from bot.core.ledger import ActionRecord
 from bot.core.listing import ROWS, listing, pluralize
+from bot.core.lock_notes import describe_locks, list_active_locks
 from bot.core.objects.events import list_workload_events
 from bot.core.objects.lookup import PermittedReads
 from bot.core.plan import Place
@@ -32,14 +35,11 @@ from bot.core.rollouts.app_state import (
     list_app_versions,
 )
 from bot.core.rollouts.change_warnings import warn_of_held_rollout
-from bot.core.rollouts.exact_undo import find_named_revision, write_serving_line
-from bot.core.rollouts.lock_notes import describe_locks, list_active_locks
-from bot.core.rollouts.messages import describe_cause
-from bot.core.rollouts.recent_changes import write_change_undo_line
-from bot.core.rollouts.snapshot import RolloutSnapshot, take_snapshot
 from bot.core.rollouts.status import compute_rollout_status
 from bot.core.text.durations import format_age, format_ago
 from bot.core.text.suggest import join_names
+from bot.core.undo.exact_option import find_named_revision, write_serving_line
+from bot.core.undo.recent_changes import write_change_undo_line
 from bot.core.unread import collect_unread
 from bot.core.workload import App, Autoscaler, Workload, WorkloadKind
 

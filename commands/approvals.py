@@ -6,8 +6,8 @@ from typing import Annotated, Final
 from bot.core.args import Arg, Args, Opt
 from bot.core.command import Context, query
 from bot.core.command_words import Keywords
+from bot.core.digests.subscriptions import to_policy_place
 from bot.core.errors import NotFound, UsageError
-from bot.core.health.digest.subscribed import to_policy_place
 from bot.core.ledger import ActionRecord, AuditQuery
 from bot.core.objects.lookup import NOT_EVERYTHING
 from bot.core.reply import Button, Buttons, Note, Part, Reply, Table, Text, Tone, fields

@@ -17,7 +17,7 @@ from bot.core.objects.limited_roles import note_limited_clusters
 from bot.core.people import Actor
 from bot.core.plan import Place
 from bot.core.reply import Button, Buttons, Code, Note, Part, Reply
-from bot.core.text.sheet import format_csv
+from bot.core.text.csv_export import format_csv
 from bot.core.text.time_range import TIME_RANGE_EXAMPLES, TimeRange, parse_time_range
 from bot.core.text.tokenizer import shorten
 

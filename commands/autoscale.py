@@ -15,8 +15,8 @@ from bot.core.autoscaling.horizontal import (
     with_scaling_behavior,
     with_target,
 )
+from bot.core.autoscaling.options import AtMost, Target, UsageTarget, Wait
 from bot.core.autoscaling.vertical import list_vertical_autoscalers
-from bot.core.autoscaling.wishes import AtMost, Target, UsageTarget, Wait
 from bot.core.cluster import Right
 from bot.core.command import Context, action, get, list_, patch
 from bot.core.command_words import Keywords

@@ -8,6 +8,7 @@ from bot.core.cluster import Right
 from bot.core.command import Command, Context, Decision, Permission, list_, query
 from bot.core.command_words import Keywords
 from bot.core.errors import NotFound
+from bot.core.lock_notes import describe_locks, list_active_locks
 from bot.core.locks import LockKind
 from bot.core.plan import Place
 from bot.core.reply import Note, Part, Reply, Table, Tone
@@ -19,7 +20,6 @@ from bot.core.rights import (
     list_required_rights,
     writes_to_cluster,
 )
-from bot.core.rollouts.lock_notes import describe_locks, list_active_locks
 from bot.core.text.suggest import find_nearest, format_did_you_mean
 
 _MAX_RIGHTS = 3

@@ -11,7 +11,7 @@ from bot.core.apps import get_app_name, match_workloads
 from bot.core.args import AppRef, Arg, WidePlaceArgs
 from bot.core.command import Context, list_, query
 from bot.core.command_words import Keywords
-from bot.core.config_maps.uses import list_config_map_names
+from bot.core.config.maps.uses import list_config_map_names
 from bot.core.errors import NotFound, UsageError
 from bot.core.json_values import Json, get_path, get_text
 from bot.core.ledger import ActionState, AuditQuery, AuditRecord

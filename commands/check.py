@@ -7,20 +7,20 @@ from typing import Annotated
 
 from bot.core.alerts.settings import AlertRoute
 from bot.core.args import AppRef, Arg, Opt, PlaceArgs
-from bot.core.command import Context, query
-from bot.core.command_words import Keywords
-from bot.core.health.checks.fixes import find_fixable
-from bot.core.health.checks.history import find_last_different_score
-from bot.core.health.checks.inventory import Inventory, ObjectLists
-from bot.core.health.checks.reading import INVENTORY_RIGHTS, read_inventories
-from bot.core.health.checks.report import (
+from bot.core.checks.fix_values import FIX_VALUES
+from bot.core.checks.fixes import find_fixable
+from bot.core.checks.history import find_last_different_score
+from bot.core.checks.inventory import Inventory, ObjectLists
+from bot.core.checks.reading import INVENTORY_RIGHTS, read_inventories
+from bot.core.checks.report import (
     export_findings_csv,
     render_finding_details,
     render_score_summary,
     render_single_check,
 )
-from bot.core.health.checks.score import CHECKS, CheckAssessment, get_check, run_checks
-from bot.core.health.checks.values import FIX_VALUES
+from bot.core.checks.score import CHECKS, CheckAssessment, get_check, run_checks
+from bot.core.command import Context, query
+from bot.core.command_words import Keywords
 from bot.core.reply import Button, Buttons, Reply
 from bot.core.rights import FIND
 from bot.core.samples import DAY, Score

@@ -3,11 +3,11 @@
 from typing import Annotated, Final
 
 from bot.core.args import AppArgs, Arg, ChangeArgs, Day, Opt
+from bot.core.checks.exemptions import Exemption, build_exemption_key, parse_exemptions
+from bot.core.checks.score import get_check
 from bot.core.command import Context, action, get, patch
 from bot.core.command_words import Keywords
 from bot.core.errors import NotFound, UsageError
-from bot.core.health.checks.exemptions import Exemption, build_exemption_key, parse_exemptions
-from bot.core.health.checks.score import get_check
 from bot.core.plan import ClusterWrite, PatchType, Plan, Risk, Verb, expect_unchanged
 from bot.core.rights import FIND
 from bot.core.rollouts.deploy_targets import choose_workload

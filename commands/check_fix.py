@@ -5,16 +5,16 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import Final
 
+from bot.core.checks.arguments import CheckFixArgs
+from bot.core.checks.fix_values import FIX_VALUES, read_observed_usage
+from bot.core.checks.fixes import build_fix_writes, build_template_write, find_fixable
+from bot.core.checks.inventory import Application, Inventory
+from bot.core.checks.reading import INVENTORY_RIGHTS
+from bot.core.checks.report import render_finding_details
+from bot.core.checks.score import CheckAssessment, compute_score, get_check, run_checks
 from bot.core.command import Context, action, create, list_
 from bot.core.command_words import Keywords
 from bot.core.errors import Ambiguous, Choice, UsageError
-from bot.core.health.checks.arguments import CheckFixArgs
-from bot.core.health.checks.fixes import build_fix_writes, build_template_write, find_fixable
-from bot.core.health.checks.inventory import Application, Inventory
-from bot.core.health.checks.reading import INVENTORY_RIGHTS
-from bot.core.health.checks.report import render_finding_details
-from bot.core.health.checks.score import CheckAssessment, compute_score, get_check, run_checks
-from bot.core.health.checks.values import FIX_VALUES, read_observed_usage
 from bot.core.listing import listing, pluralize
 from bot.core.objects.amounts import check_amount
 from bot.core.objects.diff import render_yaml_lines

@@ -6,15 +6,15 @@ from typing import Annotated, Final
 from bot.core.args import Arg
 from bot.core.command import Context, get, list_, query
 from bot.core.command_words import Keywords
-from bot.core.config_maps.config_map import ConfigMap, Setting, find_settings
-from bot.core.config_maps.secret_properties import redact_setting
-from bot.core.config_maps.uses import list_config_uses
+from bot.core.config.changes.lookup import ConfigArgs, report_unknown_setting, resolve_config_maps
+from bot.core.config.changes.planning import explain_settings
+from bot.core.config.maps.config_map import ConfigMap, Setting, find_settings
+from bot.core.config.maps.secret_properties import redact_setting
+from bot.core.config.maps.uses import list_config_uses
 from bot.core.masking import redact_value
 from bot.core.objects.describe.config import preview_contents
 from bot.core.reply import Button, Buttons, Code, Fields, Note, Part, Reply, Table
 from bot.core.rights import FIND
-from bot.core.rollouts.config_change import explain_settings
-from bot.core.rollouts.config_lookup import ConfigArgs, report_unknown_setting, resolve_config_maps
 from bot.core.text.suggest import join_names
 from bot.core.text.tokenizer import quote
 

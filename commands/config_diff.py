@@ -8,8 +8,9 @@ from typing import Annotated, Final
 from bot.core.args import Opt
 from bot.core.command import Context, get, list_, query
 from bot.core.command_words import CONFIG_WORDS, Keywords
-from bot.core.config_maps.config_map import ConfigMap
-from bot.core.config_maps.secret_properties import redact_values
+from bot.core.config.changes.lookup import ConfigArgs, read_config_maps, resolve_config_maps
+from bot.core.config.maps.config_map import ConfigMap
+from bot.core.config.maps.secret_properties import redact_values
 from bot.core.errors import NotFound
 from bot.core.json_values import JsonValue, split_path
 from bot.core.ledger import ActionRecord
@@ -18,7 +19,6 @@ from bot.core.masking import collect_secrets, hidden, redact_value, remove_secre
 from bot.core.reply import Diff, DiffSign, Note, Part, Reply, Table, Tone
 from bot.core.resolving.source_place import resolve_source_place
 from bot.core.rights import FIND
-from bot.core.rollouts.config_lookup import ConfigArgs, read_config_maps, resolve_config_maps
 from bot.core.text.durations import format_ago
 from bot.core.text.suggest import join_names
 

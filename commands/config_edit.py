@@ -7,15 +7,15 @@ from typing import Annotated, Final
 from bot.core.args import Arg, ChangeArgs, Opt
 from bot.core.command import Context, action, get, list_, patch
 from bot.core.command_words import CONFIG_WORDS, Keywords
-from bot.core.config_maps.config_map import ConfigMap, find_settings
+from bot.core.config.changes.copying import find_free_name
+from bot.core.config.changes.edit_form import build_form_button, read_draft, resolve_draft
+from bot.core.config.changes.lookup import ConfigArgs, report_unknown_setting, resolve_config_maps
+from bot.core.config.changes.planning import plan_config_change, plan_config_undo
+from bot.core.config.maps.config_map import ConfigMap, find_settings
 from bot.core.errors import Refused
 from bot.core.plan import Plan, Risk
 from bot.core.reply import Button, Buttons, Note, Part, Reply, Tone
 from bot.core.rights import CHANGE_PODS
-from bot.core.rollouts.config_change import plan_config_change, plan_config_undo
-from bot.core.rollouts.config_copy import find_free_name
-from bot.core.rollouts.config_edit import build_form_button, read_draft, resolve_draft
-from bot.core.rollouts.config_lookup import ConfigArgs, report_unknown_setting, resolve_config_maps
 from bot.core.text.suggest import join_names
 from bot.core.text.tokenizer import quote
 

@@ -7,16 +7,16 @@ from typing import Annotated, Final
 from bot.core.args import Arg, ChangeArgs, Name, Opt
 from bot.core.command import Context, action, create, get, list_, patch
 from bot.core.command_words import Keywords
-from bot.core.config_maps.config_map import ConfigMap, find_settings
+from bot.core.config.changes.assignments import apply_assignments, describe_assignments, read_pair, remove_settings
+from bot.core.config.changes.copying import find_free_name, plan_config_copy
+from bot.core.config.changes.edit_form import read_draft, resolve_draft
+from bot.core.config.changes.lookup import ConfigArgs, resolve_config_maps
+from bot.core.config.changes.planning import NewText, explain_settings, plan_config_change, plan_config_undo
+from bot.core.config.maps.config_map import ConfigMap, find_settings
 from bot.core.errors import Ambiguous, Choice, Refused
 from bot.core.plan import Plan, Risk
 from bot.core.reply import Reply
 from bot.core.rights import CHANGE_PODS
-from bot.core.rollouts.config_assignments import apply_assignments, describe_assignments, read_pair, remove_settings
-from bot.core.rollouts.config_change import NewText, explain_settings, plan_config_change, plan_config_undo
-from bot.core.rollouts.config_copy import find_free_name, plan_config_copy
-from bot.core.rollouts.config_edit import read_draft, resolve_draft
-from bot.core.rollouts.config_lookup import ConfigArgs, resolve_config_maps
 from bot.core.text.tokenizer import quote
 
 _NEEDS: Final = (

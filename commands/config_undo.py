@@ -8,7 +8,9 @@ from typing import Annotated, Final
 from bot.core.args import ChangeArgs, Opt
 from bot.core.command import Context, action, get, list_, patch
 from bot.core.command_words import CONFIG_WORDS, Keywords
-from bot.core.config_maps.config_map import ConfigMap
+from bot.core.config.changes.lookup import ConfigArgs, resolve_config_maps
+from bot.core.config.changes.planning import plan_config_undo
+from bot.core.config.maps.config_map import ConfigMap
 from bot.core.errors import Choice, Refused
 from bot.core.json_values import get_time
 from bot.core.ledger import ActionRecord
@@ -19,11 +21,9 @@ from bot.core.plan import Plan, Risk, UndoInfo
 from bot.core.reply import Button, Buttons, Reply, Tone
 from bot.core.rights import CHANGE_PODS
 from bot.core.rollouts.change_warnings import label_object
-from bot.core.rollouts.config_change import plan_config_undo
-from bot.core.rollouts.config_lookup import ConfigArgs, resolve_config_maps
-from bot.core.rollouts.recent_changes import drop_undone_actions, is_undo
 from bot.core.text.durations import format_ago
 from bot.core.text.suggest import join_names
+from bot.core.undo.recent_changes import drop_undone_actions, is_undo
 
 _UNDOABLE_COMMANDS: Final = frozenset({"apply", "config edit", "config set", "config undo", "config unset"})
 """The commands that store what a ConfigMap held, unless that looks like a secret."""

@@ -7,6 +7,8 @@ from typing import Annotated
 from bot.core.args import Arg, ChangeArgs, ClusterArgs, Opt
 from bot.core.command import Context, action, create, get, list_, patch
 from bot.core.command_words import Keywords
+from bot.core.diagnosis.blocked_drain import truncate_list
+from bot.core.diagnosis.drain_preview import preview_evictions
 from bot.core.errors import Forbidden, NotFound, RefusedBy
 from bot.core.json_values import Json, get_path, get_text
 from bot.core.listing import NODES, PODS, pluralize
@@ -27,8 +29,6 @@ from bot.core.plan import (
 )
 from bot.core.reply import Bullets, Button, Buttons, Note, Reply, Style, Tone
 from bot.core.rights import find_denied_rights
-from bot.core.rollouts.drain_messages import truncate_list
-from bot.core.rollouts.drain_preview import preview_evictions
 
 _UNSCHEDULABLE_PATH = "spec.unschedulable"
 _EVICT = create("pods/eviction")

@@ -8,7 +8,9 @@ from typing import Final
 from bot.core.args import AppRef, ChangeArgs
 from bot.core.command import Context, action, delete_, get, list_
 from bot.core.command_words import Keywords
+from bot.core.diagnosis.blocked_drain import truncate_list
 from bot.core.errors import Ambiguous, Choice, NotFound, Refused
+from bot.core.following.deletion import assess_deletion
 from bot.core.json_values import Json, get_int, get_items, get_path, get_text
 from bot.core.listing import pluralize, qualified_name
 from bot.core.objects.claims import CLAIMS, list_blocking_pods
@@ -20,8 +22,6 @@ from bot.core.plan import ClusterWrite, FollowTarget, ObjectRef, Plan, Risk, Ver
 from bot.core.reply import Note, Reply, Tone
 from bot.core.rights import FIND
 from bot.core.rollouts import change_warnings
-from bot.core.rollouts.deletion import assess_deletion
-from bot.core.rollouts.drain_messages import truncate_list
 from bot.core.text.suggest import join_names
 from bot.core.workload import WORKLOAD_API_VERSIONS, WORKLOAD_RESOURCES
 

@@ -5,10 +5,10 @@ from collections.abc import Iterable, Sequence
 from typing import Annotated, Final
 
 from bot.core.args import AppArgs, Arg, ChangeArgs, Label, Opt
+from bot.core.checks.deploy_warnings import find_new_dangers
 from bot.core.command import Context, action
 from bot.core.command_words import Keywords
 from bot.core.errors import Forbidden, UsageError
-from bot.core.health.checks.dangers import find_new_dangers
 from bot.core.image import Image, find_by_digest, format_relative_version, format_version, is_short_digest
 from bot.core.json_values import Json
 from bot.core.ledger import find_last_revision_record
@@ -28,9 +28,9 @@ from bot.core.rollouts.deploy_targets import (
 from bot.core.rollouts.idle_workloads import describe_success
 from bot.core.rollouts.known_images import find_images_elsewhere
 from bot.core.rollouts.status import compute_rollout_status
-from bot.core.rollouts.undo_target import describe_revision_outcome
 from bot.core.text.suggest import join_names
 from bot.core.text.tokenizer import quote, shorten
+from bot.core.undo.target_revision import describe_revision_outcome
 from bot.core.workload import Workload, patch_workload
 
 _MAX_OFFERED: Final = 8

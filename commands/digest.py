@@ -8,18 +8,12 @@ from typing import Annotated, Final
 from bot.core.args import Arg, Args, Opt
 from bot.core.command import Context, query
 from bot.core.command_words import TROUBLE_CUES, Keywords, Synonyms
-from bot.core.health.digest.arguments import DigestApp, ScopeArgs, get_reader_for, resolve_digest_scope
-from bot.core.health.digest.findings import PlaceSummary, summarize_report
-from bot.core.health.digest.message import Digest, render_digest
-from bot.core.health.digest.report import DAY, WEEK, ReportSources, gather_report
-from bot.core.health.digest.scope import DigestScope
-from bot.core.health.digest.subscribed import (
-    decode_scope,
-    is_declared,
-    is_digest,
-    list_channel_digests,
-    to_policy_place,
-)
+from bot.core.digests.arguments import DigestApp, ScopeArgs, get_reader_for, resolve_digest_scope
+from bot.core.digests.message import Digest, render_digest
+from bot.core.digests.report import DAY, WEEK, ReportSources, gather_report
+from bot.core.digests.scope import DigestScope
+from bot.core.digests.sections import PlaceSummary, summarize_report
+from bot.core.digests.subscriptions import decode_scope, is_declared, is_digest, list_channel_digests, to_policy_place
 from bot.core.health.reading import SNAPSHOT_RIGHTS
 from bot.core.listing import listing, pluralize
 from bot.core.lock_messages import format_lock_place

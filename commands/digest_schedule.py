@@ -7,9 +7,8 @@ from typing import Annotated, Final
 from bot.core.args import Arg, ChangeArgs, Duration, Opt, WidePlaceArgs
 from bot.core.command import Context, action, list_
 from bot.core.command_words import Keywords
-from bot.core.errors import Choice, Forbidden, NotFound, Refused, RefusedBy
-from bot.core.health.digest.arguments import TimedScopeArgs, get_reader_for, resolve_digest_scope
-from bot.core.health.digest.subscribed import (
+from bot.core.digests.arguments import TimedScopeArgs, get_reader_for, resolve_digest_scope
+from bot.core.digests.subscriptions import (
     check_readable,
     compute_period_start,
     decode_scope,
@@ -19,9 +18,11 @@ from bot.core.health.digest.subscribed import (
     list_channel_digests,
     to_policy_place,
 )
+from bot.core.errors import Choice, Forbidden, NotFound, Refused, RefusedBy
 from bot.core.health.reading import SNAPSHOT_RIGHTS
 from bot.core.plan import Absent, Place, Plan, Risk
 from bot.core.reply import Bullets, Note, Reply
+from bot.core.schedules.parser import parse_schedule
 from bot.core.schedules.schedule import Schedule
 from bot.core.schedules.subscriptions import (
     Pause,
@@ -30,7 +31,6 @@ from bot.core.schedules.subscriptions import (
     build_put_write,
     make_subscription_id,
 )
-from bot.core.schedules.typed import parse_schedule
 from bot.core.text.calendar import format_time, parse_zone
 from commands.digest import build_digest, build_digest_line
 

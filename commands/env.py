@@ -8,17 +8,17 @@ from typing import Annotated, Final
 from bot.core.args import AppArgs, Arg, ChangeArgs, Label, Opt
 from bot.core.command import Context, action, get, query
 from bot.core.command_words import Keywords
-from bot.core.config_maps.environment import find_providers
+from bot.core.config.changes.delivery_notes import read_known_keys
+from bot.core.config.changes.env_vars import find_setters, is_set, name_container, plan_env_change, read_container
+from bot.core.config.maps.environment import find_providers
 from bot.core.errors import Choice, Refused, UsageError
 from bot.core.json_values import Json, get_items, get_path
 from bot.core.masking import contains_secret, redact_value
 from bot.core.plan import Plan, Risk
 from bot.core.reply import Note, Reply, Table
 from bot.core.rights import CHANGE_PODS, FIND
-from bot.core.rollouts.config_reach import read_known_keys
 from bot.core.rollouts.container_change import resolve_container
 from bot.core.rollouts.deploy_targets import DeployTarget
-from bot.core.rollouts.env_change import find_setters, is_set, name_container, plan_env_change, read_container
 from bot.core.text.suggest import find_nearest, format_did_you_mean, join_names
 from bot.core.text.tokenizer import quote, shorten
 

@@ -12,10 +12,10 @@ from bot.core.command import Context, list_, query
 from bot.core.command_words import Keywords, Synonyms
 from bot.core.errors import NotFound, SteersmanError, UsageError
 from bot.core.listing import column, listing, pluralize, qualified_name, visible_columns
+from bot.core.objects.as_yaml import prepare_for_display
 from bot.core.objects.diff import render_yaml_lines
 from bot.core.objects.lookup import suggest_similar_names
 from bot.core.objects.secret_keys import read_for_display
-from bot.core.objects.written import prepare_for_display
 from bot.core.parsing.object_args import KindWords, ObjectName, Selector
 from bot.core.reply import Button, Buttons, Code, Note, Part, Reply, Text
 from bot.core.rights import ANY_KIND

@@ -17,9 +17,9 @@ from bot.core.reply import Button, Buttons, Code, Part, Reply, Style, Table, Tex
 from bot.core.rights import FIND, REVISIONS
 from bot.core.rollouts.app_state import list_app_versions
 from bot.core.rollouts.deploy_targets import choose_workload
-from bot.core.rollouts.undo_target import describe_revision_outcome
 from bot.core.text.durations import format_age, format_ago
 from bot.core.text.tokenizer import quote
+from bot.core.undo.target_revision import describe_revision_outcome
 from bot.core.workload import Revision, Workload
 
 

@@ -10,6 +10,15 @@ from bot.core.command import Context, action, list_
 from bot.core.command_words import Keywords, Synonyms
 from bot.core.errors import Choice, NotFound, Refused, UsageError
 from bot.core.lock_messages import build_lock_refusal, format_lift_command, format_lock_place
+from bot.core.lock_notes import describe_locks
+from bot.core.lock_overlaps import (
+    describe_remaining_locks,
+    find_overlaps,
+    list_names,
+    read_names,
+    select_active,
+    select_foreign_locks,
+)
 from bot.core.locks import (
     ChangeLock,
     LockKind,
@@ -24,15 +33,6 @@ from bot.core.people import Actor
 from bot.core.plan import Absent, Plan, Risk
 from bot.core.reply import Button, Buttons, Mention, Note, Reply, Text, Tone
 from bot.core.rights import FIND
-from bot.core.rollouts.lock_notes import describe_locks
-from bot.core.rollouts.lock_overlaps import (
-    describe_remaining_locks,
-    find_overlaps,
-    list_names,
-    read_names,
-    select_active,
-    select_foreign_locks,
-)
 from bot.core.text.calendar import format_duration, format_time, parse_zone
 from bot.core.text.suggest import find_nearest, format_did_you_mean
 from bot.core.text.tokenizer import quote

@@ -16,19 +16,14 @@ from bot.core.reply import Note, Tone
 from bot.core.rights import CHANGE_PODS, FIND, FOLLOW
 from bot.core.rollouts import change_warnings
 from bot.core.rollouts.deploy_targets import choose_workload
-from bot.core.rollouts.exact_undo import check_unchanged
 from bot.core.rollouts.idle_workloads import describe_success
-from bot.core.rollouts.rollback import (
-    build_rollback_write,
-    describe_missing_history,
-    refuse_if_paused,
-    wait_until_observed,
-)
 from bot.core.rollouts.status import compute_rollout_status
-from bot.core.rollouts.undo_args import ExactUndos
-from bot.core.rollouts.undo_target import find_previous_revision
-from bot.core.rollouts.undo_workloads import list_current_outcomes, read_workload_history
-from bot.core.rollouts.version_undo import RollbackTarget, build_undo_info, name_target_version
+from bot.core.undo.arguments import ExactUndos
+from bot.core.undo.exact_option import check_unchanged
+from bot.core.undo.rollback import build_rollback_write, describe_missing_history, refuse_if_paused, wait_until_observed
+from bot.core.undo.target_revision import find_previous_revision
+from bot.core.undo.version_undo import RollbackTarget, build_undo_info, name_target_version
+from bot.core.undo.workload_history import list_current_outcomes, read_workload_history
 from bot.core.workload import Revision, Workload, WorkloadKind, patch_workload
 
 _RESTARTED_AT_PATH: Final = f'spec.template.metadata.annotations."{RESTARTED_AT}"'

@@ -6,10 +6,12 @@ from bot.core.apps import list_app_aliases
 from bot.core.args import Arg, ChangeArgs, DataKey, Opt, PlaceArgs
 from bot.core.command import Context, action, create, get, patch, query
 from bot.core.command_words import Keywords
-from bot.core.config_maps.environment import ConfigSource
-from bot.core.config_maps.former import build_data_path
-from bot.core.config_maps.reach import find_deliveries
-from bot.core.config_maps.uses import list_config_uses
+from bot.core.config.changes.planning import add_restarts
+from bot.core.config.changes.restarts import list_readers, select_for_restart, warn_of_deletion, warn_of_removed_keys
+from bot.core.config.maps.environment import ConfigSource
+from bot.core.config.maps.key_delivery import find_deliveries
+from bot.core.config.maps.undo_data import build_data_path
+from bot.core.config.maps.uses import list_config_uses
 from bot.core.errors import Choice, NotFound, Refused
 from bot.core.json_values import Json, get_mapping, get_strings, get_text
 from bot.core.listing import listing, pluralize
@@ -21,8 +23,6 @@ from bot.core.parsing.kind_words import SecretName
 from bot.core.plan import ACTION_ID, Absent, ClusterWrite, ObjectRef, PatchType, Plan, Risk, Verb, expect_unchanged
 from bot.core.reply import Note, Reply, Tone
 from bot.core.rights import CHANGE_PODS, FIND
-from bot.core.rollouts.config_change import add_restarts
-from bot.core.rollouts.config_readers import list_readers, select_for_restart, warn_of_deletion, warn_of_removed_keys
 from bot.core.text.suggest import find_nearest, format_did_you_mean
 
 _PLACEHOLDER: Final = "e30="

@@ -6,11 +6,11 @@ from typing import Annotated, ClassVar, Final
 
 from bot.core.alerts.incident import AlertSubject
 from bot.core.alerts.settings import Silence, build_delete_write, build_put_write, build_setting_id
+from bot.core.alerts.silence_arguments import SilenceArgs
 from bot.core.args import AppRef, Arg, ChangeArgs, Opt, WidePlaceArgs
 from bot.core.command import Context, action
 from bot.core.command_words import Keywords
 from bot.core.errors import Choice, NotFound, UsageError
-from bot.core.health.alerting.arguments import SilenceArgs
 from bot.core.lock_messages import format_lock_place
 from bot.core.plan import EVERY_APP, Effect, Plan, Risk
 from bot.core.reply import Note

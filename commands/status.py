@@ -7,16 +7,16 @@ from typing import Final
 from bot.core.args import AppArgs
 from bot.core.command import Context, query
 from bot.core.command_words import Keywords
+from bot.core.diagnosis.rollout_snapshot import RolloutSnapshot, inspect_rollout
+from bot.core.diagnosis.stuck_rollout import Cause
+from bot.core.following.messages import describe_cause
 from bot.core.objects.lookup import PermittedReads
 from bot.core.reply import Button, Buttons, Note, Part, Progress, Reply, Text, Tone
 from bot.core.rights import FIND, PODS, REVISIONS
 from bot.core.rollouts import change_warnings
 from bot.core.rollouts.app_state import format_app_version
-from bot.core.rollouts.diagnosis import Cause
-from bot.core.rollouts.exact_undo import write_serving_line
-from bot.core.rollouts.messages import describe_cause
-from bot.core.rollouts.snapshot import RolloutSnapshot, inspect_rollout
 from bot.core.rollouts.status import compute_rollout_status
+from bot.core.undo.exact_option import write_serving_line
 
 _TONES_BY_SEVERITY: Final = (Tone.GOOD, Tone.WAIT, Tone.WARN, Tone.BAD)
 

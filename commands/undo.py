@@ -16,12 +16,15 @@ from bot.core.plan import Plan, Risk, UndoInfo
 from bot.core.reply import Button, Buttons, Note, Reply, Style, Text, Tone
 from bot.core.rights import CHANGE_PODS
 from bot.core.rollouts.app_state import find_main_container
-from bot.core.rollouts.exact_undo import ExactUndo, check_unchanged, guard_line, refuse_button
-from bot.core.rollouts.other_change import ask_about_change, find_other_change
-from bot.core.rollouts.own_change import find_own_change, propose_own_undo
-from bot.core.rollouts.recent_changes import WorkloadHistory, find_newest_value_change, is_undo
-from bot.core.rollouts.rollback import wait_until_observed
-from bot.core.rollouts.serving import (
+from bot.core.text.durations import format_ago
+from bot.core.undo.arguments import UndoArgs
+from bot.core.undo.exact_option import ExactUndo, check_unchanged, guard_line, refuse_button
+from bot.core.undo.newer_changes import ask_about_change, find_other_change
+from bot.core.undo.own_change import find_own_change, propose_own_undo
+from bot.core.undo.questions import ask_unless_deploy, plan_or_ask
+from bot.core.undo.recent_changes import WorkloadHistory, find_newest_value_change, is_undo
+from bot.core.undo.rollback import wait_until_observed
+from bot.core.undo.serving_revisions import (
     ServingByUid,
     add_companions,
     check_newest,
@@ -30,11 +33,8 @@ from bot.core.rollouts.serving import (
     is_only_restarting,
     read_serving,
 )
-from bot.core.rollouts.undo_args import UndoArgs
-from bot.core.rollouts.undo_questions import ask_unless_deploy, plan_or_ask
-from bot.core.rollouts.undo_target import UndoTarget
-from bot.core.rollouts.undo_workloads import choose_target, read_workload_history, select_last_changed
-from bot.core.rollouts.version_undo import (
+from bot.core.undo.target_revision import UndoTarget
+from bot.core.undo.version_undo import (
     RollbackTarget,
     ask_after_undo,
     name_target_version,
@@ -43,7 +43,7 @@ from bot.core.rollouts.version_undo import (
     write_undo_from_line,
     write_undo_to_line,
 )
-from bot.core.text.durations import format_ago
+from bot.core.undo.workload_history import choose_target, read_workload_history, select_last_changed
 from bot.core.workload import Workload
 
 

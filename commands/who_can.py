@@ -10,10 +10,10 @@ from bot.core.cluster import Reader
 from bot.core.command import Command, Context, Decision, query
 from bot.core.errors import NotFound, SteersmanError, UsageError
 from bot.core.listing import listing
+from bot.core.lock_notes import describe_locks, list_active_locks
 from bot.core.plan import Place
 from bot.core.reply import Note, Reply, Tone
 from bot.core.rights import FIND, describe_who_may_decide, find_granted_place, writes_to_cluster
-from bot.core.rollouts.lock_notes import describe_locks, list_active_locks
 from bot.core.text.suggest import find_nearest, format_did_you_mean
 from bot.core.text.tokenizer import shorten
 from bot.core.workload import Workload

@@ -6,13 +6,15 @@ from dataclasses import dataclass, replace
 from functools import partial
 from typing import Annotated, ClassVar, Final
 
+from bot.core.alerts.explanation import explain_incident
+from bot.core.alerts.permissions import check_all_readable
 from bot.core.args import AppArgs, AppRef, Arg
 from bot.core.command import Context, get, query
 from bot.core.command_words import TROUBLE_CUES, Keywords
-from bot.core.config_maps.config_map import build_config_map_ref
-from bot.core.config_maps.uses import list_config_map_names
-from bot.core.health.alerting.explanation import explain_incident
-from bot.core.health.alerting.readable import check_all_readable
+from bot.core.config.maps.config_map import build_config_map_ref
+from bot.core.config.maps.uses import list_config_map_names
+from bot.core.diagnosis.node_groups import build_status_ref, describe_node_groups
+from bot.core.diagnosis.rollout_snapshot import RolloutSnapshot, inspect_rollout
 from bot.core.json_values import get_text
 from bot.core.ledger import ActionRecord, AuditQuery
 from bot.core.listing import pluralize
@@ -27,11 +29,9 @@ from bot.core.reply import Button, Buttons, Note, Part, Reply, Style, Table, Ton
 from bot.core.rights import FIND, PODS, REVISIONS
 from bot.core.rollouts import change_warnings
 from bot.core.rollouts.app_state import WorkloadHealth, assess_workload
-from bot.core.rollouts.node_groups import build_status_ref, describe_node_groups
-from bot.core.rollouts.recent_changes import write_change_undo_line
-from bot.core.rollouts.snapshot import RolloutSnapshot, inspect_rollout
 from bot.core.rollouts.status import compute_rollout_status
 from bot.core.text.durations import format_age, format_ago
+from bot.core.undo.recent_changes import write_change_undo_line
 from bot.core.workload import Workload
 
 _MAX_CHANGES: Final = 8

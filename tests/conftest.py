@@ -8,24 +8,24 @@ import pytest
 import structlog
 from hypothesis import HealthCheck
 from hypothesis import settings as hypothesis_settings
-from rigs.cached_history import cache_history
-from rigs.cached_tables import migrate_once
-from rigs.chat import Bot
-from rigs.oracle_kubectl import needs_kubectl
-from rigs.warm_start import run_warm_server
+from rigs.bots.chat import Bot
+from rigs.bots.warm_start import run_warm_server
+from rigs.clusters.cached_history import cache_history
+from rigs.databases.cached_tables import migrate_once
+from rigs.oracle.kubectl import needs_kubectl
 
 from bot.cli.chat import open_demo_pipeline
 from bot.demo.clusters import DemoClusters
-from bot.demo.controllers.tempo import FAST
+from bot.demo.controllers.delays import FAST
 from bot.settings import Settings
 
 SOAK = bool(os.environ.get("STEERSMAN_SOAK"))
 pytest_plugins = [
     "rigs.controlplane.around_pytest",
-    "rigs.forbidden_requests",
-    "rigs.postgres_around_pytest",
+    "rigs.plugins.forbidden_requests",
+    "rigs.databases.around_pytest",
     "rigs.slack.around_pytest",
-    "rigs.xdist_groups",
+    "rigs.plugins.xdist_groups",
 ]
 
 # The same examples each time, but for the soak. How long they take depends on what else the machine does.

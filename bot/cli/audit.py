@@ -8,13 +8,13 @@ from pathlib import Path
 from typing import Final
 
 from bot import signing
-from bot.app import SystemClock, new_uid
 from bot.core.audit.checkpoints import Checkpoint, SignatureCheck, parse_checkpoints
 from bot.core.audit.verify import ChainVerifier, describe_report
 from bot.core.codec import dumps
 from bot.core.errors import UsageError
 from bot.core.ledger import AuditQuery
 from bot.core.text.time_range import parse_moment
+from bot.runtime.wiring import SystemClock, new_uid
 from bot.store.audit import AuditChain
 from bot.store.engine import open_store
 

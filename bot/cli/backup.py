@@ -3,8 +3,8 @@
 import asyncio
 from pathlib import Path
 
-from bot.app import SystemClock
 from bot.core.errors import UsageError
+from bot.runtime.wiring import SystemClock
 from bot.store.backup import back_up, restore
 
 

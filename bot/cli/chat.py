@@ -13,7 +13,29 @@ from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING, Final, TextIO
 from urllib.parse import quote
 
-from bot.app import (
+from bot.cli.chat_digests import LEASE, ChatDigests
+from bot.cli.process import pause_gc_for_imports
+from bot.console.output import TerminalOutput
+from bot.console.script import run_script
+from bot.console.session import ChatSetup, Session
+from bot.console.tour import TOUR, TOUR_END
+from bot.core.alerts.timing import AlertTiming
+from bot.core.args import name_cluster
+from bot.core.checks.history import compute_scores
+from bot.core.cluster import NamespaceScope
+from bot.core.errors import StoreUnavailable
+from bot.core.people import Actor, Identity, KubeconfigUser
+from bot.core.policy.directory import PolicyDirectory
+from bot.core.policy.engine import Policy
+from bot.core.policy.rules import ChannelRule, ClusterRule, Environment, Gate, Grant, Person, Role
+from bot.core.requests.pipeline import Pipeline
+from bot.core.samples import SampledHour, floor_to_hour
+from bot.demo.controllers.delays import Delays
+from bot.demo.login_file import create_login_file, format_usage_hint
+from bot.demo.policy import CHANNEL, build_demo_policy
+from bot.demo.seed_people import PEOPLE
+from bot.kube.credentials import ClusterSource, Kubeconfig
+from bot.runtime.wiring import (
     SystemClock,
     build_pipeline,
     connect_clusters,
@@ -25,28 +47,6 @@ from bot.app import (
     new_uid,
     run_in_background,
 )
-from bot.cli.chat_digests import LEASE, ChatDigests
-from bot.cli.process import pause_gc_for_imports
-from bot.console.output import TerminalOutput
-from bot.console.script import run_script
-from bot.console.session import ChatSetup, Session
-from bot.console.tour import TOUR, TOUR_END
-from bot.core.alerts.timing import AlertTiming
-from bot.core.args import name_cluster
-from bot.core.cluster import NamespaceScope
-from bot.core.errors import StoreUnavailable
-from bot.core.health.checks.history import compute_scores
-from bot.core.people import Actor, Identity, KubeconfigUser
-from bot.core.policy.directory import PolicyDirectory
-from bot.core.policy.engine import Policy
-from bot.core.policy.rules import ChannelRule, ClusterRule, Environment, Gate, Grant, Person, Role
-from bot.core.requests.pipeline import Pipeline
-from bot.core.samples import SampledHour, floor_to_hour
-from bot.demo.controllers.tempo import Delays
-from bot.demo.login_file import create_login_file, format_usage_hint
-from bot.demo.policy import CHANNEL, build_demo_policy
-from bot.demo.seed_people import PEOPLE
-from bot.kube.credentials import ClusterSource, Kubeconfig
 from bot.settings import Settings
 from bot.store.engine import Store, open_store
 
@@ -144,7 +144,7 @@ async def _store_scores(demo: Demo, now: datetime) -> None:
 async def _run_demo_chat(settings: Settings, script: TextIO | None, kubeconfig: Path | None) -> int:
     with pause_gc_for_imports():
         from bot.demo.clusters import ADMIN
-        from bot.demo.past import generate_sample_history
+        from bot.demo.sample_history import generate_sample_history
 
     log_to_stderr(settings)
     async with open_demo_bot(settings, Delays()) as demo:

@@ -7,19 +7,19 @@ from dataclasses import dataclass, field
 from datetime import timedelta
 from typing import Final
 
-from bot.alerts import watch_for_alerts
-from bot.app import SystemClock, report_bug, run_in_background
 from bot.core.alerts.timing import AlertTiming
 from bot.core.clock import sleep_or_wake
 from bot.core.command import CommandRegistry
 from bot.core.errors import StoreUnavailable
+from bot.core.inbox import Conversation
 from bot.core.people import Directory, Identity
 from bot.core.policy.engine import Policy
 from bot.core.policy.rules import OBSERVER_IDENTITY
-from bot.core.request import Conversation
-from bot.digests import Digests, allow_all_channels
 from bot.kube.clusters import KubeClusters
-from bot.schedule.wakeups import Job, run_periodically
+from bot.runtime.alert_loop import watch_for_alerts
+from bot.runtime.digest_loop import Digests, allow_all_channels
+from bot.runtime.timers import Job, run_periodically
+from bot.runtime.wiring import SystemClock, report_bug, run_in_background
 from bot.store.engine import Store
 
 LEASE: Final = timedelta(seconds=15)

@@ -8,7 +8,6 @@ from typing import TextIO
 
 import structlog
 
-from bot.app import SystemClock, load_registry, log_to_stderr, run_in_background
 from bot.cli.chat import build_chat_session, open_demo_pipeline, read_script_lines
 from bot.console.chat import Chat
 from bot.console.script import run_script
@@ -21,12 +20,13 @@ from bot.core.policy.user_groups import map_people, with_everyone_in_groups
 from bot.core.requests.pipeline import Pipeline
 from bot.core.text.suggest import join_names
 from bot.demo.clusters import ADMIN, DemoClusters
-from bot.demo.controllers.tempo import Delays
+from bot.demo.controllers.delays import Delays
 from bot.demo.login_file import create_login_file, format_usage_hint
 from bot.demo.policy import CHANNEL
 from bot.demo.seed_people import CLUSTERS
 from bot.policyfile.reloader import PolicySource
 from bot.rbac.manifests import build_manifests
+from bot.runtime.wiring import SystemClock, load_registry, log_to_stderr, run_in_background
 from bot.settings import Settings
 
 

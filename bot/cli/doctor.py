@@ -11,7 +11,6 @@ from typing import Final
 
 from prometheus_client import CollectorRegistry
 
-from bot.app import load_registry, log_to_stderr, open_clusters, read_policy
 from bot.cli.rbac import fetch_rbac_objects
 from bot.cli.start_checks import SlackCredentials, find_clusters, find_missing, read_slack_credentials
 from bot.core.clock import Clock
@@ -27,11 +26,12 @@ from bot.core.rights import list_required_rights
 from bot.core.text.suggest import join_names
 from bot.kube.clusters import KubeClusters
 from bot.policyfile.problem import BadPolicy
-from bot.probes import Readiness, is_bot_listening, serve_probes
 from bot.rbac.gaps import Gap, find_gaps, is_constrained
 from bot.rbac.leftovers import Leftovers, find_leftovers, write_removals
 from bot.rbac.manifests import Account, build_manifests
 from bot.rbac.selfaudit import build_excess_error, find_excess_rights, list_named_namespaces
+from bot.runtime.probes import Readiness, is_bot_listening, serve_probes
+from bot.runtime.wiring import load_registry, log_to_stderr, open_clusters, read_policy
 from bot.settings import Settings, SlackMode, read_settings
 from bot.signing import load_signer
 from bot.slack.api_client import SlackApi, open_slack_api

@@ -8,7 +8,6 @@ from pathlib import Path
 from typing import Final, TypeAlias
 
 from bot import signing
-from bot.app import find_kubeconfig, load_registry
 from bot.cli.manifest import render_slack_manifest
 from bot.cli.rbac import render_rights
 from bot.core.errors import UsageError
@@ -21,7 +20,8 @@ from bot.policyfile.load import load_policy
 from bot.policyfile.problem import BadPolicy
 from bot.rbac.login import build_login_manifests, name_login_secret
 from bot.rbac.manifests import Account
-from bot.rbac.text import render_manifests
+from bot.rbac.render import render_manifests
+from bot.runtime.wiring import find_kubeconfig, load_registry
 from bot.settings import PREFIX, Settings
 from bot.slack.render.escape import is_person
 

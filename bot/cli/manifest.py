@@ -1,6 +1,6 @@
 """`steersman manifest`: what makes the app in Slack."""
 
-from bot.app import load_registry
+from bot.runtime.wiring import load_registry
 from bot.slack import manifest
 
 

@@ -8,8 +8,8 @@ from prometheus_client.core import CounterMetricFamily, GaugeMetricFamily, Metri
 from prometheus_client.registry import Collector
 
 from bot.core.ledger import ActionState
-from bot.core.schedules.posting import SlotOutcome
-from bot.monitor import Monitor
+from bot.core.schedules.slot_poster import SlotOutcome
+from bot.runtime.monitor import Monitor
 
 # All results are there from the start, with 0: Prometheus does not see the step from nothing to 1.
 _COUNTERS: Final = (

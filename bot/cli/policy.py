@@ -3,13 +3,13 @@
 import asyncio
 from pathlib import Path
 
-from bot.app import load_registry, read_policy
 from bot.console.output import TerminalOutput
 from bot.core.listing import pluralize
 from bot.core.parsing.command_parser import CommandParser
 from bot.core.policy.explain import ExplainInput, describe_rules, explain_line
 from bot.core.text.suggest import join_names
 from bot.policyfile import load
+from bot.runtime.wiring import load_registry, read_policy
 
 
 def check_policy_file(path: Path) -> str:

@@ -7,7 +7,6 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Final
 
-from bot.app import find_context_place, find_kubeconfig, load_registry, log_to_stderr, open_clusters, read_policy
 from bot.console.output import TerminalOutput
 from bot.core.args import label
 from bot.core.cluster import NamespaceScope, Reader, ServedKind
@@ -21,9 +20,17 @@ from bot.core.reply import Note, Reply, Table, Tone
 from bot.core.text.suggest import join_names
 from bot.kube.credentials import Kubeconfig
 from bot.rbac.manifests import Account, build_manifests
+from bot.rbac.render import render_manifests
 from bot.rbac.report import RbacObjects, find_direct_access
 from bot.rbac.selfaudit import find_excess_rights
-from bot.rbac.text import render_manifests
+from bot.runtime.wiring import (
+    find_context_place,
+    find_kubeconfig,
+    load_registry,
+    log_to_stderr,
+    open_clusters,
+    read_policy,
+)
 from bot.settings import Settings
 
 _EXIT_OVERPRIVILEGED: Final = 2

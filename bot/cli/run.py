@@ -21,15 +21,15 @@ from urllib.parse import urlsplit
 import structlog
 from prometheus_client import CollectorRegistry
 
-from bot.app import SystemClock, load_registry, log_to_stderr, read_policy, report_bug, wrap_json_printer
-from bot.backend import Service, open_service
 from bot.cli.metrics import BotCollector
 from bot.cli.start_checks import SlackCredentials, find_clusters, find_missing, read_slack_credentials
 from bot.core.errors import SteersmanError
 from bot.core.people import Directory
 from bot.core.policy.directory import PolicyDirectory
 from bot.kube.credentials import ClusterSource
-from bot.probes import Readiness, serve_probes
+from bot.runtime.backend import Service, open_service
+from bot.runtime.probes import Readiness, serve_probes
+from bot.runtime.wiring import SystemClock, load_registry, log_to_stderr, read_policy, report_bug, wrap_json_printer
 from bot.settings import Settings, SlackMode
 from bot.slack.api_client import open_slack_api
 from bot.slack.channel_check import find_channel_problem

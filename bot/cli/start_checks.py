@@ -4,12 +4,12 @@ import os
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
-from bot.app import find_kubeconfig
 from bot.core.errors import NotFound, Unavailable
 from bot.core.policy.engine import Policy
 from bot.core.text.suggest import join_names
 from bot.kube.credentials import ClusterSource, InCluster, Kubeconfig
 from bot.kube.kubeconfig import list_contexts
+from bot.runtime.wiring import find_kubeconfig
 from bot.settings import Settings, SlackMode, describe_searched_places, read_secret
 from bot.slack.api_client import SlackApi
 from bot.slack.directory import fetch_user_groups

@@ -11,7 +11,7 @@ from rich.console import Console, Group, RenderableType
 from rich.text import Text as Line
 
 from bot.console.render import render_headline, render_message, render_parts
-from bot.core.message import Message as Said
+from bot.core.outbox import Message as Said
 from bot.core.reply import Button, Part, Progress, Reply, Tone
 from bot.core.text.sanitize import sanitize, to_one_line
 

@@ -9,8 +9,8 @@ from bot.console.attachments import STANDARD_INPUT, find_file_option, read_attac
 from bot.console.output import TerminalOutput
 from bot.core.actions.replies import build_error_reply
 from bot.core.errors import Refused
+from bot.core.inbox import Conversation, Request
 from bot.core.reply import SECRET_FORM, Button, Code, Draft, Reply, Text, Tone
-from bot.core.request import Conversation, Request
 from bot.core.text.slack_text import encode_text
 
 _QUIT_WORDS = frozenset({"quit", "exit", "q"})

@@ -10,7 +10,7 @@ from enum import StrEnum
 from typing import Final, Protocol
 
 from bot.core.json_values import ADDED, stored_as
-from bot.core.message import Message
+from bot.core.outbox import Message
 from bot.core.people import Actor
 from bot.core.plan import Effect, ObjectChange, ObjectRef, Place, Risk, UndoInfo
 from bot.core.reply import Button

@@ -4,11 +4,11 @@ from contextlib import suppress
 from dataclasses import dataclass, replace
 
 from bot.core.errors import StoreUnavailable, Superseded
+from bot.core.inbox import Conversation
 from bot.core.ledger import Ledger
-from bot.core.message import Message, Notice
-from bot.core.plain_reply import sanitize_reply
+from bot.core.outbox import Message, Notice
 from bot.core.reply import Note, Reply
-from bot.core.request import Conversation
+from bot.core.sanitized_reply import sanitize_reply
 
 
 @dataclass(frozen=True, slots=True)

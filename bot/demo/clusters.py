@@ -13,8 +13,8 @@ from typing import TYPE_CHECKING, Self
 from bot.demo import seed
 from bot.demo.access import MASTERS
 from bot.demo.controllers.control_plane import ControlPlane
+from bot.demo.controllers.delays import Delays
 from bot.demo.controllers.logs import ContainerLogs
-from bot.demo.controllers.tempo import Delays
 from bot.demo.controllers.traffic import compute_load_level
 from bot.demo.controllers.usage import Measurements
 from bot.demo.faults import set_faults

@@ -8,8 +8,8 @@ from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
 
 from bot.demo import faults
-from bot.demo.calls import ApiRequest
 from bot.demo.objects import Json, get_name, parse_time
+from bot.demo.request_info import ApiRequest
 from bot.demo.sources import LogLineLike, LogSource
 from bot.demo.status import ApiError, BadRequest
 from bot.demo.store import ObjectStore

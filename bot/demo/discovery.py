@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from functools import cache
 
-from bot.demo.calls import PATCHES
 from bot.demo.kinds import KINDS, ServedKind
 from bot.demo.objects import Json
+from bot.demo.request_info import PATCHES
 
 VERSION: Json = {
     "major": "1",

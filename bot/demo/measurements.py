@@ -6,10 +6,10 @@ from collections.abc import Iterable
 from typing import Any
 
 from bot.demo import faults
-from bot.demo.calls import ApiRequest
 from bot.demo.encoding import encode
 from bot.demo.objects import Json, format_time, get_labels, get_name, get_namespace
 from bot.demo.reading import parse_selection
+from bot.demo.request_info import ApiRequest
 from bot.demo.sources import MetricsSource, UsageLike
 from bot.demo.status import NotFound
 from bot.demo.store import ObjectStore

@@ -8,9 +8,9 @@ from dataclasses import dataclass
 
 import msgspec
 
-from bot.demo.calls import ApiRequest
 from bot.demo.encoding import ObjectEncoder, encode
 from bot.demo.objects import Json, get_labels, get_name, get_namespace
+from bot.demo.request_info import ApiRequest
 from bot.demo.selectors import FieldSelector, LabelSelector
 from bot.demo.status import ApiError, BadRequest, Expired, StatusCause
 from bot.demo.store import ObjectStore

@@ -7,10 +7,10 @@ from dataclasses import dataclass
 
 from bot.demo import admission, container_logs, measurements, reading, reviews, subresources
 from bot.demo.access import Access
-from bot.demo.calls import JSON, ApiRequest
 from bot.demo.encoding import ObjectEncoder, encode
 from bot.demo.kinds import ServedKind
 from bot.demo.objects import Json
+from bot.demo.request_info import JSON, ApiRequest
 from bot.demo.sources import LogSource, MetricsSource
 from bot.demo.status import MethodNotAllowed
 from bot.demo.store import ObjectStore

@@ -17,7 +17,7 @@ import yaml
 
 from bot.demo import admission
 from bot.demo.controllers.control_plane import ControlPlane
-from bot.demo.controllers.tempo import Delays
+from bot.demo.controllers.delays import Delays
 from bot.demo.kinds import KINDS, ServedKind
 from bot.demo.objects import Json, deep_copy, format_time, get_annotations, get_name, get_namespace
 from bot.demo.ownership import FieldManager

@@ -16,11 +16,11 @@ from aiohttp import web
 from bot.demo import discovery, watching
 from bot.demo.access import ANONYMOUS, Access, Attributes, User
 from bot.demo.audit import AuditEntry
-from bot.demo.calls import JSON, parse_attributes, parse_request
 from bot.demo.certificates import issue_authority
 from bot.demo.encoding import encode
 from bot.demo.garbage import GarbageCollector
 from bot.demo.listening import Listener
+from bot.demo.request_info import JSON, parse_attributes, parse_request
 from bot.demo.resources import ApiResponse, ResourceHandler
 from bot.demo.sources import LogSource, MetricsSource
 from bot.demo.status import ApiError, NotFound, TooLarge

@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 from bot.demo import admission, budgets, ownership
-from bot.demo.calls import JSON_PATCH, ApiRequest
 from bot.demo.cells import format_selector
 from bot.demo.controllers.conditions import set_condition_in_place
 from bot.demo.controllers.podstate import get_phase, is_terminating
 from bot.demo.field_sets import FieldManager
 from bot.demo.objects import Json, deep_copy, format_time
 from bot.demo.patch import apply_json_patch, apply_merge_patch
+from bot.demo.request_info import JSON_PATCH, ApiRequest
 from bot.demo.status import BadRequest, Conflict
 from bot.demo.store import ObjectStore
 from bot.demo.validation import validate_replicas

@@ -6,11 +6,11 @@ import asyncio
 from collections.abc import AsyncIterator, Iterator
 from dataclasses import dataclass
 
-from bot.demo.calls import ApiRequest
 from bot.demo.encoding import ObjectEncoder, encode
 from bot.demo.kinds import ServedKind
 from bot.demo.objects import Json
 from bot.demo.reading import Selection, parse_selection
+from bot.demo.request_info import ApiRequest
 from bot.demo.status import BadRequest, Expired, Invalid
 from bot.demo.store import ObjectStore, StoreEvent
 from bot.demo.table import AcceptedForm, build_partial_metadata, build_table

@@ -7,13 +7,13 @@ from dataclasses import dataclass, field
 
 from bot.demo import admission, ownership
 from bot.demo.access import Access, Attributes
-from bot.demo.calls import APPLY, JSON_PATCH, MERGE, STRATEGIC, ApiRequest
 from bot.demo.field_sets import FieldManager
 from bot.demo.garbage import FOREGROUND, ORPHAN
 from bot.demo.kinds import ServedKind
 from bot.demo.objects import Json, deep_copy, format_time, get_name, get_namespace
 from bot.demo.patch import apply_json_patch, apply_merge_patch, apply_strategic_patch
 from bot.demo.reading import list_page
+from bot.demo.request_info import APPLY, JSON_PATCH, MERGE, STRATEGIC, ApiRequest
 from bot.demo.schema import conform_to_schema
 from bot.demo.status import ApiError, BadRequest, Invalid, NotFound, Unexplained, UnsupportedMediaType
 from bot.demo.store import ObjectStore

@@ -11,7 +11,7 @@ from bot.core.clock import Clock
 from bot.core.cluster import ServedKind
 from bot.core.errors import NotFound, Unavailable
 from bot.core.text.suggest import find_nearest, format_did_you_mean
-from bot.kube.fanout import fetch_each
+from bot.kube.concurrency import fetch_each
 from bot.kube.read_client import ReadClient
 from bot.kube.request import JSON, KubeRequest
 

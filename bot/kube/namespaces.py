@@ -10,7 +10,7 @@ import msgspec
 
 from bot.core.errors import Forbidden
 from bot.core.unread import report_unread
-from bot.kube.fanout import AT_ONCE, fetch_permitted
+from bot.kube.concurrency import AT_ONCE, fetch_permitted
 from bot.kube.meta import Meta
 from bot.kube.read_client import ReadClient
 from bot.kube.request import ResourceAddress

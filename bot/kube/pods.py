@@ -9,12 +9,12 @@ from typing import Final
 
 import msgspec
 
+from bot.core.diagnosis.faults import trim_message
 from bot.core.errors import Invalid, NotFound, Refused, SteersmanError
 from bot.core.masking import hidden
 from bot.core.objects.log_lines import keep_newest_lines
 from bot.core.objects.revisions import TEMPLATE_HASH
 from bot.core.pod import ContainerState, LogRequest, Pod, Terminated, Waiting
-from bot.core.rollouts.faults import trim_message
 from bot.core.text.sanitize import sanitize
 from bot.kube.meta import DEFAULT_CONTAINER, Meta
 from bot.kube.namespaces import fetch_all_namespaces

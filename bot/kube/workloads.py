@@ -17,7 +17,7 @@ from bot.core.plan import ObjectRef, Place
 from bot.core.unread import report_unread
 from bot.core.workload import Autoscaler, Condition, Edit, Revision, Strategy, Workload, WorkloadKind, WorkloadStatus
 from bot.kube import autoscalers, revisions
-from bot.kube.fanout import fetch_permitted
+from bot.kube.concurrency import fetch_permitted
 from bot.kube.meta import ManagedMeta
 from bot.kube.namespaces import fetch_all_namespaces
 from bot.kube.owners import find_workload_owner

@@ -15,8 +15,8 @@ from pydantic import AfterValidator, BaseModel, BeforeValidator, ConfigDict, Fie
 from bot.core.args import ClusterName, Duration, Label, Name, label
 from bot.core.errors import UsageError
 from bot.core.policy.rules import GROUP_PREFIX, NOBODY, OBSERVER, Environment, Mode
+from bot.core.schedules.parser import parse_schedule
 from bot.core.schedules.schedule import Schedule
-from bot.core.schedules.typed import parse_schedule
 from bot.core.text.tokenizer import strip_invisible
 
 _RESERVED: Final = ("system:", GROUP_PREFIX)

@@ -7,7 +7,7 @@ import re
 from collections.abc import Mapping
 from typing import Final
 
-from bot.core.config_files.yaml_values import BadYaml, Path, YamlDocument, YamlLimits, parse_documents
+from bot.core.config.files.yaml_values import BadYaml, Path, YamlDocument, YamlLimits, parse_documents
 from bot.core.json_values import JsonValue
 from bot.policyfile.problem import BadPolicy, PolicyProblem
 

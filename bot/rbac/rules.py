@@ -3,9 +3,9 @@
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Final
 
+from bot.core.checks.reading import INVENTORY_RIGHTS
 from bot.core.cluster import Right
 from bot.core.command import CommandRegistry, get, list_, watch
-from bot.core.health.checks.reading import INVENTORY_RIGHTS
 from bot.core.health.reading import SNAPSHOT_RIGHTS
 from bot.core.json_values import Json
 from bot.core.policy.engine import Policy

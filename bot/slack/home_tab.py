@@ -11,13 +11,13 @@ from bot.core.command import Action, CommandRegistry
 from bot.core.errors import SteersmanError
 from bot.core.ledger import ActionState, AuditQuery, AuditRecord, Ledger
 from bot.core.people import Actor, Directory
-from bot.core.plain_reply import sanitize_reply
 from bot.core.plan import Place
 from bot.core.policy.engine import Policy
 from bot.core.reply import Buttons, Fields, Note, Reply, Text, Tone
 from bot.core.requests.permissions import PolicyPermissions
 from bot.core.requests.visible_ledger import VisibleLedger, restrict_ledger
 from bot.core.responder import with_stored_buttons
+from bot.core.sanitized_reply import sanitize_reply
 from bot.core.text.durations import format_ago
 from bot.slack.api_client import SlackApi
 from bot.slack.render.views import build_home_view

@@ -12,7 +12,7 @@ from bot.core.alerts.settings import Setting, SettingEnvelope, StoredSetting, ap
 from bot.core.alerts.store import is_visible_in_channel
 from bot.core.codec import dumps
 from bot.core.errors import Superseded
-from bot.core.message import Message
+from bot.core.outbox import Message
 from bot.core.plan import StateWrite
 from bot.store import outbox
 from bot.store.database import CommitEvent, Database

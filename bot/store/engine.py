@@ -14,10 +14,10 @@ from sqlalchemy.exc import ArgumentError
 from bot.core.alerts.store import AlertStore
 from bot.core.clock import Clock
 from bot.core.errors import StoreUnavailable
+from bot.core.inbox import Inbox
 from bot.core.ledger import Ledger
 from bot.core.locks import LockStore
-from bot.core.message import Outbox
-from bot.core.request import Inbox
+from bot.core.outbox import Outbox
 from bot.core.samples import SampleStore
 from bot.core.schedules.leases import Leases
 from bot.core.schedules.subscriptions import Subscriptions
@@ -27,13 +27,13 @@ from bot.store.alerts import SqlAlertStore
 from bot.store.audit import AuditChain
 from bot.store.database import CommitEvent, Database
 from bot.store.error_messages import translate_errors
+from bot.store.health_check import Backlog, check_health
 from bot.store.inbox import SqlInbox
 from bot.store.leases import SqlLeases
 from bot.store.ledger import SqlLedger
 from bot.store.locks import SqlLockStore
 from bot.store.outbox import SqlOutbox
 from bot.store.pruning import prune
-from bot.store.pulse import Backlog, check_health
 from bot.store.samples import SqlSampleStore
 from bot.store.subscriptions import SqlSubscriptions
 from bot.store.write_queue import WriteQueue

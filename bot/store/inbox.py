@@ -10,7 +10,7 @@ from sqlalchemy.ext.asyncio import AsyncConnection
 
 from bot.core.codec import dumps
 from bot.core.errors import StoreUnavailable, Superseded
-from bot.core.request import Request
+from bot.core.inbox import Request
 from bot.store.database import Database
 from bot.store.tables import inbox
 
@@ -32,7 +32,7 @@ class _Submission:
 
 
 class SqlInbox:
-    """`bot.core.request.Inbox` on a database.
+    """`bot.core.inbox.Inbox` on a database.
 
     Commits are batched: callers that arrive during a commit wait, and the first of them commits for all. So a burst
     costs only a few commits.

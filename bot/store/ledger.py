@@ -25,7 +25,7 @@ from bot.core.ledger import (
     RevisionRecord,
     can_transition,
 )
-from bot.core.message import Message
+from bot.core.outbox import Message
 from bot.core.plan import ObjectRef
 from bot.core.reply import Button
 from bot.store import audit, inbox, outbox

@@ -9,7 +9,7 @@ from sqlalchemy.ext.asyncio import AsyncConnection
 
 from bot.core.codec import dumps
 from bot.core.errors import Superseded
-from bot.core.message import Message, OutgoingMessage
+from bot.core.outbox import Message, OutgoingMessage
 from bot.store import inbox
 from bot.store.database import Database
 from bot.store.tables import LEASE_EXPIRED, LEASE_FREE, actions, outbox, to_micros
@@ -18,7 +18,7 @@ _MAY_HAVE_ARRIVED: Final = -1  # in `due` while a process holds it: the last hol
 
 
 class SqlOutbox:
-    """`bot.core.message.Outbox` on a database.
+    """`bot.core.outbox.Outbox` on a database.
 
     Each channel is a queue. A newer text replaces a waiting one in place; otherwise it goes to the end. The lease on a
     new message also blocks later new messages in its channel. Edits and private messages block nothing.

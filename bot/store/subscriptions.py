@@ -9,7 +9,7 @@ from sqlalchemy.ext.asyncio import AsyncConnection
 
 from bot.core.codec import dumps
 from bot.core.errors import Superseded
-from bot.core.message import Message
+from bot.core.outbox import Message
 from bot.core.plan import StateWrite
 from bot.core.schedules.subscriptions import Pause, Slot, StoredSubscription, Subscription, apply_write
 from bot.store import outbox

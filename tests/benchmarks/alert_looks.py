@@ -17,14 +17,14 @@ from typing import Final
 import psutil
 from benchmarks.full_list import Ticks
 
-from bot.app import SystemClock
+from bot.core.alerts.observation import observe
 from bot.core.cluster import NamespaceScope
-from bot.core.health.alerting.looking import observe
 from bot.core.health.reading import read_snapshot
 from bot.core.policy.rules import OBSERVER_IDENTITY
 from bot.kube.clusters import ConnectionOptions, connect
 from bot.kube.credentials import Kubeconfig
 from bot.kube.pod_watch import PodsSynced
+from bot.runtime.wiring import SystemClock
 
 _LOOKS: Final = 4
 

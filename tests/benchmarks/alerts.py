@@ -10,8 +10,8 @@ from typing import Final
 from benchmarks.figures import Figure, Unit, percentile, spread
 from benchmarks.listing import answer_of
 from benchmarks.server import serving
-from rigs.watched_clusters import watch_world
-from rigs.whole_bot import make_deployment, run_small_world
+from rigs.bots.whole_bot import make_deployment, run_small_world
+from rigs.clusters.watched_clusters import watch_world
 
 from bot.core.alerts.incident import AlertState
 from bot.core.alerts.timing import AlertTiming

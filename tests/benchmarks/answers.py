@@ -11,7 +11,7 @@ from benchmarks.figures import Figure, Unit, percentile, spread
 
 from bot.cli.chat import open_demo_pipeline
 from bot.core.reply import Tone
-from bot.demo.controllers.tempo import FAST
+from bot.demo.controllers.delays import FAST
 from bot.demo.objects import Json
 from bot.demo.store import ObjectStore
 from bot.settings import Settings

@@ -6,7 +6,7 @@ from itertools import cycle, islice
 from typing import Final
 
 from benchmarks.figures import Figure, Unit, percentile, spread
-from rigs.slack_samples import SAMPLES
+from rigs.slack.samples import SAMPLES
 
 from bot.core.listing import ROWS
 from bot.core.reply import Code, Note, Reply, Table

@@ -10,11 +10,11 @@ from tempfile import TemporaryDirectory
 from typing import Final
 
 from benchmarks.figures import Figure, Unit, percentile, spread
-from rigs.postgres import run_own_server
-from rigs.postgres_around_pytest import find_programs
-from rigs.stores import opened
+from rigs.databases.around_pytest import find_programs
+from rigs.databases.postgres import run_own_server
+from rigs.databases.stores import opened
 
-from bot.core.request import Inbox, Request
+from bot.core.inbox import Inbox, Request
 
 BURST: Final = 1_000
 ROUNDS: Final = 9

@@ -9,14 +9,14 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from unittest.mock import patch
 
-from rigs.chat import as_text
+from rigs.bots.chat import as_text
 from rigs.pipelines import open_pipeline
 
 from bot.cli.chat import open_local_store
-from bot.core.message import Message
+from bot.core.inbox import Request
+from bot.core.outbox import Message
 from bot.core.policy.directory import PolicyDirectory
 from bot.core.reply import Reply, Tone
-from bot.core.request import Request
 from bot.core.requests.pipeline import Pipeline
 from bot.demo.policy import CHANNEL, build_demo_policy
 from bot.kube.credentials import Kubeconfig

@@ -14,7 +14,7 @@ from benchmarks.chats import connected
 from benchmarks.figures import Figure, Unit
 from benchmarks.server import APPS, ROOT, environment, serving
 
-from bot.app import run_in_background
+from bot.runtime.wiring import run_in_background
 
 ROUNDS: Final = 5
 

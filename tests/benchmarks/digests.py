@@ -12,12 +12,12 @@ from typing import Final
 from benchmarks.chats import connected, traffic
 from benchmarks.figures import Figure, Unit
 from benchmarks.server import APPS, serving
-from rigs.assessed_health import build_snapshot
-from rigs.digests import build_large_report
+from rigs.clusters.health import build_snapshot
+from rigs.samples.digests import build_large_report
 
-from bot.app import SystemClock
-from bot.core.health.digest.sampling import add_sample
+from bot.core.digests.hourly_sample import add_sample
 from bot.core.samples import DAY, HOUR, SAMPLE_INTERVAL, SAMPLE_RETENTION, SampledHour
+from bot.runtime.wiring import SystemClock
 from bot.store.engine import open_store
 
 NAMESPACES: Final = 20

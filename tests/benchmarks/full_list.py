@@ -13,13 +13,13 @@ from typing import Final
 
 import psutil
 
-from bot.app import SystemClock
 from bot.core.cluster import NamespaceScope, Reader
 from bot.core.people import Impersonated
 from bot.core.pod import Pod
 from bot.demo.seed_people import PEOPLE
 from bot.kube.clusters import ConnectionOptions, connect
 from bot.kube.credentials import Kubeconfig
+from bot.runtime.wiring import SystemClock
 
 # Tables are asked for eight at once; eight lists of whole objects would be 25 MB of text at the same moment.
 AT_ONCE: Final = 4

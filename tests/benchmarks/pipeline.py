@@ -8,12 +8,12 @@ from typing import Final
 
 from benchmarks.figures import Figure, Unit, percentile, spread
 from rich.console import Console
-from rigs.reading import FakeCluster, make_app_workload, make_event, make_pod, make_reading_bot
+from rigs.fakes.reading import FakeCluster, make_app_workload, make_event, make_pod, make_reading_bot
 
 from bot.console.render import render_message as shown
-from bot.core.message import Message
+from bot.core.inbox import Request
+from bot.core.outbox import Message
 from bot.core.reply import Reply
-from bot.core.request import Request
 from bot.slack.render.render import render
 
 COUNT: Final = 3_000

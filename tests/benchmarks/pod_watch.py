@@ -16,13 +16,13 @@ from typing import Final
 import psutil
 from benchmarks.full_list import Ticks
 
-from bot.app import SystemClock
 from bot.core.cluster import NamespaceScope
 from bot.core.people import KubeconfigUser
 from bot.kube import watch
 from bot.kube.clusters import ConnectionOptions, connect
 from bot.kube.credentials import Kubeconfig
 from bot.kube.pod_watch import PodsSynced
+from bot.runtime.wiring import SystemClock
 
 _WITHIN: Final = 60.0
 

@@ -6,7 +6,7 @@ from contextlib import suppress
 from typing import Final
 
 from benchmarks.figures import Figure, Unit
-from rigs.large_policy import make_large_policy
+from rigs.samples.large_policy import make_large_policy
 
 import commands
 from bot.core.command import CommandRegistry

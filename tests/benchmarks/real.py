@@ -26,9 +26,9 @@ from benchmarks.real_cluster import (
     weighed,
 )
 from benchmarks.server import PODS
+from rigs.clusters.real import RealCluster
 from rigs.controlplane.api import RealApiClient
 from rigs.controlplane.programs import find_binaries, read_kubernetes_version
-from rigs.real import RealCluster
 
 from bot.core.reply import Tone
 

@@ -11,14 +11,14 @@ from typing import Final
 
 import psutil
 from benchmarks.server import POD_BYTES, ROOT, environment
+from rigs.clusters.real import RealCluster, eventually, write_login
 from rigs.controlplane.api import MERGE, Json, RealApiClient, login
 from rigs.controlplane.credentials import ADMIN
 from rigs.controlplane.location import Location, locate_cluster
-from rigs.real import RealCluster, eventually, write_login
-from rigs.tcp_proxy import TcpProxy
+from rigs.network.tcp_proxy import TcpProxy
 
 from bot.demo.seed_people import BOT
-from bot.kube.fanout import fetch_each
+from bot.kube.concurrency import fetch_each
 
 CLUSTER: Final = "dev"
 NAMESPACE: Final = "shop"

@@ -22,8 +22,8 @@ import msgspec
 from bot.demo import seed
 from bot.demo.clusters import DemoClusters, SettableClock
 from bot.demo.controllers.control_plane import ControlPlane
+from bot.demo.controllers.delays import FAST, Delays
 from bot.demo.controllers.logs import ContainerLogs
-from bot.demo.controllers.tempo import FAST, Delays
 from bot.demo.controllers.usage import Measurements
 from bot.demo.kubeconfig import KubeconfigEntry, write_kubeconfig
 from bot.demo.objects import Json, deep_copy

@@ -14,11 +14,11 @@ from typing import Final
 import psutil
 from benchmarks.figures import Figure, Unit, percentile, progress
 from benchmarks.server import serving
-from rigs.replica import Replica, run_fork_server
-from rigs.replica_main import ReplicaConfig
+from rigs.replicas.main import ReplicaConfig
+from rigs.replicas.process import Replica, run_fork_server
+from rigs.slack.receiver_rig import make_command_envelope
 from rigs.slack.rig import SlackRig, run_slack_rig
-from rigs.slack_bot import POLICY, make_environment, start_bot_process
-from rigs.slack_receiver_rig import make_command_envelope
+from rigs.slack.running_bot import POLICY, make_environment, start_bot_process
 
 RATE: Final = 200  # a second
 SECONDS: Final = 10

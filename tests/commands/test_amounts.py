@@ -3,7 +3,7 @@
 import json
 
 import pytest
-from rigs.chat import get_labels
+from rigs.bots.chat import get_labels
 
 
 def read_objects(world) -> str:

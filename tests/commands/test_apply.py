@@ -3,9 +3,9 @@
 from dataclasses import replace
 
 import pytest
-from rigs.chat import as_yaml, get_labels
-from rigs.faulty_proxy import is_mutating, refuse_with
-from rigs.whole_bot import make_config_map, make_deployment, run_small_world, run_whole_bot
+from rigs.bots.chat import as_yaml, get_labels
+from rigs.bots.whole_bot import make_config_map, make_deployment, run_small_world, run_whole_bot
+from rigs.network.faulty_proxy import is_mutating, refuse_with
 
 from bot.core.json_values import get_path
 from bot.core.plan import Risk

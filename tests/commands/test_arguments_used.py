@@ -4,7 +4,7 @@ import re
 from pathlib import Path
 
 import pytest
-from rigs.chat import Bot
+from rigs.bots.chat import Bot
 
 import commands
 from bot.core.command import Command, CommandRegistry

@@ -3,9 +3,9 @@
 import re
 
 import pytest
-from rigs.checked import read_csv_rows
+from rigs.bots.check_results import read_csv_rows
 
-from bot.core.health.checks.score import CHECKS
+from bot.core.checks.score import CHECKS
 
 
 async def test_suggested_fix_names_its_workload(bot) -> None:

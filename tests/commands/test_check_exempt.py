@@ -2,7 +2,7 @@
 
 import re
 
-from rigs.chat import Bot
+from rigs.bots.chat import Bot
 
 LINE = "check exempt myapp shared-volume --until 2999-01-31 --reason 'moves to S3'"
 LISTED = "shared-volume of deploy/myapp until 2999-01-31: moves to S3"

@@ -3,8 +3,8 @@
 import re
 
 import pytest
-from rigs.chat import get_labels
-from rigs.whole_bot import make_deployment, run_small_world, run_whole_bot
+from rigs.bots.chat import get_labels
+from rigs.bots.whole_bot import make_deployment, run_small_world, run_whole_bot
 
 from bot.core.json_values import get_path
 from bot.demo import admission

@@ -1,7 +1,7 @@
 """`config copy`: what still reads the original, how a copy is taken back, and where the original is found."""
 
 import pytest
-from rigs.config_maps import create_config_map, create_consumer, read_data
+from rigs.clusters.config_maps import create_config_map, create_consumer, read_data
 
 from bot.demo import admission
 

@@ -1,6 +1,6 @@
 """`config diff`: the lines that changed, and how two places differ."""
 
-from rigs.config_maps import create_config_map
+from rigs.clusters.config_maps import create_config_map
 
 
 async def test_the_last_changes_show_only_the_lines_that_they_replaced(bot) -> None:

@@ -1,8 +1,8 @@
 """`config edit`: a file's text in a form, and what comes back as one change."""
 
 import pytest
-from rigs.chat import Bot, get_labels
-from rigs.config_maps import create_config_map, read_data, read_restart_time
+from rigs.bots.chat import Bot, get_labels
+from rigs.clusters.config_maps import create_config_map, read_data, read_restart_time
 
 FLAGS = "feature.new-ui=true\nfeature.beta-api=true"
 SECRETS = "\ufeffmode=on\r\ndb.password=hunter2\r\nurl=postgres://me:hunter2@db/x\r\n"  # pragma: allowlist secret

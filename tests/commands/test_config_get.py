@@ -1,7 +1,7 @@
 """`config get`: the ConfigMaps of an app, one file, one setting, and no secret."""
 
 import pytest
-from rigs.config_maps import create_config_map
+from rigs.clusters.config_maps import create_config_map
 
 
 async def test_an_app_has_the_config_maps_that_it_reads(bot) -> None:

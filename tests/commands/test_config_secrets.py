@@ -1,7 +1,7 @@
 """A property that the view of its file hides is hidden by its path too, and cannot be set."""
 
 import pytest
-from rigs.config_maps import create_config_map, read_data
+from rigs.clusters.config_maps import create_config_map, read_data
 
 OLD, NEW = "Qz08xKw9pLm", "Rt84vBn2sDf"  # pragma: allowlist secret
 FILE = f"""\

@@ -1,8 +1,8 @@
 """`config set`, `unset` and `undo`: one change with the restart that it needs, and its exact way back."""
 
 import pytest
-from rigs.chat import get_labels
-from rigs.config_maps import create_config_map, read_data, read_restart_time
+from rigs.bots.chat import get_labels
+from rigs.clusters.config_maps import create_config_map, read_data, read_restart_time
 
 
 async def test_a_property_changes_in_its_file_and_what_reads_it_restarts(demo) -> None:

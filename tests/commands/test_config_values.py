@@ -1,9 +1,9 @@
 """A value is stored as it is typed, or the line is refused; and `config get` shows what is stored."""
 
 import pytest
-from rigs.config_maps import create_config_map, read_data
+from rigs.clusters.config_maps import create_config_map, read_data
 
-from bot.core.config_files.editor import find_property
+from bot.core.config.files.editor import find_property
 
 FLUENT_BIT = "[OUTPUT]\n    Name         es\n    Host         ${SEARCH_HOST}\n    Retry_Limit  5\n"
 

@@ -3,8 +3,8 @@
 from datetime import timedelta
 
 import pytest
-from rigs.apiserver import eventually
-from rigs.whole_bot import make_config_map, run_small_world, run_whole_bot
+from rigs.bots.whole_bot import make_config_map, run_small_world, run_whole_bot
+from rigs.clusters.apiserver import eventually
 
 from bot.demo import admission
 

@@ -4,8 +4,8 @@ from dataclasses import replace
 from datetime import timedelta
 
 import pytest
-from rigs.apiserver import eventually
-from rigs.whole_bot import make_budget, make_deployment, run_small_world, run_whole_bot
+from rigs.bots.whole_bot import make_budget, make_deployment, run_small_world, run_whole_bot
+from rigs.clusters.apiserver import eventually
 
 from bot.core.policy.rules import ApprovalRule, Gate, Grant
 from bot.demo import admission

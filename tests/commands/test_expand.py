@@ -1,7 +1,7 @@
 """`expand`: a volume grows, is followed to its end, and never shrinks."""
 
 import pytest
-from rigs.apiserver import eventually
+from rigs.clusters.apiserver import eventually
 
 from bot.demo.controllers.volume_growth import VolumeGrowthController
 

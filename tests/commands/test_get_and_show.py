@@ -1,7 +1,7 @@
 """`get` and `show`: tables of any kind, and objects in words."""
 
-from rigs.chat import get_labels
-from rigs.reading import FakeCluster, make_app_workload, make_event, make_reading_bot
+from rigs.bots.chat import get_labels
+from rigs.fakes.reading import FakeCluster, make_app_workload, make_event, make_reading_bot
 
 from bot.core.errors import Forbidden, RefusedBy, Unavailable
 from bot.core.json_values import Json

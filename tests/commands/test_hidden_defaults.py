@@ -3,7 +3,7 @@
 from dataclasses import replace
 
 import pytest
-from rigs.whole_bot import make_deployment, run_small_world, run_whole_bot
+from rigs.bots.whole_bot import make_deployment, run_small_world, run_whole_bot
 
 from bot.core.policy.rules import ApprovalRule, Gate, Grant
 from bot.demo import admission, defaulting

@@ -1,7 +1,7 @@
 """`job run | suspend | resume`: a run of a CronJob is followed to its end, and its schedule stops and goes on."""
 
 import pytest
-from rigs.apiserver import eventually
+from rigs.clusters.apiserver import eventually
 
 from bot.demo import admission
 

@@ -1,7 +1,7 @@
 """Locks inside and around other locks, what `unlock` says of them, and the undo of an extension."""
 
 import pytest
-from rigs.lock_rig import LockRig
+from rigs.bots.lock_rig import LockRig
 
 NESTED = [("cart", "deploy/cart-web"), ("in shop", "cart"), ("in shop", "deploy/cart-web")]
 OVERLAPS = [*NESTED, *(pair[::-1] for pair in NESTED)]

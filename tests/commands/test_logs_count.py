@@ -4,7 +4,7 @@ import re
 from dataclasses import replace
 
 import pytest
-from rigs.reading import FakeCluster, make_app_workload, make_container, make_pod, make_reading_bot
+from rigs.fakes.reading import FakeCluster, make_app_workload, make_container, make_pod, make_reading_bot
 
 from bot.core.reply import Buttons, Code, Note
 from bot.slack.render.level import Level

@@ -1,8 +1,8 @@
 """`pods` and `logs`: failing pods first, the most relevant log, and a reason for every empty log."""
 
 import pytest
-from rigs.chat import get_labels
-from rigs.reading import FakeCluster, make_app_workload, make_container, make_pod, make_reading_bot
+from rigs.bots.chat import get_labels
+from rigs.fakes.reading import FakeCluster, make_app_workload, make_container, make_pod, make_reading_bot
 
 from bot.core.errors import NotFound
 from bot.core.reply import Tone

@@ -4,8 +4,8 @@ import asyncio
 from dataclasses import replace
 
 import pytest
-from rigs.chat import get_labels
-from rigs.oracle_manifests import make_container, make_workload
+from rigs.bots.chat import get_labels
+from rigs.oracle.manifests import make_container, make_workload
 
 from bot.demo import admission
 from bot.kube.pods import ClusterPods

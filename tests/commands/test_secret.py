@@ -7,10 +7,10 @@ from random import Random
 
 import pytest
 from aiohttp import web
-from rigs.canaries import Canaries, make_canary
-from rigs.chat import get_labels
-from rigs.faulty_proxy import is_mutating, refuse_with
-from rigs.whole_bot import make_deployment, run_small_world, run_whole_bot
+from rigs.bots.chat import get_labels
+from rigs.bots.whole_bot import make_deployment, run_small_world, run_whole_bot
+from rigs.network.faulty_proxy import is_mutating, refuse_with
+from rigs.samples.canaries import Canaries, make_canary
 
 from bot.core.ledger import ActionState
 from bot.core.policy.rules import ApprovalRule, BreakGlassRule, Gate, Grant

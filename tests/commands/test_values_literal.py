@@ -7,9 +7,9 @@ import re
 from collections.abc import AsyncIterator, Callable
 
 import pytest
-from rigs.chat import Bot
-from rigs.config_maps import create_config_map, read_data
-from rigs.whole_bot import WholeBot, run_small_world, run_whole_bot
+from rigs.bots.chat import Bot
+from rigs.bots.whole_bot import WholeBot, run_small_world, run_whole_bot
+from rigs.clusters.config_maps import create_config_map, read_data
 
 from bot.core.text.slack_text import encode_text
 from bot.slack.receive import payloads

@@ -2,7 +2,7 @@ from datetime import timedelta
 
 import pytest
 from pydantic import TypeAdapter, ValidationError
-from rigs.grammar_commands import DeployArgs, ScaleArgs
+from rigs.samples.commands import DeployArgs, ScaleArgs
 
 from bot.core.args import AppRef, Args, ClusterName, Duration, Label, Name, TypedPlace
 from bot.core.workload import WorkloadKind

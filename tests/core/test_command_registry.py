@@ -8,9 +8,9 @@ from pathlib import Path
 
 import pytest
 
-from bot.app import load_registry
 from bot.core.command import CommandRegistry
 from bot.core.parsing.command_parser import CommandParser
+from bot.runtime.wiring import load_registry
 
 POSTPONED_ANNOTATIONS = '''
 from __future__ import annotations

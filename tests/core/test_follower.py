@@ -3,7 +3,7 @@
 from dataclasses import dataclass, field, replace
 
 import pytest
-from rigs.rollouts import (
+from rigs.fakes.rollouts import (
     Frame,
     HeldClock,
     PlaybackReader,
@@ -14,12 +14,12 @@ from rigs.rollouts import (
 )
 
 from bot.core.errors import StoreUnavailable
+from bot.core.following.follower import run_phases
+from bot.core.following.progress import FollowResult, Phase
+from bot.core.following.rollout_follower import RolloutFollower
+from bot.core.following.rollout_watcher import FollowLimits
 from bot.core.ledger import RevisionOutcome
-from bot.core.rollouts.follow import RolloutFollower
-from bot.core.rollouts.follower import run_phases
-from bot.core.rollouts.progress import FollowResult, Phase
 from bot.core.rollouts.status import RolloutOutcome
-from bot.core.rollouts.watcher import FollowLimits
 from bot.core.workload import WorkloadStatus
 
 REVISIONS = (make_revision(1, "myapp:v1"), make_revision(2, "myapp:v2"))

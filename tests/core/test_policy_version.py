@@ -3,12 +3,12 @@
 from dataclasses import fields, make_dataclass, replace
 
 import pytest
-from rigs.approval_rig import ApprovalRig, FakeObject, make_approval_policy
-from rigs.rollouts import HeldClock
+from rigs.bots.approval_rig import ApprovalRig, FakeObject, make_approval_policy
+from rigs.fakes.rollouts import HeldClock
 
-from bot.app import load_registry
 from bot.core.policy.engine import Policy
 from bot.policyfile.load import load_policy as load
+from bot.runtime.wiring import load_registry
 
 SAMPLE = """\
 version: 1

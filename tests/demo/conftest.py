@@ -9,7 +9,7 @@ from pathlib import Path
 
 import aiohttp
 import pytest
-from rigs.apiserver import ApiClient, ScriptedSources
+from rigs.clusters.apiserver import ApiClient, ScriptedSources
 
 from bot.demo import admission
 from bot.demo.kubeconfig import KubeconfigEntry, write_kubeconfig

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 import yaml
 from click.testing import CliRunner
-from rigs.oracle_kubectl import Kubectl, needs_kubectl
+from rigs.oracle.kubectl import Kubectl, needs_kubectl
 
 from bot.__main__ import cli
 

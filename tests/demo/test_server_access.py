@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from rigs.apiserver import ApiClient, make_pod
+from rigs.clusters.apiserver import ApiClient, make_pod
 
 from bot.demo.objects import Json
 

@@ -6,7 +6,7 @@ import random
 from typing import Any
 
 import pytest
-from rigs.apiserver import APPLY, JSON_PATCH, MERGE, STRATEGIC, TABLE, ApiClient
+from rigs.clusters.apiserver import APPLY, JSON_PATCH, MERGE, STRATEGIC, TABLE, ApiClient
 
 from bot.demo.kinds import ServedKind, list_stored_kinds
 from bot.demo.schema import ListOf, MapOf, Scalar, Shape, Struct, load_types

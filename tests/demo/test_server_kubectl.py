@@ -11,8 +11,8 @@ from pathlib import Path
 
 import pytest
 import yaml
-from rigs.apiserver import ApiClient, LogLine, ScriptedSources, make_deployment, make_pod
-from rigs.oracle_kubectl import KUBECTL, needs_kubectl
+from rigs.clusters.apiserver import ApiClient, LogLine, ScriptedSources, make_deployment, make_pod
+from rigs.oracle.kubectl import KUBECTL, needs_kubectl
 
 pytestmark = needs_kubectl
 

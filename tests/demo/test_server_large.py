@@ -1,6 +1,6 @@
 """Objects with thousands of parts, on which a quadratic algorithm would not finish."""
 
-from rigs.apiserver import APPLY, ApiClient, make_deployment
+from rigs.clusters.apiserver import APPLY, ApiClient, make_deployment
 
 from bot.demo.objects import Json
 

@@ -7,7 +7,7 @@ from datetime import UTC, datetime, timedelta
 from typing import Any
 
 import pytest
-from rigs.apiserver import ApiClient, LogLine, ScriptedSources, make_pod
+from rigs.clusters.apiserver import ApiClient, LogLine, ScriptedSources, make_pod
 
 LOG = "/api/v1/namespaces/shop/pods/a/log"
 

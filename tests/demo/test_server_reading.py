@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import json
 
-from rigs.apiserver import TABLE, ApiClient, make_pod
+from rigs.clusters.apiserver import TABLE, ApiClient, make_pod
 
 from bot.demo.objects import Json
 

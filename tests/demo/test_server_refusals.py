@@ -1,9 +1,9 @@
-"""The embedded cluster refuses as a real API server does (`tests/realcluster/test_real_admission.py` asks one)."""
+"""The embedded cluster refuses as a real API server does (`tests/realcluster/test_admission.py` asks one)."""
 
 import pytest
-from rigs.apiserver import ApiClient
+from rigs.clusters.apiserver import ApiClient
 from rigs.controlplane.api import build_manifest_path
-from rigs.refused_manifests import REFUSED, RefusedManifest, load_parts
+from rigs.samples.refused_manifests import REFUSED, RefusedManifest, load_parts
 
 
 @pytest.mark.parametrize("case", REFUSED, ids=[case.title for case in REFUSED])

@@ -3,7 +3,16 @@
 from __future__ import annotations
 
 import pytest
-from rigs.apiserver import APPLY, JSON_PATCH, MERGE, STRATEGIC, ApiClient, eventually, make_deployment, make_pod
+from rigs.clusters.apiserver import (
+    APPLY,
+    JSON_PATCH,
+    MERGE,
+    STRATEGIC,
+    ApiClient,
+    eventually,
+    make_deployment,
+    make_pod,
+)
 
 from bot.demo.objects import Json
 

@@ -7,15 +7,15 @@ from typing import Any
 import pytest
 import yaml
 from prometheus_client import CollectorRegistry, generate_latest
+from rigs.bots.whole_bot import run_small_world, run_whole_bot
 from rigs.controlplane.api import login
-from rigs.helm import CHART, REPOSITORY, REQUIRED, needs_helm, render_chart, run_helm
-from rigs.whole_bot import run_small_world, run_whole_bot
+from rigs.programs.helm import CHART, REPOSITORY, REQUIRED, needs_helm, render_chart, run_helm
 
 from bot.cli.metrics import BotCollector
 from bot.demo import admission
 from bot.demo.access import MASTERS
 from bot.demo.clusters import ADMIN
-from bot.monitor import Monitor
+from bot.runtime.monitor import Monitor
 from bot.settings import PREFIX, Settings
 from bot.slack.metrics import SendCollector, SlackMetrics
 from bot.slack.send.counters import SendCounters

@@ -4,7 +4,7 @@ import re
 import subprocess
 from pathlib import Path
 
-from rigs.program_versions import require_version
+from rigs.programs.versions import require_version
 
 from bot.settings import PREFIX, Settings
 

@@ -6,12 +6,12 @@ from pathlib import Path
 
 import pytest
 import pytest_asyncio
-from rigs.oracle import Twins
-from rigs.oracle_embedded import run_embedded_twins
-from rigs.oracle_newcomer import Newcomer, run_newcomer
-from rigs.oracle_real import run_real_twins
-from rigs.replica import run_fork_server
-from rigs.replicas import FleetFactory
+from rigs.oracle.compare import Twins
+from rigs.oracle.embedded import run_embedded_twins
+from rigs.oracle.newcomer import Newcomer, run_newcomer
+from rigs.oracle.real import run_real_twins
+from rigs.replicas.fleet import FleetFactory
+from rigs.replicas.process import run_fork_server
 
 # A rollout takes seconds on the real control plane: one case in so many runs there, spread over all kinds and verbs.
 _ON_REAL = 1 if os.environ.get("STEERSMAN_SOAK") else 3

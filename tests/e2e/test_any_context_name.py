@@ -4,7 +4,7 @@ from collections.abc import AsyncIterator
 from pathlib import Path
 
 import pytest
-from rigs.chat import Bot
+from rigs.bots.chat import Bot
 from rigs.pipelines import build_services, open_pipeline
 
 from bot.cli.chat import KubeconfigUserDirectory

@@ -2,8 +2,8 @@
 
 from pathlib import Path
 
-from rigs.chat import Bot
-from rigs.oracle_kubectl import Kubectl, needs_kubectl
+from rigs.bots.chat import Bot
+from rigs.oracle.kubectl import Kubectl, needs_kubectl
 
 from bot.core.reply import Code, Table
 from bot.demo.clusters import ADMIN, DemoClusters

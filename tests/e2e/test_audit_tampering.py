@@ -11,14 +11,14 @@ from datetime import timedelta
 from pathlib import Path
 
 import pytest
-from rigs.audit_chains import TAMPERINGS, build_chain, make_checkpoint, make_record, make_rng
+from rigs.samples.audit_chains import TAMPERINGS, build_chain, make_checkpoint, make_record, make_rng
 
-from bot.app import SystemClock
 from bot.cli.audit import run_verify
 from bot.core.audit.checkpoints import format_checkpoint
 from bot.core.audit.hash_chain import GENESIS
 from bot.core.codec import dumps
 from bot.core.ledger import AuditEntry
+from bot.runtime.wiring import SystemClock
 from bot.store.engine import open_store
 from bot.store.tables import to_micros
 

@@ -6,13 +6,13 @@ from datetime import UTC, datetime
 
 import pytest
 import pytest_asyncio
-from rigs.faulty_proxy import is_mutating
-from rigs.whole_bot import WholeBot, run_whole_bot
+from rigs.bots.whole_bot import WholeBot, run_whole_bot
+from rigs.network.faulty_proxy import is_mutating
 
-from bot.app import new_uid
 from bot.core.reply import Text
 from bot.demo.clusters import DemoClusters
-from bot.demo.controllers.tempo import FAST
+from bot.demo.controllers.delays import FAST
+from bot.runtime.wiring import new_uid
 
 pytestmark = pytest.mark.asyncio(loop_scope="module")
 

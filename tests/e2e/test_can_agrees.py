@@ -3,7 +3,7 @@
 from contextlib import asynccontextmanager
 from dataclasses import replace
 
-from rigs.whole_bot import run_small_world, run_whole_bot
+from rigs.bots.whole_bot import run_small_world, run_whole_bot
 
 import commands
 from bot.cli.demo_policy import grant_policy_rights

@@ -8,8 +8,8 @@ from contextlib import asynccontextmanager
 from dataclasses import replace
 
 import pytest
-from rigs.chat import Answer, Bot
-from rigs.decisions import NAMESPACES, VARIED_POLICY, is_granted
+from rigs.bots.chat import Answer, Bot
+from rigs.models.policy import NAMESPACES, VARIED_POLICY, is_granted
 
 import commands
 from bot.cli.chat import open_demo_pipeline
@@ -23,7 +23,7 @@ from bot.core.reply import Table
 from bot.core.rights import is_cluster_scoped, list_required_rights
 from bot.demo.access import Access, Attributes, User
 from bot.demo.clusters import DemoClusters
-from bot.demo.controllers.tempo import FAST
+from bot.demo.controllers.delays import FAST
 from bot.settings import Settings
 
 REGISTRY = CommandRegistry.of(commands)

@@ -7,24 +7,24 @@ from pathlib import Path
 
 import pytest
 import yaml
-from rigs.both_clusters import EMBEDDED_AND_REAL
-from rigs.chat import Bot
-from rigs.checked import read_csv_rows, read_score
+from rigs.bots.chat import Bot
+from rigs.bots.check_results import read_csv_rows, read_score
+from rigs.bots.whole_bot import run_small_world, run_whole_bot
+from rigs.clusters.both_clusters import EMBEDDED_AND_REAL
+from rigs.clusters.real import PROD, eventually, open_real_cluster, run_real_bot
 from rigs.controlplane.api import RealApiClient, login
-from rigs.real import PROD, eventually, open_real_cluster, run_real_bot
-from rigs.whole_bot import run_small_world, run_whole_bot
 
 from bot.core.json_values import get_path
 from bot.demo import admission
 from bot.demo.access import MASTERS
 from bot.demo.clusters import ADMIN
-from bot.demo.controllers.tempo import FAST
+from bot.demo.controllers.delays import FAST
 
 # In a namespace and with a storage class of its own, and with a placeholder that was not filled in.
 MANIFESTS = (
     Path(__file__)
     .parents[1]
-    .joinpath("rigs/seed_application.yaml")
+    .joinpath("rigs/data/seed_application.yaml")
     .read_text()
     .replace("namespace: prod", "namespace: checked")
     .replace("gp2", "checked")

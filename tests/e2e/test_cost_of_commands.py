@@ -1,7 +1,7 @@
 """What commands ask of a cluster. Each list of events makes a real API server read all events of the namespace."""
 
 import pytest
-from rigs.chat import Bot
+from rigs.bots.chat import Bot
 
 from bot.kube.transport import Transport
 from bot.slack.render.render import render

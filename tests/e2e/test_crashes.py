@@ -11,12 +11,12 @@ from random import Random
 from typing import Final
 
 import pytest
-from rigs.postgres import get_shared_server
-from rigs.random_commands import APPS, generate_commands
-from rigs.replica_crashes import CrashCase, draw_cases, inject_crashes
-from rigs.replica_main import POINTS
-from rigs.replica_records import find_inconsistencies, wait_until_quiet
-from rigs.replicas import FleetFactory
+from rigs.databases.postgres import get_shared_server
+from rigs.replicas.crashes import CrashCase, draw_cases, inject_crashes
+from rigs.replicas.fleet import FleetFactory
+from rigs.replicas.main import POINTS
+from rigs.replicas.random_commands import APPS, generate_commands
+from rigs.replicas.records import find_inconsistencies, wait_until_quiet
 
 ROUNDS: Final = range(1, 18 if os.environ.get("STEERSMAN_SOAK") else 2)
 """30 cases each: 24 points and 6 random moments, shared out between the databases by the seed."""

@@ -10,14 +10,14 @@ from random import Random
 from typing import Final
 
 import pytest
-from rigs.audit_chains import verify_chain
-from rigs.random_commands import generate_gated_commands
-from rigs.replica_approvals import find_unapproved, summarize
-from rigs.replica_approvers import APPS, POLICY, QUORUM, Approvers
-from rigs.replica_crashes import CrashCase, draw_cases, inject_crashes
-from rigs.replica_records import find_inconsistencies, wait_until_quiet
-from rigs.replicas import Fleet, FleetFactory
-from rigs.stores import create_database
+from rigs.databases.stores import create_database
+from rigs.replicas.approvals import find_unapproved, summarize
+from rigs.replicas.approvers import APPS, POLICY, QUORUM, Approvers
+from rigs.replicas.crashes import CrashCase, draw_cases, inject_crashes
+from rigs.replicas.fleet import Fleet, FleetFactory
+from rigs.replicas.random_commands import generate_gated_commands
+from rigs.replicas.records import find_inconsistencies, wait_until_quiet
+from rigs.samples.audit_chains import verify_chain
 
 from bot.core.ledger import ActionRecord
 

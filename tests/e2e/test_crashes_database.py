@@ -4,11 +4,11 @@ import asyncio
 from random import Random
 
 import pytest
-from rigs.postgres import migrate, run_own_server
-from rigs.random_commands import APPS, generate_commands
-from rigs.replica import wait_until
-from rigs.replica_records import find_inconsistencies, wait_until_quiet
-from rigs.replicas import FleetFactory
+from rigs.databases.postgres import migrate, run_own_server
+from rigs.replicas.fleet import FleetFactory
+from rigs.replicas.process import wait_until
+from rigs.replicas.random_commands import APPS, generate_commands
+from rigs.replicas.records import find_inconsistencies, wait_until_quiet
 
 
 @pytest.mark.slow

@@ -6,11 +6,11 @@ from contextlib import suppress
 from typing import Final
 
 import pytest
-from rigs.postgres import get_shared_server
-from rigs.replica import wait_until
-from rigs.replica_main import Crash
-from rigs.replica_records import find_inconsistencies, wait_until_quiet
-from rigs.replicas import Fleet, FleetFactory
+from rigs.databases.postgres import get_shared_server
+from rigs.replicas.fleet import Fleet, FleetFactory
+from rigs.replicas.main import Crash
+from rigs.replicas.process import wait_until
+from rigs.replicas.records import find_inconsistencies, wait_until_quiet
 
 # Behind each the process would go on to say or write something that is another's by then.
 POINTS: Final = (

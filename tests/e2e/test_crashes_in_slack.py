@@ -11,18 +11,18 @@ from random import Random
 from typing import Final
 
 import pytest
-from rigs.audit_chains import verify_chain
-from rigs.operated_bot import find_wrong_messages, get_request_key
-from rigs.replica import Replica
-from rigs.replica_main import ReplicaConfig
-from rigs.replica_records import check_endings, check_writes, wait_until_settled
+from rigs.bots.operated_bot import find_wrong_messages, get_request_key
+from rigs.bots.whole_bot import run_small_world
+from rigs.databases.stores import create_database
+from rigs.replicas.main import ReplicaConfig
+from rigs.replicas.process import Replica
+from rigs.replicas.records import check_endings, check_writes, wait_until_settled
+from rigs.samples.audit_chains import verify_chain
 from rigs.slack.envelopes import Delivery
 from rigs.slack.record import SlackMessage
 from rigs.slack.rig import SlackRig
+from rigs.slack.running_bot import prepare_world
 from rigs.slack.workspace import ALICE, BOB, CAROL, OPS, SHOP
-from rigs.slack_bot import prepare_world
-from rigs.stores import create_database
-from rigs.whole_bot import run_small_world
 
 KILLS: Final = 200 if os.environ.get("STEERSMAN_SOAK") else 20
 APPS: Final = tuple(f"app{number}" for number in range(6))

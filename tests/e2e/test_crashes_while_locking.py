@@ -3,10 +3,10 @@
 from datetime import UTC, datetime, timedelta
 
 import pytest
-from rigs.replica_main import Crash
-from rigs.replica_records import wait_until_quiet
-from rigs.replicas import Fleet, FleetFactory
-from rigs.stores import opened
+from rigs.databases.stores import opened
+from rigs.replicas.fleet import Fleet, FleetFactory
+from rigs.replicas.main import Crash
+from rigs.replicas.records import wait_until_quiet
 
 from bot.core.ledger import ActionState
 from bot.core.locks import ChangeLock, LockKind, build_put_write

@@ -4,8 +4,8 @@ import asyncio
 from dataclasses import replace
 from datetime import timedelta
 
-from rigs.faulty_proxy import is_mutating
-from rigs.whole_bot import run_small_world, run_whole_bot
+from rigs.bots.whole_bot import run_small_world, run_whole_bot
+from rigs.network.faulty_proxy import is_mutating
 
 from bot.core.errors import Unavailable
 from bot.core.ledger import ActionState

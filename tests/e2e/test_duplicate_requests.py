@@ -1,7 +1,7 @@
 """A request is the duplicate of a waiting one only if it would do all the same."""
 
 import pytest
-from rigs.chat import Bot, get_labels
+from rigs.bots.chat import Bot, get_labels
 
 DRAIN = "drain prod-worker-1 on prod --reason kernel"
 

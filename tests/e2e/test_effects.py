@@ -2,8 +2,8 @@
 
 from dataclasses import replace
 
-from rigs.asked_rights import find_needed_right
-from rigs.whole_bot import make_budget, make_config_map, make_deployment, run_small_world, run_whole_bot
+from rigs.bots.whole_bot import make_budget, make_config_map, make_deployment, run_small_world, run_whole_bot
+from rigs.clusters.used_rights import find_needed_right
 
 import commands
 from bot.core.command import CommandRegistry, Query

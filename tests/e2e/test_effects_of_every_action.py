@@ -3,7 +3,7 @@
 from dataclasses import replace
 
 import pytest
-from rigs.whole_bot import make_config_map, run_whole_bot
+from rigs.bots.whole_bot import make_config_map, run_whole_bot
 
 import commands
 from bot.core.args import PlaceArgs, WidePlaceArgs

@@ -4,7 +4,7 @@ import os
 from dataclasses import replace
 from random import Random
 
-from rigs.whole_bot import make_deployment, run_small_world, run_whole_bot
+from rigs.bots.whole_bot import make_deployment, run_small_world, run_whole_bot
 
 import commands
 from bot.core.actions.approvals import evaluate_policy

@@ -14,8 +14,9 @@ import pytest
 from aiohttp import web
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
-from rigs.chat import Answer
-from rigs.faulty_proxy import (
+from rigs.bots.chat import Answer
+from rigs.bots.whole_bot import AGENT, WholeBot, make_deployment, run_small_world, run_whole_bot
+from rigs.network.faulty_proxy import (
     Fault,
     InterceptedCall,
     answer_after_forwarding,
@@ -27,9 +28,8 @@ from rigs.faulty_proxy import (
     is_read,
     is_watch,
 )
-from rigs.whole_bot import AGENT, WholeBot, make_deployment, run_small_world, run_whole_bot
 
-from bot.core.actions.submit import CONFIRM_TIMEOUT
+from bot.core.actions.submitter import CONFIRM_TIMEOUT
 from bot.core.ledger import ActionState, AuditRecord
 from bot.demo import admission
 from bot.demo.audit import AuditEntry

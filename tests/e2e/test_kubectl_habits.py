@@ -2,7 +2,7 @@
 
 import json
 
-from rigs.chat import Bot
+from rigs.bots.chat import Bot
 
 
 async def test_get_takes_several_kinds_and_all(bot: Bot) -> None:

@@ -8,17 +8,17 @@ from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
-from rigs.demo_rights import get_seed_path
-from rigs.oracle_kubectl import Kubectl, needs_kubectl
-from rigs.real import LONE, eventually, open_real_cluster
-from rigs.real_rights import write_account_kubeconfig
-from rigs.whole_bot import Ahead, run_small_world
+from rigs.bots.whole_bot import Ahead, run_small_world
+from rigs.clusters.real import LONE, eventually, open_real_cluster
+from rigs.clusters.real_rights import write_account_kubeconfig
+from rigs.oracle.kubectl import Kubectl, needs_kubectl
 
 from bot.__main__ import cli
 from bot.cli.doctor import CheckResult, CheckStatus, run_checks
 from bot.demo.clusters import ADMIN
 from bot.demo.seed_people import BOT
 from bot.rbac.manifests import IMPERSONATOR, PRINTED_FOR
+from scripts.demo_rights import get_seed_path
 
 pytestmark = needs_kubectl
 

@@ -4,7 +4,7 @@ from collections.abc import AsyncIterator
 from dataclasses import replace
 
 import pytest
-from rigs.whole_bot import WholeBot, make_deployment, run_small_world, run_whole_bot
+from rigs.bots.whole_bot import WholeBot, make_deployment, run_small_world, run_whole_bot
 
 from bot.core.ledger import ActionState
 from bot.core.plan import Risk

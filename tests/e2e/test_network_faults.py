@@ -4,7 +4,8 @@ from collections.abc import AsyncIterator
 from datetime import timedelta
 
 import pytest
-from rigs.faulty_proxy import (
+from rigs.bots.whole_bot import WholeBot, run_small_world, run_whole_bot
+from rigs.network.faulty_proxy import (
     CallFilter,
     Fault,
     ProxiedCall,
@@ -21,7 +22,6 @@ from rigs.faulty_proxy import (
     refuse_with,
     run_before,
 )
-from rigs.whole_bot import WholeBot, run_small_world, run_whole_bot
 
 from bot.core.ledger import ActionState
 from bot.core.objects.diff import ACTION_ANNOTATION

@@ -6,8 +6,9 @@ from dataclasses import replace
 from datetime import timedelta
 
 import pytest
-from rigs.apiserver import eventually
-from rigs.faulty_proxy import (
+from rigs.bots.whole_bot import WholeBot, run_small_world, run_whole_bot, unbind_groups
+from rigs.clusters.apiserver import eventually
+from rigs.network.faulty_proxy import (
     ProxiedCall,
     answer_with,
     cut,
@@ -18,12 +19,11 @@ from rigs.faulty_proxy import (
     is_watch,
     refuse_with,
 )
-from rigs.whole_bot import WholeBot, run_small_world, run_whole_bot, unbind_groups
 
+from bot.core.following.rollout_watcher import FollowLimits
 from bot.core.ledger import ActionState
-from bot.core.rollouts.watcher import FollowLimits
 from bot.demo.clusters import DemoClusters
-from bot.demo.controllers.tempo import Delays
+from bot.demo.controllers.delays import Delays
 from bot.demo.seed_people import DEPLOYER, VIEWER
 
 UNHURRIED = Delays(

@@ -1,6 +1,6 @@
 """Restarts, upgrades and outages while people work: nothing is lost or doubled, and the probe and the log say so.
 
-They run with STEERSMAN_SOAK=1 only; `-s` shows their figures. test_signals.py and test_crashes*.py have short outages.
+They run with STEERSMAN_SOAK=1 only; `-s` shows their figures. test_probes_metrics_and_logs.py and test_crashes*.py have short outages.
 """
 
 import asyncio
@@ -14,11 +14,11 @@ from time import monotonic
 from typing import Final
 
 import pytest
-from rigs.operated_bot import CHECKOUT, Site, run_site
-from rigs.postgres import run_own_server
+from rigs.bots.operated_bot import CHECKOUT, Site, run_site
+from rigs.databases.postgres import run_own_server
+from rigs.databases.stores import create_database
 from rigs.slack.rig import SlackRig
 from rigs.slack.workspace import BOB, CAROL, SHOP
-from rigs.stores import create_database
 
 __test__ = bool(os.environ.get("STEERSMAN_SOAK"))
 pytestmark = pytest.mark.timeout(1800)

@@ -5,10 +5,10 @@ from dataclasses import replace
 
 import pytest
 import yaml
-from rigs.both_clusters import serve_cluster
-from rigs.chat import as_yaml
-from rigs.oracle_kubectl import needs_kubectl
-from rigs.whole_bot import make_config_map, make_deployment
+from rigs.bots.chat import as_yaml
+from rigs.bots.whole_bot import make_config_map, make_deployment
+from rigs.clusters.both_clusters import serve_cluster
+from rigs.oracle.kubectl import needs_kubectl
 
 from bot.core.json_values import get_path
 from bot.demo.policy import build_demo_policy

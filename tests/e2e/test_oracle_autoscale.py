@@ -1,10 +1,10 @@
 """`autoscale` against `kubectl autoscale`: the same autoscaler afterwards."""
 
 import pytest
-from rigs.oracle import OracleCase, compare
-from rigs.oracle_kubectl import KUBECTL, needs_kubectl
-from rigs.oracle_manifests import make_workload
-from rigs.program_versions import require_version
+from rigs.oracle.compare import OracleCase, compare
+from rigs.oracle.kubectl import KUBECTL, needs_kubectl
+from rigs.oracle.manifests import make_workload
+from rigs.programs.versions import require_version
 
 pytestmark = [needs_kubectl, pytest.mark.asyncio(loop_scope="session")]
 

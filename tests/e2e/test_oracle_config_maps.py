@@ -3,9 +3,9 @@
 import json
 
 import pytest
-from rigs.oracle import OracleCase, compare
-from rigs.oracle_kubectl import needs_kubectl
-from rigs.oracle_manifests import KINDS, make_container, make_workload
+from rigs.oracle.compare import OracleCase, compare
+from rigs.oracle.kubectl import needs_kubectl
+from rigs.oracle.manifests import KINDS, make_container, make_workload
 
 pytestmark = [needs_kubectl, pytest.mark.asyncio(loop_scope="session")]
 

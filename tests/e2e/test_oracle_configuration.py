@@ -3,10 +3,10 @@
 import json
 
 import pytest
-from rigs.config_maps import make_env
-from rigs.oracle import OracleCase, compare
-from rigs.oracle_kubectl import needs_kubectl
-from rigs.oracle_manifests import make_patch_step, make_workload
+from rigs.clusters.config_maps import make_env
+from rigs.oracle.compare import OracleCase, compare
+from rigs.oracle.kubectl import needs_kubectl
+from rigs.oracle.manifests import make_patch_step, make_workload
 
 pytestmark = [needs_kubectl, pytest.mark.asyncio(loop_scope="session")]
 

@@ -3,9 +3,9 @@
 import json
 
 import pytest
-from rigs.oracle import OracleCase, Twins, compare
-from rigs.oracle_kubectl import needs_kubectl
-from rigs.oracle_manifests import (
+from rigs.oracle.compare import OracleCase, Twins, compare
+from rigs.oracle.kubectl import needs_kubectl
+from rigs.oracle.manifests import (
     CAUSE,
     KINDS,
     make_container,

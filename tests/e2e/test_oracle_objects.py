@@ -5,12 +5,12 @@ from pathlib import Path
 
 import pytest
 import yaml
-from rigs.both_clusters import serve_cluster
-from rigs.chat import as_yaml
+from rigs.bots.chat import as_yaml
+from rigs.bots.whole_bot import make_budget, make_config_map, make_deployment
+from rigs.clusters.both_clusters import serve_cluster
+from rigs.clusters.real import LONE, eventually
 from rigs.controlplane.api import ApiRefusal, build_manifest_path
-from rigs.oracle_kubectl import needs_kubectl
-from rigs.real import LONE, eventually
-from rigs.whole_bot import make_budget, make_config_map, make_deployment
+from rigs.oracle.kubectl import needs_kubectl
 
 from bot.core.json_values import get_path
 from bot.core.policy.rules import ApprovalRule, ClusterRule, Environment, Gate
@@ -20,7 +20,7 @@ pytestmark = needs_kubectl
 
 BOTH = ("embedded", pytest.param("real", marks=pytest.mark.real))
 OPEN = replace(build_demo_policy(), gates=())
-SEED = Path(__file__).parents[1].joinpath("rigs/seed_application.yaml").read_text()
+SEED = Path(__file__).parents[1].joinpath("rigs/data/seed_application.yaml").read_text()
 _OF_THE_CLUSTER = {"clusterIP", "clusterIPs", "nodePort", "volumeName", "uid", "steersman.dev/action-id"}
 
 

@@ -1,9 +1,9 @@
 """`rollout restart | pause | resume` against kubectl's own: the same objects afterwards, and the same refusals."""
 
 import pytest
-from rigs.oracle import OracleCase, PriorStep, Twins, compare
-from rigs.oracle_kubectl import needs_kubectl
-from rigs.oracle_manifests import (
+from rigs.oracle.compare import OracleCase, PriorStep, Twins, compare
+from rigs.oracle.kubectl import needs_kubectl
+from rigs.oracle.manifests import (
     KINDS,
     make_image_step,
     make_patch_step,

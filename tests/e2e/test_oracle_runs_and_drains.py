@@ -3,10 +3,10 @@
 from dataclasses import replace
 
 import pytest
-from rigs.both_clusters import serve_cluster
-from rigs.oracle_kubectl import needs_kubectl
-from rigs.real import LONE, eventually
-from rigs.whole_bot import make_deployment
+from rigs.bots.whole_bot import make_deployment
+from rigs.clusters.both_clusters import serve_cluster
+from rigs.clusters.real import LONE, eventually
+from rigs.oracle.kubectl import needs_kubectl
 
 from bot.core.json_values import get_path
 from bot.core.policy.rules import ClusterRule, Environment

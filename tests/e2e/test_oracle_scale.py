@@ -1,9 +1,9 @@
 """`scale` against `kubectl scale`: the same objects afterwards, and the same refusals."""
 
 import pytest
-from rigs.oracle import OracleCase, Twins, compare
-from rigs.oracle_kubectl import needs_kubectl
-from rigs.oracle_manifests import make_autoscaler, make_spec_step, make_version_steps, make_workload
+from rigs.oracle.compare import OracleCase, Twins, compare
+from rigs.oracle.kubectl import needs_kubectl
+from rigs.oracle.manifests import make_autoscaler, make_spec_step, make_version_steps, make_workload
 
 pytestmark = [needs_kubectl, pytest.mark.asyncio(loop_scope="session")]
 

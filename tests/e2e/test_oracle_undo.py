@@ -1,9 +1,9 @@
 """`rollout undo` against kubectl's own, revision by revision; and `undo`, which skips what failed."""
 
 import pytest
-from rigs.oracle import OracleCase, PriorStep, Twins, compare
-from rigs.oracle_kubectl import needs_kubectl
-from rigs.oracle_manifests import (
+from rigs.oracle.compare import OracleCase, PriorStep, Twins, compare
+from rigs.oracle.kubectl import needs_kubectl
+from rigs.oracle.manifests import (
     CAUSE,
     KINDS,
     LAST_APPLIED,

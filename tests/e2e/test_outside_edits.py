@@ -1,9 +1,9 @@
 """`why` and `changes` name the fields that another tool changed, not all that it manages."""
 
 import pytest
-from rigs.apiserver import eventually
+from rigs.bots.whole_bot import make_deployment, run_small_world, run_whole_bot
+from rigs.clusters.apiserver import eventually
 from rigs.controlplane.api import login
-from rigs.whole_bot import make_deployment, run_small_world, run_whole_bot
 
 from bot.demo.access import MASTERS
 from bot.demo.clusters import ADMIN

@@ -3,9 +3,9 @@
 import copy
 
 import pytest
-from rigs.guest_chart import make_objects
-from rigs.real import eventually
-from rigs.whole_bot import run_small_world, run_whole_bot
+from rigs.bots.whole_bot import run_small_world, run_whole_bot
+from rigs.clusters.real import eventually
+from rigs.programs.guest_chart import make_objects
 
 from bot.demo import admission, ownership
 from bot.demo.field_sets import FieldManager

@@ -5,10 +5,10 @@ from datetime import timedelta
 from pathlib import Path
 
 import pytest
-from rigs.apiserver import eventually
-from rigs.forbidden_requests import find_unexpected
-from rigs.watched_clusters import ALICE, WatchedCluster, watch_world
-from rigs.whole_bot import make_deployment, run_small_world, run_whole_bot
+from rigs.bots.whole_bot import make_deployment, run_small_world, run_whole_bot
+from rigs.clusters.apiserver import eventually
+from rigs.clusters.watched_clusters import ALICE, WatchedCluster, watch_world
+from rigs.plugins.forbidden_requests import find_unexpected
 
 import commands
 from bot.cli.demo_policy import grant_policy_rights

@@ -10,13 +10,12 @@ from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 import pytest
-from rigs.chat import Bot
-from rigs.incidents import make_alert_state, make_incident
+from rigs.bots.chat import Bot
+from rigs.bots.whole_bot import make_config_map, make_deployment, run_small_world
 from rigs.pipelines import open_pipeline
-from rigs.whole_bot import make_config_map, make_deployment, run_small_world
+from rigs.samples.incidents import make_alert_state, make_incident
 
 import commands
-from bot.app import SystemClock
 from bot.core.alerts.incident import AlertSubject
 from bot.core.args import WidePlaceArgs
 from bot.core.command import CommandRegistry, Context, Query, list_, query
@@ -32,6 +31,7 @@ from bot.demo.kubeconfig import KubeconfigEntry, write_kubeconfig
 from bot.demo.policy import build_demo_policy
 from bot.demo.seed_people import BOT
 from bot.kube.credentials import Kubeconfig
+from bot.runtime.wiring import SystemClock
 from bot.store.engine import Store, open_store
 
 CANARY = "canary"

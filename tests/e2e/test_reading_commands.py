@@ -5,12 +5,12 @@ from collections.abc import AsyncIterator
 
 import pytest
 import pytest_asyncio
-from rigs.both_clusters import EMBEDDED_AND_REAL, run_bot_on
-from rigs.chat import Bot
+from rigs.bots.chat import Bot
+from rigs.clusters.both_clusters import EMBEDDED_AND_REAL, run_bot_on
 
 from bot.cli.chat import open_demo_pipeline
 from bot.core.reply import Reply, Table, Tone
-from bot.demo.controllers.tempo import FAST
+from bot.demo.controllers.delays import FAST
 from bot.settings import Settings
 
 pytestmark = pytest.mark.asyncio(loop_scope="module")

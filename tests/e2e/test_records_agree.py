@@ -4,8 +4,8 @@ from collections.abc import AsyncIterator
 from dataclasses import replace
 
 import pytest
-from rigs.chat import Answer, Bot
-from rigs.whole_bot import run_small_world, run_whole_bot
+from rigs.bots.chat import Answer, Bot
+from rigs.bots.whole_bot import run_small_world, run_whole_bot
 
 from bot.core.plan import Risk
 from bot.core.policy.rules import ApprovalRule, Gate

@@ -3,8 +3,8 @@
 from dataclasses import replace
 
 import pytest
-from rigs.apiserver import eventually
-from rigs.whole_bot import make_budget, make_config_map, make_deployment, run_small_world, run_whole_bot
+from rigs.bots.whole_bot import make_budget, make_config_map, make_deployment, run_small_world, run_whole_bot
+from rigs.clusters.apiserver import eventually
 
 from bot.demo import admission
 from bot.demo.policy import build_demo_policy

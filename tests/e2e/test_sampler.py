@@ -6,15 +6,15 @@ from datetime import timedelta
 from pathlib import Path
 
 import pytest
-from rigs.whole_bot import Ahead, run_small_world, unbind_groups
+from rigs.bots.whole_bot import Ahead, run_small_world, unbind_groups
 
-from bot.app import connect_clusters, new_uid
+from bot.core.digests.sampler import Sampler
 from bot.core.errors import SteersmanError
-from bot.core.health.digest.sampler import Sampler
 from bot.core.samples import Counts, SampledHour
 from bot.demo import admission
 from bot.demo.clusters import DemoClusters
 from bot.kube.credentials import Kubeconfig
+from bot.runtime.wiring import connect_clusters, new_uid
 from bot.settings import Settings
 from bot.store.engine import Store, open_store
 

@@ -7,12 +7,12 @@ from pathlib import Path
 
 import pytest
 import yaml
-from rigs.both_clusters import EMBEDDED_AND_REAL
-from rigs.chat import Bot
+from rigs.bots.chat import Bot
+from rigs.bots.whole_bot import run_small_world, run_whole_bot
+from rigs.clusters.both_clusters import EMBEDDED_AND_REAL
+from rigs.clusters.real import DEV, eventually, open_real_cluster, run_real_bot
 from rigs.controlplane.api import ApiRefusal, Json, RealApiClient, login
-from rigs.oracle_snapshot import REVISION
-from rigs.real import DEV, eventually, open_real_cluster, run_real_bot
-from rigs.whole_bot import run_small_world, run_whole_bot
+from rigs.oracle.snapshot import REVISION
 
 from bot.core.json_values import get_path
 from bot.core.objects.diff import ACTION_ANNOTATION
@@ -20,9 +20,9 @@ from bot.core.objects.revisions import RESTARTED_AT
 from bot.demo import admission
 from bot.demo.access import MASTERS
 from bot.demo.clusters import ADMIN
-from bot.demo.controllers.tempo import FAST
+from bot.demo.controllers.delays import FAST
 
-MANIFESTS = tuple(yaml.safe_load_all(Path(__file__).parents[1].joinpath("rigs/seed_application.yaml").read_text()))
+MANIFESTS = tuple(yaml.safe_load_all(Path(__file__).parents[1].joinpath("rigs/data/seed_application.yaml").read_text()))
 RESOURCES = {
     "ConfigMap": "configmaps",
     "Secret": "secrets",  # pragma: allowlist secret

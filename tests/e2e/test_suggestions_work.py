@@ -6,8 +6,8 @@ import re
 from collections.abc import Iterator
 
 import pytest
-from rigs.chat import Answer, Bot, as_text
-from rigs.interpreted_lines import interpret_line, read_rows
+from rigs.bots.chat import Answer, Bot, as_text
+from rigs.bots.interpreted_lines import interpret_line, read_rows
 
 from bot.core.command import Query
 from bot.core.parsing.free_text.phrase_matcher import split_tokens

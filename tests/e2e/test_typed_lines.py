@@ -3,8 +3,8 @@
 import re
 
 import pytest
-from rigs.chat import Bot
-from rigs.interpreted_lines import find_misread_lines, interpret_line, read_rows
+from rigs.bots.chat import Bot
+from rigs.bots.interpreted_lines import find_misread_lines, interpret_line, read_rows
 
 from bot.core.command import Query
 from bot.kube.transport import Transport

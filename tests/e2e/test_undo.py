@@ -2,14 +2,14 @@
 
 from dataclasses import replace
 
-from rigs.apiserver import eventually
-from rigs.chat import Answer, Bot, get_labels
-from rigs.oracle_kubectl import Kubectl, needs_kubectl
+from rigs.bots.chat import Answer, Bot, get_labels
+from rigs.clusters.apiserver import eventually
+from rigs.oracle.kubectl import Kubectl, needs_kubectl
 
 from bot.cli.chat import open_demo_pipeline
 from bot.demo import admission
 from bot.demo.clusters import ADMIN, DemoClusters
-from bot.demo.controllers.tempo import FAST
+from bot.demo.controllers.delays import FAST
 from bot.settings import Settings
 
 

@@ -4,8 +4,8 @@ from collections.abc import AsyncIterator, Sequence
 from contextlib import asynccontextmanager
 from dataclasses import replace
 
-from rigs.chat import Bot
-from rigs.whole_bot import run_small_world, run_whole_bot
+from rigs.bots.chat import Bot
+from rigs.bots.whole_bot import run_small_world, run_whole_bot
 
 import commands
 from bot.cli.demo_policy import grant_policy_rights

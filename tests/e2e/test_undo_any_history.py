@@ -8,9 +8,9 @@ import random
 from pathlib import Path
 
 import pytest
-from rigs.changed_app import ChangedApp
-from rigs.oracle_kubectl import Kubectl, needs_kubectl
-from rigs.whole_bot import run_small_world, run_whole_bot
+from rigs.bots.whole_bot import run_small_world, run_whole_bot
+from rigs.models.changed_app import ChangedApp
+from rigs.oracle.kubectl import Kubectl, needs_kubectl
 
 from bot.demo.clusters import ADMIN
 

@@ -4,11 +4,11 @@ import json
 from pathlib import Path
 
 import pytest
-from rigs.apiserver import eventually
-from rigs.chat import Bot, get_labels
-from rigs.oracle_kubectl import needs_kubectl
-from rigs.oracle_manifests import make_container, make_workload
-from rigs.undo_model import UndoRig, Version, run_undo_rig
+from rigs.bots.chat import Bot, get_labels
+from rigs.clusters.apiserver import eventually
+from rigs.models.undo import UndoRig, Version, run_undo_rig
+from rigs.oracle.kubectl import needs_kubectl
+from rigs.oracle.manifests import make_container, make_workload
 
 from bot.demo import admission
 

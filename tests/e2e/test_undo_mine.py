@@ -1,8 +1,8 @@
 """`undo --mine` takes back the requester's own newest change, and never another person's or tool's."""
 
 import pytest
-from rigs.chat import Bot, get_labels
-from rigs.oracle_kubectl import Kubectl, needs_kubectl
+from rigs.bots.chat import Bot, get_labels
+from rigs.oracle.kubectl import Kubectl, needs_kubectl
 
 from bot.demo.clusters import ADMIN, DemoClusters
 

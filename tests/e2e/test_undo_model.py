@@ -5,10 +5,10 @@ import random
 from pathlib import Path
 
 import pytest
-from rigs.chat import get_labels
-from rigs.oracle_kubectl import needs_kubectl
-from rigs.oracle_manifests import KINDS
-from rigs.undo_model import UndoModel, UndoRig, read_version, run_undo_rig
+from rigs.bots.chat import get_labels
+from rigs.models.undo import UndoModel, UndoRig, read_version, run_undo_rig
+from rigs.oracle.kubectl import needs_kubectl
+from rigs.oracle.manifests import KINDS
 
 SOAK = bool(os.environ.get("STEERSMAN_SOAK"))
 BAD_TAGS = ("v4-bad", "v5-bad")

@@ -3,8 +3,8 @@
 import copy
 
 import pytest
-from rigs.apiserver import eventually
-from rigs.chat import Bot, get_labels
+from rigs.bots.chat import Bot, get_labels
+from rigs.clusters.apiserver import eventually
 
 from bot.demo import admission
 from bot.demo.clusters import DemoClusters

@@ -1,7 +1,7 @@
 """`undo` does not reach past a newer change of the app that it cannot take back itself: it asks."""
 
 import pytest
-from rigs.chat import Bot, get_labels
+from rigs.bots.chat import Bot, get_labels
 
 from bot.demo.clusters import DemoClusters
 

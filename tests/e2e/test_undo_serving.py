@@ -6,12 +6,12 @@ from datetime import timedelta
 from pathlib import Path
 
 import pytest
-from rigs import planning
-from rigs.apiserver import eventually
-from rigs.chat import Bot, get_labels
-from rigs.oracle_kubectl import needs_kubectl
-from rigs.oracle_manifests import KINDS, make_container, make_workload
-from rigs.undo_model import UndoRig, Version, run_undo_rig
+from rigs.bots.chat import Bot, get_labels
+from rigs.clusters.apiserver import eventually
+from rigs.fakes import planning
+from rigs.models.undo import UndoRig, Version, run_undo_rig
+from rigs.oracle.kubectl import needs_kubectl
+from rigs.oracle.manifests import KINDS, make_container, make_workload
 
 from bot.core.policy.rules import ApprovalRule, Gate
 from bot.core.workload import WorkloadStatus

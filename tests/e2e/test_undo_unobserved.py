@@ -2,8 +2,8 @@
 
 from pathlib import Path
 
-from rigs.oracle_kubectl import needs_kubectl
-from rigs.undo_model import Version, run_undo_rig
+from rigs.models.undo import Version, run_undo_rig
+from rigs.oracle.kubectl import needs_kubectl
 
 
 @needs_kubectl

@@ -4,8 +4,7 @@ from collections.abc import AsyncIterator
 from dataclasses import replace
 
 import pytest
-from rigs.asked_rights import revoke_from_viewers
-from rigs.whole_bot import (
+from rigs.bots.whole_bot import (
     WholeBot,
     make_deployment,
     make_policy_with_grants,
@@ -13,6 +12,7 @@ from rigs.whole_bot import (
     run_whole_bot,
     unbind_groups,
 )
+from rigs.clusters.used_rights import revoke_from_viewers
 
 from bot.core.args import Args
 from bot.core.cluster import NamespaceScope

@@ -3,9 +3,9 @@
 from collections.abc import AsyncIterator
 
 import pytest
-from rigs.apiserver import eventually
-from rigs.chat import Bot, get_labels
-from rigs.whole_bot import make_deployment, run_small_world, run_whole_bot
+from rigs.bots.chat import Bot, get_labels
+from rigs.bots.whole_bot import make_deployment, run_small_world, run_whole_bot
+from rigs.clusters.apiserver import eventually
 
 from bot.demo import admission
 from bot.demo.objects import Json

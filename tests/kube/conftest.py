@@ -10,7 +10,7 @@ from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 from cryptography.x509.oid import NameOID
-from rigs.recording_server import RecordingServer
+from rigs.network.recording_server import RecordingServer
 
 from bot.kube.clusters import KubeClusters
 

@@ -4,11 +4,11 @@ from collections.abc import AsyncIterator
 from pathlib import Path
 
 import pytest
-from rigs.chat import Bot
-from rigs.oracle_manifests import make_workload
-from rigs.real import DEV, LONE, RealCluster, open_real_cluster, run_real_bot
-from rigs.tcp_proxy import TcpProxy
-from rigs.whole_bot import InspectableLedger
+from rigs.bots.chat import Bot
+from rigs.bots.whole_bot import InspectableLedger
+from rigs.clusters.real import DEV, LONE, RealCluster, open_real_cluster, run_real_bot
+from rigs.network.tcp_proxy import TcpProxy
+from rigs.oracle.manifests import make_workload
 
 
 @pytest.fixture

@@ -4,14 +4,12 @@ from collections.abc import AsyncIterator, Callable, Mapping
 from contextlib import asynccontextmanager
 from typing import Final
 
-from rigs.chat import make_id_counter
-from rigs.memory_alerts import MemoryAlerts
-from rigs.memory_holds import MemoryLockStore
-from rigs.memory_subscriptions import MemorySubscriptions
-from rigs.process_ledger import ProcessLedger
+from rigs.bots.chat import make_id_counter
+from rigs.fakes.alerts import MemoryAlerts
+from rigs.fakes.locks import MemoryLockStore
+from rigs.fakes.process_ledger import ProcessLedger
+from rigs.fakes.subscriptions import MemorySubscriptions
 
-from bot.app import build_pipeline as pipeline_with
-from bot.app import connect_clusters, load_registry
 from bot.core.alerts.store import AlertStore
 from bot.core.clock import Clock
 from bot.core.cluster import Clusters
@@ -22,6 +20,8 @@ from bot.core.policy.directory import PolicyDirectory
 from bot.core.requests.pipeline import Pipeline, PipelineLimits
 from bot.core.services import WritableServices
 from bot.kube.credentials import ClusterSource
+from bot.runtime.wiring import build_pipeline as pipeline_with
+from bot.runtime.wiring import connect_clusters, load_registry
 from bot.settings import Settings
 
 REGISTRY: Final = load_registry()

@@ -5,14 +5,14 @@ from collections.abc import AsyncIterator
 from pathlib import Path
 
 import pytest
-from rigs.apiserver import eventually
+from rigs.bots.whole_bot import run_small_world
+from rigs.clusters.apiserver import eventually
+from rigs.slack.channel import ChannelView
 from rigs.slack.faults import make_rate_limit_fault
+from rigs.slack.mentions import find_by_type
 from rigs.slack.rig import SlackRig
+from rigs.slack.running_bot import run_bot_in_slack
 from rigs.slack.workspace import ALICE, BOB, OPS, SHOP
-from rigs.slack_bot import run_bot_in_slack
-from rigs.slack_channel import ChannelView
-from rigs.slack_mentions import find_by_type
-from rigs.whole_bot import run_small_world
 
 from bot.core.alerts.timing import AlertTiming
 
@@ -21,7 +21,7 @@ HASTE = 60
 
 @pytest.fixture
 async def room(slack: SlackRig, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> AsyncIterator[ChannelView]:
-    monkeypatch.setattr("bot.alerts.AlertTiming", lambda: AlertTiming().speed_up(HASTE))
+    monkeypatch.setattr("bot.runtime.alert_loop.AlertTiming", lambda: AlertTiming().speed_up(HASTE))
     async with run_small_world("myapp") as world, run_bot_in_slack(slack, world, tmp_path):
         yield ChannelView(slack)
 

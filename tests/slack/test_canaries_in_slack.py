@@ -4,13 +4,19 @@ import asyncio
 from pathlib import Path
 
 import pytest
-from rigs.app_with_secrets import CANARIES, CHANGE_COMMANDS, READ_COMMANDS, change_password, create_app_with_secrets
-from rigs.replica_records import Records, read_records
+from rigs.bots.whole_bot import run_small_world
+from rigs.replicas.records import Records, read_records
+from rigs.samples.app_with_secrets import (
+    CANARIES,
+    CHANGE_COMMANDS,
+    READ_COMMANDS,
+    change_password,
+    create_app_with_secrets,
+)
+from rigs.slack.rates import relax_rate_limits
 from rigs.slack.rig import SlackRig
+from rigs.slack.running_bot import BotInSlack, run_bot_in_slack
 from rigs.slack.workspace import BOB, SHOP
-from rigs.slack_bot import BotInSlack, run_bot_in_slack
-from rigs.slack_rates import relax_rate_limits
-from rigs.whole_bot import run_small_world
 
 
 @pytest.mark.forbidden("get secrets", "list secrets")

@@ -4,13 +4,13 @@ from collections.abc import AsyncIterator
 from pathlib import Path
 
 import pytest
-from rigs.config_maps import create_config_map, read_data
+from rigs.bots.whole_bot import run_small_world
+from rigs.clusters.config_maps import create_config_map, read_data
+from rigs.slack.channel import ChannelView
 from rigs.slack.deliveries import Delivery
 from rigs.slack.rig import SlackRig
+from rigs.slack.running_bot import run_bot_in_slack
 from rigs.slack.workspace import ALICE, Json
-from rigs.slack_bot import run_bot_in_slack
-from rigs.slack_channel import ChannelView
-from rigs.whole_bot import run_small_world
 
 from bot.demo.clusters import DemoClusters
 

@@ -6,15 +6,15 @@ from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 import pytest
+from rigs.bots.whole_bot import run_small_world
+from rigs.slack.channel import ChannelView
 from rigs.slack.rig import SlackRig
+from rigs.slack.running_bot import POLICY, BotInSlack, run_bot_in_slack
 from rigs.slack.workspace import ALICE, CAROL, SHOP
-from rigs.slack_bot import POLICY, BotInSlack, run_bot_in_slack
-from rigs.slack_channel import ChannelView
-from rigs.whole_bot import run_small_world
 
-from bot.app import SystemClock
 from bot.core.plan import Place
 from bot.demo.clusters import DemoClusters
+from bot.runtime.wiring import SystemClock
 
 DAY = timedelta(days=1)
 # Carol may read one namespace only.
@@ -45,7 +45,7 @@ class MovableClock:
 def clock(monkeypatch: pytest.MonkeyPatch) -> MovableClock:
     hands = MovableClock()
     monkeypatch.setattr(SystemClock, "now", lambda _: hands.now())
-    monkeypatch.setattr("bot.backend._DIGEST_INTERVAL", timedelta(seconds=1))
+    monkeypatch.setattr("bot.runtime.backend._DIGEST_INTERVAL", timedelta(seconds=1))
     return hands
 
 

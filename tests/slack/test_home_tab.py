@@ -13,7 +13,6 @@ from rigs.slack.rig import SlackRig
 from rigs.slack.workspace import ALICE, BOB, BOT_TOKEN, EVE, GUEST, TEAM
 
 import commands
-from bot.app import SystemClock
 from bot.core.command import CommandRegistry
 from bot.core.ledger import ActionRecord, ActionState, AuditRecord
 from bot.core.people import Actor
@@ -21,6 +20,7 @@ from bot.core.plan import Place, Risk
 from bot.core.policy.directory import PolicyDirectory
 from bot.core.policy.engine import Policy
 from bot.core.policy.rules import ApprovalRule, ClusterRule, Environment, Gate, Grant, Person, Role
+from bot.runtime.wiring import SystemClock
 from bot.slack.api_client import open_slack_api
 from bot.slack.directory import Organisation, SlackDirectory
 from bot.slack.home_tab import HomeTab

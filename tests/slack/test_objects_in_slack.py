@@ -5,13 +5,13 @@ import base64
 from random import Random
 
 import pytest
-from rigs.canaries import Canaries, make_canary
-from rigs.chat import as_yaml
-from rigs.config_maps import read_data
+from rigs.bots.chat import as_yaml
+from rigs.bots.whole_bot import make_budget, make_config_map, run_small_world
+from rigs.clusters.config_maps import read_data
+from rigs.samples.canaries import Canaries, make_canary
+from rigs.slack.channel import ChannelView
+from rigs.slack.running_bot import POLICY, run_bot_in_slack
 from rigs.slack.workspace import ALICE, BOB, SHOP
-from rigs.slack_bot import POLICY, run_bot_in_slack
-from rigs.slack_channel import ChannelView
-from rigs.whole_bot import make_budget, make_config_map, run_small_world
 
 from bot.core.actions.executor import Executor
 from bot.demo import admission

@@ -11,10 +11,10 @@ from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
+from rigs.bots.whole_bot import make_deployment, run_small_world
+from rigs.slack.channel import ChannelView
+from rigs.slack.running_bot import run_bot_in_slack
 from rigs.slack.workspace import BOB, BOT_TOKEN, SHOP
-from rigs.slack_bot import run_bot_in_slack
-from rigs.slack_channel import ChannelView
-from rigs.whole_bot import make_deployment, run_small_world
 from slack_sdk.web.async_client import AsyncWebClient
 
 from bot.__main__ import cli

@@ -1,10 +1,10 @@
 """A secret that is typed in Slack reaches neither the database nor the log."""
 
 import pytest
+from rigs.bots.whole_bot import run_small_world
+from rigs.slack.channel import ChannelView
+from rigs.slack.running_bot import run_bot_in_slack
 from rigs.slack.workspace import ALICE
-from rigs.slack_bot import run_bot_in_slack
-from rigs.slack_channel import ChannelView
-from rigs.whole_bot import run_small_world
 
 PASSWORD = "Xk29fjq0Zr7w"  # pragma: allowlist secret
 

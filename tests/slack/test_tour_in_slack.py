@@ -4,11 +4,11 @@ from collections.abc import AsyncIterator
 from pathlib import Path
 
 import pytest
+from rigs.bots.whole_bot import run_small_world
+from rigs.slack.channel import ChannelView
 from rigs.slack.rig import SlackRig
+from rigs.slack.running_bot import run_bot_in_slack
 from rigs.slack.workspace import ALICE, BOB, CAROL, SHOP
-from rigs.slack_bot import run_bot_in_slack
-from rigs.slack_channel import ChannelView
-from rigs.whole_bot import run_small_world
 
 from bot.demo.clusters import DemoClusters
 from bot.settings import SlackMode

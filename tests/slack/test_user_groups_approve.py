@@ -5,11 +5,11 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
+from rigs.bots.whole_bot import run_small_world
+from rigs.slack.channel import ChannelView
 from rigs.slack.rig import SlackRig
+from rigs.slack.running_bot import POLICY, BotInSlack, run_bot_in_slack
 from rigs.slack.workspace import BOB, CAROL, SRE
-from rigs.slack_bot import POLICY, BotInSlack, run_bot_in_slack
-from rigs.slack_channel import ChannelView
-from rigs.whole_bot import run_small_world
 
 BY_GROUP = (
     POLICY.replace("people: [U02BOB, U03CAROL], within", "groups: [sre, gone], within")

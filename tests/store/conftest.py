@@ -4,8 +4,8 @@ from collections.abc import AsyncIterator
 from pathlib import Path
 
 import pytest
-from rigs.postgres import get_shared_server
-from rigs.stores import MemoryStores, SqlStores, Stores, create_database, open_sql_stores
+from rigs.databases.postgres import get_shared_server
+from rigs.databases.stores import MemoryStores, SqlStores, Stores, create_database, open_sql_stores
 
 POSTGRES = pytest.param("postgres", marks=pytest.mark.postgres)
 

@@ -5,13 +5,13 @@ from dataclasses import replace
 from datetime import timedelta
 
 import pytest
-from rigs.store_values import ALICE, BOB, NOW, SHOP, message
-from rigs.stores import SqlStores, Stores, StoreView
+from rigs.databases.stores import SqlStores, Stores, StoreView
+from rigs.fakes.store_values import ALICE, BOB, NOW, SHOP, message
 
 from bot.core.alerts.incident import AlertFinding, AlertState, AlertSubject, Incident, IncidentPost
 from bot.core.alerts.settings import AlertRoute, Setting, Silence, build_delete_write, build_put_write
 from bot.core.errors import Stale, StoreUnavailable, Superseded
-from bot.core.message import Notice
+from bot.core.outbox import Notice
 from bot.core.severity import Severity
 
 HOUR = timedelta(hours=1)

@@ -7,8 +7,8 @@ from collections import Counter
 from collections.abc import Sequence
 
 import pytest
-from rigs.approval_rig import APPROVERS, ApprovalRig, FakeObject, HurriedClock, make_approval_policy
-from rigs.stores import SqlStores
+from rigs.bots.approval_rig import APPROVERS, ApprovalRig, FakeObject, HurriedClock, make_approval_policy
+from rigs.databases.stores import SqlStores
 
 from bot.core.ledger import ActionState, AuditQuery
 

@@ -10,17 +10,17 @@ from contextlib import AsyncExitStack, closing
 from pathlib import Path
 
 import pytest
-from rigs.example_store import fill_store
-from rigs.store_values import action, record, request
-from rigs.stores import create_database, opened
+from rigs.databases.stores import create_database, opened
+from rigs.fakes.store_values import action, record, request
 
-from bot.app import SystemClock
 from bot.core.audit.verify import ChainVerifier
 from bot.core.errors import StoreUnavailable
 from bot.core.ledger import ActionState
+from bot.runtime.wiring import SystemClock
 from bot.store.backup import back_up, restore
 from bot.store.engine import Store
 from bot.store.postgres import save_before_upgrade
+from scripts.example_store import fill_store
 
 KINDS = ["sqlite", pytest.param("postgres", marks=pytest.mark.postgres)]
 CLOCK = SystemClock()

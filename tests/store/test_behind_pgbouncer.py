@@ -1,10 +1,10 @@
 """Behind a real PgBouncer: what the pooler says itself, or for a server that is away, is told in a sentence."""
 
 import pytest
-from rigs.pgbouncer import needs_pgbouncer, run_pgbouncer
-from rigs.postgres import get_shared_server, run_own_server
-from rigs.store_values import record
-from rigs.stores import opened
+from rigs.databases.pgbouncer import needs_pgbouncer, run_pgbouncer
+from rigs.databases.postgres import get_shared_server, run_own_server
+from rigs.databases.stores import opened
+from rigs.fakes.store_values import record
 
 from bot.core.errors import StoreUnavailable
 

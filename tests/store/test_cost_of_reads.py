@@ -5,9 +5,9 @@ from dataclasses import replace
 from datetime import timedelta
 
 import pytest
-from rigs.database_work import append_records, count_query_steps
-from rigs.store_values import BOB, MYAPP, NOW, action, record
-from rigs.stores import SqlStores, open_sql_stores
+from rigs.databases.query_steps import append_records, count_query_steps
+from rigs.databases.stores import SqlStores, open_sql_stores
+from rigs.fakes.store_values import BOB, MYAPP, NOW, action, record
 from sqlalchemy import text
 
 from bot.core.ledger import ActionState, AuditQuery

@@ -4,8 +4,8 @@ import sys
 from typing import Final
 
 import pytest
-from rigs.postgres import get_shared_server
-from rigs.stores import opened
+from rigs.databases.postgres import get_shared_server
+from rigs.databases.stores import opened
 
 from bot.core.errors import StoreUnavailable
 

@@ -1,6 +1,6 @@
 """A database of each earlier format opens with all that it holds, on SQLite and on PostgreSQL.
 
-`formats/` has a small SQLite file of each format, as SQL, written by a program of that time (`rigs.example_store`).
+`formats/` has a small SQLite file of each format, as SQL, written by a program of that time (`scripts.example_store`).
 """
 
 import sqlite3
@@ -11,8 +11,8 @@ from typing import Final
 
 import pytest
 from alembic import command
-from rigs.store_values import ALICE, BOB, MYAPP, NOW, SHOP
-from rigs.stores import create_database, opened
+from rigs.databases.stores import create_database, opened
+from rigs.fakes.store_values import ALICE, BOB, MYAPP, NOW, SHOP
 from sqlalchemy import text
 from sqlalchemy.ext.asyncio import AsyncConnection
 
@@ -34,7 +34,9 @@ SAMPLES: Final = "0007"
 def test_every_earlier_format_is_kept_as_an_example() -> None:
     earlier = [f"{number:04}" for number in range(1, int(schema.HEAD))]
 
-    assert sorted(FORMATS) == earlier, "write the last one with rigs.example_store, on the commit before the migration"
+    assert sorted(FORMATS) == earlier, (
+        "write the last one with scripts.example_store, on the commit before the migration"
+    )
 
 
 @pytest.mark.parametrize("kind", ["sqlite", pytest.param("postgres", marks=pytest.mark.postgres)])

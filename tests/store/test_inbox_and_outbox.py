@@ -4,11 +4,11 @@ import asyncio
 from dataclasses import replace
 
 import pytest
-from rigs.store_values import message, request
-from rigs.stores import MORE_THAN_A_LEASE, MOST_OF_A_LEASE, Stores, StoreView
+from rigs.databases.stores import MORE_THAN_A_LEASE, MOST_OF_A_LEASE, Stores, StoreView
+from rigs.fakes.store_values import message, request
 
 from bot.core.errors import Superseded
-from bot.core.message import OutgoingMessage
+from bot.core.outbox import OutgoingMessage
 
 
 @pytest.fixture

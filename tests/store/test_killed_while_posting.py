@@ -3,25 +3,25 @@
 from datetime import timedelta
 
 import pytest
-from rigs.child import run_child
-from rigs.store_values import ALICE, SHOP
-from rigs.stores import MORE_THAN_A_LEASE, open_sql_stores
+from rigs.bots.child import run_child
+from rigs.databases.stores import MORE_THAN_A_LEASE, open_sql_stores
+from rigs.fakes.store_values import ALICE, SHOP
 
-from bot.app import SystemClock
-from bot.core.message import Message
+from bot.core.outbox import Message
 from bot.core.plan import Absent
 from bot.core.reply import Reply
-from bot.core.schedules.posting import RenderedSlot, SlotPoster
 from bot.core.schedules.schedule import Schedule
+from bot.core.schedules.slot_poster import RenderedSlot, SlotPoster
 from bot.core.schedules.subscriptions import Slot, Subscription, build_put_write
+from bot.runtime.wiring import SystemClock
 
 POSTS = """
 import asyncio, sys
-from rigs.stores import opened
-from bot.app import SystemClock
-from bot.core.message import Message
+from rigs.databases.stores import opened
+from bot.runtime.wiring import SystemClock
+from bot.core.outbox import Message
 from bot.core.reply import Reply
-from bot.core.schedules.posting import Rendered, SlotPoster
+from bot.core.schedules.slot_poster import Rendered, SlotPoster
 from bot.store.subscriptions import SqlSubscriptions
 
 url, stage = sys.argv[1:]

@@ -4,8 +4,8 @@ import asyncio
 from dataclasses import replace
 
 import pytest
-from rigs.store_values import ALICE, MYAPP, NOW, action, message, record, request, to_scale_ref
-from rigs.stores import MORE_THAN_A_LEASE, MOST_OF_A_LEASE, Stores, StoreView
+from rigs.databases.stores import MORE_THAN_A_LEASE, MOST_OF_A_LEASE, Stores, StoreView
+from rigs.fakes.store_values import ALICE, MYAPP, NOW, action, message, record, request, to_scale_ref
 
 from bot.core.errors import NotFound, Stale, SteersmanError, Superseded
 from bot.core.ledger import (

@@ -4,8 +4,8 @@ from dataclasses import replace
 from datetime import timedelta
 
 import pytest
-from rigs.store_values import BOB, NOW, action, record
-from rigs.stores import Stores, StoreView
+from rigs.databases.stores import Stores, StoreView
+from rigs.fakes.store_values import BOB, NOW, action, record
 
 from bot.core.errors import DeadlinePassed, Stale
 from bot.core.ledger import ActionRecord, ActionState, Vote

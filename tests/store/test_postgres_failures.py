@@ -3,9 +3,9 @@
 import asyncio
 
 import pytest
-from rigs.postgres import get_shared_server, run_own_server, run_standby
-from rigs.store_values import record
-from rigs.stores import open_sql_stores, opened
+from rigs.databases.postgres import get_shared_server, run_own_server, run_standby
+from rigs.databases.stores import open_sql_stores, opened
+from rigs.fakes.store_values import record
 from sqlalchemy.exc import DBAPIError
 from sqlalchemy.ext.asyncio import AsyncConnection
 

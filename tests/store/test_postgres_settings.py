@@ -3,9 +3,9 @@
 import asyncio
 
 import pytest
-from rigs.postgres import get_shared_server
-from rigs.store_values import record
-from rigs.stores import opened
+from rigs.databases.postgres import get_shared_server
+from rigs.databases.stores import opened
+from rigs.fakes.store_values import record
 
 from bot.core.errors import StoreUnavailable
 from bot.store.engine import Store

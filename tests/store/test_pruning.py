@@ -2,8 +2,8 @@
 
 from datetime import timedelta
 
-from rigs.store_values import ALICE, SHOP, action, message, record, request
-from rigs.stores import SqlStores
+from rigs.databases.stores import SqlStores
+from rigs.fakes.store_values import ALICE, SHOP, action, message, record, request
 from sqlalchemy import func, select, update
 
 from bot.core.alerts import settings as alert_settings

@@ -4,14 +4,14 @@ import asyncio
 from dataclasses import replace
 from datetime import timedelta
 
-from rigs.store_values import ALICE, action, record
+from rigs.fakes.store_values import ALICE, action, record
 
 import commands
-from bot.app import SystemClock
 from bot.cli.audit import run_export
 from bot.core.command import CommandRegistry
 from bot.core.policy.engine import Policy
 from bot.core.requests.visible_ledger import restrict_ledger
+from bot.runtime.wiring import SystemClock
 from bot.store.engine import open_store
 
 

@@ -4,9 +4,9 @@ import asyncio
 from pathlib import Path
 
 import pytest
-from rigs.stores import create_database, opened
+from rigs.databases.stores import create_database, opened
 
-from bot.core.request import Request
+from bot.core.inbox import Request
 from bot.store.database import MAX_CONNECTIONS
 
 

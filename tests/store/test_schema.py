@@ -9,10 +9,10 @@ from alembic.autogenerate import compare_metadata
 from alembic.config import Config
 from alembic.migration import MigrationContext
 from alembic.script import ScriptDirectory
-from rigs.child import run_child
-from rigs.postgres import get_shared_server
-from rigs.store_values import action, message, record, request
-from rigs.stores import MORE_THAN_A_LEASE, SqlStores, open_sql_stores, opened
+from rigs.bots.child import run_child
+from rigs.databases.postgres import get_shared_server
+from rigs.databases.stores import MORE_THAN_A_LEASE, SqlStores, open_sql_stores, opened
+from rigs.fakes.store_values import action, message, record, request
 from sqlalchemy import Connection, text
 from sqlalchemy.util import await_only
 
@@ -42,7 +42,7 @@ def test_the_newest_migration_is_the_one_that_the_program_looks_for() -> None:
 
 STARTS = """
 import asyncio, sys
-from rigs.stores import opened
+from rigs.databases.stores import opened
 
 async def main():
     async with opened(sys.argv[1]):

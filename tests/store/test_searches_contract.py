@@ -4,12 +4,12 @@ from dataclasses import replace
 from datetime import timedelta
 
 import pytest
-from rigs.example_store import FAR_FUTURE
-from rigs.store_values import ALICE, BOB, MYAPP, NOW, SHOP, action, record
-from rigs.stores import Stores, StoreView
+from rigs.databases.stores import Stores, StoreView
+from rigs.fakes.store_values import ALICE, BOB, MYAPP, NOW, SHOP, action, record
 
 from bot.core.ledger import ActionRecord, ActionState, AuditQuery
 from bot.core.plan import Place
+from scripts.example_store import FAR_FUTURE
 
 
 @pytest.fixture

@@ -6,14 +6,14 @@ from pathlib import Path
 from types import UnionType
 from typing import Union, get_args, get_origin, get_type_hints
 
-from bot.core.actions.work import ResumeState
+from bot.core.actions.resume_state import ResumeState
 from bot.core.alerts.incident import AlertState
 from bot.core.alerts.settings import SettingEnvelope
+from bot.core.inbox import Request
 from bot.core.ledger import ActionRecord, AuditRecord, RevisionRecord
 from bot.core.locks import ChangeLock, QueueEntry
-from bot.core.message import Message
+from bot.core.outbox import Message
 from bot.core.reply import Button
-from bot.core.request import Request
 from bot.core.samples import SampledHour
 from bot.core.schedules.subscriptions import Subscription
 from bot.slack.route import Route

@@ -8,13 +8,13 @@ from pathlib import Path
 
 import pytest
 
-from bot.core.actions.work import ResumeState
+from bot.core.actions.resume_state import ResumeState
 from bot.core.codec import decode, encode
+from bot.core.inbox import Request
 from bot.core.ledger import ActionRecord, AuditRecord, RevisionRecord
 from bot.core.locks import ChangeLock, QueueEntry
-from bot.core.message import Message
+from bot.core.outbox import Message
 from bot.core.reply import Button
-from bot.core.request import Request
 from bot.slack.route import Route
 from bot.slack.send.posted_copies import PostedCopies
 

@@ -5,11 +5,12 @@ from dataclasses import replace
 from datetime import timedelta
 
 import pytest
-from rigs.store_values import ALICE, SHOP, message
-from rigs.stores import MORE_THAN_A_LEASE, SqlStores, Stores, StoreView
+from rigs.databases.stores import MORE_THAN_A_LEASE, SqlStores, Stores, StoreView
+from rigs.fakes.store_values import ALICE, SHOP, message
 
 from bot.core.errors import Stale, StoreUnavailable, Superseded
 from bot.core.plan import Absent
+from bot.core.schedules.parser import parse_schedule
 from bot.core.schedules.subscriptions import (
     Pause,
     Slot,
@@ -18,7 +19,6 @@ from bot.core.schedules.subscriptions import (
     build_put_write,
     make_subscription_id,
 )
-from bot.core.schedules.typed import parse_schedule
 
 SCOPE = {"namespaces": ["shop", "Größe \0"]}
 MORE_THAN_A_CLAIM = 4 * MORE_THAN_A_LEASE

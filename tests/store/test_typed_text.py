@@ -4,12 +4,12 @@ from dataclasses import replace
 from uuid import uuid4
 
 import pytest
-from rigs.store_values import action, record, request
-from rigs.stores import SqlStores
+from rigs.databases.stores import SqlStores
+from rigs.fakes.store_values import action, record, request
 from sqlalchemy import select
 
 from bot.core.codec import loads
-from bot.core.request import Request
+from bot.core.inbox import Request
 from bot.store.engine import Store, build_store
 from bot.store.tables import inbox
 

@@ -4,9 +4,8 @@ from dataclasses import replace
 from datetime import timedelta
 
 import pytest
-from rigs.example_store import FAR_FUTURE
-from rigs.store_values import ALICE, BOB, NOW, action, record
-from rigs.stores import Stores
+from rigs.databases.stores import Stores
+from rigs.fakes.store_values import ALICE, BOB, NOW, action, record
 
 import commands
 from bot.core.command import CommandRegistry
@@ -15,6 +14,7 @@ from bot.core.plan import Place
 from bot.core.policy.engine import Policy
 from bot.core.policy.rules import Grant, Role
 from bot.core.requests.visible_ledger import VisibleLedger, restrict_ledger
+from scripts.example_store import FAR_FUTURE
 
 REGISTRY = CommandRegistry.of(commands)
 VIEWER = Role("viewer")

@@ -3,10 +3,10 @@
 from dataclasses import replace
 
 from bot.core.actions.full_change import build_full_change_button
-from bot.core.actions.work import ResumeState
+from bot.core.actions.resume_state import ResumeState
 from bot.core.ledger import ActionRecord, ActionState
 from bot.core.masking import hidden
-from bot.core.message import Message
+from bot.core.outbox import Message
 from bot.core.people import Actor
 from bot.core.policy.engine import NeedsApproval
 from bot.core.reply import Button, Buttons, Diff, Mention, Note, Part, Reply, Style, Text, Tone, fields

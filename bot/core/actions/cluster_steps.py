@@ -7,11 +7,11 @@ resourceVersion just read.
 from dataclasses import replace
 from typing import Final
 
-from bot.core.actions.arrived_writes import Overtaken, carries_action_id, is_applied, read_last_action_id
+from bot.core.actions.applied_writes import Overtaken, carries_action_id, is_applied, read_last_action_id
+from bot.core.actions.field_release import release_fields
 from bot.core.actions.owner_notes import warn_of_next_run
 from bot.core.actions.preconditions import CONFLICT_PAUSE, CONFLICT_TRIES, read_expected, read_resource_version
 from bot.core.actions.redacting_writer import RedactingWriter
-from bot.core.actions.release import release_fields
 from bot.core.actions.step_handler import AppliedStep, ConfirmStep, Resumption, Transition
 from bot.core.clock import Clock
 from bot.core.cluster import Clusters, WriteIds, Writer, WriteResult

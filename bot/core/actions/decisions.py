@@ -25,11 +25,11 @@ from bot.core.actions.approvals import (
     with_valid_votes,
 )
 from bot.core.actions.duplicates import find_later_duplicate
-from bot.core.actions.later_decisions import ReviewAndStop
 from bot.core.actions.new_record import affects_more_apps
-from bot.core.actions.replan import ReplanClosed, ReplanReady, build_policy_refusal, find_confirmation_refusal
+from bot.core.actions.replan_result import ReplanClosed, ReplanReady, build_policy_refusal, find_confirmation_refusal
+from bot.core.actions.review_and_stop import ReviewAndStop
 from bot.core.actions.secret_value import needs_secret_value
-from bot.core.actions.submit import ActionSubmitter
+from bot.core.actions.submitter import ActionSubmitter
 from bot.core.clock import Clock
 from bot.core.command import Action, DecisionKind
 from bot.core.errors import (
@@ -46,7 +46,7 @@ from bot.core.errors import (
 )
 from bot.core.ledger import ActionRecord, ActionState, AuditRecord, Ledger
 from bot.core.masking.lines import redact_line
-from bot.core.message import Message
+from bot.core.outbox import Message
 from bot.core.people import Actor
 from bot.core.policy.engine import Deny, NeedsApproval, Policy, PolicyDecision
 from bot.core.reply import Button, Buttons, Mention, Note, Part, Reply, Text, Tone

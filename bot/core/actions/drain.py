@@ -11,27 +11,27 @@ from datetime import timedelta
 from typing import Final
 from uuid import UUID
 
-from bot.core.actions.arrived_writes import read_last_action_id
+from bot.core.actions.applied_writes import read_last_action_id
 from bot.core.actions.executor import Executor, Interrupted
-from bot.core.actions.work import RunningAction
+from bot.core.actions.resume_state import RunningAction
 from bot.core.alerts.settings import Silence, build_put_write, build_setting_id
 from bot.core.clock import Clock, clamp_pause
 from bot.core.cluster import WriteIds
+from bot.core.diagnosis.blocked_drain import (
+    describe_arrivals,
+    describe_remaining_pods,
+    explain_blocking_budget,
+    warn_of_unscheduled_pods,
+)
 from bot.core.errors import BudgetExhausted, Forbidden, Invalid, NotFound, Refused, Stale, StoreUnavailable, Unavailable
+from bot.core.following.follower import OnEnding, OnUpdate
+from bot.core.following.progress import FollowResult, ObjectState, Phase, ProgressUpdate
 from bot.core.json_values import compute_digest, get_path
 from bot.core.ledger import AuditQuery, AuditRecord, Ledger
 from bot.core.listing import pluralize
 from bot.core.objects.node_pods import NodePod, list_node_pods
 from bot.core.plan import Drain, Plan, Risk
 from bot.core.reply import Button, Buttons, Part, Progress, Style, Tone
-from bot.core.rollouts.drain_messages import (
-    describe_arrivals,
-    describe_remaining_pods,
-    explain_blocking_budget,
-    warn_of_unscheduled_pods,
-)
-from bot.core.rollouts.follower import OnEnding, OnUpdate
-from bot.core.rollouts.progress import FollowResult, ObjectState, Phase, ProgressUpdate
 from bot.core.rollouts.status import RolloutOutcome
 from bot.core.rollouts.tracked_write import TrackedWrite
 from bot.core.text.durations import format_rounded_duration

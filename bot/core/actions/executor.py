@@ -5,7 +5,7 @@ from collections.abc import Awaitable, Callable, Sequence
 from functools import partial
 from typing import Any, TypeAlias, assert_never
 
-from bot.core.actions.arrived_writes import Overtaken
+from bot.core.actions.applied_writes import Overtaken
 from bot.core.actions.cluster_steps import ClusterStepHandler
 from bot.core.actions.state_steps import StateStepHandler
 from bot.core.actions.step_handler import AppliedStep, Resumption, StepHandler, Transition

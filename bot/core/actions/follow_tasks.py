@@ -11,24 +11,24 @@ from bot.core.actions.approval_card import build_card_edit
 from bot.core.actions.drain import NodeDrain
 from bot.core.actions.executor import Executor
 from bot.core.actions.full_change import build_full_change_button
-from bot.core.actions.work import RunningAction
+from bot.core.actions.resume_state import RunningAction
 from bot.core.clock import Clock
 from bot.core.errors import NotFound, SteersmanError, StoreUnavailable, Superseded
+from bot.core.following.follower import Follower, run_phases
+from bot.core.following.object_follower import DeletionFollower, ObjectFollower, is_followed_object
+from bot.core.following.progress import FollowResult, Phase, ProgressUpdate
+from bot.core.following.rollout_follower import RolloutFollower
+from bot.core.following.rollout_watcher import FollowLimits
 from bot.core.image import format_version
 from bot.core.ledger import ActionRecord, ActionState, Ledger, RevisionOutcome, RevisionRecord
-from bot.core.message import Message, Notice
 from bot.core.objects.diff import ACTION_ANNOTATION
+from bot.core.outbox import Message, Notice
 from bot.core.plan import Plan, Unchanged, Verb
 from bot.core.reply import Buttons, Mention, Reply, Text, Tone
 from bot.core.responder import Responder
 from bot.core.rollouts.app_state import find_main_container
-from bot.core.rollouts.follow import RolloutFollower
-from bot.core.rollouts.follower import Follower, run_phases
-from bot.core.rollouts.object_follow import DeletionFollower, ObjectFollower, is_followed_object
-from bot.core.rollouts.progress import FollowResult, Phase, ProgressUpdate
 from bot.core.rollouts.status import RolloutOutcome
 from bot.core.rollouts.tracked_write import TrackedWrite
-from bot.core.rollouts.watcher import FollowLimits
 from bot.core.workload import Workload
 
 

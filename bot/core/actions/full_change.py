@@ -3,7 +3,7 @@
 from collections.abc import Sequence
 
 from bot.core.actions.replies import build_diffs
-from bot.core.actions.work import ResumeState
+from bot.core.actions.resume_state import ResumeState
 from bot.core.ledger import ActionRecord, AuditRecord
 from bot.core.objects.defaults import has_hidden_defaults
 from bot.core.objects.diff import parse_diffs

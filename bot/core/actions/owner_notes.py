@@ -5,7 +5,7 @@ from collections.abc import Iterator, Sequence
 from typing import Final
 
 from bot.core.json_values import Json, get_items, get_mapping, get_path
-from bot.core.manifests.guest import KUBECTL_RECORD, read_record
+from bot.core.manifests.foreign_apply import KUBECTL_RECORD, read_record
 from bot.core.objects.managed_fields import FORCING_TOOLS, describe_fields, list_appliers, list_edits
 from bot.core.objects.owners import find_owner
 from bot.core.plan import ClusterWrite, FieldChange, Verb

@@ -16,12 +16,13 @@ from bot.core.actions.executor import Executor, Interrupted
 from bot.core.actions.follow_tasks import FollowTasks
 from bot.core.actions.full_change import build_full_change_button
 from bot.core.actions.replies import build_bug_reply, build_error_reply
+from bot.core.actions.resume_state import RunningAction
 from bot.core.actions.secret_value import with_secret_value
 from bot.core.actions.step_handler import AppliedStep, Resumption
-from bot.core.actions.work import RunningAction
 from bot.core.clock import Clock
 from bot.core.cluster import Reader
 from bot.core.errors import Stale, SteersmanError, StoreUnavailable, Superseded
+from bot.core.following.rollout_watcher import FollowLimits
 from bot.core.ledger import (
     ActionRecord,
     ActionState,
@@ -31,13 +32,12 @@ from bot.core.ledger import (
     RevisionRecord,
     find_last_revision_record,
 )
-from bot.core.message import Message
 from bot.core.objects.revisions import find_current_revision
+from bot.core.outbox import Message
 from bot.core.plan import ObjectRef
 from bot.core.reply import Button, Buttons, Reply, Text, Tone
 from bot.core.responder import Responder
 from bot.core.rollouts.status import compute_rollout_status
-from bot.core.rollouts.watcher import FollowLimits
 from bot.core.workload import WORKLOAD_API_VERSIONS, Workload, WorkloadKind
 
 _CRASH_FREE_PERIOD: Final = timedelta(minutes=10)  # the kubelet waits five minutes at most between two starts

@@ -6,7 +6,7 @@ from datetime import timedelta
 from typing import Final
 
 from bot.core.actions.proposal import Proposal
-from bot.core.actions.work import ResumeState
+from bot.core.actions.resume_state import ResumeState
 from bot.core.ledger import ActionRecord
 from bot.core.plan import Plan
 from bot.core.reply import SECRET_FORM, Button, Buttons, Reply, Style, Text, Tone

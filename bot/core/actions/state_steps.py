@@ -8,7 +8,7 @@ from datetime import datetime
 from typing import Protocol
 
 from bot.core import locks
-from bot.core.actions.arrived_writes import Overtaken
+from bot.core.actions.applied_writes import Overtaken
 from bot.core.actions.step_handler import AppliedStep, ConfirmStep, Resumption
 from bot.core.alerts import settings
 from bot.core.alerts.store import AlertStore

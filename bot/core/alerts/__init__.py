@@ -1,1 +1,1 @@
-"""Alerts: one incident for all that is wrong with a workload or a node, and one message of it in each channel."""
+"""Alerts: observe clusters, keep one incident for each workload or node, and notify the subscribed channels."""

@@ -1,6 +1,6 @@
 """What people decide about alerts: which channel gets them, what is acknowledged, and what is silent for a time."""
 
-from collections.abc import Collection
+from collections.abc import Collection, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime
 from typing import ClassVar, Final, TypeAlias
@@ -171,3 +171,24 @@ def preview_setting(setting: Setting | None) -> Json | None:
             return {"silent": f"{setting.label or 'all'} in {setting.place}", "until": until, **reason}
         case Acknowledgement():
             return {"acknowledged by": f"@{setting.owner.name}"}
+
+
+@dataclass(frozen=True, slots=True)
+class IncidentView:
+    """An incident as a channel may see it, with its acknowledgement and silence."""
+
+    incident: Incident
+    acknowledged: Acknowledgement | None = None
+    silence: Silence | None = None
+
+
+def build_incident_view(incident: Incident, settings: Sequence[Setting], now: datetime) -> IncidentView:
+    """Return an incident with who takes care of it, and the silence that it is under."""
+    acknowledgement = next(
+        (setting for setting in settings if isinstance(setting, Acknowledgement) and setting.id == incident.id), None
+    )
+    silence = next(
+        (setting for setting in settings if isinstance(setting, Silence) and setting.covers(incident.subject, now)),
+        None,
+    )
+    return IncidentView(incident, acknowledgement, silence)

@@ -6,7 +6,7 @@ from typing import Protocol
 
 from bot.core.alerts.incident import AlertState
 from bot.core.alerts.settings import Setting, StoredSetting
-from bot.core.message import Message, Notice
+from bot.core.outbox import Message, Notice
 from bot.core.plan import StateWrite
 
 

@@ -4,7 +4,7 @@ from collections.abc import Mapping, Sequence
 from datetime import timedelta
 from typing import Final
 
-from bot.core.autoscaling.wishes import Rate, UsageTarget
+from bot.core.autoscaling.options import Rate, UsageTarget
 from bot.core.json_values import Json, JsonValue, get_items, get_mapping, get_path, get_text
 from bot.core.objects.describe.autoscaler import read_metrics
 from bot.core.plan import Absent, ClusterWrite, ObjectRef, PatchType, Place, Verb, expect_unchanged

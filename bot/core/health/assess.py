@@ -10,21 +10,21 @@ from bot.core.health.rules import (
     api_versions,
     autoscalers,
     certificates,
-    endings,
     jobs,
     namespaces,
     network,
     nodes,
     pods,
     storage,
+    terminating_pods,
     workloads,
 )
 from bot.core.health.snapshots.cluster import ClusterIndex, ClusterSnapshot
 
 _DETECTORS: Final[tuple[Callable[[ClusterIndex], Iterator[Problem]], ...]] = (
     pods.find_pod_problems,
-    endings.find_stuck_terminating_pods,
-    endings.find_evicted_pods,
+    terminating_pods.find_stuck_terminating_pods,
+    terminating_pods.find_evicted_pods,
     workloads.find_stuck_rollouts,
     workloads.find_missing_replicas,
     workloads.find_refused_pods,

@@ -9,10 +9,10 @@ from bot.core.command import Context
 from bot.core.errors import Refused
 from bot.core.json_values import get_text
 from bot.core.listing import listing, pluralize
+from bot.core.manifests.dry_run import try_manifest
 from bot.core.manifests.fields import diff_fields
 from bot.core.manifests.planning import build_plan, describe_refs, read_live
 from bot.core.manifests.reader import Manifest, ParsedManifests, describe_skipped
-from bot.core.manifests.trial import try_manifest
 from bot.core.objects.managed_fields import OWN_FIELD_MANAGER, describe_fields, name_tool
 from bot.core.plan import ObjectRef, Plan, Risk
 from bot.core.reply import Button, Buttons, Note, Reply, Style, Text, Tone

@@ -5,7 +5,7 @@ import re
 import unicodedata
 from typing import Final
 
-from bot.core.config_files.yaml_values import BadYaml
+from bot.core.config.files.yaml_values import BadYaml
 
 _FENCE: Final = re.compile(r"^(?:`{3,}|~{3,})(?:[ \t]*\w*[ \t]*(?=\r?$))?", re.MULTILINE)
 _ODD: Final = "\u00a0\u2000-\u200f\u202f\u205f\u2060\u3000\ufeff"

@@ -5,17 +5,17 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from bot.core.command import Context
-from bot.core.config_maps import former
-from bot.core.config_maps.uses import list_config_uses
+from bot.core.config.changes.planning import NO_UNDO
+from bot.core.config.maps import undo_data
+from bot.core.config.maps.uses import list_config_uses
 from bot.core.errors import Forbidden, NotFound, RefusedBy
 from bot.core.json_values import Json, get_mapping
 from bot.core.listing import pluralize
 from bot.core.manifests.effects import ObjectWrite, list_follow_targets
 from bot.core.manifests.fields import diff_fields
-from bot.core.manifests.guest import RECORDS, read_record
+from bot.core.manifests.foreign_apply import RECORDS, read_record
 from bot.core.plan import ACTION_ID, FieldChange, ObjectChange, ObjectRef, Place, Plan, Risk
 from bot.core.reply import Note
-from bot.core.rollouts.config_change import NO_UNDO
 from bot.core.workload import Workload
 
 CREATED = "manifest"
@@ -56,7 +56,7 @@ async def build_plan(
         )
         for write in writes
     ]
-    secret = any(former.would_store_secret(*change) for write in writes for change in _list_changed_texts(write))
+    secret = any(undo_data.would_store_secret(*change) for write in writes for change in _list_changed_texts(write))
     stored = () if secret or not all(write.after for write in writes) else tuple(map(_build_undo_change, writes))
     dangerous = tuple(write.ref for write in writes if write.dangerous)
     return Plan(
@@ -114,7 +114,7 @@ def _list_changed_texts(write: ObjectWrite) -> Iterator[tuple[str, str | None, s
 def _build_undo_change(write: ObjectWrite) -> ObjectChange:
     if not write.before:
         return ObjectChange(write.ref, (FieldChange(CREATED, None, write.write.body),))
-    lines = (field for change in _list_changed_texts(write) for field in former.build_undo_fields(*change))
+    lines = (field for change in _list_changed_texts(write) for field in undo_data.build_undo_fields(*change))
     others = (field for field in diff_fields(write.before, write.after) if not field.path.startswith("data."))
     # As objects, not as texts: so a secret in them is found, and then nothing is stored.
     records = (

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Final
 
-from bot.core.config_files.yaml_values import BadYaml, Path, YamlDocument, YamlLimits, parse_documents
+from bot.core.config.files.yaml_values import BadYaml, Path, YamlDocument, YamlLimits, parse_documents
 from bot.core.errors import Refused
 from bot.core.json_values import Json, JsonValue, get_mapping, get_strings
 from bot.core.manifests.fields import BOOKKEEPING

@@ -5,8 +5,8 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from bot.core.command import Context
-from bot.core.config_files.changes import ChangedSince
-from bot.core.config_maps import former
+from bot.core.config.files.changes import ChangedSince
+from bot.core.config.maps import undo_data
 from bot.core.errors import Choice, NotFound, Refused
 from bot.core.json_values import Json, get_mapping, get_path, get_text, split_path
 from bot.core.ledger import ActionRecord
@@ -19,7 +19,7 @@ from bot.core.manifests.fields import (
     diff_fields,
     has_expected_value,
 )
-from bot.core.manifests.guest import RECORDS, encode_record, read_record
+from bot.core.manifests.foreign_apply import RECORDS, encode_record, read_record
 from bot.core.manifests.planning import CREATED, build_plan, describe_refs, read_live
 from bot.core.objects.diff import ACTION_ANNOTATION
 from bot.core.objects.managed_fields import CONTROLLERS, OWN_FIELD_MANAGER, describe_fields, list_edits
@@ -90,11 +90,11 @@ async def _plan_object_undo(ctx: Context, change: ActionRecord, object_change: O
         raise _build_changed_error(ctx, change, ref, _describe_differences(differing))
     data = {key: str(value) for key, value in get_mapping(live, "data").items()}
     try:
-        texts = list(former.restore_texts([field for field in lines if field in remaining], data))
+        texts = list(undo_data.restore_texts([field for field in lines if field in remaining], data))
     except (ChangedSince, Refused) as error:
         raise _build_changed_error(ctx, change, ref, error.message) from None
     fields = [
-        *(FieldChange(former.build_data_path(key), data.get(key), old) for key, old in texts),
+        *(FieldChange(undo_data.build_data_path(key), data.get(key), old) for key, old in texts),
         *(FieldChange(field.path, field.after, field.before) for field in others),
     ]
     if not fields:

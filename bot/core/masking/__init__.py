@@ -5,7 +5,7 @@ in JSON values; `lines` in typed lines. `known` removes values that are known al
 docs/secrets.md has the rules for people.
 """
 
-from bot.core.masking.known import remove_secrets
+from bot.core.masking.known_secrets import remove_secrets
 from bot.core.masking.lines import redact_line
 from bot.core.masking.names import is_secret_name
 from bot.core.masking.objects import (

@@ -5,7 +5,7 @@ from datetime import datetime, timedelta
 from typing import Final
 
 from bot.core.apps import list_app_aliases
-from bot.core.config_maps.uses import list_config_map_names
+from bot.core.config.maps.uses import list_config_map_names
 from bot.core.json_values import get_items, get_text
 from bot.core.ledger import ActionRecord, AuditQuery, LedgerReader
 from bot.core.plan import Place

@@ -3,8 +3,9 @@
 from collections.abc import Mapping, Sequence
 from typing import Final
 
+from bot.core.image import format_relative_version
 from bot.core.json_values import Json, JsonValue, compute_digest, get_mapping, get_path
-from bot.core.workload import Revision, Workload, WorkloadKind
+from bot.core.workload import Container, Revision, Workload, WorkloadKind
 
 TEMPLATE_HASH: Final = "pod-template-hash"
 """The label by which a Deployment's controller tells its ReplicaSets' pods apart; never part of the template itself."""
@@ -94,3 +95,25 @@ def _canonicalize(value: JsonValue) -> JsonValue:
 
 def _is_absent(value: JsonValue) -> bool:
     return value is None or value == {} or value == []
+
+
+def name_revision(
+    revision: Revision, running_containers: Sequence[Container], default_container: Container | None = None
+) -> str:
+    """Name a revision by how it differs from the running containers: `v1.8.1`, `web v1, proxy 3`, `revision 12`.
+
+    Init containers are named only where nothing else differs. A single version is that of `default_container`, if given: with any
+    other container it is named.
+    """
+    images = {container.name: container.image for container in running_containers}
+    changed = [container for container in revision.containers if images.get(container.name) != container.image]
+    relevant = [container for container in changed if not container.init] or changed
+    versions = {
+        container.name: format_relative_version(container.image, images.get(container.name, container.image))
+        for container in relevant
+    }
+    if not versions:
+        return f"revision {revision.number}"
+    if len(set(versions.values())) == 1 and (default_container is None or default_container.name in versions):
+        return next(iter(versions.values()))
+    return ", ".join(f"{name} {version}" for name, version in versions.items())

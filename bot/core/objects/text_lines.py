@@ -2,8 +2,8 @@
 
 from collections.abc import Iterator, Sequence
 
-from bot.core.config_files.changes import diff_lines
-from bot.core.config_files.lines import BREAK
+from bot.core.config.files.changes import diff_lines
+from bot.core.config.files.lines import BREAK
 from bot.core.json_values import JsonValue
 from bot.core.masking import hidden
 from bot.core.plan import FieldChange

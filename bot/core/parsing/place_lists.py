@@ -5,7 +5,7 @@ from collections.abc import Container, Iterable, Sequence
 from typing import Final
 
 from bot.core.parsing.place_words import PREPOSITIONS
-from bot.core.schedules.typed import is_day_or_time, is_schedule_word
+from bot.core.schedules.parser import is_day_or_time, is_schedule_word
 from bot.core.text.tokenizer import Token
 
 _AND: Final = frozenset({"and", "&"})

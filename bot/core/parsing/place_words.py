@@ -9,7 +9,7 @@ from typing import Final
 
 from bot.core.args import Args, TypedPlace, cluster_name, label
 from bot.core.errors import NotFound, UsageError
-from bot.core.schedules.typed import is_day_or_time
+from bot.core.schedules.parser import is_day_or_time
 from bot.core.text.suggest import join_names
 from bot.core.text.tokenizer import Token, quote, shorten
 

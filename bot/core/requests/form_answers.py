@@ -3,7 +3,7 @@
 import re
 from typing import Final
 
-from bot.core.config_maps.form_text import check_typed
+from bot.core.config.maps.form_text import check_typed
 from bot.core.manifests.reader import read_manifests
 from bot.core.reply import MANIFESTS_FORM, Button
 

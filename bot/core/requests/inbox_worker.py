@@ -11,8 +11,8 @@ from typing import Final, Protocol
 
 from bot.core.clock import Clock, sleep_or_wake
 from bot.core.errors import StoreUnavailable, Superseded
-from bot.core.message import Message, Outbox
-from bot.core.request import Conversation, Inbox, Request
+from bot.core.inbox import Conversation, Inbox, Request
+from bot.core.outbox import Message, Outbox
 from bot.core.requests.fair_shares import FairShares
 
 _IDLE_POLL_SECONDS: Final = 0.5  # seconds between idle polls: another process may have accepted a request

@@ -13,12 +13,13 @@ from bot.core.clock import Clock
 from bot.core.cluster import Clusters
 from bot.core.codec import dumps
 from bot.core.command import Action, CommandRegistry, Context, Decision, DecisionArgs
+from bot.core.digests.subscriptions import to_policy_place
 from bot.core.errors import NotFound, SteersmanError, UsageError
-from bot.core.health.digest.subscribed import to_policy_place
+from bot.core.inbox import Request
 from bot.core.parsing.command_parser import CommandParser, Parsed
 from bot.core.parsing.free_text.interpretation import FreeTextInterpreter
 from bot.core.parsing.free_text.kubectl_options import is_mistyped_option, normalize_dry_run
-from bot.core.parsing.free_text.marks import drop_quotation_marks
+from bot.core.parsing.free_text.question_marks import drop_quotation_marks
 from bot.core.parsing.free_text.results import Refuse, Run, Suggest, Unknown
 from bot.core.parsing.free_text.word_classifier import KnownNames, is_change
 from bot.core.parsing.place_words import UnknownPlace
@@ -26,12 +27,11 @@ from bot.core.people import Actor, Directory
 from bot.core.plan import Place
 from bot.core.policy.engine import Policy
 from bot.core.reply import MANIFESTS_FORM, NO_MANIFESTS, SECRET_FORM, Button, Draft
-from bot.core.request import Request
+from bot.core.requests.command_intent import require_direction, require_imperative, require_version
 from bot.core.requests.deleted_apps import explain_deletion
 from bot.core.requests.form_answers import check_form_answer
 from bot.core.requests.known_names import fetch_known_names, map_cluster_aliases
 from bot.core.requests.last_apps import LastApps
-from bot.core.requests.orders import require_direction, require_imperative, require_version
 from bot.core.requests.permissions import PolicyPermissions
 from bot.core.requests.scope import RequestScope
 from bot.core.requests.visible_records import restrict_records

@@ -8,7 +8,7 @@ from typing import Final, Protocol
 
 from bot.core.clock import Clock, sleep_or_wake
 from bot.core.errors import SteersmanError, StoreUnavailable, TimedOut, TooManyRequests
-from bot.core.message import Outbox, OutgoingMessage
+from bot.core.outbox import Outbox, OutgoingMessage
 
 _IDLE_POLL_SECONDS: Final = 0.5
 _STORE_RETRY_SECONDS: Final = 1.0

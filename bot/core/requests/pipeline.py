@@ -16,7 +16,7 @@ from bot.core.actions.decisions import DecisionHandler
 from bot.core.actions.executor import Executor
 from bot.core.actions.replies import build_bug_reply, build_error_reply
 from bot.core.actions.runner import ActionRunner
-from bot.core.actions.submit import ActionSubmitter, ResumeContext
+from bot.core.actions.submitter import ActionSubmitter, ResumeContext
 from bot.core.apps import get_app_name
 from bot.core.args import ClusterArgs
 from bot.core.clock import Clock
@@ -34,6 +34,8 @@ from bot.core.errors import (
     TimedOut,
     UsageError,
 )
+from bot.core.following.rollout_watcher import FollowLimits
+from bot.core.inbox import Conversation, Request
 from bot.core.ledger import ActionRecord, ActionState, AuditRecord
 from bot.core.masking import redact_line
 from bot.core.parsing.command_parser import Parsed
@@ -43,7 +45,6 @@ from bot.core.people import Actor, Directory, TimeoutDirectory
 from bot.core.plan import Place
 from bot.core.policy.engine import Policy
 from bot.core.reply import SECRET_FORM, Button, Buttons
-from bot.core.request import Conversation, Request
 from bot.core.requests.interpreter import RequestInterpreter
 from bot.core.requests.partial_answers import run_query
 from bot.core.requests.suggestions import SuggestionCheck, keep_dry_run
@@ -51,7 +52,6 @@ from bot.core.requests.typed_secrets import mask_unnamed_value, refuse_redacted,
 from bot.core.requests.visible_ledger import restrict_ledger
 from bot.core.resolving.corrections import add_hinted_choice
 from bot.core.responder import Responder
-from bot.core.rollouts.watcher import FollowLimits
 from bot.core.services import WritableServices
 
 _MAINTENANCE_BATCH: Final = 20

@@ -5,7 +5,7 @@ from datetime import datetime, timedelta
 from typing import Final
 
 from bot.core.errors import TooManyRequests
-from bot.core.request import Request
+from bot.core.inbox import Request
 
 _WINDOW: Final = timedelta(minutes=1)
 

@@ -5,10 +5,10 @@ from dataclasses import replace
 from typing import Final
 
 from bot.core.errors import Forbidden, HelpWanted, Refused, SteersmanError, UsageError
+from bot.core.inbox import Request
 from bot.core.masking import MASK, redact_line
 from bot.core.parsing.command_parser import CommandParser
 from bot.core.people import Actor
-from bot.core.request import Request
 from bot.core.requests.interpreter import RequestInterpreter
 from bot.core.text.tokenizer import shorten
 

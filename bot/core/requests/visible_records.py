@@ -8,7 +8,7 @@ from bot.core.alerts.incident import UNREACHABLE, AlertState, Incident
 from bot.core.alerts.settings import Setting
 from bot.core.alerts.store import AlertsReader
 from bot.core.command import Command, Context
-from bot.core.health.digest.subscribed import decode_scope
+from bot.core.digests.subscriptions import decode_scope
 from bot.core.locks import ChangeLock, LockReader
 from bot.core.plan import Place
 from bot.core.policy.engine import Policy

@@ -12,8 +12,8 @@ from typing import Final
 from bot.core.alerts.incident import Incident
 from bot.core.apps import get_app_name, list_app_aliases, match_workloads
 from bot.core.args import AppRef, TypedPlace
-from bot.core.config_maps.config_map import build_config_map_ref
-from bot.core.config_maps.uses import list_config_map_names
+from bot.core.config.maps.config_map import build_config_map_ref
+from bot.core.config.maps.uses import list_config_map_names
 from bot.core.errors import Ambiguous, Choice, Forbidden, NotFound, SteersmanError, UsageError
 from bot.core.fan_out import query_clusters
 from bot.core.parsing.place_words import UnknownPlace, split_place

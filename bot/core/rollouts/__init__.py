@@ -1,1 +1,1 @@
-"""Rollouts: their status, the watch over them, the diagnosis of a failed one, and what an undo returns to."""
+"""Workloads and their rollouts: status, versions, and the plans that change a pod template."""

@@ -1,6 +1,6 @@
 """A rollout's status, computed as `kubectl rollout status` does, and its final verdict.
 
-Pure. diagnosis.py finds out why a rollout is stuck.
+Pure. stuck_rollout.py finds out why a rollout is stuck.
 """
 
 from collections.abc import Sequence

@@ -8,7 +8,7 @@ from typing import Final, Protocol
 from bot.core import codec
 from bot.core.errors import Stale
 from bot.core.json_values import Json, compute_digest, stored_as
-from bot.core.message import Message
+from bot.core.outbox import Message
 from bot.core.people import Actor
 from bot.core.plan import INTERNAL_API_VERSION, Absent, ObjectRef, Place, Precondition, StateWrite, Unchanged, Verb
 from bot.core.schedules.schedule import Schedule

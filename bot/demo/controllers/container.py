@@ -14,8 +14,8 @@ from hashlib import sha256
 from typing import assert_never
 
 from bot.demo.controllers.behaviour import Behaviour, ContainerExit, find_behaviour, qualify_image
+from bot.demo.controllers.delays import Delays
 from bot.demo.controllers.events import EventKind
-from bot.demo.controllers.tempo import Delays
 from bot.demo.objects import Json, get_name, get_namespace
 
 

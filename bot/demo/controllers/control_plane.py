@@ -7,6 +7,7 @@ from functools import partial
 from bot.demo import admission
 from bot.demo.controllers.cronjobs import CronJobController
 from bot.demo.controllers.daemonset import DaemonSetController
+from bot.demo.controllers.delays import Delays
 from bot.demo.controllers.deployment import DeploymentController
 from bot.demo.controllers.endpoints import EndpointsController, LoadBalancerController
 from bot.demo.controllers.events import EventExpiry
@@ -19,7 +20,6 @@ from bot.demo.controllers.nodes import NodeController
 from bot.demo.controllers.replicaset import ReplicaSetController
 from bot.demo.controllers.scheduler import Scheduler
 from bot.demo.controllers.statefulset import StatefulSetController
-from bot.demo.controllers.tempo import Delays
 from bot.demo.controllers.volume_growth import VolumeGrowthController
 from bot.demo.controllers.volumes import VolumeController
 from bot.demo.controllers.vpa import RecommendationController

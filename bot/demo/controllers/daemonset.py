@@ -8,7 +8,7 @@ from bot.demo.controllers import placement, podstate, revisions
 from bot.demo.controllers.events import EventRecorder
 from bot.demo.controllers.loop import Key
 from bot.demo.controllers.owners import adopt_orphans, find_owner_keys, list_owned
-from bot.demo.controllers.shares import resolve_pod_count
+from bot.demo.controllers.surge import resolve_pod_count
 from bot.demo.controllers.template import CreatePod, build_pod
 from bot.demo.objects import Json, get_annotations, get_labels, get_name, get_namespace
 from bot.demo.status import ApiError

@@ -8,10 +8,13 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 
-from bot.demo.controllers import progress, shares
+from bot.demo.controllers import progress, surge
 from bot.demo.controllers.conditions import build_condition, get_condition, set_condition
 from bot.demo.controllers.events import EventRecorder
-from bot.demo.controllers.family import (
+from bot.demo.controllers.loop import Key
+from bot.demo.controllers.owners import adopt_orphans, find_owner_keys, get_controller_ref, list_owned
+from bot.demo.controllers.podstate import get_phase
+from bot.demo.controllers.replica_sets import (
     REPLICA_SETS,
     REVISION,
     ReplicaSets,
@@ -22,10 +25,7 @@ from bot.demo.controllers.family import (
     load_replica_sets,
     with_min_ready,
 )
-from bot.demo.controllers.loop import Key
-from bot.demo.controllers.owners import adopt_orphans, find_owner_keys, get_controller_ref, list_owned
-from bot.demo.controllers.podstate import get_phase
-from bot.demo.controllers.shares import get_replicas, get_status_count
+from bot.demo.controllers.surge import get_replicas, get_status_count
 from bot.demo.objects import Json, get_annotations, get_name, get_namespace
 from bot.demo.status import AlreadyExists
 from bot.demo.store import ObjectStore, StoreEvent
@@ -61,7 +61,7 @@ class DeploymentController:
         deployment = self._note_pause(deployment)
         if deployment["spec"].get("paused") or self._is_scaled(deployment):
             return self._scale_only(deployment)
-        deployment = self._roll_out(deployment) if shares.is_rolling(deployment) else self._recreate(deployment)
+        deployment = self._roll_out(deployment) if surge.is_rolling(deployment) else self._recreate(deployment)
         return progress.compute_deadline_wait(self._write_status(deployment, assess_progress=True), self._store.now)
 
     # -- sync and the two strategies -----------------------------------------------------------------------------------
@@ -85,7 +85,7 @@ class DeploymentController:
             target = get_replicas(deployment)
         else:
             total = sum(get_replicas(replica_set) for replica_set in replica_sets.all_sets)
-            target = shares.compute_new_replicas(deployment, get_replicas(newest), total)
+            target = surge.compute_new_replicas(deployment, get_replicas(newest), total)
         resized = self._resize_set(deployment, newest, target) or self._shrink_old(deployment, replica_sets, newest)
         if not resized and progress.is_complete(deployment, deployment.get("status", {})):
             self._prune_history(deployment, replica_sets.old)
@@ -165,7 +165,7 @@ class DeploymentController:
     def _shrink_old(self, deployment: Json, replica_sets: ReplicaSets, newest: Json) -> bool:
         """Take away old pods: broken ones first, then as many good ones as may be missing."""
         total = sum(get_replicas(replica_set) for replica_set in replica_sets.all_sets)
-        least = get_replicas(deployment) - shares.compute_max_unavailable(deployment)
+        least = get_replicas(deployment) - surge.compute_max_unavailable(deployment)
         missing = get_replicas(newest) - get_status_count(newest, "availableReplicas")
         allowed = total - least - missing
         if allowed <= 0 or not replica_sets.active_old:
@@ -198,7 +198,7 @@ class DeploymentController:
     def _is_scaled(self, deployment: Json) -> bool:
         desired_replicas = str(get_replicas(deployment))
         return any(
-            get_annotations(replica_set).get(shares.DESIRED, desired_replicas) != desired_replicas
+            get_annotations(replica_set).get(surge.DESIRED, desired_replicas) != desired_replicas
             for replica_set in load_replica_sets(self._store, deployment).all_sets
             if get_replicas(replica_set) > 0
         )
@@ -214,14 +214,14 @@ class DeploymentController:
         elif newest is not None and self._is_saturated(newest, desired_replicas):
             for replica_set in replica_sets.active_old:
                 self._resize_set(deployment, replica_set, 0)
-        elif shares.is_rolling(deployment):
-            shared = shares.scale_proportionally(deployment, active)
+        elif surge.is_rolling(deployment):
+            shared = surge.scale_proportionally(deployment, active)
             for replica_set in active:
                 self._resize_set(deployment, replica_set, shared[get_name(replica_set)])
 
     @staticmethod
     def _is_saturated(newest: Json, desired_replicas: int) -> bool:
-        desired = get_annotations(newest).get(shares.DESIRED)
+        desired = get_annotations(newest).get(surge.DESIRED)
         return get_replicas(newest) == desired_replicas == get_status_count(
             newest, "availableReplicas"
         ) and desired == str(desired_replicas)

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 
+from bot.demo.controllers.delays import Delays
 from bot.demo.controllers.loop import Key
 from bot.demo.controllers.owners import build_owner_ref
 from bot.demo.controllers.podstate import get_phase, is_ready, is_terminating
 from bot.demo.controllers.template import make_short_hash
-from bot.demo.controllers.tempo import Delays
 from bot.demo.objects import Json, get_labels, get_name, get_namespace
 from bot.demo.selectors import LabelSelector
 from bot.demo.store import ObjectStore, StoreEvent

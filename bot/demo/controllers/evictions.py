@@ -6,11 +6,11 @@ from collections.abc import Iterable, Sequence
 from datetime import datetime, timedelta
 
 from bot.demo.controllers.conditions import set_condition_in_place
+from bot.demo.controllers.delays import Delays
 from bot.demo.controllers.events import EventRecorder
 from bot.demo.controllers.loop import Key
 from bot.demo.controllers.placement import tolerates
 from bot.demo.controllers.podstate import is_terminating
-from bot.demo.controllers.tempo import Delays
 from bot.demo.objects import Json, get_name, get_namespace
 from bot.demo.store import ObjectStore, StoreEvent
 

@@ -10,6 +10,7 @@ from datetime import datetime, timedelta
 
 from bot.demo.cells import format_selector as selector_text
 from bot.demo.controllers.conditions import Conditions, set_condition_in_place
+from bot.demo.controllers.delays import Delays
 from bot.demo.controllers.events import EventRecorder
 from bot.demo.controllers.hpa_limits import ScalingHistory, limit_replicas
 from bot.demo.controllers.hpa_metrics import (
@@ -20,7 +21,6 @@ from bot.demo.controllers.hpa_metrics import (
     propose_replicas,
 )
 from bot.demo.controllers.loop import Key
-from bot.demo.controllers.tempo import Delays
 from bot.demo.controllers.traffic import compute_load_level
 from bot.demo.controllers.usage import LoadLevel, Usage, compute_container_usage, list_running_containers
 from bot.demo.field_sets import FieldManager

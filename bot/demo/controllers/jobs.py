@@ -11,6 +11,7 @@ from dataclasses import dataclass
 from datetime import datetime, timedelta
 
 from bot.demo.controllers import podstate
+from bot.demo.controllers.delays import Delays
 from bot.demo.controllers.events import EventRecorder
 from bot.demo.controllers.job_indexes import (
     format_indexes,
@@ -24,7 +25,6 @@ from bot.demo.controllers.job_status import EndCondition, JobState, find_end_con
 from bot.demo.controllers.loop import Key
 from bot.demo.controllers.owners import adopt_orphans, find_owner_keys, get_controller_ref, list_owned
 from bot.demo.controllers.template import CreatePod, build_pod
-from bot.demo.controllers.tempo import Delays
 from bot.demo.objects import Json, format_time, get_name, get_namespace, parse_time
 from bot.demo.status import ApiError
 from bot.demo.store import ObjectStore, StoreEvent

@@ -13,10 +13,10 @@ from bot.demo import faults
 from bot.demo.controllers.conditions import Conditions, set_condition_in_place
 from bot.demo.controllers.container import ContainerEvent, ContainerStage, SimulatedContainer
 from bot.demo.controllers.container_status import build_container_status
+from bot.demo.controllers.delays import Delays
 from bot.demo.controllers.events import EventRecorder
 from bot.demo.controllers.loop import Key
 from bot.demo.controllers.podstate import get_phase, is_terminating
-from bot.demo.controllers.tempo import Delays
 from bot.demo.objects import Json, format_time, get_name, get_namespace
 from bot.demo.store import ObjectStore, StoreEvent
 

@@ -10,10 +10,10 @@ from datetime import datetime, timedelta
 
 from bot.demo import faults
 from bot.demo.controllers.conditions import get_condition, set_condition_in_place
+from bot.demo.controllers.delays import Delays
 from bot.demo.controllers.events import EventRecorder
 from bot.demo.controllers.loop import Key
 from bot.demo.controllers.podstate import is_ready
-from bot.demo.controllers.tempo import Delays
 from bot.demo.objects import Json, format_time, get_name
 from bot.demo.seed_nodes import HEALTHY_CONDITIONS
 from bot.demo.store import ObjectStore, StoreEvent

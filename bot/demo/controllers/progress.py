@@ -15,7 +15,7 @@ from bot.demo.controllers.conditions import (
     set_condition,
     without_condition,
 )
-from bot.demo.controllers.shares import compute_max_unavailable, get_replicas, get_status_count
+from bot.demo.controllers.surge import compute_max_unavailable, get_replicas, get_status_count
 from bot.demo.objects import Json, get_name, parse_time
 
 TIMED_OUT = "ProgressDeadlineExceeded"

@@ -10,7 +10,7 @@ from bot.demo.controllers.conditions import find_condition, without_condition
 from bot.demo.controllers.events import EventRecorder
 from bot.demo.controllers.loop import Key
 from bot.demo.controllers.owners import adopt_orphans, find_owner_keys, get_controller_ref, list_owned
-from bot.demo.controllers.shares import get_replicas
+from bot.demo.controllers.surge import get_replicas
 from bot.demo.controllers.template import CreatePod, build_pod
 from bot.demo.objects import Json, format_time, get_labels, get_name, get_namespace
 from bot.demo.status import ApiError

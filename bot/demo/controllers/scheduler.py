@@ -7,12 +7,12 @@ from collections.abc import Iterable, Sequence
 
 from bot.demo.controllers import placement
 from bot.demo.controllers.conditions import set_condition_in_place
+from bot.demo.controllers.delays import Delays
 from bot.demo.controllers.events import EventRecorder
 from bot.demo.controllers.loop import Key
 from bot.demo.controllers.owners import get_controller_ref
 from bot.demo.controllers.placement import Capacity
 from bot.demo.controllers.podstate import get_phase
-from bot.demo.controllers.tempo import Delays
 from bot.demo.objects import Json, get_annotations, get_name, get_namespace
 from bot.demo.store import ObjectStore, StoreEvent
 

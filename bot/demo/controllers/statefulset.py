@@ -10,7 +10,7 @@ from bot.demo.controllers.events import EventRecorder
 from bot.demo.controllers.loop import Key
 from bot.demo.controllers.owners import adopt_orphans, build_owner_ref, find_owner_keys, list_owned
 from bot.demo.controllers.revisions import RevisionHistory
-from bot.demo.controllers.shares import get_replicas
+from bot.demo.controllers.surge import get_replicas
 from bot.demo.controllers.template import CreatePod, build_pod
 from bot.demo.objects import Json, deep_copy, get_name, get_namespace
 from bot.demo.status import ApiError

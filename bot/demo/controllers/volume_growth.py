@@ -9,11 +9,11 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from datetime import datetime, timedelta
 
+from bot.demo.controllers.delays import Delays
 from bot.demo.controllers.events import EventRecorder
 from bot.demo.controllers.loop import Key
 from bot.demo.controllers.podstate import get_phase, is_terminating
 from bot.demo.controllers.scheduler import list_claim_names
-from bot.demo.controllers.tempo import Delays
 from bot.demo.objects import Json, format_time, get_annotations, get_name, get_namespace
 from bot.demo.quantity import parse_quantity
 from bot.demo.store import ObjectStore, StoreEvent

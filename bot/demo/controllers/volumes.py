@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from bot.demo.admission import PVC_PROTECTION
+from bot.demo.controllers.delays import Delays
 from bot.demo.controllers.events import EventRecorder
 from bot.demo.controllers.loop import Key
 from bot.demo.controllers.scheduler import SELECTED_NODE, list_claim_names
-from bot.demo.controllers.tempo import Delays
 from bot.demo.objects import Json, get_annotations, get_name, get_namespace
 from bot.demo.store import ObjectStore, StoreEvent
 

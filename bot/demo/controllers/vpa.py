@@ -9,8 +9,8 @@ from collections.abc import Iterable, Mapping, Sequence
 from datetime import timedelta
 
 from bot.demo.controllers.conditions import set_condition_in_place
+from bot.demo.controllers.delays import Delays
 from bot.demo.controllers.loop import Key
-from bot.demo.controllers.tempo import Delays
 from bot.demo.controllers.traffic import compute_load_level
 from bot.demo.controllers.usage import Usage, compute_container_usage, list_running_containers
 from bot.demo.kinds import KINDS

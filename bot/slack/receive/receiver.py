@@ -11,10 +11,10 @@ from contextlib import suppress
 from typing import Final, Protocol, TypeAlias, assert_never
 
 from bot.core.errors import NotFound, SteersmanError, StoreUnavailable
+from bot.core.inbox import Request
 from bot.core.json_values import Json
 from bot.core.manifests.reader import read_manifests
 from bot.core.reply import MANIFESTS_FORM, SECRET_FORM, Button
-from bot.core.request import Request
 from bot.core.requests.form_answers import check_form_answer, takes_attachment
 from bot.core.text.tokenizer import quote
 from bot.slack.metrics import SlackMetrics

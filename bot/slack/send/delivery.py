@@ -2,7 +2,7 @@
 
 from dataclasses import dataclass
 
-from bot.core.message import OutgoingMessage
+from bot.core.outbox import OutgoingMessage
 from bot.core.reply import Mention, Reply
 from bot.slack.render.escape import is_person
 from bot.slack.route import Route, Source

@@ -3,7 +3,7 @@
 from dataclasses import dataclass
 from typing import TypeAlias
 
-from bot.core.message import Message
+from bot.core.outbox import Message
 from bot.slack.render.escape import is_person
 from bot.slack.route import Route, Source
 

@@ -2,7 +2,7 @@
 
 from typing import Final
 
-from bot.core.config_files.entries import MAX_FILE_SIZE
+from bot.core.config.files.entries import MAX_FILE_SIZE
 from bot.core.errors import Refused, SteersmanError
 from bot.core.json_values import Json
 from bot.core.manifests.pasted import decode_file

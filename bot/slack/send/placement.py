@@ -7,7 +7,7 @@ from typing import Final, TypeAlias, assert_never
 
 from bot.core.clock import Clock
 from bot.core.errors import SteersmanError
-from bot.core.message import Notice
+from bot.core.outbox import Notice
 from bot.core.reply import Note, Reply
 from bot.core.requests.outbox_worker import Undeliverable
 from bot.slack.api_client import SlackRefusal

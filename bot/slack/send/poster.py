@@ -9,7 +9,7 @@ from typing import Final, TypeVar
 
 from bot.core.clock import Clock
 from bot.core.errors import SteersmanError, TimedOut, TooManyRequests, Unavailable
-from bot.core.message import OutgoingMessage
+from bot.core.outbox import OutgoingMessage
 from bot.core.reply import Link, Progress, Reply
 from bot.core.requests.outbox_worker import PartlySent, Undeliverable
 from bot.slack.api_client import SlackApi, SlackInternalError, SlackRefusal

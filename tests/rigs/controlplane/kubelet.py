@@ -17,10 +17,10 @@ from rigs.controlplane.api import MERGE, RealApiClient
 from rigs.controlplane.credentials import PlaneCredentials
 
 from bot.demo import container_logs
-from bot.demo.calls import ApiRequest
 from bot.demo.controllers.logs import ContainerLogs
 from bot.demo.kinds import BY_RESOURCE
 from bot.demo.listening import Listener
+from bot.demo.request_info import ApiRequest
 from bot.demo.seed_nodes import build_node
 from bot.demo.status import ApiError
 from bot.demo.store import ObjectStore

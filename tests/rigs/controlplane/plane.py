@@ -24,10 +24,10 @@ from rigs.controlplane.location import Location
 from rigs.controlplane.mirror import Mirror
 from rigs.controlplane.programs import Program, ProgramEnded, find_free_port
 
+from bot.demo.controllers.delays import FAST
 from bot.demo.controllers.endpoints import LoadBalancerController
 from bot.demo.controllers.kubelet import Kubelet
 from bot.demo.controllers.loop import ControllerLoop
-from bot.demo.controllers.tempo import FAST
 from bot.demo.controllers.volumes import VolumeController
 from bot.demo.kubeconfig import KubeconfigEntry, write_kubeconfig
 from bot.demo.seed_people import CLUSTERS

@@ -6,7 +6,7 @@ from datetime import datetime, timedelta
 from typing import Final
 
 from bot.core.health.problem import Problem, Rule, Severity
-from bot.core.health.rules import owners
+from bot.core.health.rules import workload_context
 from bot.core.health.snapshots.cluster import ClusterIndex
 from bot.core.health.snapshots.network import Backend, EndpointsSnapshot, ServiceSnapshot
 
@@ -44,7 +44,9 @@ def find_services_without_endpoints(index: ClusterIndex) -> Iterator[Problem]:
             title="service has no endpoints",
             sentence=f"Service {service.name} does not answer: {reason}.",
             command=f"show service/{service.name}",
-            since=max((service.created, *changed, *(owners.find_last_activity(index, item) for item in scaled_up))),
+            since=max(
+                (service.created, *changed, *(workload_context.find_last_activity(index, item) for item in scaled_up))
+            ),
             pending_for=_PENDING_FOR,
             values=(("selector", ",".join(f"{key}={value}" for key, value in service.selector.items())),),
         )

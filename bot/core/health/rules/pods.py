@@ -4,8 +4,8 @@ from collections import defaultdict
 from collections.abc import Iterator, Sequence
 
 from bot.core.health.problem import Problem, Rule, Subject
-from bot.core.health.rules import owners
-from bot.core.health.rules.pod_troubles import PodProblem, diagnose_pod
+from bot.core.health.rules import workload_context
+from bot.core.health.rules.pod_problems import PodProblem, diagnose_pod
 from bot.core.health.snapshots.cluster import ClusterIndex
 
 
@@ -25,14 +25,14 @@ def _merge_pod_problems(index: ClusterIndex, subject: Subject, problems: Sequenc
     pods = tuple(dict.fromkeys(pod_problem.pod.name for pod_problem in problems))
     return Problem(
         rule=first.rule,
-        severity=owners.rate_severity(index, subject),
+        severity=workload_context.rate_severity(index, subject),
         subject=subject,
         title=first.title,
         sentence=first.sentence,
         command=_suggest_command(index, subject, first),
         since=first.since,
         pending_for=first.due - first.since,
-        values=(*owners.describe_ready_count(index, subject), *first.values),
+        values=(*workload_context.describe_ready_count(index, subject), *first.values),
         list_pod_usage=pods,
         list_node_usage=frozenset(pod_problem.pod.node for pod_problem in problems),
         shared_cause=first.shared_cause,
@@ -42,6 +42,6 @@ def _merge_pod_problems(index: ClusterIndex, subject: Subject, problems: Sequenc
 def _suggest_command(index: ClusterIndex, subject: Subject, pod_problem: PodProblem) -> str:
     match pod_problem.rule:
         case Rule.CRASH_LOOP | Rule.OUT_OF_MEMORY | Rule.NOT_READY:
-            return owners.build_logs_command(index, subject, pod_problem.pod.name)
+            return workload_context.build_logs_command(index, subject, pod_problem.pod.name)
         case _:
-            return owners.suggest_fix_command(index, subject)
+            return workload_context.suggest_fix_command(index, subject)

@@ -4,8 +4,9 @@ from collections.abc import Iterator
 from datetime import datetime, timedelta
 from typing import Final
 
+from bot.core.diagnosis.creation_faults import find_creation_fault
 from bot.core.health.problem import Problem, Rule, Severity
-from bot.core.health.rules import owners
+from bot.core.health.rules import workload_context
 from bot.core.health.rules.namespaces import parse_exceeded_quota
 from bot.core.health.snapshots.cluster import ClusterIndex
 from bot.core.health.snapshots.objects import find_condition
@@ -13,7 +14,6 @@ from bot.core.health.snapshots.workloads import WorkloadSnapshot
 from bot.core.listing import pluralize
 from bot.core.pod import Pod
 from bot.core.rollouts.app_state import WorkloadHealth, assess_workload
-from bot.core.rollouts.creation_faults import find_creation_fault
 
 _PENDING_FOR: Final = timedelta(minutes=10)
 _ORDERED_PENDING_FOR: Final = timedelta(
@@ -33,20 +33,20 @@ def find_stuck_rollouts(index: ClusterIndex) -> Iterator[Problem]:
             since, pending_for = (progressing.since if progressing else None), timedelta()
             reason = "has passed its progress deadline"
         elif state is WorkloadHealth.ROLLING:
-            since, pending_for = owners.find_last_activity(index, item), owners.STUCK_AFTER
+            since, pending_for = workload_context.find_last_activity(index, item), workload_context.STUCK_AFTER
             reason = "has stopped moving"
         else:
             continue
         yield Problem(
             rule=Rule.ROLLOUT_STUCK,
-            severity=owners.rate_severity(index, subject),
+            severity=workload_context.rate_severity(index, subject),
             subject=subject,
             title="rollout is stuck",
             sentence=f"The rollout {reason}; {_describe_readiness(item)}.",
-            command=owners.suggest_fix_command(index, subject),
+            command=workload_context.suggest_fix_command(index, subject),
             since=since,
             pending_for=pending_for,
-            values=(*owners.describe_ready_count(index, subject), ("updated", str(workload.status.updated))),
+            values=(*workload_context.describe_ready_count(index, subject), ("updated", str(workload.status.updated))),
             list_node_usage=_list_unready_pod_nodes(index, item),
         )
 
@@ -68,7 +68,7 @@ def find_missing_replicas(index: ClusterIndex) -> Iterator[Problem]:
             command=f"status {subject.label}",
             since=_estimate_missing_since(index, item),
             pending_for=_DOWN_PENDING_FOR if down else default_pending_for,
-            values=owners.describe_ready_count(index, subject),
+            values=workload_context.describe_ready_count(index, subject),
             list_node_usage=_list_unready_pod_nodes(index, item),
         )
 
@@ -87,14 +87,14 @@ def find_refused_pods(index: ClusterIndex) -> Iterator[Problem]:
         refusals = [event.first or event.last for event in events if event.reason == fault.reason]
         yield Problem(
             rule=Rule.PODS_REFUSED,
-            severity=owners.rate_severity(index, subject),
+            severity=workload_context.rate_severity(index, subject),
             subject=subject,
             title=fault.title,
             sentence=fault.explanation,
             command=f"events {subject.label}",
             since=failure.since if failure else min(refusals, default=None),
             pending_for=_REFUSED_PENDING_FOR,
-            values=(*owners.describe_ready_count(index, subject), ("refusal", fault.evidence)),
+            values=(*workload_context.describe_ready_count(index, subject), ("refusal", fault.evidence)),
             shared_cause=index.build_subject("ResourceQuota", workload.place.namespace, quota) if quota else None,
         )
 
@@ -110,7 +110,7 @@ def _estimate_missing_since(index: ClusterIndex, item: WorkloadSnapshot) -> date
     available = find_condition(item.workload.status.conditions, "Available", "False")
     if available is not None and available.since is not None:
         times.append(available.since)
-    return min(times, default=owners.find_last_activity(index, item))
+    return min(times, default=workload_context.find_last_activity(index, item))
 
 
 def _iter_unready_pods(index: ClusterIndex, item: WorkloadSnapshot) -> Iterator[Pod]:

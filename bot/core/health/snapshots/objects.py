@@ -5,10 +5,10 @@ from dataclasses import dataclass
 from datetime import UTC, datetime
 from typing import ClassVar, Final, TypedDict
 
+from bot.core.diagnosis.faults import trim_message
 from bot.core.json_values import Json, JsonValue, get_items, get_mapping, get_path, get_text, get_time
 from bot.core.masking import hidden
 from bot.core.objects.managed_fields import OWN_FIELD_MANAGER, name_tool
-from bot.core.rollouts.faults import trim_message
 from bot.core.workload import Condition
 
 IGNORE_ANNOTATION: Final = "steersman.dev/ignore"

@@ -10,7 +10,7 @@ from bot.core.health.snapshots.objects import IGNORE_ANNOTATION
 from bot.core.json_values import Json, get_items, get_mapping, get_text
 from bot.core.objects.managed_fields import CONTROLLERS, OWN_FIELD_MANAGER, list_edits
 from bot.core.rollouts.app_state import WorkloadHealth, assess_workload
-from bot.core.rollouts.exact_undo import ExactUndo
+from bot.core.undo.exact_option import ExactUndo
 from bot.core.workload import Workload, WorkloadKind
 
 _IGNORED_MANAGERS: Final = CONTROLLERS | {OWN_FIELD_MANAGER}

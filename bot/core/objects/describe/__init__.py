@@ -21,8 +21,8 @@ from bot.core.objects.describe.node import describe_node
 from bot.core.objects.describe.pod import describe_pod
 from bot.core.objects.describe.storage import describe_claim, describe_storage_class, describe_volume
 from bot.core.objects.describe.workload import describe_workload
-from bot.core.plain_reply import map_part_text
 from bot.core.reply import Part
+from bot.core.sanitized_reply import map_part_text
 from bot.core.workload import WorkloadKind
 
 _WORKLOADS: Final = frozenset({*((kind.group, kind.kind) for kind in WorkloadKind), ("apps", "ReplicaSet")})

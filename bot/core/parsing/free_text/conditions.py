@@ -8,7 +8,7 @@ from bot.core.command import Command
 from bot.core.parsing.free_text.filler_words import END_MARKS
 from bot.core.parsing.free_text.vocabulary import CONDITIONS
 from bot.core.parsing.usage import list_parameters
-from bot.core.schedules.typed import is_day_or_time
+from bot.core.schedules.parser import is_day_or_time
 from bot.core.text.tokenizer import Token
 
 _TIME_PREPOSITIONS: Final = frozenset({"at", "in", "on", "for", "by", "within"})

@@ -15,7 +15,7 @@ from bot.core.command import Query
 from bot.core.errors import Ambiguous, Choice, UsageError
 from bot.core.parsing.command_parser import CommandParser, Parsed
 from bot.core.parsing.free_text.filler_words import END_MARKS, split_commands
-from bot.core.parsing.free_text.keywords import find_keyword_matches, find_nearest_change, suggest_readings
+from bot.core.parsing.free_text.keyword_matcher import find_keyword_matches, find_nearest_change, suggest_readings
 from bot.core.parsing.free_text.kubectl_options import translate_kubectl_options
 from bot.core.parsing.free_text.kubectl_words import find_unsupported_command, strip_kubectl, translate_kubectl
 from bot.core.parsing.free_text.lexicon import Lexicon

@@ -11,7 +11,7 @@ from typing import Final
 from bot.core.command import Query
 from bot.core.parsing.command_parser import CommandParser
 from bot.core.parsing.free_text.filler_words import END_MARKS
-from bot.core.parsing.free_text.keywords import find_clear_query
+from bot.core.parsing.free_text.keyword_matcher import find_clear_query
 from bot.core.parsing.free_text.lexicon import Lexicon
 from bot.core.parsing.free_text.phrase_matcher import PhraseMatcher, normalize_words, split_tokens
 from bot.core.parsing.free_text.results import ReaderName, Reading

@@ -1,0 +1,1 @@
+"""Plans that change ConfigMaps and environment variables, with the restarts that they need."""

@@ -1,0 +1,1 @@
+"""Follow a change from its write to its verdict, and report its progress."""

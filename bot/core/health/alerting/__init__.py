@@ -1,1 +1,0 @@
-"""Live alerting: check clusters continuously, and report problems to the subscribed channels."""

@@ -1,0 +1,1 @@
+"""The running service: wiring, workers, the loops of alerts and digests, timers and probes."""

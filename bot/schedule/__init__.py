@@ -1,1 +1,0 @@
-"""Periodic work: APScheduler wakes jobs, and decides nothing."""

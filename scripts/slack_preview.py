@@ -1,0 +1,186 @@
+"""Blocks as a page that looks much as Slack shows them, and as pictures: those of docs/slack-messages.md.
+
+`PYTHONPATH=tests python -m scripts.slack_preview` draws them anew, with Chromium. A reading of the Block Kit reference of
+its own, made beside the renderer and not with it: what it does not know is an error.
+"""
+
+import html
+import re
+import subprocess
+import tempfile
+from collections.abc import Iterable, Mapping, Sequence
+from pathlib import Path
+from typing import Final, TypeAlias
+
+from rigs.samples.digests import build_app_down_report, build_week_report, render_digest_text
+from rigs.samples.incidents import make_open_and_resolved_replies
+from rigs.slack.samples import CARD, FAILED, PODS, PROGRESS, VERDICT
+
+from bot.slack.render.render import render
+
+Value: TypeAlias = object
+Block: TypeAlias = Mapping[str, Value]
+
+PICTURES: Final = {
+    "approval": lambda: (CARD,),
+    "rollout": lambda: (PROGRESS, VERDICT),
+    "stuck": lambda: (FAILED,),
+    "pods": lambda: (PODS,),
+    "digest": lambda: (render_digest_text(build_app_down_report()),),
+    "alert": make_open_and_resolved_replies,
+    "digest-of-a-week": lambda: (render_digest_text(build_week_report()),),
+}
+_EMOJI: Final = {"white_check_mark": "✅", "x": "❌", "warning": "⚠️", "hourglass_flowing_sand": "⏳"}
+_NAMES: Final = {"U01ALICE": "@alice", "U02BOB": "@bob", "S0SRE1234": "@sre"}
+_HEIGHT: Final = re.compile(r"<title>(\d+)</title>")
+_STYLE: Final = Path(__file__).with_suffix(".css")
+
+
+def render_page(messages: Iterable[Sequence[Block]]) -> str:
+    """A page of messages, as the channel would show them one below the other."""
+    markup = "".join(
+        '<div class="message"><div class="face">⎈</div><div class="body"><span class="who">Steersman</span>'
+        f'<span class="app">APP</span><span class="when">09:00</span>{"".join(map(_render_block, blocks))}</div></div>'
+        for blocks in messages
+    )
+    return f'<!doctype html><meta charset="utf-8"><style>{_STYLE.read_text()}</style>{markup}'
+
+
+def draw_picture(messages: Iterable[Sequence[Block]], to: Path, *, width: int = 740) -> None:
+    """A PNG of that page, as high as it is. Raises CalledProcessError where Chromium fails, TimeoutExpired."""
+    with tempfile.TemporaryDirectory() as folder:
+        source = Path(folder) / "page.html"
+        source.write_text(render_page(messages) + "<script>document.title = document.body.scrollHeight</script>")
+        window = [f"--user-data-dir={folder}/profile", f"--window-size={width},100"]
+        height = _HEIGHT.search(_run_chromium(*window, "--dump-dom", source.as_uri()))
+        if height is None:
+            raise ValueError("Chromium did not say how high the page is")
+        window[1] = f"--window-size={width},{height[1]}"
+        _run_chromium(*window, f"--screenshot={to}", source.as_uri())
+
+
+def _run_chromium(*arguments: str) -> str:
+    quiet = ("--disable-quic", "--no-first-run", "--disable-background-networking", "--disable-component-update")
+    command = ["chromium", "--headless", "--no-sandbox", "--disable-gpu", "--disable-sync", "--hide-scrollbars", *quiet]
+    return subprocess.run([*command, *arguments], check=True, capture_output=True, text=True, timeout=60).stdout
+
+
+def _render_block(block: Block) -> str:
+    match block.get("type"):
+        case "rich_text":
+            return f'<div class="block">{"".join(_render_rich_text(each) for each in _list_objects(block, "elements"))}</div>'
+        case "actions":
+            return f'<div class="block actions">{"".join(_render_button(each) for each in _list_objects(block, "elements"))}</div>'
+        case "table" | "data_table":
+            return f'<div class="block">{_render_table(block)}</div>'
+        case "data_visualization":
+            return f'<div class="block">{_render_chart(block)}</div>'
+        case "divider":
+            return "<hr>"
+        case other:
+            raise ValueError(f"this preview knows no block {other}")
+
+
+def _render_rich_text(element: Block) -> str:
+    if element.get("type") == "rich_text_list":
+        return (
+            f"<ul>{''.join(f'<li>{_render_rich_text(each)}</li>' for each in _list_objects(element, 'elements'))}</ul>"
+        )
+    inner = "".join(_render_inline(each) for each in _list_objects(element, "elements"))
+    match element.get("type"):
+        case "rich_text_section":
+            return f"<div>{inner}</div>"
+        case "rich_text_quote":
+            return f"<blockquote>{inner}</blockquote>"
+        case "rich_text_preformatted":
+            return f"<pre>{_colour_diff(inner) if element.get('language') == 'diff' else inner}</pre>"
+        case other:
+            raise ValueError(f"this preview knows no rich text {other}")
+
+
+def _render_inline(element: Block) -> str:
+    match element.get("type"):
+        case "text":
+            style = element.get("style", {})
+            markup = html.escape(str(element["text"]))
+            if isinstance(style, Mapping):
+                markup = f"<code>{markup}</code>" if style.get("code") else markup
+                markup = f"<b>{markup}</b>" if style.get("bold") else markup
+            return markup
+        case "emoji":
+            return _EMOJI[str(element["name"])]
+        case "user" | "usergroup":
+            mention_id = str(element.get("user_id") or element.get("usergroup_id"))
+            return f'<span class="mention">{html.escape(_NAMES.get(mention_id, mention_id))}</span>'
+        case other:
+            raise ValueError(f"this preview knows no element {other}")
+
+
+def _colour_diff(text: str) -> str:
+    signs = {"-": "gone", "+": "new"}
+    lines = (
+        f'<span class="{signs[line[:1]]}">{line}</span>' if line[:1] in signs else f"{line}\n"
+        for line in text.split("\n")
+    )
+    return "".join(lines)
+
+
+def _render_button(element: Block) -> str:
+    text = element["text"]
+    label = str(text["text"]) if isinstance(text, Mapping) else ""
+    return f'<span class="button {element.get("style", "")}">{html.escape(label)}</span>'
+
+
+def _render_table(block: Block) -> str:
+    rows = block["rows"]
+    if not isinstance(rows, Sequence):
+        raise TypeError("a table without rows")
+    settings = [str(each.get("align", "")) for each in _list_objects(block, "column_settings")]
+    head, *others = [[_render_cell(cell) for cell in row] for row in rows]
+    top = "".join(f"<th>{text}</th>" for text, _ in head)
+    aligned = [
+        "".join(
+            f'<td class="{"right" if number or settings[at : at + 1] == ["right"] else ""}">{text}</td>'
+            for at, (text, number) in enumerate(row)
+        )
+        for row in others
+    ]
+    caption = f"<caption>{html.escape(str(block['caption']))}</caption>" if "caption" in block else ""
+    return f"<table>{caption}<tr>{top}</tr>{''.join(f'<tr>{row}</tr>' for row in aligned)}</table>"
+
+
+def _render_chart(block: Block) -> str:
+    chart = block["chart"]
+    if not isinstance(chart, Mapping) or chart["type"] != "bar":
+        raise ValueError("this preview draws bars alone")
+    series = {str(one["name"]): _list_objects(one, "data") for one in _list_objects(chart, "series")}
+    highest = max(int(str(point["value"])) for points in series.values() for point in points) or 1
+    columns = [
+        "".join(f'<i style="height:{90 * int(str(point["value"])) // highest}px"></i>' for point in points)
+        + f"<br>{html.escape(str(points[0]['label']))}"
+        for points in zip(*series.values(), strict=True)
+    ]
+    markup = "".join(f"<span>{column}</span>" for column in columns)
+    names = " ".join(f"<span><i></i> {html.escape(name)}</span>" for name in series)
+    title = f"<b>{html.escape(str(block['title']))}</b>"
+    return f'{title}<div class="chart">{markup}</div><div class="legend">{names}</div>'
+
+
+def _render_cell(cell: Block) -> tuple[str, bool]:
+    return html.escape(str(cell["text"])), cell["type"] == "raw_number"
+
+
+def _list_objects(owner: Block, name: str) -> list[Block]:
+    value = owner.get(name, ())
+    return [each for each in value if isinstance(each, Mapping)] if isinstance(value, Sequence) else []
+
+
+def main(folder: Path) -> None:
+    """Draw the pictures of the documentation anew."""
+    folder.mkdir(parents=True, exist_ok=True)
+    for name, replies in PICTURES.items():
+        draw_picture([render(reply).blocks for reply in replies()], folder / f"{name}.png")
+
+
+if __name__ == "__main__":
+    main(Path(__file__).parents[1] / "docs" / "slack")

@@ -1,0 +1,202 @@
+"""The approval state machine, explored exhaustively: the rules hold for every order of actions.
+
+The whole pipeline runs on a fake cluster. A state is the action in the ledger plus the state of the cluster.
+"""
+
+import asyncio
+import os
+from collections.abc import Callable
+from dataclasses import dataclass
+from datetime import timedelta
+
+import pytest
+from hypothesis import settings
+from hypothesis import strategies as st
+from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, rule
+from rigs.bots.approval_rig import ApprovalRig, FakeObject, make_approval_policy, without_approver
+from rigs.fakes.ledger import MemoryLedger, SharedMemory
+from rigs.fakes.rollouts import HeldClock
+
+from bot.core.ledger import ActionRecord, ActionState
+from bot.core.policy.engine import Policy
+from bot.core.policy.rules import ApprovalRule
+
+SOAK = bool(os.environ.get("STEERSMAN_SOAK"))
+"""100,000 steps instead of 2,000."""
+
+WITHIN = timedelta(minutes=10)
+PEOPLE = ("alice", "alice-2", "bob", "dave", "carol")
+
+
+def rules(quorum: int) -> Policy:
+    """alice is among the approvers, under whatever account: it must not help her."""
+    return make_approval_policy(approval_rule=ApprovalRule(("alice", "bob", "dave"), quorum=quorum, within=WITHIN))
+
+
+@dataclass
+class Room:
+    """One action that waits, and all that may happen to it. Steps are told apart by their names."""
+
+    quorum: int
+
+    def __post_init__(self) -> None:
+        self.thing = FakeObject()
+        self.memory = SharedMemory()
+        self.policy = rules(self.quorum)
+        ledger = MemoryLedger(self.memory)
+        self.council = ApprovalRig(self.thing, self.policy, ledger=ledger, clock=HeldClock())
+        self.action = ""
+        self.drifted = False
+        self.left = False  # bob left the group
+
+    async def begins(self) -> None:
+        self.action = await self.council.request_change()
+
+    async def takes(self, step: str) -> None:
+        verb, _, who = step.partition(" ")
+        match verb:
+            case "approve" | "cancel":
+                await self.council.says(f"{verb} {self.action}", by=who)
+            case "deny":
+                await self.council.says(f"deny {self.action} --reason no", by=who)
+            case "drift":
+                self.drifted = True
+                self.thing.changes(image="myapp:v9")
+            case "beside":
+                self.thing.changes(replicas=self.thing.replicas + 1)
+            case "leave":
+                self.left = True
+                self.council.set_policy(without_approver(self.policy, "bob"))
+            case "late":
+                self.memory.now += WITHIN.total_seconds()
+            case "sweep":
+                await self.council.run_maintenance()
+        await self.check()
+
+    async def record(self) -> ActionRecord:
+        return await self.council.ledger.get_action(self.action)
+
+    async def state(self) -> tuple[object, ...]:
+        """Two rooms in one state have one future."""
+        record = await self.record()
+        votes = tuple(sorted(vote.actor.id for vote in record.votes))
+        late = self.memory.now >= WITHIN.total_seconds()
+        return record.state, votes, self.drifted, self.left, late, len(self.thing.writes)
+
+    async def check(self) -> None:
+        """What must hold in every state."""
+        record = await self.record()
+        records = await self.council.ledger.list_records()
+        assert not self.council.bugs
+        assert len(self.thing.writes) <= 1
+        votes = {vote.actor.id for vote in record.votes}
+        assert votes <= {"bob", "dave"}
+        if self.thing.writes:
+            assert len(votes) >= self.quorum
+            assert [line.kind for line in records].count("STARTED") == 1
+            assert record.state is ActionState.DONE
+        endings = [
+            line for line in records if line.kind in {state.value.upper() for state in ActionState if state.is_final}
+        ]
+        assert sum(line.kind != "DENIED" or line.detail.startswith("denied") for line in endings) <= 1
+
+
+STEPS = (
+    *(f"approve {who}" for who in PEOPLE),
+    "deny bob",
+    "deny carol",
+    "cancel alice",
+    "cancel bob",
+    "drift",
+    "beside",
+    "leave",
+    "late",
+    "sweep",
+)
+
+
+@pytest.mark.parametrize("quorum", [1, 2])
+async def test_approval_rules_are_kept_by_every_step_from_every_state(quorum: int) -> None:
+    """Breadth first over all distinct states: each is reached by its shortest way, and every step is taken from it."""
+    seen: set[tuple[object, ...]] = set()
+    ends: set[ActionState] = set()
+    waiting: list[tuple[str, ...]] = [()]
+    while waiting:
+        way = waiting.pop(0)
+        room = None
+        for step in STEPS:
+            if room is None:
+                room = Room(quorum)
+                await room.begins()
+                for taken in way:
+                    await room.takes(taken)
+            before = await room.state()
+            await room.takes(step)
+            after = await room.state()
+            ends.add((await room.record()).state)
+            _moves(before, after)
+            if after != before or step == "beside":  # otherwise the room serves the next step too
+                room = None
+            if after not in seen:
+                seen.add(after)
+                waiting.append((*way, step))
+    assert {
+        ActionState.PENDING,
+        ActionState.DONE,
+        ActionState.DENIED,
+        ActionState.CANCELLED,
+        ActionState.EXPIRED,
+        ActionState.STALE,
+    } <= ends
+    assert len(seen) > 40
+
+
+def _moves(before: tuple[object, ...], after: tuple[object, ...]) -> None:
+    """What one step may not do: leave an ending, or begin after expiry, a drift, or the loss of a vote."""
+    state, _, drifted, _, late, writes = before
+    assert isinstance(state, ActionState)
+    if state.is_final:
+        assert after[0] is state
+        assert after[5] == writes
+    if after[5] != writes:
+        assert not late
+        assert not drifted
+
+
+class AnyOrder(RuleBasedStateMachine):
+    """Steps at random, on one action after the other."""
+
+    @initialize(quorum=st.integers(1, 2))
+    def begins(self, quorum: int) -> None:
+        self.loop = asyncio.new_event_loop()
+        self.room = Room(quorum)
+        self.run(self.room.begins)
+
+    @rule(step=st.sampled_from(STEPS))
+    def takes(self, step: str) -> None:
+        before = self.loop.run_until_complete(self.room.state())
+        self.run(lambda: self.room.takes(step))
+        _moves(before, self.loop.run_until_complete(self.room.state()))
+
+    @rule(steps=st.lists(st.sampled_from([step for step in STEPS if step.partition(" ")[2]]), min_size=2, max_size=6))
+    def takes_at_once(self, steps: list[str]) -> None:
+        async def together() -> None:
+            await asyncio.gather(*(self.room.takes(step) for step in steps))
+
+        self.run(together)
+
+    @invariant()
+    def holds(self) -> None:
+        self.run(self.room.check)
+
+    def run(self, work: Callable[[], object]) -> None:
+        self.loop.run_until_complete(work())
+
+    def teardown(self) -> None:
+        self.loop.close()
+
+
+TestAnyOrder = AnyOrder.TestCase
+TestAnyOrder.settings = settings(
+    max_examples=2_000 if SOAK else 40, stateful_step_count=50, deadline=None, derandomize=not SOAK
+)

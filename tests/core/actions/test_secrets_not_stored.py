@@ -1,0 +1,123 @@
+"""The ledger stores no write body that contains a secret, and resuming an action handles that."""
+
+from datetime import UTC, datetime
+from typing import Any, cast
+
+import pytest
+from rigs.fakes.alerts import MemoryAlerts
+from rigs.fakes.locks import MemoryLockStore
+from rigs.fakes.subscriptions import MemorySubscriptions
+
+from bot.core.actions.executor import Executor, Interrupted
+from bot.core.actions.proposal import Proposal
+from bot.core.actions.resume_state import ResumeState
+from bot.core.actions.step_handler import Resumption
+from bot.core.cluster import Clusters, WriteIds, Writer, WriteResult
+from bot.core.errors import Refused, Stale
+from bot.core.json_values import Json, get_path
+from bot.core.people import Identity, Impersonated
+from bot.core.plan import ClusterWrite, ObjectRef, PatchType, Plan, Preview, Risk, Verb, expect_unchanged
+
+ALICE = Impersonated("alice")
+REF = ObjectRef("dev", "apps/v1", "Deployment", "deployments", "shop", "bank")
+HIDDEN = "hunter2-and-more"
+IMAGE = "spec.template.spec.containers[name=bank].image"
+STAMPS = (WriteIds("a1", "audit-1"),)
+
+
+def body(*env: Json) -> Json:
+    return {"spec": {"template": {"spec": {"containers": [{"name": "bank", "image": "bank:v1", "env": list(env)}]}}}}
+
+
+class OneObject:
+    """A cluster with one object, which takes no write."""
+
+    manager = "steersman"
+
+    def __init__(self) -> None:
+        self.manifest: dict[str, Any] = {"metadata": {"uid": "u1"}, **body()}
+
+    def writer(self, cluster: str, identity: Identity) -> Writer:
+        return cast("Writer", self)
+
+    async def read(self, target: ObjectRef) -> Json:
+        return self.manifest
+
+    async def send(self, write: ClusterWrite, **_: object) -> WriteResult:
+        raise AssertionError(f"{write.body} was sent")
+
+
+class Still:
+    def now(self) -> datetime:
+        return datetime(2026, 11, 24, tzinfo=UTC)
+
+    async def sleep(self, seconds: float) -> None:
+        return None
+
+
+def work(manifest: Json, change: Json) -> ResumeState:
+    write = ClusterWrite(REF, Verb.PATCH, change, PatchType.STRATEGIC, expect_unchanged("u1", manifest, IMAGE))
+    return ResumeState(Proposal(Plan("Undo bank", (write,), Risk.CHANGE), Preview(())), STAMPS)
+
+
+async def resumed(cluster: OneObject, resume_state: ResumeState) -> None:
+    async def held(step: int, signature: str) -> None:
+        return None
+
+    async def overtaken(target: ObjectRef) -> bool:
+        return False
+
+    executor = Executor(cast("Clusters", cluster), MemoryLockStore(), MemorySubscriptions(), MemoryAlerts(), Still())
+    await executor.resume(resume_state.proposal.plan, ALICE, STAMPS, held, Resumption(None, ("",), overtaken))
+
+
+def test_a_change_without_secrets_is_kept_whole() -> None:
+    plain = work(OneObject().manifest, body({"name": "COLOR", "value": "blue"}))
+
+    assert ResumeState.from_json(plain.to_json()) == plain
+
+
+def test_change_containing_a_secret_is_stored_without_its_body() -> None:
+    kept = work(OneObject().manifest, body({"name": "DB_PASSWORD", "value": HIDDEN})).to_json()
+
+    assert HIDDEN not in kept
+    (step,) = ResumeState.from_json(kept).proposal.plan.steps
+    assert (step.target, step.body) == (REF, {})
+
+
+async def test_applied_secret_change_is_recognised_after_a_restart() -> None:
+    cluster = OneObject()
+    resume_state = ResumeState.from_json(
+        work(cluster.manifest, body({"name": "DB_PASSWORD", "value": HIDDEN})).to_json()
+    )
+    cluster.manifest["metadata"]["annotations"] = {"steersman.dev/action-id": "a1"}
+
+    await resumed(cluster, resume_state)
+
+    assert get_path(cluster.manifest, "metadata.uid") == "u1"
+
+
+async def test_unapplied_secret_change_is_not_run_after_a_restart() -> None:
+    cluster = OneObject()
+    resume_state = ResumeState.from_json(
+        work(cluster.manifest, body({"name": "DB_PASSWORD", "value": HIDDEN})).to_json()
+    )
+
+    with pytest.raises(Interrupted, match="changes with secrets are not stored") as stopped:
+        await resumed(cluster, resume_state)
+
+    assert isinstance(stopped.value.cause, Refused)
+    assert stopped.value.hint == "Run the command again."
+
+
+async def test_secret_change_is_stale_if_another_writer_changed_the_object() -> None:
+    cluster = OneObject()
+    resume_state = ResumeState.from_json(
+        work(cluster.manifest, body({"name": "DB_PASSWORD", "value": HIDDEN})).to_json()
+    )
+    cluster.manifest["spec"]["template"]["spec"]["containers"][0]["image"] = "bank:v9"
+
+    with pytest.raises(Interrupted) as stopped:
+        await resumed(cluster, resume_state)
+
+    assert isinstance(stopped.value.cause, Stale)

@@ -1,0 +1,44 @@
+"""What an action stores so that it can be undone."""
+
+from dataclasses import replace
+
+from rigs.bots.approval_rig import ApprovalRig, ChangeObjectArgs, FakeObject, make_approval_policy, make_change_action
+from rigs.fakes.rollouts import HeldClock
+
+from bot.core.command import Action, Context
+from bot.core.plan import FieldChange, ObjectChange, ObjectRef, Plan
+from bot.core.reply import Reply
+
+TARGET = ObjectRef("prod", "v1", "ConfigMap", "configmaps", "shop", "myapp")
+EXEMPT = replace(make_approval_policy(), gates=())
+
+
+async def test_secret_like_value_is_not_stored_for_undo_and_the_reply_says_so() -> None:
+    thing = FakeObject()
+    plain, secret = (
+        ObjectChange(TARGET, (FieldChange(path, "hunter2hunter2", "other"),)) for path in ("data.MODE", "data.PASSWORD")
+    )
+
+    approval_rig, left_out = [
+        ApprovalRig(thing, EXEMPT, clock=HeldClock(), action=writing(thing, former)) for former in (plain, secret)
+    ]
+    answer, hidden = await approval_rig.says("change myapp"), await left_out.says("change myapp v3")
+
+    assert (await approval_rig.ledger.get_action("a1")).previous_values == (plain,)
+    assert (await left_out.ledger.get_action("a1")).previous_values == ()
+    assert "undo myapp --change a1" in approval_rig.button("Undo").line
+    assert "There will be no undo" not in answer.all_text
+    assert "There will be no undo: what is replaced looks like a secret and is not stored." in hidden.all_text
+    assert "Undo" not in [button.label for button in hidden.reply.buttons()]
+
+
+def writing(thing: FakeObject, former: ObjectChange) -> Action:
+    """A change that writes this field besides."""
+    usual = make_change_action(thing)
+
+    async def plan(ctx: Context, args: ChangeObjectArgs) -> Plan | Reply:
+        planned = await usual.plan(ctx, args)
+        assert isinstance(planned, Plan)
+        return replace(planned, previous_values=(former,))
+
+    return replace(usual, plan=plan)

@@ -1,0 +1,134 @@
+"""An OpenID Connect login of a kubeconfig is refreshed as kubectl refreshes it, over trusted connections."""
+
+import base64
+import json
+from collections.abc import AsyncIterator
+from datetime import datetime, timedelta
+from pathlib import Path
+from typing import Any
+from urllib.parse import parse_qs
+
+import aiohttp
+import pytest
+from aiohttp import web
+from rigs.controlplane.credentials import PlaneCredentials
+from rigs.network.forward_proxy import make_credentials, make_server_tls
+from rigs.network.recording_server import RecordingServer, Standstill, write_config
+
+from bot.core.errors import Refused, Unavailable
+from bot.kube.credentials import Credentials, Kubeconfig, open_credentials
+
+HERE = "https://127.0.0.1:6443"
+
+
+def token(name: str, ends: datetime) -> str:
+    """A JSON web token, as far as a client reads it."""
+    parts = ({"alg": "none"}, {"sub": name, "exp": ends.timestamp()})
+    return ".".join(
+        [*(base64.urlsafe_b64encode(json.dumps(part).encode()).decode().rstrip("=") for part in parts), "x"]
+    )
+
+
+@pytest.fixture
+def own(tmp_path: Path) -> PlaneCredentials:
+    return make_credentials(tmp_path / "idp", "idp")
+
+
+@pytest.fixture
+async def provider(own: PlaneCredentials) -> AsyncIterator[RecordingServer]:
+    async with RecordingServer().listen(tls=make_server_tls(own)) as wire:
+        wire.serve("/.well-known/openid-configuration", {"token_endpoint": f"{wire.url}/token"})
+        yield wire
+
+
+async def login(folder: Path, provider: RecordingServer, clock: Standstill, **config: str) -> Credentials:
+    given = {"idp-issuer-url": provider.url, "client-id": "kube", "client-secret": "s", **config}
+    user = {"auth-provider": {"name": "oidc", "config": given}}
+    return await open_credentials(Kubeconfig(str(write_config(folder / "config", HERE, user=user))), clock.now)
+
+
+async def test_a_login_is_refreshed_before_it_expires_with_the_newest_refresh_token(
+    tmp_path: Path, provider: RecordingServer, own: PlaneCredentials
+) -> None:
+    clock = Standstill()
+    first, second, third = (token(str(hour), clock.time + timedelta(hours=hour)) for hour in (1, 2, 3))
+
+    async def answer(request: web.BaseRequest) -> web.StreamResponse:
+        asked = parse_qs(provider.received[-1].body.decode())["refresh_token"]
+        fresh: dict[str, Any] = {"id_token": second, "refresh_token": "r2"} if asked == ["r1"] else {"id_token": third}
+        return web.json_response(fresh)
+
+    provider.script("/token", answer)
+    credentials = await login(
+        tmp_path,
+        provider,
+        clock,
+        **{"id-token": first, "refresh-token": "r1", "idp-certificate-authority": str(own.ca)},
+    )
+    seen = []
+    for _ in range(3):
+        seen.append(await credentials.get_authorization())
+        clock.time += timedelta(hours=1)
+
+    assert seen == [f"Bearer {each}" for each in (first, second, third)]
+    asked = [parse_qs(heard.body.decode()) for heard in provider.received if heard.path == "/token"]
+    assert asked == [{"grant_type": ["refresh_token"], "refresh_token": [each]} for each in ("r1", "r2")]
+    assert provider.received[-1].headers["Authorization"] == "Basic a3ViZTpz"
+
+
+async def test_a_client_id_may_be_an_address(tmp_path: Path, provider: RecordingServer, own: PlaneCredentials) -> None:
+    clock = Standstill()
+    provider.serve("/token", {"id_token": token("alice", clock.time + timedelta(hours=1))})
+
+    await login(
+        tmp_path,
+        provider,
+        clock,
+        **{"client-id": "urn:kube", "refresh-token": "r1", "idp-certificate-authority": str(own.ca)},
+    )
+
+    assert provider.received[-1].headers["Authorization"] == aiohttp.encode_basic_auth("urn%3Akube", "s")
+
+
+async def test_a_provider_that_is_not_trusted_is_sent_no_token(tmp_path: Path, provider: RecordingServer) -> None:
+    with pytest.raises(Unavailable, match="gives no new token"):
+        await login(tmp_path, provider, Standstill(), **{"refresh-token": "r1"})
+    assert provider.received == []
+
+
+async def test_tokens_are_never_sent_unencrypted(
+    tmp_path: Path, provider: RecordingServer, own: PlaneCredentials
+) -> None:
+    provider.serve("/.well-known/openid-configuration", {"token_endpoint": "http://login.corp/token"})
+
+    with pytest.raises(Unavailable, match="gives no new token"):
+        await login(
+            tmp_path, provider, Standstill(), **{"refresh-token": "r1", "idp-certificate-authority": str(own.ca)}
+        )
+
+
+@pytest.mark.parametrize(
+    ("config", "words"),
+    [
+        ({}, "has expired, and it has no refresh-token"),
+        ({"id-token": "no.token"}, "is not a JSON web token"),
+        ({"id-token": "a.b!.c"}, "is not a JSON web token"),
+    ],
+)
+async def test_a_login_that_needs_a_person_is_refused(
+    tmp_path: Path, provider: RecordingServer, config: dict[str, str], words: str
+) -> None:
+    with pytest.raises(Refused, match=words):
+        await login(tmp_path, provider, Standstill(), **config)
+
+
+async def test_provider_refusal_is_reported_without_its_text(
+    tmp_path: Path, provider: RecordingServer, own: PlaneCredentials
+) -> None:
+    provider.serve("/token", {"error": "hunter2"}, code=400)
+
+    with pytest.raises(Unavailable, match=r"gives no new token \(HTTP 400\)") as told:
+        await login(
+            tmp_path, provider, Standstill(), **{"refresh-token": "r1", "idp-certificate-authority": str(own.ca)}
+        )
+    assert "hunter2" not in f"{told.value}"

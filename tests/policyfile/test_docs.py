@@ -1,0 +1,45 @@
+"""What docs/policy.md shows is what the bot takes and says."""
+
+import re
+from pathlib import Path
+
+import yaml
+from rigs.bots.cli import EXAMPLE, join_lines, run_cli
+
+DOCS = (Path(__file__).parents[2] / "docs/policy.md").read_text()
+
+
+def test_the_example_of_gates_is_a_policy(tmp_path: Path) -> None:
+    shown = yaml.safe_load(re.findall(r"```yaml\n(.*?)```", DOCS, re.S)[0])
+    whole = yaml.safe_load(Path(EXAMPLE).read_text())
+    file = tmp_path / "policy.yaml"
+    file.write_text(
+        yaml.safe_dump({**whole, **shown, **{key: whole[key] | shown[key] for key in ("people", "groups")}})
+    )
+
+    told = run_cli("policy", "check", str(file))
+
+    assert told.exit_code == 0, told.stderr
+    assert "2 of @bob, @dave or @erin approve within 30 min, and the requester says why" in told.output
+
+
+def test_the_explanation_is_what_the_command_prints() -> None:
+    command, shown = re.findall(r"```\n\$ steersman (policy explain .*?)\n(.*?)```", DOCS, re.S)[0]
+    *options, line = re.findall(r'"[^"]*"|\S+', command)
+
+    printed = join_lines(run_cli(*options[:2], "--policy", EXAMPLE, *options[4:], line.strip('"')).output)
+
+    for piece in shown.split("…\n"):
+        for part in re.split(r"\n(?=  \S)", piece):
+            assert join_lines(part.rstrip("\n ")) in printed
+
+
+def test_every_key_of_a_gate_and_of_its_ask_is_explained() -> None:
+    schema = yaml.safe_load(run_cli("policy", "schema").output)["$defs"]
+
+    for key in {
+        **schema["GatePart"]["properties"],
+        **schema["AskPart"]["properties"],
+        **schema["PersonPart"]["properties"],
+    }:
+        assert f"`{key}" in DOCS, key
