@@ -1,7 +1,7 @@
 """The command line: options and exit codes of each `steersman` command.
 
-The work is wired in `bot.runtime.wiring`. This module imports little besides click, so that `--help` is fast: each command imports
-its own heavy dependencies.
+The work is wired in `bot.runtime.wiring`. This module imports little besides click, so that `--help` is fast: each
+command imports its own heavy dependencies.
 
 Exit codes: 0 done, 1 a bug, 2 something that the message explains, 130 interrupted.
 """

@@ -72,7 +72,8 @@ async def config_undo(ctx: Context, args: ConfigUndoArgs) -> Plan | Reply:
         and (newest is None or external_edit.at >= newest.ran_at.replace(microsecond=0))
     ):
         raise Refused(
-            f"{external_edit.tool_name} changed {join_names([one.name for one in config_maps])} {format_ago(external_edit.at, ctx.now)}. "
+            f"{external_edit.tool_name} changed {join_names([one.name for one in config_maps])} "
+            f"{format_ago(external_edit.at, ctx.now)}. "
             "What it was before is not known.",
             hint="Nothing was changed.",
             choices=[_build_undo_choice(ctx, args, newest)] if newest and newest.previous_values else (),

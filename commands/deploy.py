@@ -95,7 +95,8 @@ async def deploy(ctx: Context, args: DeployArgs) -> Plan | Reply:
             f"{args.app} is set to {version}",
             (target.workload for target, _ in changing),
         ),
-        undo=f"undo {args.app} --from {quote(_format_version_label(target_images[0][1], target_images[0][0]))} {ctx.at()}",
+        undo=f"undo {args.app} --from {quote(_format_version_label(target_images[0][1], target_images[0][0]))} "
+        f"{ctx.at()}",
     )
 
 
@@ -219,7 +220,8 @@ def _list_warnings(ctx: Context, target: DeployTarget, image: Image) -> Iterable
     if same_image_containers:
         option = f"`--container {same_image_containers[0]}`"
         yield Note(
-            f"{target.workload.label} runs this image in {join_names(same_image_containers)} too, which stays: {option} changes it."
+            f"{target.workload.label} runs this image in {join_names(same_image_containers)} too, which stays: "
+            f"{option} changes it."
         )
 
 

@@ -88,7 +88,10 @@ async def get(ctx: Context, args: GetArgs) -> Reply:
     place = str(ctx.place) if kind.namespaced else ctx.place.cluster
     if not table.rows:
         visibility_text = "" if namespace or not kind.namespaced else " that you may see"
-        headline = f"There are no {kind.resource}{_describe_selectors(args)} {'in' if namespace else 'on'} {place}{visibility_text}."
+        headline = (
+            f"There are no {kind.resource}{_describe_selectors(args)} {'in' if namespace else 'on'} "
+            f"{place}{visibility_text}."
+        )
         return Reply(headline, parts=await _suggest_other_namespaces(ctx, kind, args), place=place)
     if args.output in ("yaml", "json", "name"):
         return await _render_objects(ctx, kind, table, args.output, place)

@@ -199,7 +199,8 @@ def _plan_new_lock(ctx: Context, args: LockArgs, name: str, overlapping: Sequenc
         steps=(build_put_write(change_lock, Absent(), from_now=True),),
         risk=_rate_risk(name),
         notes=describe_locks(ctx, [other for other in overlapping if other.owner.id != ctx.actor.id]),
-        done=f"{change_lock.subject} is yours until {_format_lock_end(ctx, change_lock)}: others cannot change it through me",
+        done=f"{change_lock.subject} is yours until {_format_lock_end(ctx, change_lock)}: "
+        "others cannot change it through me",
         undo=format_lift_command(change_lock),
     )
 
@@ -219,7 +220,10 @@ def _plan_extension(ctx: Context, args: LockArgs, change_lock: ChangeLock) -> Pl
         summary = f"Change the reason for the lock of {change_lock.subject}"
     else:
         return Plan(f"{change_lock.subject} is yours until {_format_lock_end(ctx, change_lock)} already", (), Risk.LOW)
-    restore_options = f"--restore {_count_changes(change_lock) + 1}/{change_lock.until.isoformat()} --reason {quote(change_lock.reason)}"
+    restore_options = (
+        f"--restore {_count_changes(change_lock) + 1}/{change_lock.until.isoformat()} --reason "
+        f"{quote(change_lock.reason)}"
+    )
     undo = " ".join(
         filter(None, ("lock", change_lock.name and quote(change_lock.name), restore_options))
     ) + format_lock_place(change_lock.place)
@@ -253,7 +257,10 @@ def _count_changes(change_lock: ChangeLock) -> int:
 def _plan_change(ctx: Context, change_lock: ChangeLock, changed: ChangeLock, summary: str) -> Plan:
     """Plan an owner's change of their lock. Those who wait are told if its end moves."""
     waiters = tuple(waiter.actor for waiter in change_lock.queue) if changed.until != change_lock.until else ()
-    message = f"your turn moves: @{change_lock.owner.name} keeps {change_lock.subject} until {_format_lock_end(ctx, changed)}."
+    message = (
+        f"your turn moves: @{change_lock.owner.name} keeps {change_lock.subject} until "
+        f"{_format_lock_end(ctx, changed)}."
+    )
     return Plan(
         summary=summary,
         steps=(build_put_write(changed, change_lock.precondition, from_now=changed.since != change_lock.since),),

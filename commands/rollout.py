@@ -231,8 +231,8 @@ def _split_refused_workloads(
 ) -> tuple[tuple[Workload, ...], tuple[Note, ...]]:
     """The workloads that may be changed, and a note for each that may not, in kubectl's words.
 
-    As with kubectl, one refusal does not stop the others. Where none is left it is raised; `fix_command` is the command that
-    would help, where the reason is that the Deployment is paused.
+    As with kubectl, one refusal does not stop the others. Where none is left it is raised; `fix_command` is the command
+    that would help, where the reason is that the Deployment is paused.
     """
     refusals = [(workload, explain_refusal(workload)) for workload in ctx.app.workloads]
     accepted = tuple(workload for workload, reason in refusals if not reason)

@@ -55,7 +55,8 @@ async def _plan_undo(ctx: Context, change: ActionRecord) -> Plan:
     change_label = f"@{change.actor.name}'s {'undo' if change.undoes else 'scale'} from {before} to {after}"
     if (current_replicas := _get_replicas(manifest)) != after:
         raise Refused(
-            f"{workload.label} was scaled again since {change_label}: it has {pluralize(current_replicas, 'replica')} now.",
+            f"{workload.label} was scaled again since {change_label}: "
+            f"it has {pluralize(current_replicas, 'replica')} now.",
             hint="Nothing was changed.",
         )
     plan = _build_plan(ctx, workload, workload.name, before, manifest, scaler)

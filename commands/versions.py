@@ -37,7 +37,10 @@ class VersionsArgs(Args):
 
 @dataclass(frozen=True, slots=True)
 class _ClusterApps:
-    """The apps of one cluster. `incomplete_reason` says why there may be more, "" where these are all; `unreachable`: no answer."""
+    """The apps of one cluster.
+
+    `incomplete_reason` says why there may be more, "" where these are all; `unreachable`: no answer.
+    """
 
     apps: tuple[App, ...] = ()
     incomplete_reason: str = ""

@@ -135,7 +135,10 @@ async def _check_tokens(settings: Settings, keys: SlackCredentials, token_info: 
     if settings.slack_mode is SlackMode.SOCKET:
         await build_socket_url_fetcher(keys.app_token, settings.slack_api_url)()
     installation = token_info.installation
-    return f"The tokens and scopes are right: @{installation.bot_name} in {installation.workspace_name} ({installation.workspace})."
+    return (
+        f"The tokens and scopes are right: @{installation.bot_name} in {installation.workspace_name} "
+        f"({installation.workspace})."
+    )
 
 
 def _check_clock(skew: timedelta) -> CheckResult:

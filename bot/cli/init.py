@@ -101,7 +101,8 @@ def _ask_clusters(context_names: Sequence[str], ask: Prompt, print_line: PrintLi
         if chosen and not unknown:
             return {name: _ask_environment(name, ask, print_line) for name in chosen}
         print_line(
-            f"There is no context {join_names(unknown, 'or')}. {format_did_you_mean(find_nearest(unknown[0], context_names) or context_names)}"
+            f"There is no context {join_names(unknown, 'or')}. "
+            f"{format_did_you_mean(find_nearest(unknown[0], context_names) or context_names)}"
         )
 
 

@@ -71,7 +71,9 @@ class RunningBot:
 
 
 def run_bot(settings: Settings, policy: Path, print_line: Callable[[str], None], emit: Callable[[str], None]) -> int:
-    """Serve until SIGTERM or SIGINT, and return the exit code. `print_line` gets status lines, `emit` audit checkpoints.
+    """Serve until SIGTERM or SIGINT, and return the exit code.
+
+    `print_line` gets status lines, `emit` audit checkpoints.
 
     Raises SteersmanError for whatever is wrong at the start.
     """
@@ -234,7 +236,8 @@ def _format_start_screen(
         else f"Socket Mode, {settings.slack_sockets} sockets"
     )
     return [
-        f"Steersman {version} serves {installation.workspace_name} ({installation.workspace}) as @{installation.bot_name}.",
+        f"Steersman {version} serves {installation.workspace_name} ({installation.workspace}) as "
+        f"@{installation.bot_name}.",
         f"  Slack      {transport}; people type {settings.command}",
         f"  clusters   {', '.join(sources)}",
         f"  database   {running_bot.service.database}",

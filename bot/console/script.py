@@ -17,8 +17,8 @@ _MAX_ECHO_LENGTH: Final = 300  # characters of a line that are repeated before i
 async def run_script(session: Session, lines: AsyncIterator[str], *, needs_confirmation: bool = False) -> None:
     """Run each line until `quit`, the end, or nobody reads the answers any more.
 
-    Each line waits until the previous line's rollout is stuck or has ended. With `needs_confirmation`, a write that needs
-    confirmation is reported as not applied.
+    Each line waits until the previous line's rollout is stuck or has ended. With `needs_confirmation`, a write that
+    needs confirmation is reported as not applied.
     """
     async for line in lines:
         if session.output.pipe_closed:

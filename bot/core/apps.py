@@ -31,8 +31,8 @@ def list_app_aliases(workload: Workload) -> tuple[str, ...]:
 def match_workloads(ref: AppRef, workloads: Sequence[Workload]) -> tuple[Workload, ...]:
     """Return the workloads that a reference means.
 
-    By kind and name; else the app as `group_into_apps` groups it, so that every command means the same workloads; else by one
-    of the narrower app labels, else by name.
+    By kind and name; else the app as `group_into_apps` groups it, so that every command means the same workloads; else
+    by one of the narrower app labels, else by name.
     """
     if ref.kind is not None:
         return tuple(workload for workload in workloads if workload.kind is ref.kind and workload.name == ref.name)

@@ -192,8 +192,8 @@ class Events(Protocol):
     ) -> tuple[Event, ...]:
         """Return the events of a namespace, newest last; for None, of all namespaces within reach.
 
-        `subjects` keeps those of these (kind, name) pairs, `skip_reasons` skips these reasons, `warnings` keeps only warnings.
-        `skip` is asked about the (kind, name) of each event as it arrives.
+        `subjects` keeps those of these (kind, name) pairs, `skip_reasons` skips these reasons, `warnings` keeps only
+        warnings. `skip` is asked about the (kind, name) of each event as it arrives.
         """
         ...
 

@@ -16,8 +16,8 @@ class Request:
     into its form.
 
     `id` is unique per delivery; `channel` selects the policy's defaults. `route` is opaque data that the front end
-    needs to reply. `thread_key` is the key of the thread's parent message, if any. `is_shared` means that others read the
-    conversation, so a reply may be private.
+    needs to reply. `thread_key` is the key of the thread's parent message, if any. `is_shared` means that others read
+    the conversation, so a reply may be private.
     """
 
     id: str

@@ -94,9 +94,9 @@ class ActionRecord:
     """One action: who requested what and when (`actor`, `created`), who approved (`votes`), and when it ran (`began`).
 
     `fingerprint` identifies the previewed plan. `request` is the request whose message reports the action (after a
-    decision, the click's); `card` is the one whose message showed it while it waited. `resume_state` is what another process
-    needs to resume it. `epoch` increases with each lease holder and fences off earlier ones. For each write that may
-    have been sent, `prior_action_ids` has the action id that was on the object before.
+    decision, the click's); `card` is the one whose message showed it while it waited. `resume_state` is what another
+    process needs to resume it. `epoch` increases with each lease holder and fences off earlier ones. For each write
+    that may have been sent, `prior_action_ids` has the action id that was on the object before.
 
     The policy judged it by `risk`, `names` (of the app and its workloads) and `restores`. It waits until `expires`, by
     the clock of the database; `approvers` says who was asked. `break_glass` is why nobody was asked, and `reviewed` who
@@ -201,7 +201,8 @@ class AuditQuery:
     """Which records are asked for: from `since` (included) to `until` (not), the newest `limit` of them.
 
     `places` keeps those of these places (with `*` as a wildcard; no namespace = all), `action` those of one, `actor`
-    those of a person by id or name, `word` those whose line holds it. `whole_actions` adds all other records of their actions.
+    those of a person by id or name, `word` those whose line holds it. `whole_actions` adds all other records of their
+    actions.
     """
 
     since: datetime | None = None

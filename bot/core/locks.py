@@ -226,7 +226,10 @@ def describe_lock(lock: ChangeLock, now: datetime) -> str:
     recurrence = f", {describe_weekly_window(lock.week, zone)}" if lock.week else ""
     if lock.since > now:
         begins = format_time(lock.since, zone, now)
-        return f"{lock.subject} will be frozen by @{lock.owner.name} from {begins} until {until}{recurrence}: {lock.reason}"
+        return (
+            f"{lock.subject} will be frozen by @{lock.owner.name} from {begins} until {until}{recurrence}: "
+            f"{lock.reason}"
+        )
     return f"{lock.subject} is frozen by @{lock.owner.name} until {until}{recurrence}: {lock.reason}"
 
 

@@ -40,8 +40,8 @@ class Message:
 class OutgoingMessage:
     """A message for a front end to post, or to edit if it has a `handle` (the front end's id of the posted message).
 
-    The first word of a handle identifies the message in its channel. `may_have_arrived` means that an earlier attempt may have
-    arrived.
+    The first word of a handle identifies the message in its channel. `may_have_arrived` means that an earlier attempt
+    may have arrived.
     """
 
     message: Message

@@ -119,7 +119,8 @@ class ClusterWrite:
 class StateWrite:
     """One write to the bot's own state. The owning module interprets the body (`locks.py` for locks and freezes).
 
-    The target's apiVersion is `INTERNAL_API_VERSION`; `expects` is compared with what is kept, in the transaction that writes.
+    The target's apiVersion is `INTERNAL_API_VERSION`; `expects` is compared with what is kept, in the transaction that
+    writes.
     """
 
     target: ObjectRef
@@ -185,9 +186,9 @@ class ObjectChange:
 class UndoInfo:
     """What an undo takes back.
 
-    `action` is the id of ours that made the change, "" for another tool's. `also_gated_as` is the command whose change the undo
-    makes itself: its gates apply. It is empty for the return to the last good version, which has a rule of its own.
-    `left` are the names of the revisions that it leaves.
+    `action` is the id of ours that made the change, "" for another tool's. `also_gated_as` is the command whose change
+    the undo makes itself: its gates apply. It is empty for the return to the last good version, which has a rule of its
+    own. `left` are the names of the revisions that it leaves.
     """
 
     action: str = ""
@@ -199,8 +200,8 @@ class UndoInfo:
 class Effect:
     """What a plan does at one place, for the policy and the locks. `actions/effects.py` finds them for every plan.
 
-    `names` are the objects' and their apps'. `also_gated_as` are the other commands that make such a change: their gates
-    apply too. An effect without a namespace takes a grant for the whole cluster.
+    `names` are the objects' and their apps'. `also_gated_as` are the other commands that make such a change: their
+    gates apply too. An effect without a namespace takes a grant for the whole cluster.
     """
 
     place: Place
@@ -230,9 +231,10 @@ class Plan:
     `undo` is the command line behind the Undo button, empty where there is none. `restores` tells that it goes back to
     the last good revision and no further: to one that we saw healthy. `mentions` are people to notify of its success.
 
-    `previous_values` are the fields that it writes and that no revision keeps (replicas, configuration), with what they hold
-    now: they are stored with the action, and its command's `plan_config_undo` plans from them. An undo sets `undoes`.
-    `concerns` are workloads that a change of other objects is about (an autoscaler's): their history tells of it.
+    `previous_values` are the fields that it writes and that no revision keeps (replicas, configuration), with what they
+    hold now: they are stored with the action, and its command's `plan_config_undo` plans from them. An undo sets
+    `undoes`. `concerns` are workloads that a change of other objects is about (an autoscaler's): their history tells of
+    it.
     """
 
     summary: str

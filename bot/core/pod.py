@@ -33,9 +33,10 @@ class Terminated:
 class ContainerState:
     """One container of a pod: at most one of `waiting` and `terminated` is set, neither while it runs.
 
-    `last_termination` is the termination before the current state; `image_id` names what was pulled, "" before that. `running_since` is
-    since when it runs. A `sidecar` is an init container that runs as long as its pod; `started` tells that it lets the
-    others start. `volumes` are the images that it mounts as volumes: the kubelet reports their troubles as its own.
+    `last_termination` is the termination before the current state; `image_id` names what was pulled, "" before that.
+    `running_since` is since when it runs. A `sidecar` is an init container that runs as long as its pod; `started`
+    tells that it lets the others start. `volumes` are the images that it mounts as volumes: the kubelet reports their
+    troubles as its own.
     """
 
     name: str
@@ -67,9 +68,10 @@ class Pod:
     `message` tell why it failed. `default_container` is the one that its annotation names for kubectl, "" for none.
 
     `app_kind` and `app` name what the pod belongs to: the Deployment instead of its ReplicaSet, else the controller;
-    "" for a pod of its own. `scheduled_at` is when the scheduler last decided on it, `ready_changed_at` when it became ready or ceased
-    to be. `deletion_deadline` is when a deleted pod should be gone. `disruption_reason` is why something ends it on purpose
-    (EvictionByEvictionAPI, PreemptionByScheduler …). `claims` are the volume claims that it mounts.
+    "" for a pod of its own. `scheduled_at` is when the scheduler last decided on it, `ready_changed_at` when it became
+    ready or ceased to be. `deletion_deadline` is when a deleted pod should be gone. `disruption_reason` is why
+    something ends it on purpose (EvictionByEvictionAPI, PreemptionByScheduler …). `claims` are the volume claims that
+    it mounts.
 
     A compact pod, of which health keeps thousands, has no labels, and its messages are cut to one short line.
     """

@@ -15,8 +15,8 @@ from bot.core.sanitized_reply import sanitize_reply
 class Responder:
     """Sends replies to the conversation of one request, under its key.
 
-    A message about an action's step is built first (`build_message`), stored in that step's transaction, then delivered. So a
-    step is announced if and only if it happened.
+    A message about an action's step is built first (`build_message`), stored in that step's transaction, then
+    delivered. So a step is announced if and only if it happened.
     """
 
     key: str

@@ -150,7 +150,8 @@ async def explain_unlisted_kinds(
 ) -> Forbidden | None:
     """Explain which workload kinds this person may not list; None if there are none.
 
-    Lists skip such kinds silently. Kinds that have a result or were `listed_kinds` are not checked; "" is the whole cluster.
+    Lists skip such kinds silently. Kinds that have a result or were `listed_kinds` are not checked; "" is the whole
+    cluster.
     """
     readable_kinds = {*listed_kinds, *(workload.kind for workload in workloads)}
     absent = {list_(kind.full_name): kind.resource for kind in WorkloadKind if kind not in readable_kinds}

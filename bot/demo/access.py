@@ -133,7 +133,8 @@ class Access:
         qualified = f"{attributes.resource}.{attributes.group}" if attributes.group else attributes.resource
         subject = f'{qualified} "{attributes.name}"' if attributes.name else qualified
         raise Forbidden(
-            f'{subject} is forbidden: User "{user.name}" cannot {attributes.verb} resource "{attributes.full_resource}" in API '
+            f'{subject} is forbidden: User "{user.name}" cannot {attributes.verb} resource '
+            f'"{attributes.full_resource}" in API '
             f'group "{attributes.group}"{scope_text}{because}',
             resource=qualified,
             name=attributes.name,
@@ -186,7 +187,8 @@ class Access:
                 continue
             namespace_suffix = f"/{namespace}" if kind == "RoleBinding" else ""
             source = (
-                f'RBAC: allowed by {kind} "{get_name(binding)}{namespace_suffix}" of {role["kind"]} "{role["name"]}" to '
+                f'RBAC: allowed by {kind} "{get_name(binding)}{namespace_suffix}" of {role["kind"]} '
+                f'"{role["name"]}" to '
                 f'{subject["kind"]} "{subject["name"]}"'
             )
             for rule in role_object.get("rules") or ():

@@ -95,13 +95,17 @@ KINDS: tuple[ServedKind, ...] = (
     ServedKind("", "v1", "resourcequotas", "ResourceQuota", ("quota",), subresources=_STATUS),
     ServedKind("", "v1", "secrets", "Secret", selectable=frozenset({"type"})),
     ServedKind("", "v1", "serviceaccounts", "ServiceAccount", ("sa",)),
-    ServedKind("", "v1", "services", "Service", ("svc",), True, _STATUS, _ALL, frozenset({"spec.clusterIP", "spec.type"})),
+    ServedKind(
+        "", "v1", "services", "Service", ("svc",), True, _STATUS, _ALL, frozenset({"spec.clusterIP", "spec.type"})
+    ),
     ServedKind("apps", "v1", "controllerrevisions", "ControllerRevision"),
     ServedKind("apps", "v1", "daemonsets", "DaemonSet", ("ds",), True, _STATUS, _ALL),
     ServedKind("apps", "v1", "deployments", "Deployment", ("deploy",), True, _SCALED, _ALL),
     ServedKind("apps", "v1", "replicasets", "ReplicaSet", ("rs",), True, _SCALED, _ALL),
     ServedKind("apps", "v1", "statefulsets", "StatefulSet", ("sts",), True, _SCALED, _ALL),
-    ServedKind("authentication.k8s.io", "v1", "selfsubjectreviews", "SelfSubjectReview", namespaced=False, verbs=_CREATE_ONLY),
+    ServedKind(
+        "authentication.k8s.io", "v1", "selfsubjectreviews", "SelfSubjectReview", namespaced=False, verbs=_CREATE_ONLY
+    ),
     ServedKind(
         "authorization.k8s.io", "v1", "localsubjectaccessreviews", "LocalSubjectAccessReview", verbs=_CREATE_ONLY
     ),
@@ -114,9 +118,12 @@ KINDS: tuple[ServedKind, ...] = (
         namespaced=False, verbs=_CREATE_ONLY,
     ),
     ServedKind(
-        "authorization.k8s.io", "v1", "subjectaccessreviews", "SubjectAccessReview", namespaced=False, verbs=_CREATE_ONLY
+        "authorization.k8s.io", "v1", "subjectaccessreviews", "SubjectAccessReview",
+        namespaced=False, verbs=_CREATE_ONLY,
     ),
-    ServedKind("autoscaling", "v2", "horizontalpodautoscalers", "HorizontalPodAutoscaler", ("hpa",), True, _STATUS, _ALL),
+    ServedKind(
+        "autoscaling", "v2", "horizontalpodautoscalers", "HorizontalPodAutoscaler", ("hpa",), True, _STATUS, _ALL
+    ),
     ServedKind(
         "autoscaling.k8s.io", "v1", "verticalpodautoscalers", "VerticalPodAutoscaler", ("vpa",),
         subresources=_STATUS, is_custom=True,

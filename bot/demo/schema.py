@@ -242,7 +242,8 @@ def _decode_scalar(kind: str, value: Any, location: _FieldLocation) -> Any:
             bits = 31 if kind == "int" else 63
             if not -(2**bits) <= value < 2**bits:
                 raise BadRequest(
-                    f"json: cannot unmarshal number {value} into Go struct field {_format_go_field(location)} of type {_GO[kind]}"
+                    f"json: cannot unmarshal number {value} into Go struct field {_format_go_field(location)} of "
+                    f"type {_GO[kind]}"
                 )
             return int(value)
         case "bool":

@@ -116,7 +116,8 @@ class SchemaReducer:
         required = set(definition.get("required", ()))
         go_fields = self._go_types.parse_fields(full)
         fields = [
-            f"{name}:{self._render_shape(shape)}{_render_wire_marks(go_fields.get(name))}{'!' if name in required else ''}"
+            f"{name}:{self._render_shape(shape)}{_render_wire_marks(go_fields.get(name))}"
+            f"{'!' if name in required else ''}"
             for name, shape in sorted(definition.get("properties", {}).items())
         ]
         atomic = "^" if definition.get("x-kubernetes-map-type") == "atomic" else ""

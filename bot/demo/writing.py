@@ -288,7 +288,8 @@ def _check_unknown_fields(
             return []
         case other:
             raise Invalid(
-                f'{request.kind.kind} "" is invalid: fieldValidation: Unsupported value: "{other}": supported values: "", '
+                f'{request.kind.kind} "" is invalid: fieldValidation: Unsupported value: "{other}": '
+                'supported values: "", '
                 '"Ignore", "Strict", "Warn"'
             )
 

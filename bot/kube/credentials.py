@@ -64,10 +64,12 @@ class AuthConfig:
 
 
 class Credentials:
-    """The credentials of one cluster. Call `get_authorization()` before each request: it renews them and `ssl` when due.
+    """The credentials of one cluster.
 
-    `read_config` loads the current settings. It is called again after the cluster rejects them, because the kubeconfig may
-    have changed.
+    Call `get_authorization()` before each request: it renews them and `ssl` when due.
+
+    `read_config` loads the current settings. It is called again after the cluster rejects them, because the kubeconfig
+    may have changed.
     """
 
     ssl: ssl.SSLContext

@@ -153,7 +153,8 @@ def translate_exception(error: BaseException, request: KubeRequest, cluster: str
             return Unavailable(f"{cluster} cannot be reached: no connection in time.", hint=_NETWORK_HINT)
         case TimeoutError() if request.changes:
             return TimedOut(
-                f"{cluster} did not answer in time; whether {describe_target(request, cluster)} was changed is not known yet."
+                f"{cluster} did not answer in time; "
+                f"whether {describe_target(request, cluster)} was changed is not known yet."
             )
         case TimeoutError():
             return TimedOut(f"{cluster} did not answer in time.", hint="Try again in a moment.")
@@ -188,7 +189,8 @@ def translate_exception(error: BaseException, request: KubeRequest, cluster: str
             )
         case _ if request.changes:
             return TimedOut(
-                f"The connection to {cluster} broke before its answer came; whether {describe_target(request, cluster)} "
+                f"The connection to {cluster} broke before its answer came; "
+                f"whether {describe_target(request, cluster)} "
                 "was changed is not known yet."
             )
         case _:
@@ -199,7 +201,8 @@ def build_unreadable_error(cluster: str, request: KubeRequest) -> Unavailable:
     """A success whose body is not what the API promises: something else answered."""
     if request.changes:
         return TimedOut(
-            f"What answered for {cluster} is not the Kubernetes API; whether {describe_target(request, cluster)} was changed "
+            f"What answered for {cluster} is not the Kubernetes API; "
+            f"whether {describe_target(request, cluster)} was changed "
             "is not known yet."
         )
     return Unavailable(

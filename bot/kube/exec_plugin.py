@@ -116,7 +116,8 @@ class ExecPlugin:
 
     def _build_error(self, problem: str, *, hint: str = "") -> Unavailable:
         return Unavailable(
-            f"The credential plugin {sanitize_text(Path(self.command[0]).name, 60)} of the context {self.context} {problem}.",
+            f"The credential plugin {sanitize_text(Path(self.command[0]).name, 60)} of the context "
+            f"{self.context} {problem}.",
             hint=sanitize_text(hint) or "Run the same kubectl command by hand: it calls this plugin too.",
         )
 

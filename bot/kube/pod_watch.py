@@ -70,7 +70,9 @@ PodWatchEvent: TypeAlias = PodChange | PodsSynced
 
 
 class PodWatch:
-    """The pods of one namespace, or of a whole cluster where it is "", by uid. They live while `iter_updates` is iterated.
+    """The pods of one namespace, or of a whole cluster where it is "", by uid.
+
+    They live while `iter_updates` is iterated.
 
     Outside the caller's reach nothing is kept.
     """
@@ -96,7 +98,10 @@ class PodWatch:
 
     @property
     def last_event_at(self) -> datetime | None:
-        """When the cluster last sent anything. A working watch receives something at least every `WatchTimeouts.seconds`."""
+        """When the cluster last sent anything.
+
+        A working watch receives something at least every `WatchTimeouts.seconds`.
+        """
         return self._last_event_at
 
     @property

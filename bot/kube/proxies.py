@@ -31,7 +31,9 @@ class Proxy:
 
 
 def choose_proxy(server: str, proxy_url: str, environment: Mapping[str, str]) -> Proxy | None:
-    """Return the proxy for a server's address. `proxy_url` is the kubeconfig's `proxy-url`, which no NO_PROXY overrules.
+    """Return the proxy for a server's address.
+
+    `proxy_url` is the kubeconfig's `proxy-url`, which no NO_PROXY overrules.
 
     Raises Refused for a proxy that cannot be used.
     """

@@ -129,7 +129,10 @@ def _describe_policy_only_limit(
     names = [person.name for person in policy.people if person.id in holders and person.id not in unrestricted]
     if not names:
         return ""
-    return f"The policy alone keeps {', '.join(names)} {restriction}: for the cluster, all who hold the role are one group."
+    return (
+        f"The policy alone keeps {', '.join(names)} {restriction}: for the cluster, "
+        "all who hold the role are one group."
+    )
 
 
 def _list_users(policy: Policy, cluster: str, role_names: Sequence[str]) -> list[str]:

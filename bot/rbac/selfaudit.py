@@ -91,7 +91,8 @@ async def refuse_overprivileged(
     """Ask every cluster at once, before serving requests. Return those that could not be asked, which are barred.
 
     Raises Forbidden where a login may do too much; with `allowed` that is only told, and nothing is barred.
-    `namespaces` are asked besides, for rights that a Role gives (`list_named_namespaces`); at most five seconds a cluster.
+    `namespaces` are asked besides, for rights that a Role gives (`list_named_namespaces`); at most five seconds a
+    cluster.
     """
     errors = await _check_clusters(clusters, clusters.names, namespaces)
     excess = {cluster: error for cluster, error in errors.items() if isinstance(error, Forbidden)}

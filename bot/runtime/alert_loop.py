@@ -46,8 +46,8 @@ async def watch_for_alerts(
 ) -> None:
     """Check the clusters until cancelled, unless another replica does, and put alert messages into the outbox.
 
-    `wake_outbox` is called when messages wait there, and `record_event` when something fails; `observer` is the identity that reads
-    the clusters.
+    `wake_outbox` is called when messages wait there, and `record_event` when something fails; `observer` is the
+    identity that reads the clusters.
     """
     access = RouteAccess(policy, directory, clusters, registry, check_channel, observer)
     writer = AlertWriter(store.ledger, lambda group: policy().build_group_mention(group, "please look at this."))

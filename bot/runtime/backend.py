@@ -105,9 +105,9 @@ class Service:
         """Return the key of our message that a thread belongs to, "" for other messages. Raises StoreUnavailable."""
         return await self._outbox.find_key(channel, thread)
 
-    async def drain(self, timeout: float) -> None:
+    async def drain(self, time_limit: float) -> None:
         """Stop taking requests, and give running ones this many seconds to finish."""
-        await self._worker.drain(timeout)
+        await self._worker.drain(time_limit)
 
 
 @asynccontextmanager
@@ -124,8 +124,8 @@ async def open_service(
 ) -> AsyncIterator[Service]:
     """Serve during the block; `emit` takes the signed checkpoints.
 
-    `build_poster` builds the front end's sender from the store, `build_directory` builds the Slack directory for the policy, and
-    `check_channel` returns why a channel must not be posted to.
+    `build_poster` builds the front end's sender from the store, `build_directory` builds the Slack directory for the
+    policy, and `check_channel` returns why a channel must not be posted to.
 
     Raises BadPolicy, StoreUnavailable, and Forbidden where the bot's own login may do too much.
     """

@@ -31,8 +31,8 @@ from bot.store.engine import Store
 class Digests:
     """Posts the digests that are due, and samples the clusters.
 
-    `wake_outbox` is called when messages wait in the outbox, and `record_event` for each digest that was posted, paused or failed;
-    `observer` is the identity that reads the clusters.
+    `wake_outbox` is called when messages wait in the outbox, and `record_event` for each digest that was posted, paused
+    or failed; `observer` is the identity that reads the clusters.
     """
 
     def __init__(

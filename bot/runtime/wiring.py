@@ -58,8 +58,8 @@ async def connect_clusters(
 ) -> AsyncIterator[KubeClusters]:
     """Open these clusters. If none can be opened, raise the first one's error.
 
-    With a policy (`guard_policy`), ask each cluster first whether the bot's own login may do too much, and raise Forbidden
-    then; one that cannot be asked is barred until it answers.
+    With a policy (`guard_policy`), ask each cluster first whether the bot's own login may do too much, and raise
+    Forbidden then; one that cannot be asked is barred until it answers.
     """
     async with AsyncExitStack() as stack:
         clusters = await open_clusters(settings, sources, concurrency=concurrency)

@@ -144,7 +144,8 @@ class HomeTab:
             )
         newest = list(reversed(running[-_MAX_RUNNING:]))
         lines = [
-            f"`{audit_record.line}` in {audit_record.place}, by @{audit_record.actor.name}, {format_ago(audit_record.at, now)}"
+            f"`{audit_record.line}` in {audit_record.place}, by @{audit_record.actor.name}, "
+            f"{format_ago(audit_record.at, now)}"
             for audit_record in newest
         ]
         rest = f"\nand {len(running) - len(newest)} more" if len(running) > len(newest) else ""

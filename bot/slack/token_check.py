@@ -23,8 +23,8 @@ _REINSTALL_HINT: Final = (
     "Add what is missing under OAuth & Permissions (`steersman manifest` has all), then press Reinstall to Workspace: "
     "until the app is installed again, its token may do no more than before."
 )
-_BOT_TOKEN_HINT: Final = "On the app's page: OAuth & Permissions, Bot User OAuth Token (xoxb-…)."
-_APP_TOKEN_HINT: Final = (
+_BOT_KEY_HINT: Final = "On the app's page: OAuth & Permissions, Bot User OAuth Token (xoxb-…)."
+_APP_KEY_HINT: Final = (
     "On the app's page: Basic Information, App-Level Tokens, with the scope connections:write (xapp-…)."
 )
 
@@ -49,14 +49,14 @@ def check_tokens(
     `search_hint` tells where a token that is not set was looked for.
     """
     if not bot_token:
-        raise UsageError("STEERSMAN_SLACK_BOT_TOKEN is not set.", hint=f"{_BOT_TOKEN_HINT} {search_hint}".strip())
+        raise UsageError("STEERSMAN_SLACK_BOT_TOKEN is not set.", hint=f"{_BOT_KEY_HINT} {search_hint}".strip())
     if bot_token.startswith("xapp-"):
-        raise UsageError("STEERSMAN_SLACK_BOT_TOKEN holds an app-level token (xapp-…).", hint=_BOT_TOKEN_HINT)
+        raise UsageError("STEERSMAN_SLACK_BOT_TOKEN holds an app-level token (xapp-…).", hint=_BOT_KEY_HINT)
     if not bot_token.startswith("xoxb-"):
-        raise UsageError("STEERSMAN_SLACK_BOT_TOKEN holds no bot token.", hint=_BOT_TOKEN_HINT)
+        raise UsageError("STEERSMAN_SLACK_BOT_TOKEN holds no bot token.", hint=_BOT_KEY_HINT)
     if app_token is not None and not app_token.startswith("xapp-"):
         state = "holds no app-level token" if app_token else "is not set"
-        hint = f"{_APP_TOKEN_HINT} {'' if app_token else search_hint}".strip()
+        hint = f"{_APP_KEY_HINT} {'' if app_token else search_hint}".strip()
         raise UsageError(f"STEERSMAN_SLACK_APP_TOKEN {state}, and Socket Mode needs it.", hint=hint)
     if signing_secret is not None and not signing_secret:
         raise UsageError(
@@ -80,7 +80,7 @@ async def fetch_installation(bot_token: str, base_url: str) -> TokenInfo:
         bot_name=str(get_path(identity, "user") or ""),
     )
     if not (bot and installation.workspace and installation.app and installation.bot):
-        raise Refused("The bot token does not belong to an app.", hint=_BOT_TOKEN_HINT)
+        raise Refused("The bot token does not belong to an app.", hint=_BOT_KEY_HINT)
     scopes = frozenset(scope.strip() for scope in headers.get("X-OAuth-Scopes", "").split(",") if scope.strip())
     return TokenInfo(installation, scopes, _parse_date_header(headers.get("Date", "")))
 
@@ -154,7 +154,7 @@ def _translate_error_code(method: str, code: str, needed: str) -> SteersmanError
     """Translate Slack's error code into a message and a hint."""
     is_app_token = method == "apps.connections.open"
     name = "STEERSMAN_SLACK_APP_TOKEN" if is_app_token else "STEERSMAN_SLACK_BOT_TOKEN"
-    hint = _APP_TOKEN_HINT if is_app_token else _BOT_TOKEN_HINT
+    hint = _APP_KEY_HINT if is_app_token else _BOT_KEY_HINT
     match code:
         case "invalid_auth" | "not_authed" | "token_expired" | "token_revoked" | "account_inactive":
             return Refused(f"Slack does not know the token in {name} ({code}).", hint=hint)

@@ -84,8 +84,8 @@ async def open_store(
     `owner` names this process and no other, past ones included; `lease` is how long it may be silent before others take
     its work up; without `outbox` (a console) the messages of a step are not kept. `timeout` is the deadline of each
     transaction. `readonly` changes nothing and takes no lock. `shared` lets several processes of one machine use a
-    SQLite file, as they always may a PostgreSQL. `on_commit` is told what this process committed. Raises StoreUnavailable
-    with a hint.
+    SQLite file, as they always may a PostgreSQL. `on_commit` is told what this process committed. Raises
+    StoreUnavailable with a hint.
     """
     address = _parse_url(url)
     write_queue: WriteQueue | None = None

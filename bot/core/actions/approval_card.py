@@ -25,7 +25,10 @@ _TONES = {
 
 
 def build_approval_card(record: ActionRecord, requirement: NeedsApproval | None = None, *extra_parts: Part) -> Reply:
-    """Return the card that asks for approval. `requirement` is the policy's decision; `extra_parts` appears above the buttons."""
+    """Return the card that asks for approval.
+
+    `requirement` is the policy's decision; `extra_parts` appears above the buttons.
+    """
     subject = f"{record.summary} in {record.place}"
     mentions = [part for part in extra_parts if isinstance(part, Mention)]
     approvers = tuple(actor.id for part in mentions for actor in (*part.people, *part.members))

@@ -1,7 +1,7 @@
 """Who has agreed to an action that waits, and whether that is enough: the pure part of an approval.
 
-People are compared across their accounts (`Policy.is_same_person`), so nobody can approve their own request or vote twice.
-The current policy applies, not the one at the time of the request.
+People are compared across their accounts (`Policy.is_same_person`), so nobody can approve their own request or vote
+twice. The current policy applies, not the one at the time of the request.
 """
 
 from dataclasses import replace

@@ -50,7 +50,8 @@ _SILENCE_DURATION: Final = timedelta(minutes=10)
 class NodeDrain:
     """The `Follower` for one drain. `_block_reasons` says for each pod, by uid, why its eviction was refused.
 
-    `_initial_pods` are the pods of its first look, by uid; `_remaining_pods` those of them that are still there; `_new_pods` all others.
+    `_initial_pods` are the pods of its first look, by uid; `_remaining_pods` those of them that are still there;
+    `_new_pods` all others.
     """
 
     running: RunningAction
@@ -68,7 +69,10 @@ class NodeDrain:
     async def follow(
         self, writes: tuple[TrackedWrite, ...], on_update: OnUpdate, on_ending: OnEnding
     ) -> tuple[FollowResult, ...]:
-        """Evict until the pods are gone, the drain is stopped, or `total` has passed. `on_update` gets each new state."""
+        """Evict until the pods are gone, the drain is stopped, or `total` has passed.
+
+        `on_update` gets each new state.
+        """
         tracked_write, last_update = writes[0], None
         last_progress_at = self.clock.now()
         while True:

@@ -82,8 +82,8 @@ class Executor:
     ) -> tuple[AppliedStep, ...]:
         """Carry out the steps in order, a stamp each.
 
-        Raises `Interrupted` at the first failed step; earlier steps are not rolled back. Exceptions from the `confirm_lease`
-        callback propagate.
+        Raises `Interrupted` at the first failed step; earlier steps are not rolled back. Exceptions from the
+        `confirm_lease` callback propagate.
         """
         done: list[AppliedStep] = []
         for number, (write, write_ids) in enumerate(zip(plan.steps, step_write_ids, strict=True)):

@@ -54,7 +54,8 @@ class AppliedStep:
 class Resumption:
     """How to resume a plan: why further writes are forbidden, if they are, and which writes may have been sent.
 
-    For an object without an action id, `is_overtaken` returns whether another action of ours may have written to it since.
+    For an object without an action id, `is_overtaken` returns whether another action of ours may have written to it
+    since.
     """
 
     refusal: Forbidden | Refused | None

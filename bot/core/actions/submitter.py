@@ -369,9 +369,9 @@ class ActionSubmitter:
         )
 
     async def _build_waiting_record(
-        self, record: ActionRecord, proposal: Proposal, state: ActionState, timeout: timedelta
+        self, record: ActionRecord, proposal: Proposal, state: ActionState, time_limit: timedelta
     ) -> ActionRecord:
-        expires = await self._ledger.now() + timeout
+        expires = await self._ledger.now() + time_limit
         resume_state = ResumeState(proposal, ()).to_json()
         return replace(
             record, state=state, expires=expires, card=record.card or record.request, resume_state=resume_state

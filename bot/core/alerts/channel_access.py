@@ -34,8 +34,8 @@ class RouteAccess:
     async def authorize_reader(self, route: AlertRoute, *, unreadable: bool = False) -> Reader:
         """Return a reader as the owner of a route, who may read all of its place.
 
-        A `unreadable` cluster cannot be asked what it lets them read, so the policy alone decides. Raises Forbidden where
-        the channel may not be told any more, Unavailable where that cannot be found out now.
+        A `unreadable` cluster cannot be asked what it lets them read, so the policy alone decides. Raises Forbidden
+        where the channel may not be told any more, Unavailable where that cannot be found out now.
         """
         place = route.place
         if refusal := await self.check_channel(route.channel):

@@ -35,8 +35,8 @@ class AlertFinding:
     """What one rule found.
 
     `title` fits a headline, `sentence` explains it, and `line` is the command that helps. It has lasted since `since`
-    (None where the cluster does not tell), and counts after `pending_for`. `values` are what the rule looked at, and `pod` is
-    one that it was seen on.
+    (None where the cluster does not tell), and counts after `pending_for`. `values` are what the rule looked at, and
+    `pod` is one that it was seen on.
     """
 
     rule: str
@@ -54,8 +54,8 @@ class AlertFinding:
 class FindingGroup:
     """Everything that is wrong with one thing now: the finding that explains the others first.
 
-    `affects` is in trouble because of it: the workloads on a lost node. `shared_cause` is what others may fail on too (a
-    registry, a missing Secret).
+    `affects` is in trouble because of it: the workloads on a lost node. `shared_cause` is what others may fail on too
+    (a registry, a missing Secret).
     """
 
     subject: AlertSubject
@@ -69,9 +69,9 @@ class FindingGroup:
 class Observation:
     """One observation of a cluster.
 
-    `finding_groups` have lasted long enough to alert. `pending` subjects are unhealthy, but not for long enough yet; the
-    first of them counts from `due`. `unassessed_rules` rules lack data, so their findings cannot be resolved. `read_error` is why
-    the cluster cannot be read, since `unreadable_since`.
+    `finding_groups` have lasted long enough to alert. `pending` subjects are unhealthy, but not for long enough yet;
+    the first of them counts from `due`. `unassessed_rules` rules lack data, so their findings cannot be resolved.
+    `read_error` is why the cluster cannot be read, since `unreadable_since`.
 
     `workloads` lists all workloads, or is None if unknown. `stopped` has those scaled to 0, with the tool that did it
     ("" if unknown).
@@ -133,8 +133,8 @@ class Incident:
     """Everything that is or was wrong with one thing, from its first finding until it has stayed well.
 
     `opened` is when it was first reported, and `returned` when it reopened. `healthy_since` is since when it has had no
-    findings, or None. `caused_by` names its current cause. `resolution` is how it was `resolved`; if its workload was stopped,
-    `ended_by` names the person or tool.
+    findings, or None. `caused_by` names its current cause. `resolution` is how it was `resolved`; if its workload was
+    stopped, `ended_by` names the person or tool.
     """
 
     id: str
@@ -181,7 +181,8 @@ class Storm:
 class AlertState:
     """All that is known of one cluster's incidents: the open ones, and those that may still come back.
 
-    `first_observed` is the time of the first observation; problems found then are not new. `version` counts the stored updates.
+    `first_observed` is the time of the first observation; problems found then are not new. `version` counts the stored
+    updates.
     """
 
     cluster: str

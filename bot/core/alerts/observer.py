@@ -60,7 +60,8 @@ class FollowedPods(Protocol):
 class AlertObserver:
     """Finds incidents and tells channels of them. One of all replicas runs it.
 
-    `wake_outbox` is called when messages wait in the outbox. `report_error` gets a cluster's errors. `follow_pods` watches its pods.
+    `wake_outbox` is called when messages wait in the outbox. `report_error` gets a cluster's errors. `follow_pods`
+    watches its pods.
     """
 
     clusters: Clusters

@@ -9,12 +9,13 @@ from typing import Self
 class AlertTiming:
     """The delays for opening, resolving and reporting incidents.
 
-    An incident is over when it has been well for `recovery_period`, or `crash_recovery_period` where containers crashed: the kubelet
-    forgets its back-off after ten minutes. Within `reopen_window` it comes back instead of beginning again. `unreadable_after` is how
-    long a cluster may be unreadable before that is told. More than `storm_threshold` new ones within `storm_window` share one message.
+    An incident is over when it has been well for `recovery_period`, or `crash_recovery_period` where containers
+    crashed: the kubelet forgets its back-off after ten minutes. Within `reopen_window` it comes back instead of
+    beginning again. `unreadable_after` is how long a cluster may be unreadable before that is told. More than
+    `storm_threshold` new ones within `storm_window` share one message.
 
-    Clusters are read at the interval `poll_interval`, and when a finding becomes due. The rules' hold times are divided by
-    `speedup`.
+    Clusters are read at the interval `poll_interval`, and when a finding becomes due. The rules' hold times are divided
+    by `speedup`.
     """
 
     poll_interval: timedelta = timedelta(seconds=30)

@@ -204,7 +204,10 @@ def describe_report(report: VerificationReport) -> tuple[str, ...]:
 def _describe_finding(finding: ChainFinding) -> str:
     match finding:
         case HashMismatch(seq, at):
-            return f"Record {seq} of {_format_time(at)} does not fit: it or the one before it was changed, put in or moved."
+            return (
+                f"Record {seq} of {_format_time(at)} does not fit: it or the one before it was changed, "
+                "put in or moved."
+            )
         case MissingRecords(first, last) if first == last:
             return f"Record {first} is missing."
         case MissingRecords(first, last):
@@ -220,7 +223,10 @@ def _describe_finding(finding: ChainFinding) -> str:
         case TruncatedChain(last, expected, 0):
             return f"The audit ends at record {last}, and the database has counted {expected}: the end was cut off."
         case TruncatedChain(last, expected, checkpoint):
-            return f"The audit ends at record {last}, and checkpoint {checkpoint} has seen {expected}: the end was cut off."
+            return (
+                f"The audit ends at record {last}, and checkpoint {checkpoint} has seen {expected}: "
+                "the end was cut off."
+            )
         case UntrustedCheckpoint(checkpoint):
             return f"Checkpoint {checkpoint} is not signed by this key, so it proves nothing."
         case other:

@@ -36,7 +36,10 @@ def _check_replica_bounds(workload: Workload, spec: Json, prefix: str) -> Iterat
         start = f"`{prefix} scale {workload.label} {minimum}`"
         yield f"{workload.label} is scaled to 0, where an autoscaler does nothing. Start it with {start}."
     elif not minimum <= replicas <= maximum:
-        yield f"{workload.label} has {replicas} now: the autoscaler sets {minimum if replicas < minimum else maximum} soon."
+        yield (
+            f"{workload.label} has {replicas} now: "
+            f"the autoscaler sets {minimum if replicas < minimum else maximum} soon."
+        )
 
 
 def check_fixed_replicas(workload: Workload) -> Iterator[str]:
@@ -90,8 +93,10 @@ def check_vertical_conflicts(workload: Workload, spec: Json, vertical: Sequence[
         ]
         if both:
             yield (
-                f"The vertical autoscaler `{vertical_autoscaler.name}` changes the {' and '.join(both)} requests of {workload.label} "
-                f"(mode {vertical_autoscaler.mode}), by which this one scales: they work against each other. Set its mode to Off."
+                f"The vertical autoscaler `{vertical_autoscaler.name}` changes the {' and '.join(both)} requests "
+                f"of {workload.label} "
+                f"(mode {vertical_autoscaler.mode}), by which this one scales: they work against each other. "
+                "Set its mode to Off."
             )
 
 

@@ -29,7 +29,8 @@ def explain_replicas(manifest: Json, replicas: int, now: datetime) -> ScalingRea
     for condition in (able, active):
         if get_text(condition, "status") == "False":
             return ScalingReason(
-                f"The autoscaler does not work{_format_condition_age(condition, now)}: {get_text(condition, 'message').rstrip('.')}.",
+                f"The autoscaler does not work{_format_condition_age(condition, now)}: "
+                f"{get_text(condition, 'message').rstrip('.')}.",
                 True,
             )
     if not able:

@@ -35,7 +35,9 @@ class Recommendation:
 
 @dataclass(frozen=True, slots=True)
 class VerticalAutoscaler:
-    """A VerticalPodAutoscaler. `controlled_resources` are the resources whose requests it changes: none in the mode Off.
+    """A VerticalPodAutoscaler.
+
+    `controlled_resources` are the resources whose requests it changes: none in the mode Off.
 
     `pending_reason` says why there is no recommendation yet, as its controller words it.
     """

@@ -20,7 +20,7 @@ _LABEL_VALUE: Final = re.compile(r"[A-Za-z0-9]([-\w.]{0,61}[A-Za-z0-9])?", re.AS
 
 @dataclass(frozen=True, slots=True)
 class FixValue:
-    """The value that a fix needs: `name` it is, in which `format_hint`, and the `patch` of the pod template that sets it.
+    """The value that a fix needs: its `name`, its `format_hint`, and the `patch` of the pod template that sets it.
 
     `patch` gets the container and the value, and raises ValueError. A container with one of `fields` needs no value;
     without `fields` the value is for the whole pod. `resource` is what the value is an amount of.

@@ -39,7 +39,8 @@ def render_score_summary(
         headline += f" It was {compute_score(before)}, {ago} ago."
     tone = _TONES[failed_findings[0].check.severity] if failed_findings else Tone.GOOD
     first = tuple(
-        f"{check_finding.check.title} ({_describe_failed_objects(check_finding)}). {check_finding.check.format_fix(*check_finding.failed)}"
+        f"{check_finding.check.title} ({_describe_failed_objects(check_finding)}). "
+        f"{check_finding.check.format_fix(*check_finding.failed)}"
         for check_finding in failed_findings[:_MAX_TOP_FINDINGS]
     )
     more = parts or ((Bullets("First:", first),) if first else ())

@@ -93,7 +93,10 @@ def _check_request_size(app: Application) -> str | None:
         if request and not parse_quantity(recommendation.amount) / 2 <= parse_quantity(request) <= 2 * parse_quantity(
             recommendation.amount
         ):
-            return f"{recommendation.container} requests {request} of {recommendation.resource}, and {recommendation.amount} is recommended"
+            return (
+                f"{recommendation.container} requests {request} of {recommendation.resource}, "
+                f"and {recommendation.amount} is recommended"
+            )
     return "" if advice else None
 
 

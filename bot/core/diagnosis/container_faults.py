@@ -184,7 +184,8 @@ def _diagnose_config(pod: Pod, container: ContainerState, waiting: Waiting) -> F
     return Fault(
         reason=waiting.reason,
         title="configuration is missing" if missing else "configuration is wrong",
-        explanation=f"{label_container(container)} cannot start: {trim_message(waiting.message) or 'its configuration is not usable'}.",
+        explanation=f"{label_container(container)} cannot start: "
+        f"{trim_message(waiting.message) or 'its configuration is not usable'}.",
         hint=(
             "Create what is missing (or take the reference away), or undo."
             if missing
@@ -202,7 +203,8 @@ def _diagnose_start(pod: Pod, container: ContainerState, reason: str, message: s
     return Fault(
         reason=reason,
         title="container cannot be started",
-        explanation=f"{label_container(container)} cannot be started: {trim_message(_extract_root_cause(message)) or reason}.",
+        explanation=f"{label_container(container)} cannot be started: "
+        f"{trim_message(_extract_root_cause(message)) or reason}.",
         hint="Check its command, its mounts and its image, or undo.",
         certain=True,
         fields=("command", "args", "volumeMounts", "securityContext", "image", "workingDir", "lifecycle"),
@@ -251,7 +253,10 @@ def _diagnose_crash(
         detail = (
             f": {meaning}" if meaning else f" ({terminated.reason})" if terminated.reason not in ("", "Error") else ""
         )
-        title = f"{describe_container_kind(container).lower()} {'fails' if container.init and not container.sidecar else 'crashes'}"
+        title = (
+            f"{describe_container_kind(container).lower()} "
+            f"{'fails' if container.init and not container.sidecar else 'crashes'}"
+        )
         sentence = f"{name} crashed {times}; its last exit code is {terminated.exit_code}{detail}."
         hint = "Its last lines say why. Fix it, or undo."
         fields = ("image", "command", "args", "env", "envFrom", "volumeMounts", "volumes", "resources")

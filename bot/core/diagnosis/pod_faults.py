@@ -190,7 +190,8 @@ def _diagnose_slow_init(pod: Pod) -> Iterator[Fault]:
             yield Fault(
                 reason="PodInitializing",
                 title="a sidecar is still starting" if container.sidecar else "an init container is still at work",
-                explanation=f"{label_container(container)} of {pod.name} has not {'started' if container.sidecar else 'ended'} yet.",
+                explanation=f"{label_container(container)} of {pod.name} has not "
+                f"{'started' if container.sidecar else 'ended'} yet.",
                 hint="Its log tells what it waits for.",
                 certain=False,
                 fields=("initContainers",),

@@ -22,7 +22,9 @@ from bot.core.workload import Revision, Workload
 
 @dataclass(frozen=True, slots=True)
 class Cause:
-    """The fault to tell. `similar_pods` is how many more pods have the same; `blame` a clause about the changed field, or "".
+    """The fault to tell.
+
+    `similar_pods` is how many more pods have the same; `blame` a clause about the changed field, or "".
 
     `output` are the last lines of the log that `fault.log` names, "" until they are read. `inherited`: the
     pod is of an older revision and only in the way, which says nothing against the new one.
@@ -101,7 +103,8 @@ def find_blocking_pod(
             fault = replace(
                 worst,
                 title=f"pod {pod.name} of an older revision is broken and stands in the way",
-                explanation=f"{worst.explanation} A StatefulSet that goes in order replaces no pod before all are ready.",
+                explanation=f"{worst.explanation} A StatefulSet that goes in order replaces no pod before all "
+                "are ready.",
                 hint=hint,
             )
             return Cause(fault, inherited=True)

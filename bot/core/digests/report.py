@@ -75,8 +75,8 @@ class DigestReport:
     the cluster refused to list.
 
     `history_start` is when the history begins, None where there is none. `changes` are the newest, oldest first;
-    `deploys` are all, by app. `alerts` are the open ones, and `alert_message_count` counts the messages that the channel got.
-    `truncated` tells that the time has more audit records than were read.
+    `deploys` are all, by app. `alerts` are the open ones, and `alert_message_count` counts the messages that the
+    channel got. `truncated` tells that the time has more audit records than were read.
     """
 
     place: Place

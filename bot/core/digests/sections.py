@@ -212,7 +212,10 @@ def _find_new_problems(health: PlaceHealth, groups: Sequence[ProblemGroup]) -> I
 
 
 def _describe_new_problem(report: DigestReport, problem: Problem) -> str:
-    return f"{_format_object_name(report, problem.subject.place.namespace, problem.subject.label)}: {_format_title_with_age(report, problem)}"
+    return (
+        f"{_format_object_name(report, problem.subject.place.namespace, problem.subject.label)}: "
+        f"{_format_title_with_age(report, problem)}"
+    )
 
 
 def _format_title_with_age(report: DigestReport, problem: Problem) -> str:
@@ -251,7 +254,10 @@ def _describe_maxed_autoscalers(report: DigestReport, groups: Sequence[ProblemGr
             continue
         lasted = sampled.samples * SAMPLE_INTERVAL
         if 2 * lasted > report.now - report.since:
-            yield f"{_format_object_name(report, sampled.namespace, sampled.label)}: autoscaler was at its maximum for {format_rounded_duration(lasted)}"
+            yield (
+                f"{_format_object_name(report, sampled.namespace, sampled.label)}: "
+                f"autoscaler was at its maximum for {format_rounded_duration(lasted)}"
+            )
 
 
 def _describe_recoveries(report: DigestReport, groups: Sequence[ProblemGroup], zone: ZoneInfo) -> Iterator[str]:
@@ -272,7 +278,10 @@ def _describe_recoveries(report: DigestReport, groups: Sequence[ProblemGroup], z
         if key not in recovered or Rule(sampled.rule).rank < Rule(recovered[key].rule).rank:
             recovered[key] = sampled
     for sampled in sorted(recovered.values(), key=lambda sampled_problem: -sampled_problem.samples):
-        lasted = f"{format_rounded_duration(sampled.samples * SAMPLE_INTERVAL)} until {_format_clock_time(sampled.last, report, zone)}"
+        lasted = (
+            f"{format_rounded_duration(sampled.samples * SAMPLE_INTERVAL)} until "
+            f"{_format_clock_time(sampled.last, report, zone)}"
+        )
         yield f"{_format_object_name(report, sampled.namespace, sampled.label)}: {sampled.title}, for about {lasted}"
 
 
@@ -280,13 +289,19 @@ def _describe_alerts(report: DigestReport, zone: ZoneInfo) -> Iterator[str]:
     """Yield one line for all unattended alerts, and one for each acknowledged or silenced alert."""
     unattended = [alert for alert in report.alerts if alert.acknowledged is None and alert.silence is None]
     if unattended:
-        yield f"{len(unattended)} open: {', '.join(_format_alert_subject(report, incident_view) for incident_view in unattended)}"
+        yield (
+            f"{len(unattended)} open: "
+            f"{', '.join(_format_alert_subject(report, incident_view) for incident_view in unattended)}"
+        )
     for alert in report.alerts:
         if alert.acknowledged:
             yield f"{_format_alert_subject(report, alert)}: acknowledged by @{alert.acknowledged.owner.name}"
         elif alert.silence:
             reason = f": {alert.silence.reason}" if alert.silence.reason else ""
-            yield f"{_format_alert_subject(report, alert)}: silent until {_format_clock_time(alert.silence.until, report, zone)}{reason}"
+            yield (
+                f"{_format_alert_subject(report, alert)}: "
+                f"silent until {_format_clock_time(alert.silence.until, report, zone)}{reason}"
+            )
 
 
 def _format_alert_subject(report: DigestReport, view: IncidentView) -> str:
@@ -300,7 +315,8 @@ def _describe_alert_volume(report: DigestReport, zone: ZoneInfo) -> Iterator[Not
     many = report.alert_message_count > _MANY_ALERTS * (report.now - report.since) / timedelta(days=1)
     fewer = " `alerts here critical` posts fewer." if many else ""
     yield Note(
-        f"This channel got {pluralize(report.alert_message_count, 'alert message')} since {_format_period_start(report, zone)}.{fewer}"
+        f"This channel got {pluralize(report.alert_message_count, 'alert message')} since "
+        f"{_format_period_start(report, zone)}.{fewer}"
     )
 
 

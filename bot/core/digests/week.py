@@ -29,11 +29,17 @@ def compare_weeks(report: DigestReport) -> Iterator[str]:
     now, before = report.trends.now, report.trends.before
     if (ready := now.availability) is not None:
         previous = before and before.availability
-        yield f"{format_percent(ready)} of all replicas were ready on average{_format_before(previous and format_percent(previous))}"
+        yield (
+            f"{format_percent(ready)} of all replicas were ready on "
+            f"average{_format_before(previous and format_percent(previous))}"
+        )
     yield f"{pluralize(now.total.restarts, 'restart')}{_format_before(before and before.total.restarts)}"
     if now.total.oom_kills or (before and before.total.oom_kills):
         yield f"{now.total.oom_kills} of them for lack of memory{_format_before(before and before.total.oom_kills)}"
-    yield f"{pluralize(_count_unhealthy_objects(now), 'object')} had problems{_format_before(before and _count_unhealthy_objects(before))}"
+    yield (
+        f"{pluralize(_count_unhealthy_objects(now), 'object')} had "
+        f"problems{_format_before(before and _count_unhealthy_objects(before))}"
+    )
 
 
 def describe_failed_deploys(report: DigestReport) -> Iterator[str]:

@@ -116,7 +116,7 @@ async def _follow_states(
     on_update: OnUpdate,
     on_ending: OnEnding,
     clock: Clock,
-    timeout: timedelta,
+    time_limit: timedelta,
     changed: asyncio.Event,
 ) -> tuple[FollowResult, ...]:
     last_state = None
@@ -128,7 +128,7 @@ async def _follow_states(
             state = ObjectState(
                 error.message.rstrip("."), RolloutOutcome.UNKNOWN if isinstance(error, Forbidden) else None
             )
-        if state.outcome is None and elapsed >= timeout:
+        if state.outcome is None and elapsed >= time_limit:
             state = ObjectState(
                 f"{state.text}; I stopped watching after {format_rounded_duration(elapsed)}",
                 RolloutOutcome.UNKNOWN,

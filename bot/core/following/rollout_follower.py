@@ -40,8 +40,8 @@ class RolloutFollower:
     ) -> tuple[FollowResult, ...]:
         """Watch each write until its verdict. Return one Ending each, in the same order.
 
-        `on_update` gets the combined message: at once when its `Phase` changes, otherwise at most once a second. Cluster
-        failures end as UNKNOWN.
+        `on_update` gets the combined message: at once when its `Phase` changes, otherwise at most once a second.
+        Cluster failures end as UNKNOWN.
         """
         changed = asyncio.Event()
         single = len(writes) == 1

@@ -81,11 +81,11 @@ class Problem:
     """One thing that is wrong with one subject, by one rule.
 
     `title` fits a headline ("image cannot be pulled"), `sentence` explains it. `since` is read from the objects' own
-    times, None where they keep none; it counts once it has lasted for `pending_for`. `values` are what the rule looked at,
-    as names and texts. `command` is the next step without the place, which `line` adds.
+    times, None where they keep none; it counts once it has lasted for `pending_for`. `values` are what the rule looked
+    at, as names and texts. `command` is the next step without the place, which `line` adds.
 
-    `list_pod_usage` are the pods that it was seen on and `list_node_usage` the nodes under them, "" for a pod without one. `shared_cause` is what
-    others may fail on too: a registry, a missing Secret.
+    `list_pod_usage` are the pods that it was seen on and `list_node_usage` the nodes under them, "" for a pod without
+    one. `shared_cause` is what others may fail on too: a registry, a missing Secret.
     """
 
     rule: Rule

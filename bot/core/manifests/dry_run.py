@@ -66,7 +66,10 @@ async def _respect_autoscaler(
     if autoscaler:
         reason = f"the YAML leaves them to the autoscaler `{autoscaler.name}`"
     if not reason:
-        reset = f"The YAML no longer sets the replicas of {ref}, so they go from {current_replicas} to the default of {new_replicas}."
+        reset = (
+            f"The YAML no longer sets the replicas of {ref}, "
+            f"so they go from {current_replicas} to the default of {new_replicas}."
+        )
         return replace(trial, notes=(Note(reset, Tone.WARN),))
     retried = await _try_write(ctx, ref, manifest, live, keep_replicas=True)
     return replace(retried, notes=(Note(f"The replicas of {ref} stay at {current_replicas}: {reason}."),))

@@ -64,7 +64,10 @@ async def plan_undo(ctx: Context, change: ActionRecord, only: str = "", *, delet
             line = f"apply --undo {change.id}{f' --only {only}' if only else ''} --delete {ctx.at()}"
             raise Refused(warning, hint="Nothing was changed yet.", choices=[Choice("Delete and undo", line)])
         notes.append(Note(warning, Tone.WARN))
-    description = f"@{change.actor.name}'s {'undo' if change.undoes else 'apply'} of {describe_refs([write.ref for write in writes])}"
+    description = (
+        f"@{change.actor.name}'s {'undo' if change.undoes else 'apply'} of "
+        f"{describe_refs([write.ref for write in writes])}"
+    )
     plan = await build_plan(ctx, writes, f"Undo {description}", f"{description} is undone", notes)
     return replace(plan, undoes=UndoInfo(change.id, "apply"))
 

@@ -8,7 +8,7 @@ _LONGEST: Final = 1_000
 
 
 def keep_newest_lines(log: str, max_length: int) -> str:
-    """Return the last whole lines of a log, at most `max_length` characters; where that is too few, long lines are shortened.
+    """Return the last whole lines of a log, at most `max_length` characters. Long lines are cut if too few fit.
 
     A line is redacted before it is shortened, because half a token would not be recognised.
     """

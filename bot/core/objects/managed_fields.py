@@ -41,7 +41,9 @@ _PLAIN: Final = {"envFrom": "environment", "readinessProbe": "readiness probe", 
 
 @dataclass(frozen=True, slots=True)
 class FieldsEdit:
-    """What one writer holds of an object. `fields` are paths as `plan.get_path` reads them; `subresource` "" = the whole.
+    """What one writer holds of an object.
+
+    `fields` are paths as `plan.get_path` reads them; `subresource` "" = the whole.
 
     `at` is the time of its last write. managedFields do not say which fields that write changed.
     """
@@ -86,7 +88,10 @@ def list_edits(manifest: Json) -> tuple[FieldsEdit, ...]:
 
 
 def list_appliers(manifest: Json, own_manager: str) -> tuple[str, ...]:
-    """Return the other tools that apply this object server-side, by their readable names. `own_manager` is our own manager."""
+    """Return the other tools that apply this object server-side, by their readable names.
+
+    `own_manager` is our own manager.
+    """
     appliers = (edit for edit in list_edits(manifest) if edit.operation == "Apply" and edit.is_intentional)
     return tuple(edit.tool_name for edit in appliers if edit.manager != own_manager)
 

@@ -102,8 +102,8 @@ def name_revision(
 ) -> str:
     """Name a revision by how it differs from the running containers: `v1.8.1`, `web v1, proxy 3`, `revision 12`.
 
-    Init containers are named only where nothing else differs. A single version is that of `default_container`, if given: with any
-    other container it is named.
+    Init containers are named only where nothing else differs. A single version is that of `default_container`, if
+    given: with any other container it is named.
     """
     images = {container.name: container.image for container in running_containers}
     changed = [container for container in revision.containers if images.get(container.name) != container.image]

@@ -26,8 +26,8 @@ class Parsed:
 
     `line` is the canonical command line without the place: what the audit shows and buttons repeat. `guessed` tells
     that no command was named and a single unknown word was taken for an app: where there is no such app,
-    `CommandParser.explain_unknown_word` has the answer. `assumed` means that the last mentioned app was filled in, so a change needs
-    confirmation.
+    `CommandParser.explain_unknown_word` has the answer. `assumed` means that the last mentioned app was filled in, so a
+    change needs confirmation.
     """
 
     command: Command

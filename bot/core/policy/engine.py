@@ -63,7 +63,10 @@ class Confirm:
 
 @dataclass(frozen=True, slots=True)
 class NeedsApproval:
-    """Others must approve: every consent must be met. `approvers` says who, in words. `gate` is the first gate's rule."""
+    """Others must approve: every consent must be met.
+
+    `approvers` says who, in words. `gate` is the first gate's rule.
+    """
 
     approvers: str
     reason: str
@@ -95,7 +98,8 @@ class NeedsApproval:
 class Deny:
     """The command is denied. `reason` says why; `hint` names the people or roles that may run it.
 
-    `lacks_approvers` means that it is granted but has too few approvers. Plans that need no approval are still permitted.
+    `lacks_approvers` means that it is granted but has too few approvers. Plans that need no approval are still
+    permitted.
     """
 
     reason: str
@@ -151,9 +155,10 @@ class Policy:
         """Decide about one command at one place. A place without a namespace asks for any within the reach.
 
         `names` are the app's and its workloads', as far as they are known; `restores` tells that the plan goes back to
-        the last good revision and no further. `equivalent_command` is the command whose change an undo makes: the gates of both
-        apply, and for all but a version the right to make such a change is needed too. Each of a plan's `effects`
-        needs a grant for all of its place, and meets its own gates. Without a plan, the usual effect is judged.
+        the last good revision and no further. `equivalent_command` is the command whose change an undo makes: the gates
+        of both apply, and for all but a version the right to make such a change is needed too. Each of a plan's
+        `effects` needs a grant for all of its place, and meets its own gates. Without a plan, the usual effect is
+        judged.
         """
         grants = self.list_grants(actor.id, place, command)
         if not grants:

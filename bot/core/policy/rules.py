@@ -159,8 +159,8 @@ class ApprovalRule:
 class Gate:
     """A confirmation or approval that a granted action needs if all of the gate's conditions match.
 
-    Without a `approval_rule` the requester confirms. Every gate with a consent that matches must be satisfied. `exempt` are
-    the people who are exempt from it. `line` is where the policy's file says so; 0 where it came from no file.
+    Without a `approval_rule` the requester confirms. Every gate with a consent that matches must be satisfied. `exempt`
+    are the people who are exempt from it. `line` is where the policy's file says so; 0 where it came from no file.
     """
 
     clusters: tuple[str, ...] = ("*",)

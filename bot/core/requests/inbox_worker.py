@@ -44,8 +44,8 @@ class OutboxConversation:
 class InboxWorker:
     """Works until it is cancelled; `maintenance_interval` is in seconds, and several times shorter than a lease.
 
-    `wake_outbox` is called when a message waits in the outbox. Errors go to `report`; one failing request does not stop the
-    others.
+    `wake_outbox` is called when a message waits in the outbox. Errors go to `report`; one failing request does not stop
+    the others.
     """
 
     def __init__(
@@ -88,7 +88,7 @@ class InboxWorker:
         self._queued[request.id] = task
         task.add_done_callback(self._on_task_done)
 
-    async def drain(self, timeout: float) -> None:
+    async def drain(self, time_limit: float) -> None:
         """Give back the requests that have not begun, and wait up to this many seconds for the others.
 
         A request that is cut off between its reply and its end would be answered again by the next process.
@@ -97,7 +97,7 @@ class InboxWorker:
         await asyncio.sleep(0)  # those that have a free share begin now
         await self._cancel_and_release(list(self._queued.values()))
         if self._tasks:
-            await asyncio.wait(self._tasks, timeout=timeout)
+            await asyncio.wait(self._tasks, timeout=time_limit)
 
     async def run(self) -> None:
         """Claim and answer requests until cancelled. Unanswered ones are released then."""

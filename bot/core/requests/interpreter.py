@@ -196,7 +196,10 @@ class RequestInterpreter:
         *,
         failed_reading: Parsed | None = None,
     ) -> Parsed:
-        """Parse a line as free text. Raises `error` if there is no reading other `failed_reading` the one that failed."""
+        """Parse a line as free text.
+
+        Raises `error` if there is no reading other `failed_reading` the one that failed.
+        """
         # An error that offers something, or says which argument is wrong, is better than a guess.
         is_helpful = bool(error.choices) or (isinstance(error, UsageError) and bool(error.field and error.usage))
         reading = await self._interpret_free_text(line, actor, request, topic, guess=not is_helpful)

@@ -20,12 +20,12 @@ _ALIASES: Final = {
 """How people call an environment. The name of a cluster goes before them."""
 
 
-async def fetch_known_names(scope: RequestScope, timeout: float) -> KnownNames:
+async def fetch_known_names(scope: RequestScope, time_limit: float) -> KnownNames:
     """Read the names within reach; a cluster that does not answer in so many seconds is left out."""
 
     async def read_names(cluster: str) -> tuple[Collection[str], Collection[Workload]]:
         reader = await scope.get_reader(cluster)
-        async with asyncio.timeout(timeout):
+        async with asyncio.timeout(time_limit):
             return await asyncio.gather(
                 reader.list_namespaces(), reader.workloads.list(None, manifest_if=lambda _: False)
             )

@@ -47,8 +47,9 @@ class Poster(Protocol):
 class OutboxWorker:
     """Posts until it is cancelled.
 
-    `report` gets bugs and permanent failures; `on_temporary_error` gets temporary ones, once a minute. A message claimed longer
-    ago than the outbox's `lease` belongs to another process and is skipped. Channels never wait for each other.
+    `report` gets bugs and permanent failures; `on_temporary_error` gets temporary ones, once a minute. A message
+    claimed longer ago than the outbox's `lease` belongs to another process and is skipped. Channels never wait for each
+    other.
     """
 
     def __init__(

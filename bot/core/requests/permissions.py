@@ -97,7 +97,10 @@ class PolicyPermissions:
             for bypass in list_bypass_options(self.policy, self.actor, command, place, get_min_risk(command), names):
                 yield f"at once {bypass}"
         for app, app_decision in stricter.items():
-            yield f"{app}: {describe_condition(app_decision) if isinstance(app_decision, Confirm | NeedsApproval) else 'nobody could approve it'}"
+            if isinstance(app_decision, Confirm | NeedsApproval):
+                yield f"{app}: {describe_condition(app_decision)}"
+            else:
+                yield f"{app}: nobody could approve it"
         yield from by_effect
 
     def may_approve(self, action: ActionRecord) -> bool:

@@ -27,7 +27,10 @@ _MOST_CHOICES: Final = 8
 
 
 class UnknownApp(NotFound):
-    """No app of this name there; `known_names` are those that are. `may_be_hidden`: it may be one that the person may not see."""
+    """No app of this name there; `known_names` are those that are.
+
+    `may_be_hidden`: it may be one that the person may not see.
+    """
 
     def __init__(
         self, name: str, known_names: Sequence[str], message: str, *, hint: str, may_be_hidden: bool = False

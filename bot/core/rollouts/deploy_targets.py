@@ -68,10 +68,10 @@ def choose_scalable_workload(app: App, line: Callable[[str], str]) -> Workload:
 def choose_deploy_targets(app: App, container_name: str, line: LineFor, version: str = "") -> DeployTargets:
     """The containers whose image a deploy of this app changes.
 
-    In each workload it is the container `container_name`, where one was named (init containers too); else the one named like
-    the app, else like the workload, else the only one. All that run the same repository change together; where they
-    run several, a `version` that is a full image decides, else the workload named like the app. Raises NotFound and
-    Ambiguous.
+    In each workload it is the container `container_name`, where one was named (init containers too); else the one named
+    like the app, else like the workload, else the only one. All that run the same repository change together; where
+    they run several, a `version` that is a full image decides, else the workload named like the app. Raises NotFound
+    and Ambiguous.
     """
     targets = [
         DeployTarget(workload, container)

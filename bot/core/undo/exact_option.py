@@ -18,8 +18,8 @@ _DIGITS: Final = 10
 class ExactUndo:
     """The undo of one workload, written as `deploy/web:3fa91c07de:web-5d9c7b8f6`.
 
-    `template_hash` is the start of the hash of the pod template to take back. `revision_name` is the name of the revision to return to,
-    "" if the message named none.
+    `template_hash` is the start of the hash of the pod template to take back. `revision_name` is the name of the
+    revision to return to, "" if the message named none.
     """
 
     label: str

@@ -49,7 +49,10 @@ def _ask_if_doubtful(ctx: Context, app: str, history: WorkloadHistory, pods: Ser
         return None
     elif is_broken(choice.revision):
         target = RollbackTarget(history, choice.revision)
-        headline = f"The pods of {name_target_version(target)} are broken too. Which version should {workload.label} go back to?"
+        headline = (
+            f"The pods of {name_target_version(target)} are broken too. "
+            f"Which version should {workload.label} go back to?"
+        )
         targets.insert(0, target)
     elif (
         not choice.known_good

@@ -42,9 +42,9 @@ class SkippedRevision:
 class UndoTarget:
     """The revision to return to, when it rolled out, and for how long it was healthy (None = not known).
 
-    `skipped` are the newer ones in between, newest first; the revision that is left is not among them. `known_good` tells
-    that it ran well until it was replaced. Where nothing is known of a newer one, that is `unobserved`.
-    `serves` tells that the cluster chose it: its pods still serve.
+    `skipped` are the newer ones in between, newest first; the revision that is left is not among them. `known_good`
+    tells that it ran well until it was replaced. Where nothing is known of a newer one, that is `unobserved`. `serves`
+    tells that the cluster chose it: its pods still serve.
     """
 
     revision: Revision

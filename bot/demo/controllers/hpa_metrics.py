@@ -89,7 +89,10 @@ def propose_replicas(metric: Json, inputs: MetricInputs) -> ReplicaProposal:
             raise MetricUnavailable("FailedGetExternalMetric", message, f"{value} value: failed to get {value}")
         case "Object":
             name, described = metric["object"]["metric"]["name"], metric["object"]["describedObject"]
-            message = f"unable to get metric {name}: {described['kind']} on {inputs.namespace} {described['name']}/{_NO_CUSTOM_METRICS}"
+            message = (
+                f"unable to get metric {name}: "
+                f"{described['kind']} on {inputs.namespace} {described['name']}/{_NO_CUSTOM_METRICS}"
+            )
             raise MetricUnavailable(
                 "FailedGetObjectMetric", message, f"object metric value: failed to get {name} object metric"
             )

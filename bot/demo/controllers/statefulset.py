@@ -71,7 +71,10 @@ class StatefulSetController:
                 and podstate.get_phase(pod) in {"Failed", "Succeeded"}
                 and not podstate.is_terminating(pod)
             ):
-                note = f"StatefulSet {_format_full_name(owner)} is recreating {podstate.get_phase(pod)} Pod {get_name(pod)}"
+                note = (
+                    f"StatefulSet {_format_full_name(owner)} is recreating {podstate.get_phase(pod)} Pod "
+                    f"{get_name(pod)}"
+                )
                 self._events.record(owner, "Warning", "RecreatingFailedPod", note)
                 self._store.delete("pods", get_namespace(pod), get_name(pod))
                 pod = self._store.find("pods", get_namespace(pod), get_name(pod))

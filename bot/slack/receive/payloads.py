@@ -96,8 +96,8 @@ class Incoming:
     """One event from Slack, with all that says who and where.
 
     `key` is the same however often it is delivered: the id of the event, or that of the trigger. `workspace`,
-    `enterprise` and `app` say for which installation it is, `user_workspace` is the person's own workspace; "" where Slack
-    does not say. `shared` is whether Slack says that the channel is shared with another organisation.
+    `enterprise` and `app` say for which installation it is, `user_workspace` is the person's own workspace; "" where
+    Slack does not say. `shared` is whether Slack says that the channel is shared with another organisation.
     """
 
     key: str

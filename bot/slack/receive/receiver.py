@@ -90,8 +90,8 @@ Acknowledgement: TypeAlias = Json | None
 class SlackReceiver:
     """Receives from any number of sockets and HTTP requests at once.
 
-    `prefix` is the slash command. `publish_home` publishes a person's Home tab; `on_uninstalled` is called when the app was taken out of
-    the workspace; `report` is given a reference and a bug.
+    `prefix` is the slash command. `publish_home` publishes a person's Home tab; `on_uninstalled` is called when the app
+    was taken out of the workspace; `report` is given a reference and a bug.
     """
 
     def __init__(
@@ -139,7 +139,10 @@ class SlackReceiver:
     async def _check_and_dispatch(self, incoming: Incoming) -> tuple[str, Acknowledgement]:
         if not self._workspace_check.is_from_workspace(incoming):
             # People outside get an answer only where Slack would show them an error of its own.
-            reply_text = f"I serve the people of {self._workspace_check.workspace_name} only, and you come from another workspace."
+            reply_text = (
+                f"I serve the people of {self._workspace_check.workspace_name} only, "
+                "and you come from another workspace."
+            )
             return "foreign", self._reply_privately(
                 incoming, reply_text
             ) if incoming.route.source is Source.COMMAND else None

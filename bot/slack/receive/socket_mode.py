@@ -37,7 +37,7 @@ FetchSocketUrl: TypeAlias = Callable[[], Awaitable[str]]
 
 @dataclass(frozen=True, slots=True)
 class Heartbeat:
-    """How a dead socket is known, in seconds: no answer to a ping sent `ping_interval`, or nothing at all for `idle_timeout`."""
+    """How to detect a dead socket, in seconds: a ping every `ping_interval`, and silence for `idle_timeout`."""
 
     ping_interval: float = 10.0
     idle_timeout: float = 900.0
@@ -45,7 +45,10 @@ class Heartbeat:
 
 @dataclass(slots=True, eq=False)
 class _Connection:
-    """One open socket. `retired` is set when another is to take its place, `disconnect_reason` says the reason that Slack gave."""
+    """One open socket.
+
+    `retired` is set when another is to take its place, `disconnect_reason` says the reason that Slack gave.
+    """
 
     socket: aiohttp.ClientWebSocketResponse
     retired: asyncio.Event = field(default_factory=asyncio.Event)

@@ -37,8 +37,8 @@ class Installation:
 class WorkspaceCheck:
     """Lets in what comes from the one workspace; what cannot be found out is refused.
 
-    `is_shared` asks Slack whether people of another organisation read a channel, and raises SteersmanError. A channel that
-    the bot cannot see counts as one that they do not: it can post nothing there.
+    `is_shared` asks Slack whether people of another organisation read a channel, and raises SteersmanError. A channel
+    that the bot cannot see counts as one that they do not: it can post nothing there.
     """
 
     def __init__(self, installation: Installation, is_shared: Callable[[str], Awaitable[bool]], clock: Clock) -> None:

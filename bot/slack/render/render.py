@@ -49,7 +49,7 @@ class RenderedMessage:
 
 
 def render_each_level(reply: Reply, richest_level: Level = Level.NATIVE) -> Iterator[RenderedMessage]:
-    """The reply at each level from `richest_level` on, where it differs: the next is for when Slack refuses the one before.
+    """Render the reply at each distinct level from `richest_level` on. Each is the fallback for the one before.
 
     None breaks a limit that we know. The last one has no blocks, so there is always one that Slack takes.
     """

@@ -66,7 +66,9 @@ class MessageApi:
         may_have_arrived: bool,
         broadcast: bool = False,
     ) -> PostedMessage:
-        """Post a message. With `may_have_arrived`, look for an earlier copy first, or else mark it as a possible duplicate.
+        """Post a message.
+
+        With `may_have_arrived`, look for an earlier copy first, or else mark it as a possible duplicate.
 
         `broadcast` shows a reply in a thread in the channel too.
         """

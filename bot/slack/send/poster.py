@@ -42,9 +42,9 @@ class StoreLookups:
 class SlackPoster:
     """`bot.core.requests.outbox_worker.Poster` for Slack.
 
-    After `time_limit`, a post starts no further call; that plus one call must be shorter than the outbox's lease. `report`
-    gets undeliverable messages. `publish_home` republishes a person's Home tab after they pressed a button there, to remove the
-    button.
+    After `time_limit`, a post starts no further call; that plus one call must be shorter than the outbox's lease.
+    `report` gets undeliverable messages. `publish_home` republishes a person's Home tab after they pressed a button
+    there, to remove the button.
     """
 
     def __init__(

@@ -94,7 +94,7 @@ async def plan_config_copy(
 async def _list_other_readers(
     ctx: Context, name: str, present: Sequence[Workload], repointed: Sequence[Workload], permitted: PermittedReads
 ) -> list[str]:
-    """Return the CronJobs, unfinished Jobs and pods that read a ConfigMap, without the pods of `repointed` workloads."""
+    """Return the CronJobs, unfinished Jobs and pods that read a ConfigMap, except pods of `repointed` workloads."""
     controllers: list[Json] = [{"kind": workload.ref.kind, "metadata": {"name": workload.name}} for workload in present]
     replaced = {(workload.ref.kind, workload.name) for workload in repointed}
 

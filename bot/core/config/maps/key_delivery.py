@@ -40,7 +40,10 @@ class KeyDelivery:
 def find_deliveries(
     workloads: Sequence[Workload], keys: Sequence[tuple[ConfigSource, str]], known_keys: KnownKeys
 ) -> tuple[KeyDelivery, ...]:
-    """Return the way of each key into each workload that names its source. `known_keys` is the state after the change."""
+    """Return the way of each key into each workload that names its source.
+
+    `known_keys` is the state after the change.
+    """
     return tuple(
         delivery
         for workload in workloads

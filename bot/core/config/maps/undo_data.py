@@ -49,7 +49,8 @@ def restore_texts(fields: Sequence[FieldChange], data: Mapping[str, str]) -> Ite
         current = data.get(key)
         if current != first.after:
             raise Refused(
-                f"{key} was changed again since. It was {_describe_value(key, first.after)}, and is {_describe_value(key, current)} now.",
+                f"{key} was changed again since. It was {_describe_value(key, first.after)}, "
+                f"and is {_describe_value(key, current)} now.",
                 hint="Nothing was changed.",
             )
         yield key, None if first.before is None else str(first.before)

@@ -32,7 +32,8 @@ def find_expiring_certificates(index: ClusterIndex) -> Iterator[Problem]:
             title="certificate has expired"
             if expired
             else f"certificate expires in {format_rounded_duration(remaining)}",
-            sentence=f"The certificate for {hosts} {'has expired' if expired else f'expires in {format_rounded_duration(remaining)}'}.",
+            sentence=f"The certificate for {hosts} "
+            f"{'has expired' if expired else f'expires in {format_rounded_duration(remaining)}'}.",
             command=f"show certificate/{certificate.name}",
             since=certificate.renews,
             values=(("expires", f"{certificate.expires:%Y-%m-%d %H:%M} UTC"),),

@@ -55,7 +55,8 @@ def find_unhealthy_budgets(index: ClusterIndex) -> Iterator[Problem]:
             sentence=(
                 f"Disruption budget {budget.name} cannot be computed: {allowed.message.rstrip('.')}."
                 if sync_failed and allowed
-                else f"Disruption budget {budget.name} wants {budget.desired_healthy} healthy pods and has {budget.healthy}."
+                else f"Disruption budget {budget.name} wants {budget.desired_healthy} healthy pods and has "
+                f"{budget.healthy}."
             ),
             command=f"show pdb/{budget.name}",
             since=allowed.since if allowed else None,
@@ -78,7 +79,8 @@ def find_blocking_budgets(index: ClusterIndex) -> Iterator[Problem]:
                 subject=_find_protected_workload(index, budget),
                 title="disruption budget blocks drains",
                 sentence=(
-                    f"Disruption budget {budget.name} wants {budget.desired_healthy} of {budget.expected} pods at all times, "
+                    f"Disruption budget {budget.name} wants {budget.desired_healthy} of {budget.expected} pods "
+                    "at all times, "
                     "so their nodes cannot be drained."
                 ),
                 command=f"show pdb/{budget.name}",

@@ -26,7 +26,10 @@ _INGRESS_CLASS_PATH: Final = 'metadata.annotations."kubernetes.io/ingress.class"
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ServiceSnapshot(ObjectSnapshot):
-    """A Service. `ports` are their names and numbers, as an ingress may write them; `has_address`: it has an address."""
+    """A Service.
+
+    `ports` are their names and numbers, as an ingress may write them; `has_address`: it has an address.
+    """
 
     kind: ClassVar[str] = "Service"
 

@@ -23,7 +23,10 @@ _REMOVAL_TAINTS: Final = frozenset(
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class NodeSnapshot(ObjectSnapshot):
-    """A node. `being_removed`: it is taken away on purpose. `cordoned_since` is None where managedFields do not tell it."""
+    """A node.
+
+    `being_removed`: it is taken away on purpose. `cordoned_since` is None where managedFields do not tell it.
+    """
 
     kind: ClassVar[str] = "Node"
 

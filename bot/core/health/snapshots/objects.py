@@ -19,7 +19,10 @@ LONG_AGO: Final = datetime.min.replace(tzinfo=UTC)
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ObjectSnapshot:
-    """One object. `ignores` is its annotation `IGNORE_ANNOTATION`; `deprecated_api` is what `deprecated_api()` says, for some kinds."""
+    """One object.
+
+    `ignores` is its annotation `IGNORE_ANNOTATION`; `deprecated_api` is what `deprecated_api()` says, for some kinds.
+    """
 
     kind: ClassVar[str]
 

@@ -10,7 +10,10 @@ from bot.core.workload import Condition
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ClaimSnapshot(ObjectSnapshot):
-    """A PersistentVolumeClaim. `requested_size` and `size` differ while it grows; `infeasible`: the driver refuses to."""
+    """A PersistentVolumeClaim.
+
+    `requested_size` and `size` differ while it grows; `infeasible`: the driver refuses to.
+    """
 
     kind: ClassVar[str] = "PersistentVolumeClaim"
 

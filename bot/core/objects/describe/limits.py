@@ -98,4 +98,7 @@ def _describe_peer(peer: Json) -> str:
 def _describe_ports(rule: Json) -> Iterator[str]:
     for port in get_items(rule, "ports"):
         last = get_text(port, "endPort")
-        yield f"{get_text(port, 'protocol') or 'TCP'} {get_text(port, 'port') or 'all ports'}{f' to {last}' if last else ''}"
+        yield (
+            f"{get_text(port, 'protocol') or 'TCP'} "
+            f"{get_text(port, 'port') or 'all ports'}{f' to {last}' if last else ''}"
+        )

@@ -27,7 +27,8 @@ def describe_spread(spec: Json) -> Iterator[str]:
     for item in get_items(spec, "topologySpreadConstraints"):
         yield (
             f"over {get_text(item, 'topologyKey')}, {get_text(item, 'maxSkew')} apart at most"
-            f" ({get_text(item, 'whenUnsatisfiable')}) for {format_selector(get_mapping(item, 'labelSelector')) or 'all pods'}"
+            f" ({get_text(item, 'whenUnsatisfiable')}) for "
+            f"{format_selector(get_mapping(item, 'labelSelector')) or 'all pods'}"
         )
 
 

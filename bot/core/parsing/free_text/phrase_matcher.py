@@ -51,7 +51,10 @@ FILTER_COMMANDS: Final = ("audit", "changes")  # they would take a whole sentenc
 
 @dataclass(frozen=True, slots=True)
 class NamedChange:
-    """A change that a line names. `words` are the others without filler; `starts_line`: the line begins with the command."""
+    """A change that a line names.
+
+    `words` are the others without filler; `starts_line`: the line begins with the command.
+    """
 
     command: Command
     words: tuple[Token, ...]

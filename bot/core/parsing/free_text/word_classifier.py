@@ -23,8 +23,8 @@ _POD: Final = re.compile(r"(?P<owner>[a-z0-9.-]+?)-([a-z0-9]{6,10}-[a-z0-9]{5}|[
 class KnownNames:
     """The names that a person may say, in small letters.
 
-    `clusters` also holds the environments, each with its clusters. `channel_apps` are the apps at the channel's place, `default_app`
-    is the app last mentioned, and `default_app_place` the options for its place.
+    `clusters` also holds the environments, each with its clusters. `channel_apps` are the apps at the channel's place,
+    `default_app` is the app last mentioned, and `default_app_place` the options for its place.
     """
 
     clusters: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
