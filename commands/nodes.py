@@ -31,7 +31,7 @@ async def nodes(ctx: Context, args: NodesArgs) -> Reply:
     columns, rows = visible_columns(await ctx.reader.objects.fetch_table(NODES, None), wide=args.wide)
     if not rows:
         return Reply(f"There are no nodes on {ctx.place.cluster}.", Tone.WARN, place=ctx.place.cluster)
-    # The server writes `ReplanReady`, `NotReady`, or `Ready,SchedulingDisabled` where a node is cordoned.
+    # The server writes `Ready`, `NotReady`, or `Ready,SchedulingDisabled` where a node is cordoned.
     unready = [row for row in rows if column(columns, row, "Status") != "Ready"]
     names = [column(columns, row, "Name") for row in unready[:_MAX_BUTTONS]]
     state = f"{len(unready)} not ready or cordoned" if unready else "all ready"

@@ -64,7 +64,7 @@ def _to_finding(problem: Problem) -> AlertFinding:
         since=problem.since,
         pending_for=problem.pending_for,
         values=problem.values,
-        pod=min(problem.list_pod_usage, default=""),
+        pod=min(problem.pods, default=""),
     )
 
 

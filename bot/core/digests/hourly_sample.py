@@ -24,7 +24,7 @@ def add_sample(before: SampledHour | None, snapshot: ClusterSnapshot, now: datet
 
     Return None where the workloads or the pods could not be read: that is no sample.
     """
-    if snapshot.workloads is None or snapshot.list_pod_usage is None:
+    if snapshot.workloads is None or snapshot.pods is None:
         return None
     index = ClusterIndex(snapshot, now)
     hour = SampledHour(snapshot.cluster, floor_to_hour(now), now)
@@ -43,7 +43,7 @@ def add_sample(before: SampledHour | None, snapshot: ClusterSnapshot, now: datet
         namespaces=dict(namespaces),
         workloads=dict(workloads),
         problems=_merge_problems(hour.problems, assess_cluster(snapshot, now).problems, now),
-        restarts=_count_restarts(index.list_pod_usage),
+        restarts=_count_restarts(index.pods),
         healthy_revisions=dict(_find_healthy_revisions(index)),
     )
 

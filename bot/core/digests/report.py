@@ -141,7 +141,7 @@ async def gather_report(
     def is_visible(namespace: str, label: str) -> bool:
         if objects is not None:
             return (namespace, label) in objects
-        return namespace in visible or (not namespace and snapshot.list_node_usage is not None)
+        return namespace in visible or (not namespace and snapshot.nodes is not None)
 
     unreadable_namespaces = left_out.namespaces - {""}
 

@@ -99,7 +99,7 @@ def _find_lost_node(group: ProblemGroup, lost: Set[str]) -> str:
 
     Pods that look for a new node count too, if the scheduler names the lost one among its reasons.
     """
-    nodes = frozenset().union(*(problem.list_node_usage for problem in group.problems))
+    nodes = frozenset().union(*(problem.nodes for problem in group.problems))
     waits = any(mark in problem.sentence for problem in group.problems for mark in _LOST_NODE_TAINTS)
     if not lost or not nodes or not nodes <= (lost | ({""} if waits else set())):
         return ""

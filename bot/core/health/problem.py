@@ -84,7 +84,7 @@ class Problem:
     times, None where they keep none; it counts once it has lasted for `pending_for`. `values` are what the rule looked
     at, as names and texts. `command` is the next step without the place, which `line` adds.
 
-    `list_pod_usage` are the pods that it was seen on and `list_node_usage` the nodes under them, "" for a pod without
+    `pods` are the pods that it was seen on and `nodes` the nodes under them, "" for a pod without
     one. `shared_cause` is what others may fail on too: a registry, a missing Secret.
     """
 
@@ -97,8 +97,8 @@ class Problem:
     since: datetime | None
     pending_for: timedelta = timedelta()
     values: tuple[tuple[str, str], ...] = ()
-    list_pod_usage: tuple[str, ...] = ()
-    list_node_usage: frozenset[str] = frozenset()
+    pods: tuple[str, ...] = ()
+    nodes: frozenset[str] = frozenset()
     shared_cause: Subject | None = None
 
     @property

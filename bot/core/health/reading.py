@@ -126,11 +126,11 @@ async def _read_all_lists(reader: Reader, namespace: str | None, watched_pods: S
         raise failed[0] if failed else _build_denied_error(reader.cluster, namespace)
     return ClusterSnapshot(
         cluster=reader.cluster,
-        list_pod_usage=pods,
+        pods=pods,
         workloads=[build_workload_snapshot(item) for item in workload_list],
         jobs=jobs.result(),
         cron_jobs=cron_jobs.result(),
-        list_node_usage=nodes.result(),
+        nodes=nodes.result(),
         namespaces=namespaces.result(),
         claims=claims.result(),
         autoscalers=autoscalers.result(),

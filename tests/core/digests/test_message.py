@@ -237,7 +237,7 @@ def test_digest_fits_a_slack_message_and_its_buttons_run(name: str) -> None:
 
 def test_a_list_that_may_not_be_read_is_named_and_the_digest_is_not_green() -> None:
     lab = make_healthy_cluster()
-    partly = replace(snapshot_of(copy_objects(lab.store)), list_node_usage=None)
+    partly = replace(snapshot_of(copy_objects(lab.store)), nodes=None)
 
     reply = build_digest(build_report(lab, health=compute_health(partly, lab.now, {NAMESPACE}))).main
 

@@ -81,7 +81,7 @@ def test_samples_of_one_hour_are_one_row_and_the_next_hour_starts_a_new_one() ->
 def test_a_cluster_whose_pods_may_not_be_read_gives_no_sample() -> None:
     lab = make_healthy_cluster("api")
     cluster_snapshot = build_snapshot(copy_objects(lab.store))
-    object.__setattr__(cluster_snapshot, "list_pod_usage", None)
+    object.__setattr__(cluster_snapshot, "pods", None)
 
     assert add_sample(None, cluster_snapshot, lab.now) is None
 

@@ -165,7 +165,7 @@ def broken() -> tuple[ClusterSnapshot, datetime]:
 def test_a_list_that_could_not_be_read_is_named_with_every_rule_that_needs_it() -> None:
     seen, now = broken()
 
-    unassessed = assess_cluster(replace(seen, list_node_usage=None, events=None), now).unassessed
+    unassessed = assess_cluster(replace(seen, nodes=None, events=None), now).unassessed
 
     assert unassessed[Rule.NODE_NOT_READY] == ("nodes",)
     assert unassessed[Rule.PODS_REFUSED] == ("events",)

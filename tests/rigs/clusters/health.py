@@ -52,7 +52,7 @@ def build_snapshot(objects: Mapping[str, Sequence[Json]], cluster: str = "lab") 
     events = [_decode_event(msgspec.json.encode(event)) for event in objects["events"]]
     return ClusterSnapshot(
         cluster=cluster,
-        list_pod_usage=[_decode_pod(msgspec.json.encode(item)) for item in objects["pods"]],
+        pods=[_decode_pod(msgspec.json.encode(item)) for item in objects["pods"]],
         workloads=[
             _decode_workload(kind, cluster, msgspec.json.encode(item))
             for kind in WorkloadKind
@@ -60,7 +60,7 @@ def build_snapshot(objects: Mapping[str, Sequence[Json]], cluster: str = "lab") 
         ],
         jobs=[parse_job_snapshot(item) for item in objects["jobs"]],
         cron_jobs=[parse_cron_job_snapshot(item) for item in objects["cronjobs"]],
-        list_node_usage=[parse_node_snapshot(item) for item in objects["nodes"]],
+        nodes=[parse_node_snapshot(item) for item in objects["nodes"]],
         namespaces=[parse_namespace_snapshot(item) for item in objects["namespaces"]],
         claims=[parse_claim_snapshot(item) for item in objects["persistentvolumeclaims"]],
         autoscalers=[parse_autoscaler_snapshot(item) for item in objects["horizontalpodautoscalers"]],

@@ -125,7 +125,7 @@ def _build_job_problem(index: ClusterIndex, subject: Subject, job: JobSnapshot, 
         command=f"logs pod/{pods[-1].name}" if pods else f"show job/{job.name}",
         since=failure.since if failure else None,
         values=(("reason", failure.reason if failure else ""),),
-        list_pod_usage=tuple(pod.name for pod in pods),
+        pods=tuple(pod.name for pod in pods),
     )
 
 

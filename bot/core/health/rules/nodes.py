@@ -25,12 +25,12 @@ def find_unready_nodes(index: ClusterIndex) -> Iterator[Problem]:
     """Yield the nodes that are not ready, but not those that a person or an autoscaler removes."""
     lost = [
         node
-        for node in index.list_node_usage
+        for node in index.nodes
         if not _is_out_of_service(node) and find_condition(node.conditions, "Ready") is None
     ]
     lost = [node for node in lost if any(condition.type == "Ready" for condition in node.conditions)]
-    many = len(lost) >= 2 or 5 * len(lost) >= len(index.list_node_usage)
-    pods = Counter(pod.node for pod in index.list_pod_usage)
+    many = len(lost) >= 2 or 5 * len(lost) >= len(index.nodes)
+    pods = Counter(pod.node for pod in index.pods)
     for node in lost:
         ready = next(condition for condition in node.conditions if condition.type == "Ready")
         yield Problem(
@@ -48,7 +48,7 @@ def find_unready_nodes(index: ClusterIndex) -> Iterator[Problem]:
 
 def find_nodes_under_pressure(index: ClusterIndex) -> Iterator[Problem]:
     """Yield the nodes that are short of memory, disk space or process ids, or have no network."""
-    for node in index.list_node_usage:
+    for node in index.nodes:
         pressures = [
             condition for condition in node.conditions if condition.type in _PRESSURES and condition.status == "True"
         ]
@@ -70,7 +70,7 @@ def find_nodes_under_pressure(index: ClusterIndex) -> Iterator[Problem]:
 
 def find_cordoned_nodes(index: ClusterIndex) -> Iterator[Problem]:
     """Yield the nodes that have been taking no pods for a while."""
-    for node in index.list_node_usage:
+    for node in index.nodes:
         if node.cordoned and not node.being_removed:
             yield Problem(
                 rule=Rule.NODE_CORDONED,

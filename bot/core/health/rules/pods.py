@@ -12,7 +12,7 @@ from bot.core.health.snapshots.cluster import ClusterIndex
 def find_pod_problems(index: ClusterIndex) -> Iterator[Problem]:
     """Yield what keeps pods from running. Pods that end, or are ended on purpose, do not count."""
     by_rule_and_owner: defaultdict[tuple[Rule, Subject], list[PodProblem]] = defaultdict(list)
-    for pod in index.list_pod_usage:
+    for pod in index.pods:
         if not (pod.deleting or pod.disruption_reason or pod.phase in ("Succeeded", "Failed")):
             for pod_problem in diagnose_pod(index, pod):
                 by_rule_and_owner[pod_problem.rule, index.get_owner(pod)].append(pod_problem)
@@ -33,8 +33,8 @@ def _merge_pod_problems(index: ClusterIndex, subject: Subject, problems: Sequenc
         since=first.since,
         pending_for=first.due - first.since,
         values=(*workload_context.describe_ready_count(index, subject), *first.values),
-        list_pod_usage=pods,
-        list_node_usage=frozenset(pod_problem.pod.node for pod_problem in problems),
+        pods=pods,
+        nodes=frozenset(pod_problem.pod.node for pod_problem in problems),
         shared_cause=first.shared_cause,
     )
 

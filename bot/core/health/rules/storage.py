@@ -44,7 +44,7 @@ def find_unbound_claims(index: ClusterIndex) -> Iterator[Problem]:
             since=None if lost else max(claim.created, min((pod.created for pod in pods), default=claim.created)),
             pending_for=timedelta() if lost else _PENDING_FOR,
             values=(("claim", claim.name), ("phase", claim.phase), ("storage class", claim.storage_class or "default")),
-            list_pod_usage=tuple(pod.name for pod in pods),
+            pods=tuple(pod.name for pod in pods),
         )
 
 
@@ -87,7 +87,7 @@ def find_unfinished_resizes(index: ClusterIndex) -> Iterator[Problem]:
 def _index_pods_by_claim(index: ClusterIndex) -> defaultdict[tuple[str, str], list[Pod]]:
     """Return the pods that mount each claim."""
     pods_by_claim: defaultdict[tuple[str, str], list[Pod]] = defaultdict(list)
-    for pod in index.list_pod_usage:
+    for pod in index.pods:
         for claim in pod.claims:
             pods_by_claim[pod.namespace, claim].append(pod)
     return pods_by_claim

@@ -21,7 +21,7 @@ _WAVE_SIZE: Final = 5
 def find_stuck_terminating_pods(index: ClusterIndex) -> Iterator[Problem]:
     """Yield the pods that still exist after their deletion deadline."""
     overdue: defaultdict[Subject, list[Pod]] = defaultdict(list)
-    for pod in index.list_pod_usage:
+    for pod in index.pods:
         if pod.deletion_deadline is not None and pod.deletion_deadline < index.now:
             overdue[index.get_owner(pod)].append(pod)
     for subject, pods in overdue.items():
@@ -37,15 +37,15 @@ def find_stuck_terminating_pods(index: ClusterIndex) -> Iterator[Problem]:
             since=first.deletion_deadline,
             pending_for=_PENDING_FOR,
             values=(("node", first.node),),
-            list_pod_usage=tuple(pod.name for pod in pods),
-            list_node_usage=frozenset(pod.node for pod in pods),
+            pods=tuple(pod.name for pod in pods),
+            nodes=frozenset(pod.node for pod in pods),
         )
 
 
 def find_evicted_pods(index: ClusterIndex) -> Iterator[Problem]:
     """Yield the nodes that have evicted pods in the last half hour. The pods themselves stay until they are removed."""
     evicted: defaultdict[str, list[Pod]] = defaultdict(list)
-    for pod in index.list_pod_usage:
+    for pod in index.pods:
         if (
             pod.reason == "Evicted"
             and pod.node

@@ -47,7 +47,7 @@ def find_stuck_rollouts(index: ClusterIndex) -> Iterator[Problem]:
             since=since,
             pending_for=pending_for,
             values=(*workload_context.describe_ready_count(index, subject), ("updated", str(workload.status.updated))),
-            list_node_usage=_list_unready_pod_nodes(index, item),
+            nodes=_list_unready_pod_nodes(index, item),
         )
 
 
@@ -69,7 +69,7 @@ def find_missing_replicas(index: ClusterIndex) -> Iterator[Problem]:
             since=_estimate_missing_since(index, item),
             pending_for=_DOWN_PENDING_FOR if down else default_pending_for,
             values=workload_context.describe_ready_count(index, subject),
-            list_node_usage=_list_unready_pod_nodes(index, item),
+            nodes=_list_unready_pod_nodes(index, item),
         )
 
 

@@ -27,11 +27,11 @@ class ClusterSnapshot:
     """
 
     cluster: str
-    list_pod_usage: Sequence[Pod] | None = None
+    pods: Sequence[Pod] | None = None
     workloads: Sequence[WorkloadSnapshot] | None = None
     jobs: Sequence[JobSnapshot] | None = None
     cron_jobs: Sequence[CronJobSnapshot] | None = None
-    list_node_usage: Sequence[NodeSnapshot] | None = None
+    nodes: Sequence[NodeSnapshot] | None = None
     namespaces: Sequence[NamespaceSnapshot] | None = None
     claims: Sequence[ClaimSnapshot] | None = None
     autoscalers: Sequence[AutoscalerSnapshot] | None = None
@@ -50,11 +50,11 @@ class ClusterIndex:
     def __init__(self, snapshot: ClusterSnapshot, now: datetime) -> None:
         self.cluster = snapshot.cluster
         self.now = now
-        self.list_pod_usage = snapshot.list_pod_usage or ()
+        self.pods = snapshot.pods or ()
         self.workloads = snapshot.workloads or ()
         self.jobs = snapshot.jobs or ()
         self.cron_jobs = snapshot.cron_jobs or ()
-        self.list_node_usage = snapshot.list_node_usage or ()
+        self.nodes = snapshot.nodes or ()
         self.claims = snapshot.claims or ()
         self.autoscalers = snapshot.autoscalers or ()
         self.quotas = snapshot.quotas or ()
@@ -68,14 +68,14 @@ class ClusterIndex:
         self._jobs = {(job.namespace, job.name): job for job in self.jobs}
         self._workloads = {self.get_workload_subject(item): item for item in self.workloads}
         self._pods: defaultdict[Subject, list[Pod]] = defaultdict(list)
-        for pod in self.list_pod_usage:
+        for pod in self.pods:
             self._pods[self.get_owner(pod)].append(pod)
         objects: Iterable[ObjectSnapshot] = chain(
             snapshot.namespaces or (),
             *(
                 self.jobs,
                 self.cron_jobs,
-                self.list_node_usage,
+                self.nodes,
                 self.claims,
                 self.autoscalers,
                 self.quotas,

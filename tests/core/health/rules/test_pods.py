@@ -90,7 +90,7 @@ def test_a_workload_without_a_single_pod_is_critical_and_has_nothing_to_go_back_
 
     assert problem.severity is Severity.CRITICAL
     assert problem.line == "status deploy/web --cluster lab -n shop"
-    assert len(problem.list_pod_usage) == 2
+    assert len(problem.pods) == 2
 
 
 def test_missing_configuration_counts_after_two_minutes_for_a_new_pod_and_after_one_for_an_old_one(
@@ -186,10 +186,8 @@ def test_a_pod_without_a_node_counts_after_five_minutes_and_after_ten_while_a_no
     problem = assert_problem_begins(found, Rule.UNSCHEDULABLE, began + 5 * MINUTE)
 
     assert problem.severity is Severity.CRITICAL
-    assert problem.sentence.startswith(
-        f"Pod {problem.list_pod_usage[0]} waits for a node: 0/2 nodes are available: 2 Insuff"
-    )
-    (waiting,) = (pod for pod in found["pods"] if pod["metadata"]["name"] in problem.list_pod_usage)
+    assert problem.sentence.startswith(f"Pod {problem.pods[0]} waits for a node: 0/2 nodes are available: 2 Insuff")
+    (waiting,) = (pod for pod in found["pods"] if pod["metadata"]["name"] in problem.pods)
     found["events"] += [
         make_event(waiting, "TriggeredScaleUp", "pod triggered scale-up: [{a 1->2}]", format_time(began, 30))
     ]
@@ -209,7 +207,7 @@ def test_a_pod_whose_volume_does_not_come_counts_after_ten_minutes(lab: VirtualC
 
     assert problem.title == "volume cannot be mounted"
     assert "Multi-Attach error for volume pvc-1" in problem.sentence
-    assert len(problem.list_pod_usage) == 3
+    assert len(problem.pods) == 3
 
 
 def test_a_running_pod_that_is_not_ready_counts_after_fifteen_minutes_and_sooner_if_most_are_down(
@@ -267,7 +265,7 @@ def test_a_deleted_pod_that_stays_is_a_remark_and_after_half_an_hour_a_warning(l
     problem = assert_problem_begins(found, Rule.STUCK_DELETING, gone_by + 5 * MINUTE)
 
     assert problem.severity is Severity.INFO
-    assert problem.sentence == f"Pod {problem.list_pod_usage[0]} was deleted and should have ended 5 m ago."
+    assert problem.sentence == f"Pod {problem.pods[0]} was deleted and should have ended 5 m ago."
     assert find_problems(found, gone_by + 30 * MINUTE)[Rule.STUCK_DELETING].severity is Severity.WARNING
 
 
