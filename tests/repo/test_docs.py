@@ -32,13 +32,19 @@ def test_every_invariant_of_the_architecture_names_a_test_that_exists() -> None:
 
 
 def test_every_path_of_the_architecture_exists() -> None:
-    folders = ("", "bot/", "bot/core/", "bot/slack/", "bot/core/requests/", "bot/core/actions/", "bot/core/rollouts/")
+    folders = ("", "bot/", "bot/core/", "bot/slack/", "bot/core/requests/", "bot/core/actions/")
     paths = re.findall(r"`((?:[a-z_]+/)*[a-z_]+(?:/|\.py))`", ARCHITECTURE)
 
     missing = [path for path in paths if not any((ROOT / folder / path).exists() for folder in folders)]
 
     assert paths
     assert missing == []
+
+
+def test_architecture_names_every_folder_of_the_source() -> None:
+    packages = [path.parent.relative_to(ROOT) for path in (ROOT / "bot").rglob("__init__.py")]
+
+    assert [package for package in packages if f"`{package}/`" not in ARCHITECTURE] == []
 
 
 def test_every_promise_is_numbered_and_proved() -> None:
