@@ -269,7 +269,7 @@ def _build_row(
 
 
 def _is_inside(place: Place, places: Sequence[Place]) -> bool:
-    return any(place.cluster == one.cluster and one.namespace in ("", place.namespace) for one in places)
+    return any(place.cluster == scope.cluster and scope.namespace in ("", place.namespace) for scope in places)
 
 
 def _describe_silence(ctx: Context, silence: Silence) -> Note:

@@ -30,7 +30,6 @@ _INTERMEDIATE_KINDS: Final = (_STARTED, _APPROVED, _BREAK_GLASS, "ASKED", "NOT N
 _DENIED: Final = "DENIED"
 _DECISIONS: Final = {_APPROVED: "approved", _DENIED: "denied", "REVIEWED": "reviewed", "STOP": "stopped"}
 _TIME_LIKE: Final = re.compile(r"\d{4}-\d|.*\.\.")
-# A spreadsheet runs what begins with one of these (CWE-1236), some also behind blanks.
 _EXACT_TIME_FORMAT: Final = "%Y-%m-%dT%H:%M:%S.%fZ"
 _COLUMNS: Final = (
     *("when", "who", "id", "as", "what", "line", "cluster", "namespace"),

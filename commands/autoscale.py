@@ -63,7 +63,7 @@ async def _plan_undo(ctx: Context, change: ActionRecord) -> Plan:
     """Plan the undo: restore the previous autoscaler, or remove a new one."""
     [object_change] = change.previous_values
     [spec] = object_change.fields
-    before, after = (get_mapping(one) or None for one in (spec.before, spec.after))
+    before, after = (get_mapping(state) or None for state in (spec.before, spec.after))
     workload = next(
         (
             workload

@@ -93,18 +93,18 @@ def _render_config_maps(ctx: Context, args: ConfigGetArgs, config_maps: tuple[Co
     readers = _describe_readers(ctx, config_maps)
     change = Note(f"Change a setting: `{ctx.prefix} config set {args.app} name=value`.")
     cut = {part.title for part in parts if isinstance(part, Code) and part.cut}
-    files = [(one, file) for one in config_maps for file in one.data if file in cut][:_MAX_BUTTONS]
+    files = [(config_map, file) for config_map in config_maps for file in config_map.data if file in cut][:_MAX_BUTTONS]
     buttons = tuple(Button(file, f"config get {config_map.name} {file} {ctx.at()}") for config_map, file in files)
-    names = join_names([one.name for one in config_maps])
+    names = join_names([config_map.name for config_map in config_maps])
     headline = (
-        f"ConfigMap {names}:" if any(one.data or one.binary for one in config_maps) else f"{names} holds no keys."
+        f"ConfigMap {names}:" if any(config_map.data or config_map.binary for config_map in config_maps) else f"{names} holds no keys."
     )
     return Reply(headline, parts=(*parts, *readers, change, *((Buttons(buttons),) if buttons else ())))
 
 
 def _describe_readers(ctx: Context, config_maps: tuple[ConfigMap, ...]) -> tuple[Part, ...]:
     """Say which workloads of this app read them, and how."""
-    names = {one.name for one in config_maps}
+    names = {config_map.name for config_map in config_maps}
     lines = [
         f"{workload.label} ({' and '.join(usages)})"
         for workload in (ctx.target.workloads if ctx.target else ())

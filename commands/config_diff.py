@@ -48,10 +48,10 @@ async def config_diff(ctx: Context, args: ConfigDiffArgs) -> Reply:
     config_maps = await resolve_config_maps(ctx, args.app, lambda name: f"config diff {name}{with_option} {ctx.at()}")
     if args.with_:
         return await _compare_places(ctx, args, config_maps)
-    histories = await asyncio.gather(*(ctx.ledger.list_changes(one.ref) for one in config_maps))
+    histories = await asyncio.gather(*(ctx.ledger.list_changes(config_map.ref) for config_map in config_maps))
     actions = {action.id: action for history in histories for action in history if action.wrote}
     newest = sorted(actions.values(), key=lambda action: action.ran_at, reverse=True)
-    names = join_names([one.name for one in config_maps])
+    names = join_names([config_map.name for config_map in config_maps])
     if not newest:
         return Reply(
             f"I have not changed {names}.", parts=(Note(f"`{ctx.prefix} changes` lists what other tools changed."),)
@@ -84,9 +84,9 @@ def _build_diff_lines(path: str, before: JsonValue, after: JsonValue) -> Iterato
 async def _compare_places(ctx: Context, args: ConfigDiffArgs, local_maps: Sequence[ConfigMap]) -> Reply:
     """Compare setting by setting; what looks like a secret is compared and not shown."""
     other, reader = resolve_source_place(ctx, args.with_, "config diff")
-    other_maps = await read_config_maps(replace(ctx, place=other, reader=reader), [one.name for one in local_maps])
+    other_maps = await read_config_maps(replace(ctx, place=other, reader=reader), [config_map.name for config_map in local_maps])
     if not other_maps:
-        raise NotFound(f"There is no {join_names([one.name for one in local_maps])} in {other}.")
+        raise NotFound(f"There is no {join_names([config_map.name for config_map in local_maps])} in {other}.")
     left, right = await asyncio.gather(
         asyncio.to_thread(_collect_values, local_maps), asyncio.to_thread(_collect_values, other_maps)
     )
@@ -97,9 +97,9 @@ async def _compare_places(ctx: Context, args: ConfigDiffArgs, local_maps: Sequen
     ]
     places = f"{ctx.place} and {other}"
     if not rows:
-        return Reply(f"{join_names([one.name for one in local_maps])} is the same in {places}.", Tone.GOOD)
+        return Reply(f"{join_names([config_map.name for config_map in local_maps])} is the same in {places}.", Tone.GOOD)
     table = Table(("Setting", str(ctx.place), str(other)), tuple(rows[:ROWS]), len(rows))
-    return Reply(f"{join_names([one.name for one in local_maps])} differs between {places}:", parts=(table,))
+    return Reply(f"{join_names([config_map.name for config_map in local_maps])} differs between {places}:", parts=(table,))
 
 
 def _collect_values(config_maps: Sequence[ConfigMap]) -> dict[str, tuple[str, str]]:

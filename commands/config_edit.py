@@ -51,14 +51,14 @@ async def config_edit(ctx: Context, args: ConfigEditArgs) -> Plan | Reply:
     config_maps = await resolve_config_maps(ctx, args.app, lambda name: f"config edit {name}{name_argument} {ctx.at()}")
     if args.draft:
         return await _plan_save(
-            ctx, args, next((one for one in config_maps if one.name == args.app.name), config_maps[0])
+            ctx, args, next((config_map for config_map in config_maps if config_map.name == args.app.name), config_maps[0])
         )
     texts = await asyncio.to_thread(_list_editable_texts, config_maps, args.name)
     if args.name and not texts:
         raise report_unknown_setting(ctx, config_maps, args.name, f"config edit {args.app} {{}} {ctx.at()}")
     if not texts:
         raise Refused(
-            f"{join_names([one.name for one in config_maps])} holds no text.", hint="`config set` adds a setting."
+            f"{join_names([config_map.name for config_map in config_maps])} holds no text.", hint="`config set` adds a setting."
         )
     return await _offer_edit_forms(ctx, args, texts)
 
@@ -111,7 +111,7 @@ async def _offer_edit_forms(ctx: Context, args: ConfigEditArgs, texts: Sequence[
 def _list_editable_texts(config_maps: Sequence[ConfigMap], name: str | None) -> list[tuple[ConfigMap, str]]:
     """Return the texts that are meant: all, those with several lines first, or those that hold a setting."""
     if name is None:
-        texts = [(one, key) for one in config_maps for key in one.data]
+        texts = [(config_map, key) for config_map in config_maps for key in config_map.data]
         return sorted(texts, key=lambda text: "\n" not in text[0].data[text[1]])
     matches = [(setting.config_map, setting.file or setting.key) for setting in find_settings(config_maps, name)]
     return [

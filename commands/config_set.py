@@ -134,7 +134,7 @@ async def config_copy(ctx: Context, args: ConfigCopyArgs) -> Plan | Reply:
         read_pair(word)
     config_maps = await resolve_config_maps(ctx, args.app, lambda name: build_line(args.values, name))
     if len(config_maps) > 1:
-        choices = [Choice(one.name, build_line(args.values, one.name)) for one in config_maps]
+        choices = [Choice(config_map.name, build_line(args.values, config_map.name)) for config_map in config_maps]
         raise Ambiguous(f"{args.app} reads several ConfigMaps.", hint="Which one do you want to copy?", choices=choices)
     if args.draft:
         draft = await read_draft(ctx, args.draft)

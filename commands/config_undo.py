@@ -61,7 +61,7 @@ async def config_undo(ctx: Context, args: ConfigUndoArgs) -> Plan | Reply:
     if args.change:
         return await _plan_config_undo(ctx, await ctx.ledger.get_action(args.change))
     config_maps = await resolve_config_maps(ctx, args.app, lambda name: f"config undo {name} {ctx.at()}")
-    histories = await asyncio.gather(*(ctx.ledger.list_changes(one.ref) for one in config_maps))
+    histories = await asyncio.gather(*(ctx.ledger.list_changes(config_map.ref) for config_map in config_maps))
     actions = {action.id: action for history in histories for action in history if action.wrote}
     changes = drop_undone_actions(tuple(actions.values()))
     newest = changes[0] if changes else None
@@ -72,7 +72,7 @@ async def config_undo(ctx: Context, args: ConfigUndoArgs) -> Plan | Reply:
         and (newest is None or external_edit.at >= newest.ran_at.replace(microsecond=0))
     ):
         raise Refused(
-            f"{external_edit.tool_name} changed {join_names([one.name for one in config_maps])} "
+            f"{external_edit.tool_name} changed {join_names([config_map.name for config_map in config_maps])} "
             f"{format_ago(external_edit.at, ctx.now)}. "
             "What it was before is not known.",
             hint="Nothing was changed.",
@@ -80,7 +80,7 @@ async def config_undo(ctx: Context, args: ConfigUndoArgs) -> Plan | Reply:
         )
     if newest is None:
         raise Refused(
-            f"I have not changed {join_names([one.name for one in config_maps])}, so there is nothing to undo.",
+            f"I have not changed {join_names([config_map.name for config_map in config_maps])}, so there is nothing to undo.",
             hint=f"`{ctx.prefix} changes` lists what other tools changed.",
         )
     if is_undo(newest, tuple(actions.values())):
@@ -135,10 +135,10 @@ def _find_newest_external_edit(config_maps: Sequence[ConfigMap]) -> FieldsEdit |
     """Return the newest change by another tool, not counting the ConfigMap's creation."""
     external_edits = [
         edit
-        for one in config_maps
-        for edit in list_edits(one.manifest)
+        for config_map in config_maps
+        for edit in list_edits(config_map.manifest)
         if edit.at
-        and edit.at != get_time(one.manifest, "metadata.creationTimestamp")
+        and edit.at != get_time(config_map.manifest, "metadata.creationTimestamp")
         and edit.manager != OWN_FIELD_MANAGER
         and edit.manager not in CONTROLLERS
     ]

@@ -36,7 +36,6 @@ from commands.digest import build_digest, build_digest_line
 
 _UTC: Final = "UTC"
 _MAX_PAUSE: Final = timedelta(days=365)
-_MAX_BUTTONS: Final = 3
 
 
 class DigestScheduleArgs(ChangeArgs, TimedScopeArgs):

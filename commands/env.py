@@ -63,14 +63,14 @@ class EnvUnsetArgs(ChangeArgs, AppArgs):
 )
 async def env_get(ctx: Context, args: EnvGetArgs) -> Reply:
     target = _select_container(ctx, "get", args.container, ())
-    rows = [_build_row(one) for one in _list_variables(target)]
+    rows = [_build_row(variable) for variable in _list_variables(target)]
     last = {name: index for index, (name, _) in enumerate(rows)}
     rows = [
         (name, value if last[name] == index else f"{value} (set again below)")
         for index, (name, value) in enumerate(rows)
     ]
     rows += [
-        (f"{get_path(one, 'prefix') or ''}*", _describe_env_from(one)) for one in _list_variables(target, "envFrom")
+        (f"{get_path(source, 'prefix') or ''}*", _describe_env_from(source)) for source in _list_variables(target, "envFrom")
     ]
     name = target.container.name
     if not rows:
@@ -111,7 +111,7 @@ async def env_set(ctx: Context, args: EnvSetArgs) -> Plan:
 )
 async def env_unset(ctx: Context, args: EnvUnsetArgs) -> Plan:
     target = _select_container(ctx, "unset", args.container, args.names)
-    present = [str(one.get("name")) for one in _list_variables(target)]
+    present = [str(variable.get("name")) for variable in _list_variables(target)]
     if missing := [name for name in args.names if name not in present]:
         container = read_container(target)
         provider, unread = find_providers(container, missing[0], await read_known_keys(ctx, [container], {}))

@@ -49,7 +49,7 @@ async def silence(ctx: Context, args: SilenceArgs) -> Plan:
     (length,) = args.length
     if length > _MAX_DURATION:
         raise UsageError("A silence lasts 30d at most.", hint="Repeat the command later to extend it.", field="length")
-    existing = {one.id: one for one in await ctx.alerts.list_settings() if isinstance(one, Silence)}
+    existing = {setting.id: setting for setting in await ctx.alerts.list_settings() if isinstance(setting, Silence)}
     until = ctx.now + length
     new = [
         Silence(_build_silence_id(subject), subject.place, ctx.actor, ctx.now, until, subject.label, args.reason)
@@ -82,7 +82,7 @@ async def silence(ctx: Context, args: SilenceArgs) -> Plan:
 )
 async def unsilence(ctx: Context, args: UnsilenceArgs) -> Plan:
     """End a silence. Problems that still exist are reported at once."""
-    silences = [one for one in await ctx.alerts.list_settings() if isinstance(one, Silence)]
+    silences = [setting for setting in await ctx.alerts.list_settings() if isinstance(setting, Silence)]
     place_silences = [silence for silence in silences if silence.place == ctx.place]
     names = {args.id} if args.id else {_build_silence_id(subject) for subject in _resolve_subjects(ctx)}
     ended = [silence for silence in place_silences if silence.id in names]

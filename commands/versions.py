@@ -17,7 +17,7 @@ from bot.core.plan import Place
 from bot.core.reply import Button, Buttons, Note, Part, Reply, Tone
 from bot.core.rights import FIND, explain_unlisted
 from bot.core.rollouts.app_state import WorkloadHealth, assess_app, format_app_version, format_ready_count
-from bot.core.rollouts.app_state import list_app_versions as versions_of
+from bot.core.rollouts.app_state import list_app_versions
 from bot.core.text.suggest import find_nearest, format_did_you_mean
 from bot.core.unread import collect_unread
 from bot.core.workload import App, Workload
@@ -149,7 +149,7 @@ def _compare_clusters(
     differing = {
         key
         for key, by_cluster in cells.items()
-        if len({frozenset(versions_of(app)) for app in by_cluster.values()}) > 1
+        if len({frozenset(list_app_versions(app)) for app in by_cluster.values()}) > 1
         or set(clusters) - incomplete - set(by_cluster)
     }
     rows = [
@@ -173,7 +173,7 @@ def _build_place_table(apps: list[App]) -> tuple[Part, ...]:
 
 def _build_app_headline(name: str, apps: list[App], *, complete: bool) -> str:
     """`complete`: all clusters were seen, so that it may be said to be nowhere else."""
-    runs = dict.fromkeys(one for app in apps for one in versions_of(app))
+    runs = dict.fromkeys(version for app in apps for version in list_app_versions(app))
     counts = [workload.status for app in apps for workload in app.workloads]
     old = sum(max(status.replicas - status.updated, 0) for status in counts)
     verb, old_pods_text = (

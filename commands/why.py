@@ -134,7 +134,7 @@ async def why(ctx: Context, args: WhyArgs) -> Reply:
     )
     changes = sorted(
         _merge_by_action([change for workload_changes in per_workload for change in workload_changes]),
-        key=lambda one: one.seconds,
+        key=lambda candidate: candidate.seconds,
         reverse=True,
     )
     last = next((change for change in changes if not _is_by_autoscaler(change)), None)
@@ -266,8 +266,8 @@ def _build_change_table(ctx: Context, changes: Sequence[_BotChange | _ExternalCh
         return ()
     single_workload = len(ctx.app.workloads) == 1
     rows = [
-        (*_build_row(ctx, one)[:1], *(() if single_workload else (one.labels,)), *_build_row(ctx, one)[1:])
-        for one in changes[:_MAX_CHANGES]
+        (*_build_row(ctx, change)[:1], *(() if single_workload else (change.labels,)), *_build_row(ctx, change)[1:])
+        for change in changes[:_MAX_CHANGES]
     ]
     columns = ("When", *(() if single_workload else ("Workload",)), "Who", "How", "What")
     older = (Note(f"Older changes are left out: `{ctx.prefix} audit 365d {ctx.app.name}`."),)

@@ -52,7 +52,7 @@ def adapt_policy_to_console(policy: Policy, clusters: Collection[str]) -> Policy
         )
     names_by_id = {person.id: person.name for person in policy.people}
     by_name = map_people(
-        with_everyone_in_groups(policy), lambda ids: tuple(names_by_id[one] for one in ids)
+        with_everyone_in_groups(policy), lambda ids: tuple(names_by_id[person_id] for person_id in ids)
     )  # only Slack knows the members
     people = tuple(replace(person, id=person.name) for person in policy.people)
     return replace(by_name, people=people, user_groups=())

@@ -242,7 +242,7 @@ def _format_start_screen(
         f"  clusters   {', '.join(sources)}",
         f"  database   {running_bot.service.database}",
         f"  probes     {running_bot.probes_url}/healthz, /readyz, /metrics",
-        *(f"  missing    {one}" for one in missing),
+        *(f"  missing    {missing_item}" for missing_item in missing),
     ]
 
 

@@ -11,7 +11,7 @@ from rich.console import Console, Group, RenderableType
 from rich.text import Text as Line
 
 from bot.console.render import render_headline, render_message, render_parts
-from bot.core.outbox import Message as Said
+from bot.core.outbox import Message
 from bot.core.reply import Button, Part, Progress, Reply, Tone
 from bot.core.text.sanitize import sanitize, to_one_line
 
@@ -66,7 +66,7 @@ class TerminalOutput:
         while len(self._messages) > _MAX_MESSAGES:
             self._messages.pop(next(iter(self._messages)))
 
-    async def post(self, message: Said) -> None:
+    async def post(self, message: Message) -> None:
         if not message.notice:  # every edit is seen here
             await self.show_reply(message.key, message.reply)
 

@@ -164,7 +164,7 @@ def _build_union_coder(members: Sequence[object]) -> _Coder:
         name = _get_tag(type(value))
         if tagged.get(name) is type(value):
             return {_TAG: name, **cast(Json, _build_coder(type(value)).encode(value))}
-        return _try_members(plain, lambda one: _get_coder(one).encode(value))
+        return _try_members(plain, lambda member: _get_coder(member).encode(value))
 
     def decode(value: JsonValue) -> object:
         if tagged and isinstance(value, dict):
@@ -173,7 +173,7 @@ def _build_union_coder(members: Sequence[object]) -> _Coder:
             if kind is None:
                 raise ValueError(f"none of {', '.join(tagged)}")
             return _build_coder(kind).decode(rest)
-        return _try_members(plain, lambda one: _get_coder(one).decode(value))
+        return _try_members(plain, lambda member: _get_coder(member).decode(value))
 
     return _Coder(encode, decode)
 
@@ -195,20 +195,20 @@ def _build_collection_coder(member: object, container: type[tuple[object, ...]] 
         # A string is a sequence of strings, and never meant as one.
         if not isinstance(value, Sequence | frozenset) or isinstance(value, str):
             raise _build_type_error(value, "a sequence")
-        encoded = [coder.encode(one) for one in value]
+        encoded = [coder.encode(item) for item in value]
         return sorted(encoded, key=dumps) if isinstance(value, frozenset) else encoded
 
-    return _Coder(encode, lambda value: container(coder.decode(one) for one in _require_exact_type(list, value)))
+    return _Coder(encode, lambda value: container(coder.decode(item) for item in _require_exact_type(list, value)))
 
 
 def _build_tuple_coder(members: Sequence[object]) -> _Coder:
     coders = [_get_coder(member) for member in members]
 
     def encode(value: object) -> JsonValue:
-        return [coder.encode(one) for coder, one in zip(coders, _require_instance(tuple, value), strict=True)]
+        return [coder.encode(item) for coder, item in zip(coders, _require_instance(tuple, value), strict=True)]
 
     def decode(value: JsonValue) -> object:
-        return tuple(coder.decode(one) for coder, one in zip(coders, _require_exact_type(list, value), strict=True))
+        return tuple(coder.decode(item) for coder, item in zip(coders, _require_exact_type(list, value), strict=True))
 
     return _Coder(encode, decode)
 
@@ -219,11 +219,11 @@ def _build_mapping_coder(key: object, member: object) -> _Coder:
     def encode(value: object) -> JsonValue:
         if not isinstance(value, Mapping):
             raise _build_type_error(value, "a mapping")
-        return {_require_exact_type(str, keys.encode(name)): members.encode(one) for name, one in value.items()}
+        return {_require_exact_type(str, keys.encode(name)): members.encode(item) for name, item in value.items()}
 
     def decode(value: JsonValue) -> object:
         pairs = _require_exact_type(dict, value).items()
-        return types.MappingProxyType({keys.decode(name): members.decode(one) for name, one in pairs})
+        return types.MappingProxyType({keys.decode(name): members.decode(item) for name, item in pairs})
 
     return _Coder(encode, decode)
 
@@ -238,12 +238,12 @@ def _encode_untyped(value: object) -> JsonValue:
             return _require_float(value)
         case Mapping():
             return {
-                _require_exact_type(str, _encode_untyped(name)): _encode_untyped(one) for name, one in value.items()
+                _require_exact_type(str, _encode_untyped(name)): _encode_untyped(item) for name, item in value.items()
             }
         case frozenset():
-            return sorted((_encode_untyped(one) for one in value), key=dumps)
+            return sorted((_encode_untyped(item) for item in value), key=dumps)
         case Sequence() if not isinstance(value, bytes | bytearray):
-            return [_encode_untyped(one) for one in value]
+            return [_encode_untyped(item) for item in value]
         case _ if dataclasses.is_dataclass(value):
             return encode(value)
     raise _build_unsupported_error(type(value))

@@ -100,10 +100,6 @@ class ObjectStore:
                     state[key] = event.previous
         return [obj for _, obj in sorted(state.items(), key=lambda entry: entry[0])]
 
-    def list_resources(self) -> tuple[str, ...]:
-        """Return the resources that have ever had an object."""
-        return tuple(self._objects)
-
     def find_by_uid(self, uid: str) -> Json | None:
         key = self._uids.get(uid)
         return None if key is None else self.find(*key)

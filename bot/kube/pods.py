@@ -148,7 +148,7 @@ class ClusterPods:
         )
 
     async def read_logs(self, namespace: str, request: LogRequest) -> str:
-        """The newest lines, at most `limit` characters of them, as plain text.
+        """Return the newest lines, at most `limit` characters of them, as plain text.
 
         Raises NotFound for a container or a previous run that is not there, Refused where it has not started yet.
         """
@@ -195,7 +195,7 @@ def _translate_log_error(error: Invalid, request: LogRequest) -> SteersmanError:
 def decode_pod(raw: RawPod, *, compact: bool = False) -> Pod:
     """Return a pod as a value. A `compact` one takes about a kilobyte; strings that many pods have are shared."""
     meta, spec, status = raw.metadata, raw.spec, raw.status
-    redact = _shorten_and_redact if compact else hidden
+    clean_message = _shorten_and_redact if compact else hidden
     conditions = {condition.type: condition for condition in status.conditions or []}
     ready, scheduled, disruption = (
         conditions.get(name) or Condition() for name in ("Ready", "PodScheduled", "DisruptionTarget")
@@ -214,16 +214,16 @@ def decode_pod(raw: RawPod, *, compact: bool = False) -> Pod:
         owner=intern(meta.controller.name) if meta.controller else "",
         labels=_NO_LABELS if compact else meta.labels or {},
         containers=(
-            *_build_container_states(spec.containers, status.container_statuses, images, redact, init=False),
-            *_build_container_states(spec.init_containers, status.init_container_statuses, images, redact, init=True),
+            *_build_container_states(spec.containers, status.container_statuses, images, clean_message, init=False),
+            *_build_container_states(spec.init_containers, status.init_container_statuses, images, clean_message, init=True),
         ),
         ready=ready.status == "True",
         deleting=meta.deletion_timestamp is not None,
-        unschedulable=_get_unmet_message(scheduled, redact, "Unschedulable", "SchedulerError"),
+        unschedulable=_get_unmet_message(scheduled, clean_message, "Unschedulable", "SchedulerError"),
         reason=intern(status.reason),
-        message=redact(status.message),
+        message=clean_message(status.message),
         scheduling_gates=tuple(gate.name for gate in spec.scheduling_gates or []),
-        readiness_gates=_get_unmet_message(ready, redact, "ReadinessGatesNotReady"),
+        readiness_gates=_get_unmet_message(ready, clean_message, "ReadinessGatesNotReady"),
         default_container=intern((meta.annotations or {}).get(DEFAULT_CONTAINER, "")),
         app_kind=intern(app_kind),
         app=intern(app),
@@ -253,22 +253,22 @@ def _find_app(meta: Meta) -> tuple[str, str]:
     return owner.kind, owner.name
 
 
-def _get_unmet_message(condition: Condition, redact: Callable[[str], str], *reasons: str) -> str:
-    """The words of a condition that is not met for one of these reasons; else ""."""
+def _get_unmet_message(condition: Condition, clean_message: Callable[[str], str], *reasons: str) -> str:
+    """Return the message of a condition that is not met for one of these reasons; else ""."""
     if condition.status != "False" or condition.reason not in reasons:
         return ""
-    return intern(redact(condition.message) or condition.reason)
+    return intern(clean_message(condition.message) or condition.reason)
 
 
 def _build_container_states(
     containers: list[_Container] | None,
     statuses: list[ContainerStatus] | None,
     images: Mapping[str, str],
-    redact: Callable[[str], str],
+    clean_message: Callable[[str], str],
     *,
     init: bool,
 ) -> tuple[ContainerState, ...]:
-    """One state per container, also for those that the kubelet has not reported on yet."""
+    """Return one state per container, also for those that the kubelet has not reported on yet."""
     status_by_name = {status.name: status for status in statuses or []}
     states = []
     for container in containers or []:
@@ -280,9 +280,9 @@ def _build_container_states(
                 image=intern(container.image),
                 ready=status.ready,
                 restarts=status.restart_count,
-                waiting=Waiting(intern(waiting.reason), redact(waiting.message.strip())) if waiting else None,
-                terminated=_convert_terminated(terminated, redact),
-                last_termination=_convert_terminated(status.last_state.terminated, redact),
+                waiting=Waiting(intern(waiting.reason), clean_message(waiting.message.strip())) if waiting else None,
+                terminated=_convert_terminated(terminated, clean_message),
+                last_termination=_convert_terminated(status.last_state.terminated, clean_message),
                 init=init,
                 image_id=intern(status.image_id),
                 running_since=status.state.running.started_at if status.state.running else None,
@@ -294,7 +294,7 @@ def _build_container_states(
     return tuple(states)
 
 
-def _convert_terminated(state: _Terminated | None, redact: Callable[[str], str]) -> Terminated | None:
+def _convert_terminated(state: _Terminated | None, clean_message: Callable[[str], str]) -> Terminated | None:
     if state is None:
         return None
-    return Terminated(intern(state.reason), state.exit_code, redact(state.message), state.finished_at, state.started_at)
+    return Terminated(intern(state.reason), state.exit_code, clean_message(state.message), state.finished_at, state.started_at)

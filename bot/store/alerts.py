@@ -44,7 +44,7 @@ class SqlAlertStore:
             replace(envelope.setting, version=row.version)
             for row, envelope in database.decode_rows(SettingEnvelope, rows)
         ]
-        return tuple(sorted(settings, key=lambda one: (one.since, one.id)))
+        return tuple(sorted(settings, key=lambda setting: (setting.since, setting.id)))
 
     async def get(self, setting_id: str) -> StoredSetting:
         query = select(self._database.now, alert_settings).where(alert_settings.c.id == setting_id)

@@ -35,38 +35,38 @@ class ClusterStepHandler:
 
     async def preview(self, write: ClusterWrite, identity: Identity) -> tuple[Preview, Transition]:
         """Return what the API server's dry run changes, and what other tools will make of it."""
-        before, written = await self.try_write(write, identity)
-        removes = write.verb in (Verb.DELETE, Verb.EVICT)
+        before, result = await self.try_write(write, identity)
+        is_removal = write.verb in (Verb.DELETE, Verb.EVICT)
         if before is None and (write.verb is Verb.APPLY or write.target.kind == "Secret"):
-            fields = diff_objects(build_empty_object(write.target), written.manifest) or diff_objects(
-                None, written.manifest
+            fields = diff_objects(build_empty_object(write.target), result.manifest) or diff_objects(
+                None, result.manifest
             )
         else:
-            fields = diff_deletion(before) if removes else diff_objects(before, written.manifest)
+            fields = diff_deletion(before) if is_removal else diff_objects(before, result.manifest)
         manager = self._clusters.get_writer(write.target.cluster, identity).manager
         notes = tuple(warn_of_next_run(write, before or {}, fields, manager))
-        transition = Transition(write.target, before or {}, {} if removes else written.manifest)
-        return Preview((ObjectChange(write.target, fields),), written.warnings, notes=notes), transition
+        transition = Transition(write.target, before or {}, {} if is_removal else result.manifest)
+        return Preview((ObjectChange(write.target, fields),), result.warnings, notes=notes), transition
 
     async def apply(
-        self, write: ClusterWrite, identity: Identity, stamp: WriteIds, confirm_lease: ConfirmStep
+        self, write: ClusterWrite, identity: Identity, write_ids: WriteIds, confirm_lease: ConfirmStep
     ) -> AppliedStep:
         """Send the write, then release the fields that it has made ours."""
-        written = await self._write(write, identity, stamp, confirm_lease)
-        return await self._release_fields(write, written, identity, stamp)
+        result = await self._send_write(write, identity, write_ids, confirm_lease)
+        return await self._release_fields(write, result, identity, write_ids)
 
     async def resume(
         self,
         write: ClusterWrite,
         identity: Identity,
-        stamp: WriteIds,
+        write_ids: WriteIds,
         confirm_lease: ConfirmStep,
         resumption: Resumption,
-        sent: str | None,
+        prior_action_id: str | None,
     ) -> AppliedStep:
         """Send the write unless the object shows that it was applied, then release its fields."""
-        manifest = await self._finish(write, identity, stamp, confirm_lease, resumption, sent)
-        return await self._release_fields(write, WriteResult(manifest or {}), identity, stamp)
+        manifest = await self._finish_write(write, identity, write_ids, confirm_lease, resumption, prior_action_id)
+        return await self._release_fields(write, WriteResult(manifest or {}), identity, write_ids)
 
     async def try_write(self, write: ClusterWrite, identity: Identity) -> tuple[Json | None, WriteResult]:
         """Return the target now, and the answer to a dry run of the write."""
@@ -87,27 +87,27 @@ class ClusterStepHandler:
         return RedactingWriter(self._clusters.get_writer(write.target.cluster, identity))
 
     async def _release_fields(
-        self, write: ClusterWrite, written: WriteResult, identity: Identity, write_ids: WriteIds
+        self, write: ClusterWrite, result: WriteResult, identity: Identity, write_ids: WriteIds
     ) -> AppliedStep:
-        warning = await release_fields(self._open_writer(write, identity), write, written, write_ids, self._clock)
-        return AppliedStep(write, written.manifest, warning)
+        warning = await release_fields(self._open_writer(write, identity), write, result, write_ids, self._clock)
+        return AppliedStep(write, result.manifest, warning)
 
-    async def _finish(
+    async def _finish_write(
         self,
         write: ClusterWrite,
         identity: Identity,
         write_ids: WriteIds,
         confirm_lease: ConfirmStep,
         resumption: Resumption,
-        sent: str | None,
+        prior_action_id: str | None,
     ) -> Json | None:
         """Apply the write unless it was applied, and return the target. Raises `Overtaken` if that is unknown."""
-        manifest = await self._seen(write, identity)
-        if sent is not None:
+        manifest = await self._read_target(write, identity)
+        if prior_action_id is not None:
             if is_applied(write, manifest, write_ids):
                 return manifest
             # Checked before the precondition: a later write may have restored the state that the plan expects.
-            if await self._overtaken(write, manifest, resumption, sent):
+            if await self._is_overtaken(write, manifest, resumption, prior_action_id):
                 raise Overtaken(write.target)
         if resumption.refusal:
             raise resumption.refusal
@@ -118,24 +118,24 @@ class ClusterStepHandler:
                 hint="Run the command again.",
             )
         try:
-            return (await self._write(write, identity, write_ids, confirm_lease)).manifest
+            return (await self._send_write(write, identity, write_ids, confirm_lease)).manifest
         except Stale:
-            if sent is None:
+            if prior_action_id is None:
                 raise
-            manifest = await self._seen(write, identity)
+            manifest = await self._read_target(write, identity)
             if is_applied(write, manifest, write_ids):
                 return manifest  # the dead process's write has just arrived
-            if not carries_action_id(write) or await self._overtaken(write, manifest, resumption, sent):
+            if not carries_action_id(write) or await self._is_overtaken(write, manifest, resumption, prior_action_id):
                 raise Overtaken(write.target) from None
             raise
 
-    async def _overtaken(self, write: ClusterWrite, manifest: Json | None, resumption: Resumption, sent: str) -> bool:
+    async def _is_overtaken(self, write: ClusterWrite, manifest: Json | None, resumption: Resumption, prior_action_id: str) -> bool:
         if not carries_action_id(write):
             return await resumption.is_overtaken(write.target)
-        gone = manifest is None and not isinstance(write.expects, Absent)
-        return gone or read_last_action_id(manifest) != sent
+        is_gone = manifest is None and not isinstance(write.expects, Absent)
+        return is_gone or read_last_action_id(manifest) != prior_action_id
 
-    async def _seen(self, write: ClusterWrite, identity: Identity) -> Json | None:
+    async def _read_target(self, write: ClusterWrite, identity: Identity) -> Json | None:
         """Read the target; None if it does not exist. Raises Unavailable if the cluster stays unreachable."""
         writer = self._open_writer(write, identity)
         waited = 0.0
@@ -150,7 +150,7 @@ class ClusterStepHandler:
                     raise
                 await self._clock.sleep(_READ_BACK_PAUSE)
 
-    async def _write(
+    async def _send_write(
         self, write: ClusterWrite, identity: Identity, write_ids: WriteIds, confirm_lease: ConfirmStep
     ) -> WriteResult:
         writer = self._open_writer(write, identity)
@@ -160,10 +160,10 @@ class ClusterStepHandler:
             before = await read_expected(writer, write)
             await confirm_lease(read_last_action_id(before))
             try:
-                sent = await writer.send(
+                result = await writer.send(
                     write, resource_version=read_resource_version(before), write_ids=write_ids, dry_run=False
                 )
-                return replace(sent, before=before)
+                return replace(result, before=before)
             except Stale:
                 # Another write came in between, perhaps only a status: read again, and refuse if our fields changed.
                 conflicts += 1
@@ -183,7 +183,7 @@ class ClusterStepHandler:
         self, writer: Writer, write: ClusterWrite, write_ids: WriteIds, error: TimedOut
     ) -> WriteResult:
         """After an unanswered write, read the object to see whether it was applied. Raises `TimedOut` if not."""
-        seen = "I could not check the result. "
+        check_note = "I could not check the result. "
         for attempt in range(_READ_BACKS):
             manifest: Json | None = None
             try:
@@ -199,6 +199,6 @@ class ClusterStepHandler:
                 break
             if is_applied(write, manifest, write_ids):
                 return WriteResult(manifest or {})
-            seen = "When I looked again it had not happened, but it still may. "
+            check_note = "When I looked again it had not happened, but it still may. "
             break
-        raise TimedOut(error.message, hint=f"{seen}Check the current state before you repeat the command.") from error
+        raise TimedOut(error.message, hint=f"{check_note}Check the current state before you repeat the command.") from error

@@ -102,29 +102,29 @@ class StateStepHandler:
         return Preview((ObjectChange(write.target, fields),)), None
 
     async def apply(
-        self, write: StateWrite, _identity: Identity, stamp: WriteIds, confirm_lease: ConfirmStep
+        self, write: StateWrite, _identity: Identity, write_ids: WriteIds, confirm_lease: ConfirmStep
     ) -> AppliedStep:
         """Store the write with the id of its action."""
         kind = self._kinds[write.target.kind]
         await confirm_lease(await kind.read_last_action(write))
-        await kind.store.apply(write, stamp.action)
+        await kind.store.apply(write, write_ids.action)
         return AppliedStep(write, {})
 
     async def resume(
         self,
         write: StateWrite,
         identity: Identity,
-        stamp: WriteIds,
+        write_ids: WriteIds,
         confirm_lease: ConfirmStep,
         resumption: Resumption,
-        sent: str | None,
+        prior_action_id: str | None,
     ) -> AppliedStep:
         """Store the write unless its target has the id of its action already."""
-        if sent is not None:
+        if prior_action_id is not None:
             last_action = await self._kinds[write.target.kind].read_last_action(write)
-            if last_action == stamp.action:
+            if last_action == write_ids.action:
                 return AppliedStep(write, {})
-            if last_action != sent:
+            if last_action != prior_action_id:
                 raise Overtaken(write.target)
         if resumption.refusal:
             raise resumption.refusal
@@ -133,4 +133,4 @@ class StateStepHandler:
                 f"{write.target} was not changed: I was restarted, and text with secrets is not stored.",
                 hint="Run the command again.",
             )
-        return await self.apply(write, identity, stamp, confirm_lease)
+        return await self.apply(write, identity, write_ids, confirm_lease)

@@ -71,7 +71,7 @@ class StepHandler(Protocol[W_contra]):
         ...
 
     async def apply(
-        self, write: W_contra, identity: Identity, stamp: WriteIds, confirm_lease: ConfirmStep, /
+        self, write: W_contra, identity: Identity, write_ids: WriteIds, confirm_lease: ConfirmStep, /
     ) -> AppliedStep:
         """Call `confirm_lease`, then write. Raises TimedOut if the write may have happened."""
         ...
@@ -80,15 +80,15 @@ class StepHandler(Protocol[W_contra]):
         self,
         write: W_contra,
         identity: Identity,
-        stamp: WriteIds,
+        write_ids: WriteIds,
         confirm_lease: ConfirmStep,
         resumption: Resumption,
-        sent: str | None,
+        prior_action_id: str | None,
         /,
     ) -> AppliedStep:
         """Apply the write unless another process already did.
 
-        `sent` is what that process gave to `confirm_lease`; None if it did not get so far. Raises Overtaken if the
-        outcome of its write is unknown, or `resumption.barred` if a write is needed and no longer permitted.
+        `prior_action_id` is what that process gave to `confirm_lease`; None if it did not get so far. Raises Overtaken if the
+        outcome of its write is unknown, or `resumption.refusal` if a write is needed and no longer permitted.
         """
         ...

@@ -247,7 +247,7 @@ class _ChannelPlanner:
 
 
 def _with_post(incident: Incident, post: IncidentPost) -> Incident:
-    others = (one for one in incident.posts if one.channel != post.channel)
+    others = (other_post for other_post in incident.posts if other_post.channel != post.channel)
     return replace(incident, posts=(*others, post))
 
 

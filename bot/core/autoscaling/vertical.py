@@ -53,7 +53,7 @@ class VerticalAutoscaler:
 async def list_vertical_autoscalers(reader: Reader, workload: Workload) -> tuple[VerticalAutoscaler, ...]:
     """Return those that name the workload as their target. Raises NotFound where the cluster serves no such kind."""
     autoscalers = await reader.objects.map_objects(
-        VERTICAL, workload.place.namespace, lambda one: parse_vertical_autoscaler(one, workload)
+        VERTICAL, workload.place.namespace, lambda manifest: parse_vertical_autoscaler(manifest, workload)
     )
     return tuple(autoscaler for autoscaler in autoscalers if autoscaler is not None)
 
@@ -72,15 +72,15 @@ def parse_vertical_autoscaler(manifest: Json, workload: Workload) -> VerticalAut
         controlled_resources=() if mode == "Off" else _list_controlled_resources(manifest),
         recommendations=tuple(
             Recommendation(
-                get_text(one, "containerName"),
+                get_text(entry, "containerName"),
                 resource,
                 amount,
-                get_text(one, f"lowerBound.{resource}"),
-                get_text(one, f"upperBound.{resource}"),
+                get_text(entry, f"lowerBound.{resource}"),
+                get_text(entry, f"upperBound.{resource}"),
             )
-            for one in get_items(manifest, "status.recommendation.containerRecommendations")
+            for entry in get_items(manifest, "status.recommendation.containerRecommendations")
             for resource in RESOURCES
-            if (amount := get_text(one, f"target.{resource}"))
+            if (amount := get_text(entry, f"target.{resource}"))
         ),
         pending_reason=next(
             (

@@ -18,10 +18,10 @@ def _index_bindings(objects: ObjectLists) -> Callable[[Application], Sequence[Js
     """Return a lookup of the bindings that name the service account of a workload."""
     by_account: defaultdict[tuple[str, str], list[Json]] = defaultdict(list)
     for binding in (*objects["rolebindings"], *objects["clusterrolebindings"]):
-        for one in get_items(binding, "subjects"):
-            if get_text(one, "kind") == "ServiceAccount":
+        for subject in get_items(binding, "subjects"):
+            if get_text(subject, "kind") == "ServiceAccount":
                 by_account[
-                    get_text(one, "namespace") or get_text(binding, "metadata.namespace"), get_text(one, "name")
+                    get_text(subject, "namespace") or get_text(binding, "metadata.namespace"), get_text(subject, "name")
                 ].append(binding)
     return lambda app: by_account.get((app.workload.place.namespace, app.account), ())
 

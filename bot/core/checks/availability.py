@@ -30,8 +30,8 @@ def _check_spread(app: Application, key: str) -> str | None:
     terms = (
         *get_items(anti_affinity, "requiredDuringSchedulingIgnoredDuringExecution"),
         *(
-            get_mapping(one, "podAffinityTerm")
-            for one in get_items(anti_affinity, "preferredDuringSchedulingIgnoredDuringExecution")
+            get_mapping(preference, "podAffinityTerm")
+            for preference in get_items(anti_affinity, "preferredDuringSchedulingIgnoredDuringExecution")
         ),
         *get_items(app.pod, "topologySpreadConstraints"),
     )
@@ -130,12 +130,12 @@ def _check_revision_history(app: Application) -> str | None:
 
 def _check_storage_classes(inventory: Inventory) -> Iterator[ObjectResult]:
     users = inventory.index_users(lambda app: app.storage_classes)
-    for one in inventory.objects["storageclasses"]:
-        name, provisioner = get_text(one, "metadata.name"), get_text(one, "provisioner")
+    for storage_class in inventory.objects["storageclasses"]:
+        name, provisioner = get_text(storage_class, "metadata.name"), get_text(storage_class, "provisioner")
         if name not in users:
             continue
         field = problem = ""
-        if one.get("allowVolumeExpansion") is not True:
+        if storage_class.get("allowVolumeExpansion") is not True:
             field, problem = "allowVolumeExpansion", "its volumes cannot grow"
         elif provisioner.startswith("kubernetes.io/"):
             field, problem = "provisioner", f"{provisioner} is no longer part of Kubernetes"
@@ -144,7 +144,7 @@ def _check_storage_classes(inventory: Inventory) -> Iterator[ObjectResult]:
 
 def _check_control_plane_toleration(app: Application) -> str | None:
     tolerated = [
-        get_text(one, "key") for one in get_items(app.pod, "tolerations") if get_text(one, "key") in CONTROL_PLANE
+        get_text(toleration, "key") for toleration in get_items(app.pod, "tolerations") if get_text(toleration, "key") in CONTROL_PLANE
     ]
     return f"it tolerates {tolerated[0]}" if tolerated and not app.workload.kind.per_node else ""
 
@@ -160,7 +160,7 @@ def _check_env_files(app: Application, maps: dict[str, tuple[str, ...]]) -> str:
 
 
 def _check_files_as_variables(inventory: Inventory) -> Iterator[ObjectResult]:
-    maps = {name: get_strings(one, "files") for name, one in inventory.objects.index_by_name("configmaps").items()}
+    maps = {name: get_strings(config_map, "files") for name, config_map in inventory.objects.index_by_name("configmaps").items()}
     yield from build_workload_check(lambda app: _check_env_files(app, maps), "spec.template.spec.containers")(inventory)
 
 
@@ -231,7 +231,7 @@ CHECKS: Final = (
         "No liveness probe",
         "A container that hangs is never restarted.",
         "Add a `livenessProbe` if the app can hang. It must not test other services.",
-        build_container_check(lambda one: "" if one.get("livenessProbe") else "none is set", "livenessProbe"),
+        build_container_check(lambda container: "" if container.get("livenessProbe") else "none is set", "livenessProbe"),
     ),
     Check(
         "probe-timing",

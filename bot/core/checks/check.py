@@ -68,7 +68,7 @@ def build_container_check(test: Callable[[Json], str], field: str, *, init: bool
     def examine(inventory: Inventory) -> Iterable[ObjectResult]:
         for app in inventory.applications:
             failures = [
-                (one, problem) for one in (app.all_containers if init else app.containers) if (problem := test(one))
+                (container, problem) for container in (app.all_containers if init else app.containers) if (problem := test(container))
             ]
             if not failures:
                 yield ObjectResult(app.label)
@@ -77,7 +77,7 @@ def build_container_check(test: Callable[[Json], str], field: str, *, init: bool
             list_name = "containers" if first in app.containers else "initContainers"
             path = f"spec.template.spec.{list_name}[name={get_text(first, 'name')}].{field}"
             yield ObjectResult(
-                app.label, path, "; ".join(f"{get_text(one, 'name')}: {problem}" for one, problem in failures)
+                app.label, path, "; ".join(f"{get_text(container, 'name')}: {problem}" for container, problem in failures)
             )
 
     return examine

@@ -22,8 +22,8 @@ def find_new_dangers(target: DeployTarget, image: str, now: datetime) -> Iterato
     before = build_inventory([target.workload], ObjectLists({}), now)
     [app] = before.applications
     containers: list[Json] = [
-        {**one, "image": image} if get_text(one, "name") == target.container.name else one
-        for one in get_items(app.pod, target.list_name)
+        {**container, "image": image} if get_text(container, "name") == target.container.name else container
+        for container in get_items(app.pod, target.list_name)
     ]
     after = replace(before, applications=(replace(app, pod={**app.pod, target.list_name: containers}),))
     already_failing = {

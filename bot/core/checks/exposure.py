@@ -17,19 +17,19 @@ _CLASS_ANNOTATION: Final = "kubernetes.io/ingress.class"
 
 def _check_literal_secrets(app: Application) -> str | None:
     secret_names = [
-        get_text(one, "name")
+        get_text(variable, "name")
         for container in app.all_containers
-        for one in get_items(container, "env")
-        if contains_secret(get_text(one, "name"), get_text(one, "value"))
+        for variable in get_items(container, "env")
+        if contains_secret(get_text(variable, "name"), get_text(variable, "value"))
     ]
     return f"{', '.join(secret_names)} has its value in the manifest" if secret_names else ""
 
 
 def _check_config_map_secrets(inventory: Inventory) -> Iterator[ObjectResult]:
     users = inventory.index_users(lambda app: list_config_map_names(app.workload))
-    for name, one in inventory.objects.index_by_name("configmaps").items():
+    for name, config_map in inventory.objects.index_by_name("configmaps").items():
         if name in users:
-            keys = get_strings(one, "secrets")
+            keys = get_strings(config_map, "secrets")
             problem = f"{', '.join(keys)} looks like a secret" if keys else ""
             yield ObjectResult(f"configmap/{name}", f"data.{keys[0]}" if keys else "", problem, users[name])
 
@@ -37,13 +37,13 @@ def _check_config_map_secrets(inventory: Inventory) -> Iterator[ObjectResult]:
 def _check_placeholders(inventory: Inventory) -> Iterator[ObjectResult]:
     for app in inventory.applications:
         variables = [
-            (get_text(one, "name"), get_text(one, "value")) for c in app.all_containers for one in get_items(c, "env")
+            (get_text(variable, "name"), get_text(variable, "value")) for c in app.all_containers for variable in get_items(c, "env")
         ]
         yield _find_placeholders(app.label, "env", variables)
     users = inventory.index_users(lambda app: app.storage_classes)
-    for one in inventory.objects["storageclasses"]:
-        if (name := get_text(one, "metadata.name")) in users:
-            parameters = [(key, get_text(value)) for key, value in get_mapping(one, "parameters").items()]
+    for storage_class in inventory.objects["storageclasses"]:
+        if (name := get_text(storage_class, "metadata.name")) in users:
+            parameters = [(key, get_text(value)) for key, value in get_mapping(storage_class, "parameters").items()]
             yield _find_placeholders(f"storageclass/{name}", "parameters", parameters, users[name])
 
 
@@ -56,12 +56,12 @@ def _find_placeholders(
 
 
 def _check_tls(ingress: Json) -> str:
-    covered = {host for one in get_items(ingress, "spec.tls") for host in get_strings(one, "hosts")}
+    covered = {host for tls in get_items(ingress, "spec.tls") for host in get_strings(tls, "hosts")}
     wildcard_domains = {host.partition(".")[2] for host in covered if host.startswith("*.")}
     plain_hosts = [
         host
-        for one in get_items(ingress, "spec.rules")
-        if (host := get_text(one, "host")) and host not in covered and host.partition(".")[2] not in wildcard_domains
+        for rule in get_items(ingress, "spec.rules")
+        if (host := get_text(rule, "host")) and host not in covered and host.partition(".")[2] not in wildcard_domains
     ]
     return f"{', '.join(plain_hosts)} is served without TLS" if plain_hosts else ""
 
@@ -118,7 +118,7 @@ def _list_backends(ingress: Json) -> frozenset[str]:
 
 
 def _check_ingress_bypass(inventory: Inventory) -> Iterator[ObjectResult]:
-    backends = {name for one in inventory.objects["ingresses"] for name in _list_backends(one)}
+    backends = {name for ingress in inventory.objects["ingresses"] for name in _list_backends(ingress)}
     users = inventory.index_users(lambda app: app.service_names)
     for service in inventory.objects["services"]:
         if (name := get_text(service, "metadata.name")) in backends & users.keys():

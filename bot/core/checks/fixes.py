@@ -25,7 +25,7 @@ def _build_security_patch(app: Application, fields: Json) -> Json:
     ):
         return {}
     return {
-        key: [{"name": get_text(one, "name"), "securityContext": fields} for one in get_items(app.pod, key)]
+        key: [{"name": get_text(container, "name"), "securityContext": fields} for container in get_items(app.pod, key)]
         for key in _CONTAINER_LISTS
         if app.pod.get(key)
     }
@@ -37,7 +37,7 @@ def _build_capabilities_patch(app: Application) -> Json:
 
 
 def _build_seccomp_patch(app: Application) -> Json:
-    chosen = [get_text(one, "securityContext.seccompProfile.type") for one in (app.pod, *app.all_containers)]
+    chosen = [get_text(spec, "securityContext.seccompProfile.type") for spec in (app.pod, *app.all_containers)]
     return {} if "Unconfined" in chosen else {"securityContext": {"seccompProfile": {"type": "RuntimeDefault"}}}
 
 
@@ -53,7 +53,7 @@ def _build_tolerations_patch(app: Application) -> Json:
     if app.pod.get("nodeSelector") or get_path(app.pod, "affinity.nodeAffinity"):
         return {}
     return {
-        "tolerations": [one for one in get_items(app.pod, "tolerations") if get_text(one, "key") not in CONTROL_PLANE]
+        "tolerations": [toleration for toleration in get_items(app.pod, "tolerations") if get_text(toleration, "key") not in CONTROL_PLANE]
     }
 
 

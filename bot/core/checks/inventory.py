@@ -23,7 +23,7 @@ class ObjectLists:
 
     def index_by_name(self, resource: str) -> Mapping[str, Json]:
         """Return the objects of a resource by their names."""
-        return {get_text(one, "metadata.name"): one for one in self[resource]}
+        return {get_text(manifest, "metadata.name"): manifest for manifest in self[resource]}
 
 
 @dataclass(frozen=True, slots=True)
@@ -98,17 +98,17 @@ def build_inventory(workloads: Sequence[Workload], objects: ObjectLists, now: da
     """Return workloads with the objects that belong to each."""
     services = _index_by_selector(objects["services"], _get_service_selector)
     budgets, pod_monitors, service_monitors = (
-        _index_by_selector(objects[resource], lambda one: get_path(one, "spec.selector"))
+        _index_by_selector(objects[resource], lambda manifest: get_path(manifest, "spec.selector"))
         for resource in ("poddisruptionbudgets", "podmonitors", "servicemonitors")
     )
-    policies = _index_by_selector(objects["networkpolicies"], lambda one: get_mapping(one, "spec.podSelector"))
+    policies = _index_by_selector(objects["networkpolicies"], lambda policy: get_mapping(policy, "spec.podSelector"))
     autoscalers = _index_by_target(objects["horizontalpodautoscalers"], "spec.scaleTargetRef")
     verticals = _index_by_target(objects["verticalpodautoscalers"], "spec.targetRef")
     claims = objects.index_by_name("persistentvolumeclaims")
 
     def build_application(workload: Workload) -> Application:
         template, target = get_mapping(workload.manifest, "spec.template"), (workload.kind.kind, workload.name)
-        shared = [get_text(one, "persistentVolumeClaim.claimName") for one in get_items(template, "spec.volumes")]
+        shared = [get_text(volume, "persistentVolumeClaim.claimName") for volume in get_items(template, "spec.volumes")]
         autoscaler, app_services = autoscalers.get(target, [{}])[0], services(template)
         return Application(
             workload=workload,
@@ -117,7 +117,7 @@ def build_inventory(workloads: Sequence[Workload], objects: ObjectLists, now: da
             services=app_services,
             autoscaler=autoscaler,
             vertical_autoscalers=tuple(
-                filter(None, (parse_vertical_autoscaler(one, workload) for one in verticals.get(target, ())))
+                filter(None, (parse_vertical_autoscaler(vertical, workload) for vertical in verticals.get(target, ())))
             ),
             budgets=budgets(template),
             policies=policies(template),
@@ -141,23 +141,23 @@ def _index_by_selector(
     """Return a lookup of the objects that select another one. An empty selector selects all, a missing one nothing."""
     # Each is filed under one label that it asks for, so that a lookup does not try them all.
     by_label: defaultdict[tuple[str, str] | None, list[tuple[Json, tuple[Requirement, ...]]]] = defaultdict(list)
-    for one in objects:
-        if (label_selector := selector(one)) is not None:
+    for manifest in objects:
+        if (label_selector := selector(manifest)) is not None:
             label = next(
                 ((key, get_text(value)) for key, value in get_mapping(label_selector, "matchLabels").items()), None
             )
-            by_label[label].append((one, parse_requirements(get_mapping(label_selector))))
+            by_label[label].append((manifest, parse_requirements(get_mapping(label_selector))))
 
     def find_selecting(labelled: Json) -> tuple[Json, ...]:
         labels = {key: get_text(value) for key, value in get_mapping(labelled, "metadata.labels").items()}
         candidates = (entry for label in (None, *labels.items()) for entry in by_label.get(label, ()))
-        return tuple(one for one, terms in candidates if all(term.matches(labels) for term in terms))
+        return tuple(manifest for manifest, terms in candidates if all(term.matches(labels) for term in terms))
 
     return find_selecting
 
 
 def _index_by_target(objects: Iterable[Json], path: str) -> Mapping[tuple[str, str], Sequence[Json]]:
     by_target: defaultdict[tuple[str, str], list[Json]] = defaultdict(list)
-    for one in objects:
-        by_target[get_text(one, f"{path}.kind"), get_text(one, f"{path}.name")].append(one)
+    for manifest in objects:
+        by_target[get_text(manifest, f"{path}.kind"), get_text(manifest, f"{path}.name")].append(manifest)
     return by_target

@@ -56,9 +56,9 @@ async def read_inventories(reader: Reader, workloads: Sequence[Workload], now: d
         by_namespace[workload.place.namespace].append(workload)
     used = {(workload.place.namespace, name) for workload in workloads for name in list_config_map_names(workload)}
     converters: Mapping[str, Callable[[Json], Json]] = {
-        "nodes": lambda one: {"metadata": {"labels": get_mapping(one, "metadata.labels")}},
-        "configmaps": lambda one: (
-            _summarize_config_map(one) if (_get_namespace(one), get_text(one, "metadata.name")) in used else {}
+        "nodes": lambda node: {"metadata": {"labels": get_mapping(node, "metadata.labels")}},
+        "configmaps": lambda config_map: (
+            _summarize_config_map(config_map) if (_get_namespace(config_map), get_text(config_map, "metadata.name")) in used else {}
         ),
     }
     objects: defaultdict[str, dict[str, list[Json]]] = defaultdict(dict)
@@ -69,11 +69,11 @@ async def read_inventories(reader: Reader, workloads: Sequence[Workload], now: d
         served = ServedKind(version, kind, resource, kind.lower(), (), resource not in _CLUSTER_KINDS, ("list",))
         namespace = next(iter(by_namespace)) if len(by_namespace) == 1 else None
         try:
-            for one in filter(
+            for manifest in filter(
                 None,
                 await reader.objects.map_objects(served, namespace, converters.get(resource, _drop_managed_fields)),
             ):
-                objects[_get_namespace(one)].setdefault(resource, []).append(one)
+                objects[_get_namespace(manifest)].setdefault(resource, []).append(manifest)
         except NotFound:  # the cluster has no such kind
             return
         except (Forbidden, Unavailable):

@@ -43,8 +43,8 @@ def _check_autoscaler_bounds(app: Application) -> str | None:
 def _check_memory_metric(app: Application) -> str | None:
     """A runtime that collects garbage uses its memory up to the limit: a low request keeps it at the maximum."""
     measured = any(
-        get_text(one, "resource.name") == "memory" and get_text(one, "resource.target.type") == "Utilization"
-        for one in get_items(app.autoscaler, "spec.metrics")
+        get_text(metric, "resource.name") == "memory" and get_text(metric, "resource.target.type") == "Utilization"
+        for metric in get_items(app.autoscaler, "spec.metrics")
     )
     if not measured:
         return None
@@ -73,9 +73,9 @@ def _check_autoscaler_metrics(app: Application) -> str | None:
 
 def _check_autoscaler_target(inventory: Inventory) -> Iterator[ObjectResult]:
     """Ask the autoscaler itself: its target may be of a kind that was not read."""
-    for name, one in inventory.objects.index_by_name("horizontalpodautoscalers").items():
-        if get_text(one, "status.conditions[type=AbleToScale].reason") == "FailedGetScale":
-            target = get_text(one, "spec.scaleTargetRef.name")
+    for name, autoscaler in inventory.objects.index_by_name("horizontalpodautoscalers").items():
+        if get_text(autoscaler, "status.conditions[type=AbleToScale].reason") == "FailedGetScale":
+            target = get_text(autoscaler, "spec.scaleTargetRef.name")
             yield ObjectResult(f"hpa/{name}", "spec.scaleTargetRef", f"it does not find {target}")
 
 

@@ -57,7 +57,7 @@ def _check_host_access(app: Application) -> str | None:
     ports = [get_int(port, "hostPort") for container in app.all_containers for port in get_items(container, "ports")]
     host_uses += [f"port {port}" for port in ports if port]
     host_uses += [
-        f"the folder {path}" for one in get_items(app.pod, "volumes") if (path := get_text(one, "hostPath.path"))
+        f"the folder {path}" for volume in get_items(app.pod, "volumes") if (path := get_text(volume, "hostPath.path"))
     ]
     return f"it uses {', '.join(host_uses)} of the node" if host_uses else ""
 
@@ -71,7 +71,7 @@ CHECKS: Final = (
         "It controls the whole node.",
         "Remove `privileged: true`.",
         build_container_check(
-            lambda one: "it is privileged" if get_path(one, "securityContext.privileged") is True else "",
+            lambda container: "it is privileged" if get_path(container, "securityContext.privileged") is True else "",
             "securityContext.privileged",
             init=True,
         ),

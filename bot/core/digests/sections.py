@@ -70,7 +70,7 @@ class PlaceSummary:
     def visible_sections(self) -> tuple[Section, ...]:
         """All sections that have lines."""
         practices = (self.practices,) if self.sections or self.score_moved else ()
-        return tuple(one for one in (*self.sections, self.changed, *practices) if one.lines)
+        return tuple(section for section in (*self.sections, self.changed, *practices) if section.lines)
 
     @property
     def line(self) -> str:

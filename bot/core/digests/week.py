@@ -44,7 +44,7 @@ def compare_weeks(report: DigestReport) -> Iterator[str]:
 
 def describe_failed_deploys(report: DigestReport) -> Iterator[str]:
     """Yield the apps whose deploys failed, the most first."""
-    for app, deploys in sorted(report.deploys.items(), key=lambda one: (-one[1].failed, one[0])):
+    for app, deploys in sorted(report.deploys.items(), key=lambda entry: (-entry[1].failed, entry[0])):
         if deploys.failed:
             yield f"`{app}`: {deploys.failed} of {pluralize(deploys.total, 'deploy')}"
 
@@ -78,7 +78,7 @@ def _list_noisiest(report: DigestReport, week: SampleWindow) -> list[tuple[str, 
             name = f"{problem.namespace}/{problem.label}"
             unhealthy_times[name] = max(unhealthy_times.get(name, timedelta()), problem.samples * SAMPLE_INTERVAL)
     noisy = [(name, lasted, week.workloads.get(name, Counts())) for name, lasted in unhealthy_times.items()]
-    noisy.sort(key=lambda one: (-one[1], -one[2].restarts, one[0]))
+    noisy.sort(key=lambda entry: (-entry[1], -entry[2].restarts, entry[0]))
     single_namespace = bool(report.place.namespace)
     return [(name.partition("/")[2] if single_namespace else name, lasted, counts) for name, lasted, counts in noisy]
 

@@ -14,9 +14,9 @@ from bot.core.workload import Revision
 OnUpdate: TypeAlias = Callable[[ProgressUpdate], Awaitable[None]]
 """Shows the message; the next one replaces it."""
 OnEnding: TypeAlias = Callable[[FollowResult], Awaitable[None]]
-"""Takes the ending of one write as soon as it is known, while other writes may still be followed."""
+"""Takes the result of one write as soon as it is known, while other writes may still be followed."""
 RecordOutcome: TypeAlias = Callable[[TrackedWrite, str, RevisionOutcome, int], Awaitable[None]]
-"""Keeps what became of a revision (its stable name) in one run (its number)."""
+"""Records the outcome of a revision (its stable name) in one run (its number)."""
 
 
 class Follower(Protocol):
@@ -25,17 +25,17 @@ class Follower(Protocol):
     async def follow(
         self, writes: tuple[TrackedWrite, ...], on_update: OnUpdate, on_ending: OnEnding
     ) -> tuple[FollowResult, ...]:
-        """Follow the writes, and return their endings. A write passes the phase with the verdict ROLLED_OUT.
+        """Follow the writes, and return their results. A write passes the phase with the outcome ROLLED_OUT.
 
-        Each ending goes to `on_ending` before it is shown. Exceptions from the callbacks propagate.
+        Each result goes to `on_ending` before it is shown. Exceptions from the callbacks propagate.
         """
         ...
 
 
 async def run_phases(
-    phases: Sequence[Follower], writes: tuple[TrackedWrite, ...], tell: OnUpdate, remember: RecordOutcome
+    phases: Sequence[Follower], writes: tuple[TrackedWrite, ...], on_update: OnUpdate, record_outcome: RecordOutcome
 ) -> tuple[FollowResult, ...]:
-    """Run the phases in order, each only if all writes passed the one before. Return the endings of the last that ran.
+    """Run the phases in order, each only if all writes passed the one before. Return the results of the last that ran.
 
     A revision is recorded as good as soon as its own write has passed the last phase: another workload may be stuck for
     hours. The phase is not stored, so after a crash the next process starts with the first one again.
@@ -47,12 +47,12 @@ async def run_phases(
         if follow_result.healthy_revision:
             revisions[ref] = follow_result.healthy_revision
         if is_last_phase and follow_result.outcome is RolloutOutcome.ROLLED_OUT and (revision := revisions.get(ref)):
-            await remember(follow_result.tracked_write, revision.name, RevisionOutcome.ROLLED_OUT, revision.number)
+            await record_outcome(follow_result.tracked_write, revision.name, RevisionOutcome.ROLLED_OUT, revision.number)
 
     *earlier_phases, last_phase = phases
     for phase in earlier_phases:
-        endings = await phase.follow(writes, tell, partial(record_if_good, is_last_phase=False))
-        if any(follow_result.outcome is not RolloutOutcome.ROLLED_OUT for follow_result in endings):
-            return endings
-        writes = tuple(follow_result.tracked_write for follow_result in endings)
-    return await last_phase.follow(writes, tell, partial(record_if_good, is_last_phase=True))
+        results = await phase.follow(writes, on_update, partial(record_if_good, is_last_phase=False))
+        if any(follow_result.outcome is not RolloutOutcome.ROLLED_OUT for follow_result in results):
+            return results
+        writes = tuple(follow_result.tracked_write for follow_result in results)
+    return await last_phase.follow(writes, on_update, partial(record_if_good, is_last_phase=True))

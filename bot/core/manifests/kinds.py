@@ -48,7 +48,7 @@ _ALTERNATIVES: Final = {
 
 def suggest_alternative(kind: str) -> str:
     """Return what to do with a kind that is not applied."""
-    applied_kind = next((one for one in APPLIED_KINDS if one.kind == kind), None)
+    applied_kind = next((candidate for candidate in APPLIED_KINDS if candidate.kind == kind), None)
     if applied_kind:
         return f"Write `apiVersion: {applied_kind.api_version}`."
     kinds = ", ".join(kind.kind for kind in APPLIED_KINDS)

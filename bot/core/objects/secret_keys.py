@@ -51,7 +51,7 @@ async def read_for_display(ctx: Context, ref: ObjectRef) -> Json:
     if (ref.api_version, ref.kind) == ("v1", "Secret") and isinstance(ctx.identity, Impersonated):
         anywhere = Place(ref.cluster, "")
         if any(
-            is_secret_command(one) and ctx.permissions.permission_for(one, anywhere).allowed for one in ctx.registry
+            is_secret_command(command) and ctx.permissions.permission_for(command, anywhere).allowed for command in ctx.registry
         ):
             line = f"secret keys {ref.name} --cluster {ref.cluster} -n {ref.namespace}"
             raise Refused("I do not read the values of Secrets.", choices=[Choice("List its keys", line)])

@@ -224,7 +224,7 @@ class Policy:
     def list_permitted_people(self, command: Command, place: Place) -> tuple[tuple[Person, Grant], ...]:
         """Return all people who may run a command at a place, each with the first grant that says so."""
         allowing_grants = [grant for grant in self.grants if self._grant_allows(grant, place, command)]
-        first = {one: grant for grant in reversed(allowing_grants) for one in grant.people}
+        first = {person_id: grant for grant in reversed(allowing_grants) for person_id in grant.people}
         required_command = replace(command, name=ALWAYS_NEEDS[command.name]) if command.name in ALWAYS_NEEDS else None
         people = (person for person in self.people if person.id in first)
         return tuple(
@@ -254,15 +254,15 @@ class Policy:
     def format_names(self, ids: Iterable[str]) -> list[str]:
         """Return the names of the people in the rules: `@bob`, `anyone in sre`. Undefined people are left out."""
         groups = {group.id: f"anyone in {group.name}" for group in self.user_groups}
-        people = [(one, self.find_person(one)) for one in ids]
-        return [f"@{person.name}" if person else groups[one] for one, person in people if person or one in groups]
+        people = [(person_id, self.find_person(person_id)) for person_id in ids]
+        return [f"@{person.name}" if person else groups[person_id] for person_id, person in people if person or person_id in groups]
 
     def find_person(self, actor_id: str) -> Person | None:
         return self._people_by_account.get(actor_id)
 
     def build_group_mention(self, group: str, text: str = "") -> Mention:
         """Return a mention of a group that notifies its people, or nobody where there is no such group."""
-        members = next((one.members for one in self.groups if one.name == group), ())
+        members = next((candidate.members for candidate in self.groups if candidate.name == group), ())
         user_group = next((group for group in self.user_groups if group.id in members), None)
         people = tuple(
             Actor(person.id, person.name)

@@ -55,7 +55,7 @@ def explain_line(policy: Policy, parser: CommandParser, explain_input: ExplainIn
     policy_query = _PolicyQuery(policy, actor, command, scope, (app.name,) if isinstance(app, AppRef) else ())
     decision = policy_query.decide()
     identity = policy.get_identity(actor, place.cluster)
-    others = [f"@{one.name}" for one, _ in policy.list_permitted_people(command, scope) if one.id != person.id]
+    others = [f"@{other.name}" for other, _ in policy.list_permitted_people(command, scope) if other.id != person.id]
     tone, headline = _describe_decision(decision, person, command, place)
     granted = policy.list_grants(person.id, scope, command)
     rows: tuple[tuple[str, str | None], ...] = (

@@ -174,11 +174,11 @@ def preview_fields(subscription: Subscription | None) -> Json | None:
     """Return a subscription's fields for a preview."""
     if subscription is None:
         return None
-    one, pause = subscription, subscription.pause
-    until = pause and (format_time(pause.until, parse_zone(one.schedule.zone)) if pause.until else "someone resumes it")
+    pause = subscription.pause
+    until = pause and (format_time(pause.until, parse_zone(subscription.schedule.zone)) if pause.until else "someone resumes it")
     return {
-        "schedule": one.schedule.description,
-        "scope": one.scope,
-        "owner": f"@{one.owner.name}",
+        "schedule": subscription.schedule.description,
+        "scope": subscription.scope,
+        "owner": f"@{subscription.owner.name}",
         **({"paused until": until} if until else {}),
     }

@@ -123,7 +123,7 @@ def is_undo(action: ActionRecord, actions: Sequence[ActionRecord]) -> bool:
     """Return whether an action took a change back, and did not bring one back that was undone before."""
     if action.undoes is None:
         return action.command in _UNDOES  # older records have no more detail
-    undone = next((one for one in actions if one.id == action.undoes.action), None)
+    undone = next((candidate for candidate in actions if candidate.id == action.undoes.action), None)
     return undone is None or undone.id == action.id or not is_undo(undone, actions)
 
 

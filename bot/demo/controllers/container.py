@@ -226,7 +226,7 @@ class SimulatedContainer:
             if self.ready:
                 return self._end_run(now, ContainerExit(0, "Completed"))
             self.ready = True
-            self.due = None if self._restart_policy == "Always" else now + timedelta(seconds=self._delays.work)
+            self.due = None if self._restart_policy == "Always" else now + timedelta(seconds=self._delays.job_run)
             return []
         self._enter_stage(ContainerStage.RUNNING, now, self._delays.probe)
         return [ContainerEvent("Warning", "Unhealthy", f"Readiness probe failed: {self._describe_probe_failure()}")]

@@ -17,7 +17,7 @@ class Delays:
     back_off_cap: float = 120.0
     stop: float = 0.5  # told to stop → gone (never longer than the pod's own grace period)
     init: float = 0.3  # an init container's run
-    work: float = 5.0  # the run of a container that ends by itself, as in a job
+    job_run: float = 5.0  # the run of a container that ends by itself, as in a job
     retry: float = 3.0  # a controller that was refused tries again
     probe: float = 5.0  # between two failures of a readiness probe that are told
     provision: float = 0.4  # a volume or a load balancer is asked for → there
@@ -35,7 +35,7 @@ FAST = Delays(
     back_off_cap=2.0,
     stop=0.02,
     init=0.02,
-    work=0.05,
+    job_run=0.05,
     retry=0.2,
     probe=0.2,
     provision=0.02,

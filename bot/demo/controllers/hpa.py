@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from datetime import datetime, timedelta
 
-from bot.demo.cells import format_selector as selector_text
+from bot.demo.cells import format_selector
 from bot.demo.controllers.conditions import Conditions, set_condition_in_place
 from bot.demo.controllers.delays import Delays
 from bot.demo.controllers.events import EventRecorder
@@ -139,7 +139,7 @@ class AutoscalerController:
         selector = LabelSelector.from_object(target["spec"]["selector"])
         pods = self._store.list("pods", get_namespace(target), selector=selector)
         if competitors := self._find_competing_scalers(scaler, pods):
-            selector_description = selector_text(target["spec"]["selector"])
+            selector_description = format_selector(target["spec"]["selector"])
             ambiguity_message = (
                 f"pods by selector {selector_description} are controlled by multiple HPAs: [{competitors}]"
             )

@@ -22,7 +22,7 @@ _RESERVED_BLOCKS: Final = 3  # the headline, that line, and the one below a tabl
 def lay_out_reply(
     reply: Reply, level: Level, notice: str, *, max_blocks: int = limits.MESSAGE_BLOCKS, first_button: int = 0
 ) -> tuple[tuple[Json, ...], bool]:
-    """The blocks of a reply, and whether they are complete: at most `max_blocks` (6 or more), of `limits.MESSAGE` bytes.
+    """A reply's blocks, and whether they are complete: at most `max_blocks` (6 or more), of `limits.MESSAGE` bytes.
 
     Where they are not all, `notice` says so. `first_button` is the number of the first button.
     """

@@ -253,4 +253,4 @@ def _match_message(message: Json, key: str) -> PostedMessage | None:
 
 
 def _filter_objects(value: object) -> list[Json]:
-    return [one for one in value if isinstance(one, dict)] if isinstance(value, list) else []
+    return [item for item in value if isinstance(item, dict)] if isinstance(value, list) else []

@@ -34,7 +34,7 @@ class RateLimiter:
         """Take the turn and return 0 if it is due; otherwise return the seconds to wait."""
         now = self._clock.now()
         if len(self._reservations) > _CLEANUP_THRESHOLD:
-            self._reservations = {one: at for one, at in self._reservations.items() if now - at < _RESERVATION_TTL}
+            self._reservations = {key: at for key, at in self._reservations.items() if now - at < _RESERVATION_TTL}
         at = self._reservations.get(key)
         if at is None:
             at = max(now, self._first_free_at)
@@ -103,7 +103,7 @@ class RateLimits:
 
     def _get_channel_limiter(self, channel: str) -> RateLimiter:
         if len(self._posts) > _CLEANUP_THRESHOLD:
-            self._posts = {one: limiter for one, limiter in self._posts.items() if not limiter.idle}
+            self._posts = {key: limiter for key, limiter in self._posts.items() if not limiter.idle}
         return self._posts.setdefault(channel, RateLimiter(self._clock, self._post_every))
 
     async def _wait_for_turn(self, limiter: RateLimiter, key: str) -> None:

@@ -165,9 +165,9 @@ def _place_new_setting(
     place: str,
 ) -> Setting:
     """Return where a setting goes that is nowhere yet. Raises Ambiguous if that is not clear, or it may be a typo."""
-    near = find_nearest(name, [known_name for one in config_maps for known_name in one.list_setting_names()])
-    files = [Setting(one, name, file) for one in config_maps for file in one.files]
-    keys = [Setting(one, name) for one in config_maps if _KEY.fullmatch(name)]
+    near = find_nearest(name, [known_name for config_map in config_maps for known_name in config_map.list_setting_names()])
+    files = [Setting(config_map, name, file) for config_map in config_maps for file in config_map.files]
+    keys = [Setting(config_map, name) for config_map in config_maps if _KEY.fullmatch(name)]
     texts = [(config_map, key) for config_map in config_maps for key in _list_other_files(config_map, name)]
     uses = [use for workload in workloads for use in list_config_uses(workload)]
     unread = bool(uses) and not any(
@@ -175,7 +175,7 @@ def _place_new_setting(
     )
     if not near and not files and not texts and not unread and len(keys) == 1:
         return keys[0]
-    names = join_names([one.name for one in config_maps])
+    names = join_names([config_map.name for config_map in config_maps])
     hints = [f"{format_did_you_mean(near)} Or is it new?" if near else "Where do you want to add it?"]
     if texts:
         hints.insert(
@@ -210,9 +210,9 @@ def _list_other_files(config_map: ConfigMap, name: str) -> list[str]:
 
 
 def _report_unknown_setting(config_maps: Sequence[ConfigMap], name: str, line_with: Callable[[str], str]) -> NotFound:
-    near = find_nearest(name, [known_name for one in config_maps for known_name in one.list_setting_names()])
+    near = find_nearest(name, [known_name for config_map in config_maps for known_name in config_map.list_setting_names()])
     return NotFound(
-        f"{join_names([one.name for one in config_maps])} has no `{name}`.",
+        f"{join_names([config_map.name for config_map in config_maps])} has no `{name}`.",
         hint=format_did_you_mean(near),
         choices=[Choice(other, line_with(other)) for other in near],
     )

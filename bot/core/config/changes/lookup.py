@@ -55,15 +55,15 @@ async def read_config_maps(ctx: Context, names: Sequence[str]) -> tuple[ConfigMa
             return None
 
     config_maps = await asyncio.gather(*(read(build_config_map_ref(ctx.place, name)) for name in dict.fromkeys(names)))
-    return tuple(one for one in config_maps if one is not None)
+    return tuple(config_map for config_map in config_maps if config_map is not None)
 
 
 def report_unknown_setting(ctx: Context, config_maps: Sequence[ConfigMap], name: str, line: str) -> NotFound:
     """Return the error for a setting that is nowhere, with the nearest names; `line` has `{}` for another name."""
-    known_names = [name for one in config_maps for name in one.list_setting_names()]
+    known_names = [name for config_map in config_maps for name in config_map.list_setting_names()]
     near = find_nearest(name, known_names)
     return NotFound(
-        f"{join_names([one.name for one in config_maps])} in {ctx.place} has no `{name}`.",
+        f"{join_names([config_map.name for config_map in config_maps])} in {ctx.place} has no `{name}`.",
         hint=format_did_you_mean(near),
         choices=[Choice(other, line.replace("{}", quote(other))) for other in near],
     )

@@ -108,17 +108,17 @@ def find_settings(config_maps: Sequence[ConfigMap], name: str) -> tuple[Setting,
     `config-map/` and `file:` before the name choose; what is named in full is returned also if it is not there yet.
     Raises Refused if it may be in a file that cannot be read, and is nowhere else.
     """
-    chosen = next((one for one in config_maps if name.startswith(f"{one.name}/")), None)
+    chosen = next((config_map for config_map in config_maps if name.startswith(f"{config_map.name}/")), None)
     if chosen:
         config_maps, name = (chosen,), name.removeprefix(f"{chosen.name}/")
     file, colon, key = name.partition(":")
     file, _, document = file.partition("#")
-    if colon and key and (containing := [one for one in config_maps if file in one.files]):
+    if colon and key and (containing := [config_map for config_map in config_maps if file in config_map.files]):
         return tuple(Setting(config_map, key, file, document) for config_map in containing)
     if chosen:
         return (Setting(chosen, name),)
     refused: list[Refused] = []
-    matches = [setting for one in config_maps for setting in _find_in_config_map(one, name, refused)]
+    matches = [setting for config_map in config_maps for setting in _find_in_config_map(config_map, name, refused)]
     if refused and not matches:
         raise refused[0]
     return tuple(matches)

@@ -105,8 +105,8 @@ def _has_secret_lines(key: str, text: str, lines: Sequence[int] | None) -> bool:
         file_properties = ()
     within = None if lines is None else frozenset(lines)
     if any(
-        one.value and is_secret(one.name, one.value) and (within is None or one.line in within)
-        for one in file_properties
+        file_property.value and is_secret(file_property.name, file_property.value) and (within is None or file_property.line in within)
+        for file_property in file_properties
     ):
         return True
     rows, redacted = BREAK.split(text), BREAK.split(hidden(text))

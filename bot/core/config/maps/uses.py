@@ -82,10 +82,10 @@ def _repoint_container(container: Json, old: str, new: str) -> Json:
     """A container's name, and what changes in it. `envFrom` has no keys to merge by: it is given in full."""
     sources = get_items(container, "envFrom")
     variables: list[JsonValue] = [
-        {"name": get_text(one, "name"), "valueFrom": {"configMapKeyRef": {"name": new, "key": key}}}
-        for one in get_items(container, "env")
-        if get_text(one, "valueFrom.configMapKeyRef.name") == old
-        for key in [get_text(one, "valueFrom.configMapKeyRef.key")]
+        {"name": get_text(variable, "name"), "valueFrom": {"configMapKeyRef": {"name": new, "key": key}}}
+        for variable in get_items(container, "env")
+        if get_text(variable, "valueFrom.configMapKeyRef.name") == old
+        for key in [get_text(variable, "valueFrom.configMapKeyRef.key")]
     ]
     container_patch: dict[str, JsonValue] = {"name": get_text(container, "name")}
     if any(get_text(source, "configMapRef.name") == old for source in sources):

@@ -63,7 +63,7 @@ def find_deprecated_api(manifest: Json) -> tuple[str, str] | None:
         for entry in entries
         if "f:spec" in get_mapping(entry, "fieldsV1") and get_text(entry, "manager") != OWN_FIELD_MANAGER
     ]
-    last = max(spec_entries, key=lambda one: get_text(one, "time"), default=None)
+    last = max(spec_entries, key=lambda entry: get_text(entry, "time"), default=None)
     version = get_text(last, "apiVersion")
     return (name_tool(get_text(last, "manager")), version) if "alpha" in version or "beta" in version else None
 

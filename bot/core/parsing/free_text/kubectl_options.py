@@ -7,7 +7,7 @@ from typing import Final
 from bot.core.errors import UsageError
 from bot.core.parsing.free_text.kubectl_words import strip_kubectl, translate_kubectl
 from bot.core.text.tokenizer import Token
-from bot.core.text.tokenizer import tokenize as split_words
+from bot.core.text.tokenizer import tokenize
 
 # Only what changes how a terminal shows an answer is dropped. `--force` and filters stay, and are refused.
 _REWRITES: Final = tuple(
@@ -43,7 +43,7 @@ def normalize_dry_run(line: str) -> str:
 
 
 def _count_dry_run_values(line: str) -> int:
-    return sum(not word.quoted and _DRY_RUN.match(word.text) is not None for word in split_words(line))
+    return sum(not word.quoted and _DRY_RUN.match(word.text) is not None for word in tokenize(line))
 
 
 def translate_kubectl_options(words: Sequence[Token]) -> tuple[Token, ...]:
