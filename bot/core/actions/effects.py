@@ -24,7 +24,7 @@ from bot.core.plan import EVERY_APP, Effect, ObjectChange, ObjectRef, Plan, Risk
 from bot.core.reply import DiffSign, Note, Tone
 from bot.core.rights import USED_BY_PODS
 from bot.core.text.suggest import join_names
-from bot.core.workload import WorkloadKind
+from bot.core.workload import WORKLOAD_KINDS, WorkloadKind
 
 
 async def add_effects(ctx: Context, action: Action, plan: Plan, transitions: Sequence[Transition]) -> Plan:
@@ -88,6 +88,8 @@ async def _list_evictions(ctx: Context, plan: Plan) -> list[Transition]:
 
 
 def _is_resume(step: Transition) -> bool:
+    if step.ref.kind not in WORKLOAD_KINDS:
+        return False
     return bool(step.after and get_path(step.before, "spec.paused") and not get_path(step.after, "spec.paused"))
 
 
