@@ -43,7 +43,9 @@ class AckArgs(ChangeArgs, PlaceArgs):
 async def ack(ctx: Context, args: AckArgs) -> Plan:
     incidents = await find_open_incidents(ctx)
     names = " and ".join(incident.subject.label for incident in incidents)
-    acknowledgements = {setting.id: setting for setting in await ctx.alerts.list_settings() if isinstance(setting, Acknowledgement)}
+    acknowledgements = {
+        setting.id: setting for setting in await ctx.alerts.list_settings() if isinstance(setting, Acknowledgement)
+    }
     before = [acknowledgements[incident.id] for incident in incidents if incident.id in acknowledgements]
     if args.off:
         return Plan(

@@ -80,7 +80,11 @@ async def read_namespace_inventory(ctx: Context) -> Inventory:
     inventories = await read_inventories(
         ctx.reader, list({workload.label: workload for workload in workloads}.values()), ctx.now
     )
-    routes = [setting.place for setting in await ctx.alerts.list_settings() if isinstance(setting, AlertRoute) and not setting.paused]
+    routes = [
+        setting.place
+        for setting in await ctx.alerts.list_settings()
+        if isinstance(setting, AlertRoute) and not setting.paused
+    ]
     return replace(inventories[place.namespace], alerted=place in routes or replace(place, namespace="") in routes)
 
 
@@ -113,7 +117,10 @@ def _build_buttons(
         yield Button("Details", f"check {args.app} --details {ctx.at()}")
     if args.app or args.only:
         needing_value = [check.id for check in failed if check.id in FIX_VALUES]
-        yield from (Button(f"Set the {FIX_VALUES[value_name].name}", f"{fix} {value_name} {ctx.at()}") for value_name in needing_value)
+        yield from (
+            Button(f"Set the {FIX_VALUES[value_name].name}", f"{fix} {value_name} {ctx.at()}")
+            for value_name in needing_value
+        )
     elif failed:
         yield from (
             Button(f"Show {check.id}", f"check --only {check.id} {ctx.at()}") for check in failed[:_MAX_BUTTONS]

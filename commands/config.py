@@ -74,21 +74,21 @@ def _find_redacted_values(config_maps: tuple[ConfigMap, ...], name: str) -> list
 
 def _render_config_maps(ctx: Context, args: ConfigGetArgs, config_maps: tuple[ConfigMap, ...]) -> Reply:
     parts: list[Part] = []
-    for one in config_maps:
-        plain = {key: text for key, text in one.data.items() if "\n" not in text}
+    for config_map in config_maps:
+        plain = {key: text for key, text in config_map.data.items() if "\n" not in text}
         if len(config_maps) > 1:
-            parts.append(Fields((("ConfigMap", one.name),)))
+            parts.append(Fields((("ConfigMap", config_map.name),)))
         if plain:
             rows = tuple((key, redact_value(key, text)) for key, text in plain.items())
             parts.append(Table(("Key", "Value"), rows))
-        codes = list(preview_contents({key: text for key, text in one.data.items() if key not in plain}))
+        codes = list(preview_contents({key: text for key, text in config_map.data.items() if key not in plain}))
         parts += codes
         titles = {code.title for code in codes if isinstance(code, Code)}
-        if left_out := [key for key in one.data if key not in plain and key not in titles]:
+        if left_out := [key for key in config_map.data if key not in plain and key not in titles]:
             parts.append(Note(f"Not shown, for lack of room: {join_names(left_out)}. Name one to see it."))
-        if one.immutable:
-            parts.append(Note(f"{one.name} is immutable."))
-        if binary := one.binary:
+        if config_map.immutable:
+            parts.append(Note(f"{config_map.name} is immutable."))
+        if binary := config_map.binary:
             parts.append(Note(f"Binary, and not shown: {join_names(binary)}."))
     readers = _describe_readers(ctx, config_maps)
     change = Note(f"Change a setting: `{ctx.prefix} config set {args.app} name=value`.")
@@ -97,7 +97,9 @@ def _render_config_maps(ctx: Context, args: ConfigGetArgs, config_maps: tuple[Co
     buttons = tuple(Button(file, f"config get {config_map.name} {file} {ctx.at()}") for config_map, file in files)
     names = join_names([config_map.name for config_map in config_maps])
     headline = (
-        f"ConfigMap {names}:" if any(config_map.data or config_map.binary for config_map in config_maps) else f"{names} holds no keys."
+        f"ConfigMap {names}:"
+        if any(config_map.data or config_map.binary for config_map in config_maps)
+        else f"{names} holds no keys."
     )
     return Reply(headline, parts=(*parts, *readers, change, *((Buttons(buttons),) if buttons else ())))
 

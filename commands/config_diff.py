@@ -84,7 +84,9 @@ def _build_diff_lines(path: str, before: JsonValue, after: JsonValue) -> Iterato
 async def _compare_places(ctx: Context, args: ConfigDiffArgs, local_maps: Sequence[ConfigMap]) -> Reply:
     """Compare setting by setting; what looks like a secret is compared and not shown."""
     other, reader = resolve_source_place(ctx, args.with_, "config diff")
-    other_maps = await read_config_maps(replace(ctx, place=other, reader=reader), [config_map.name for config_map in local_maps])
+    other_maps = await read_config_maps(
+        replace(ctx, place=other, reader=reader), [config_map.name for config_map in local_maps]
+    )
     if not other_maps:
         raise NotFound(f"There is no {join_names([config_map.name for config_map in local_maps])} in {other}.")
     left, right = await asyncio.gather(
@@ -97,9 +99,13 @@ async def _compare_places(ctx: Context, args: ConfigDiffArgs, local_maps: Sequen
     ]
     places = f"{ctx.place} and {other}"
     if not rows:
-        return Reply(f"{join_names([config_map.name for config_map in local_maps])} is the same in {places}.", Tone.GOOD)
+        return Reply(
+            f"{join_names([config_map.name for config_map in local_maps])} is the same in {places}.", Tone.GOOD
+        )
     table = Table(("Setting", str(ctx.place), str(other)), tuple(rows[:ROWS]), len(rows))
-    return Reply(f"{join_names([config_map.name for config_map in local_maps])} differs between {places}:", parts=(table,))
+    return Reply(
+        f"{join_names([config_map.name for config_map in local_maps])} differs between {places}:", parts=(table,)
+    )
 
 
 def _collect_values(config_maps: Sequence[ConfigMap]) -> dict[str, tuple[str, str]]:

@@ -51,14 +51,17 @@ async def config_edit(ctx: Context, args: ConfigEditArgs) -> Plan | Reply:
     config_maps = await resolve_config_maps(ctx, args.app, lambda name: f"config edit {name}{name_argument} {ctx.at()}")
     if args.draft:
         return await _plan_save(
-            ctx, args, next((config_map for config_map in config_maps if config_map.name == args.app.name), config_maps[0])
+            ctx,
+            args,
+            next((config_map for config_map in config_maps if config_map.name == args.app.name), config_maps[0]),
         )
     texts = await asyncio.to_thread(_list_editable_texts, config_maps, args.name)
     if args.name and not texts:
         raise report_unknown_setting(ctx, config_maps, args.name, f"config edit {args.app} {{}} {ctx.at()}")
     if not texts:
         raise Refused(
-            f"{join_names([config_map.name for config_map in config_maps])} holds no text.", hint="`config set` adds a setting."
+            f"{join_names([config_map.name for config_map in config_maps])} holds no text.",
+            hint="`config set` adds a setting.",
         )
     return await _offer_edit_forms(ctx, args, texts)
 

@@ -80,7 +80,8 @@ async def config_undo(ctx: Context, args: ConfigUndoArgs) -> Plan | Reply:
         )
     if newest is None:
         raise Refused(
-            f"I have not changed {join_names([config_map.name for config_map in config_maps])}, so there is nothing to undo.",
+            f"I have not changed {join_names([config_map.name for config_map in config_maps])}, "
+            "so there is nothing to undo.",
             hint=f"`{ctx.prefix} changes` lists what other tools changed.",
         )
     if is_undo(newest, tuple(actions.values())):

@@ -70,7 +70,8 @@ async def env_get(ctx: Context, args: EnvGetArgs) -> Reply:
         for index, (name, value) in enumerate(rows)
     ]
     rows += [
-        (f"{get_path(source, 'prefix') or ''}*", _describe_env_from(source)) for source in _list_variables(target, "envFrom")
+        (f"{get_path(source, 'prefix') or ''}*", _describe_env_from(source))
+        for source in _list_variables(target, "envFrom")
     ]
     name = target.container.name
     if not rows:

@@ -16,8 +16,13 @@ from bot.core.objects.limited_roles import note_limited_clusters
 from bot.core.plan import Place
 from bot.core.reply import Button, Buttons, Note, Part, Reply, Tone
 from bot.core.rights import FIND, explain_unlisted
-from bot.core.rollouts.app_state import WorkloadHealth, assess_app, format_app_version, format_ready_count
-from bot.core.rollouts.app_state import list_app_versions
+from bot.core.rollouts.app_state import (
+    WorkloadHealth,
+    assess_app,
+    format_app_version,
+    format_ready_count,
+    list_app_versions,
+)
 from bot.core.text.suggest import find_nearest, format_did_you_mean
 from bot.core.unread import collect_unread
 from bot.core.workload import App, Workload

@@ -23,7 +23,7 @@ from bot.runtime.wiring import SystemClock, report_bug, run_in_background
 from bot.store.engine import Store
 
 LEASE: Final = timedelta(seconds=15)
-"""Of several chats on one database one looks after what is due; another takes over after this time."""
+"""Of several chats on one database one posts what is due; another takes over after this time."""
 _POLL_INTERVAL: Final = timedelta(minutes=1)
 _BATCH_SIZE: Final = 20
 

@@ -28,7 +28,7 @@ def render_schema() -> str:
 
 
 def show_explanation(path: Path, explain_input: ExplainInput, prefix: str) -> None:
-    """Print the policy's decision on a line. Errors of `explain` propagate."""
+    """Print the policy's decision on a line. Errors of `explain_line` propagate."""
     registry = load_registry()
     reply = explain_line(read_policy(path, registry), CommandParser(registry, prefix=prefix), explain_input)
     asyncio.run(TerminalOutput.for_pipe().show_reply("explained", reply))

@@ -36,8 +36,8 @@ class TerminalMessage:
 class TerminalOutput:
     """A `Conversation` on a terminal.
 
-    While a message is `live_key`, each version calls `redraw` and prints nothing. Otherwise, with `eager` every version
-    is printed, and without it only significant ones. Only the new parts of a message are printed.
+    While a message's key is `live_key`, each version calls `redraw` and prints nothing. Otherwise, with `eager` every
+    version is printed, and without it only significant ones. Only the new parts of a message are printed.
     """
 
     console: Console

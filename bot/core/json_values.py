@@ -1,6 +1,6 @@
 """JSON values as the API server sends them: their types, one field by its path, and a short hash.
 
-`pick` returns what is there. The functions named after a type return a value of that type whatever is there.
+`get_path` returns what is there. The functions named after a type return a value of that type whatever is there.
 """
 
 import hashlib
@@ -51,7 +51,7 @@ def get_path(value: JsonValue, path: str) -> JsonValue:
 
 
 def get_mapping(value: JsonValue, path: str = "") -> Json:
-    """Return the object at a path (as `pick` reads it); an empty one where there is none."""
+    """Return the object at a path (as `get_path` reads it); an empty one where there is none."""
     field_value = get_path(value, path)
     return field_value if isinstance(field_value, _OBJECT) else {}
 

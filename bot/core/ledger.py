@@ -83,7 +83,7 @@ def can_transition(current: ActionState, target: ActionState) -> bool:
 
 @dataclass(frozen=True, slots=True)
 class Vote:
-    """An approval: by whom, and when."""
+    """An approval: who gave it, and when."""
 
     actor: Actor
     at: datetime
@@ -233,7 +233,7 @@ class RevisionOutcome(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class RevisionRecord:
-    """The fate of one revision of one workload. `revision` is its stable name (ReplicaSet, ControllerRevision).
+    """The outcome of one revision of one workload. `revision` is its stable name (ReplicaSet, ControllerRevision).
 
     `number` tells its runs apart: the cluster gives a revision a new number each time it returns. 0 if not known.
     """
@@ -322,7 +322,10 @@ class Ledger(LedgerReader, Protocol):
         ...
 
     async def confirm_lease(self, action: ActionRecord) -> None:
-        """Just before a write, keep the action's content (`sent`). Raises Superseded if another process holds it."""
+        """Just before a write, keep the action's content (`prior_action_ids`).
+
+        Raises Superseded if another process holds it.
+        """
         ...
 
     async def renew_leases(self, actions: Collection[str]) -> None:

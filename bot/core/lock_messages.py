@@ -27,7 +27,7 @@ def build_lock_refusal(ctx: Context, locks: Sequence[ChangeLock], now: datetime)
 
 
 def describe_who_can_lift(ctx: Context, lock: ChangeLock) -> str:
-    """`@carol or @bob can lift it.`: the owner, and the people whom the policy allows it."""
+    """`@carol or @bob can lift it.`: the owner, and others with that right in the policy."""
     names = _list_who_can_lift(ctx, lock)
     more = [f"{len(names) - _MAX_NAMES} others"] if len(names) > _MAX_NAMES else []
     mentions = [*(f"@{name}" for name in names[:_MAX_NAMES]), *more]
@@ -49,7 +49,7 @@ def build_lock_choices(ctx: Context, lock: ChangeLock) -> tuple[Choice, ...]:
 
 
 def format_lift_command(lock: ChangeLock) -> str:
-    """The command line that ends a hold."""
+    """The command line that ends a lock."""
     if lock.kind is LockKind.FREEZE:
         return f"unfreeze {lock.id}{format_lock_place(lock.place)}"
     return f"unlock{_format_name_argument(lock)}{format_lock_place(lock.place)}"

@@ -58,7 +58,7 @@ class ChangeLock:
 
     @property
     def ref(self) -> ObjectRef:
-        """The hold as the target of a step."""
+        """The lock as the target of a step."""
         name = self.id if self.kind is LockKind.FREEZE else self.name or _EVERYTHING
         return ObjectRef(
             self.place.cluster, INTERNAL_API_VERSION, self.kind.title(), f"{self.kind}s", self.place.namespace, name
@@ -71,7 +71,7 @@ class ChangeLock:
 
     @property
     def precondition(self) -> Unchanged:
-        """The precondition that the hold has not been changed, and has not passed to the next in the queue."""
+        """The precondition that the lock has not been changed, and has not passed to the next in the queue."""
         compared = [self.version, self.owner.id, "" if self.week else self.until.isoformat()]
         return Unchanged(self.id, ("version", "owner", "until"), compute_digest(compared))
 
@@ -83,7 +83,7 @@ class ChangeLock:
         )
 
     def as_of(self, now: datetime) -> Self | None:
-        """Return the hold at a given time: passed on along the queue if it has expired, None if it is over."""
+        """Return the lock at a given time: passed on along the queue if it has expired, None if it is over."""
         if self.week is not None:
             since, until = self.week.find_window(parse_zone(self.zone), max(now, self.since))
             return replace(self, since=since, until=until)
@@ -101,13 +101,13 @@ class ChangeLock:
         )
 
     def covers(self, target: ObjectRef, names: Collection[str]) -> bool:
-        """Return whether the hold applies to an object, directly or through any name of its app."""
+        """Return whether the lock applies to an object, directly or through any name of its app."""
         if target.cluster != self.place.cluster or self.place.namespace not in ("", target.namespace):
             return False
         return not self.name or bool({self.name, *self.workloads} & {target.name, *names})
 
     def overlaps(self, place: Place, names: Collection[str]) -> bool:
-        """Return whether the hold covers any of these apps and workloads; without names, anything in the place."""
+        """Return whether the lock covers any of these apps and workloads; without names, anything in the place."""
         any_object = ObjectRef(place.cluster, "", "", "", place.namespace, _EVERYTHING)
         return self.covers(any_object, names or (self.name,))
 
@@ -139,7 +139,7 @@ class LockStore(LockReader, Protocol):
     async def apply(self, write: StateWrite, action_id: str) -> None:
         """Apply one write of an action. Repeating it for the same action does nothing.
 
-        Raises Stale where the hold is no longer what the write expects.
+        Raises Stale where the lock is no longer what the write expects.
         """
         ...
 
@@ -162,18 +162,18 @@ def get_lock_id(write: StateWrite) -> str:
 
 
 def build_put_write(lock: ChangeLock, expects: Precondition, *, from_now: bool = False) -> StateWrite:
-    """Return the write that stores a hold. With `from_now` it starts at the database's time of the write."""
+    """Return the write that stores a lock. With `from_now` it starts at the database's time of the write."""
     verb = Verb.CREATE if isinstance(expects, Absent) else Verb.PATCH
     return StateWrite(lock.ref, verb, {"hold": codec.encode(lock), "from_now": from_now}, expects)
 
 
 def build_delete_write(lock: ChangeLock) -> StateWrite:
-    """The write that ends a hold."""
+    """The write that ends a lock."""
     return StateWrite(lock.ref, Verb.DELETE, {}, lock.precondition)
 
 
 def apply_write(write: StateWrite, current: ChangeLock | None, now: datetime) -> ChangeLock | None:
-    """Return the hold after a write, or None if the write ends it. Raises Stale if the precondition fails."""
+    """Return the lock after a write, or None if the write ends it. Raises Stale if the precondition fails."""
     match write.expects:
         case Absent() if current is not None:
             raise Stale(f"{describe_lock(current, now)}.", hint="Another user changed it first. You changed nothing.")
@@ -195,14 +195,14 @@ def apply_write(write: StateWrite, current: ChangeLock | None, now: datetime) ->
 
 
 def decode_lock(write: StateWrite) -> ChangeLock:
-    """Decode the hold in a write. Raises ValueError for an unknown format."""
+    """Decode the lock in a write. Raises ValueError for an unknown format."""
     return codec.decode(ChangeLock, write.body["hold"])
 
 
 def select_blocking_locks(
     locks: Sequence[ChangeLock], targets: Sequence[ObjectRef], names: Collection[str], actor: Actor, now: datetime
 ) -> tuple[ChangeLock, ...]:
-    """Which of the holds stop this person's change of these objects; `names` are the app's and its workloads'.
+    """Which of the locks stop this person's change of these objects; `names` are the app's and its workloads'.
 
     A lock blocks everyone but its owner; a freeze blocks everyone. Writes to the bot's own state are never blocked, or
     a freeze could not be lifted.
@@ -234,7 +234,7 @@ def describe_lock(lock: ChangeLock, now: datetime) -> str:
 
 
 def preview_fields(lock: ChangeLock | None) -> Json | None:
-    """Return a hold's fields for a preview."""
+    """Return a lock's fields for a preview."""
     if lock is None:
         return None
     zone = parse_zone(lock.zone)

@@ -1,8 +1,9 @@
 """Outgoing messages, and the outbox where they wait until a front end posts them."""
 
+from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field
 from enum import StrEnum
-from typing import Protocol
+from typing import Protocol, TypeAlias
 
 from bot.core.json_values import ADDED
 from bot.core.reply import Reply
@@ -18,6 +19,10 @@ class Notice(StrEnum):
     THREAD = "thread"
     CHANNEL = "channel"
     """As THREAD, and shown in the channel too."""
+
+
+ChannelCheck: TypeAlias = Callable[[str], Awaitable[str]]
+"""Returns why nothing may be posted to a channel, "" if it may. Raises Unavailable if that cannot be checked."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -83,5 +88,5 @@ class Outbox(Protocol):
         ...
 
     async def mark_failed(self, outgoing: OutgoingMessage, retry_in: float) -> None:
-        """Schedule a retry after a failed post, and store `get_handle` and `again` for it."""
+        """Schedule a retry after a failed post, and store `handle` and `may_have_arrived` for it."""
         ...

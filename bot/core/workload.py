@@ -126,11 +126,11 @@ class RevertTrigger(Enum):
     """What makes an owner revert other changes of its object."""
 
     SYNC = "sync"
-    """Its next look at Git."""
+    """Its next sync from Git."""
     UPGRADE = "upgrade"
     """The next release."""
     DRIFT = "drift"
-    """The next release, or a look at the cluster where that is switched on."""
+    """The next release, or a drift check where that is switched on."""
     OPERATOR = "operator"
     """A controller that compares the object with the one that it was made from."""
 

@@ -296,7 +296,7 @@ def _build_server_error(
 ) -> Unavailable:
     suffix = f": {details}" if details else "."
     if request.changes and not is_certain:
-        # Behind a proxy, or with etcd slow, an error may follow an effect: only a look at the object can tell.
+        # Behind a proxy, or with etcd slow, an error may follow an effect: only reading the object can tell.
         return TimedOut(
             f"{cluster} failed (HTTP {code}) and it is not known yet whether {describe_target(request, cluster)} "
             f"was changed{suffix}"

@@ -36,7 +36,7 @@ async def list_namespaces(client: ReadClient) -> tuple[str, ...]:
 
 
 async def list_namespaces_to_read(client: ReadClient) -> tuple[str, ...]:
-    """As `namespaces`, for a read of them all: it is reported as partial where some of their names are unknown."""
+    """As `list_namespaces`, for a read of them all: it is reported as partial where some of their names are unknown."""
     names, complete = await _find_namespaces(client)
     if not complete:
         report_unread(client.cluster, "namespaces")

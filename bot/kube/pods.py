@@ -215,7 +215,9 @@ def decode_pod(raw: RawPod, *, compact: bool = False) -> Pod:
         labels=_NO_LABELS if compact else meta.labels or {},
         containers=(
             *_build_container_states(spec.containers, status.container_statuses, images, clean_message, init=False),
-            *_build_container_states(spec.init_containers, status.init_container_statuses, images, clean_message, init=True),
+            *_build_container_states(
+                spec.init_containers, status.init_container_statuses, images, clean_message, init=True
+            ),
         ),
         ready=ready.status == "True",
         deleting=meta.deletion_timestamp is not None,
@@ -297,4 +299,6 @@ def _build_container_states(
 def _convert_terminated(state: _Terminated | None, clean_message: Callable[[str], str]) -> Terminated | None:
     if state is None:
         return None
-    return Terminated(intern(state.reason), state.exit_code, clean_message(state.message), state.finished_at, state.started_at)
+    return Terminated(
+        intern(state.reason), state.exit_code, clean_message(state.message), state.finished_at, state.started_at
+    )

@@ -20,7 +20,10 @@ class ProxyArguments(TypedDict, total=False):
 
 
 def build_connector(proxy: Proxy | None) -> aiohttp.TCPConnector:
-    """Return a connector without a limit. It knows a SOCKS proxy; an http proxy is named by each request (`way`)."""
+    """Return a connector without a limit.
+
+    It knows a SOCKS proxy; an http proxy is named by each request (`build_proxy_arguments`).
+    """
     return _SocksConnector(proxy) if proxy and proxy.socks else aiohttp.TCPConnector(limit=0)
 
 

@@ -136,7 +136,7 @@ async def watch_object(
 ) -> AsyncGenerator[dict[str, Any] | None, None]:
     """One object now and after each change, each version once; None when it is gone, and then no more.
 
-    Raises as `changes` does.
+    Raises as `watch_collection` does.
     """
     collection = Collection(address, dict[str, Any], (("fieldSelector", f"metadata.name={name}"),))
     last, exists = "", False

@@ -71,7 +71,7 @@ async def _find_gap(reader: Reader, body: Json) -> Gap:
 
 
 def _get_role_group(body: Json) -> str:
-    """The group that a role of `manifests` is bound to; the bot's own has the role's name."""
+    """The group that a role of `build_manifests` is bound to; the bot's own has the role's name."""
     return get_text(body, "metadata.name").removesuffix(":cluster")
 
 

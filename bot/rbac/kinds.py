@@ -26,7 +26,7 @@ NAMESPACED_KINDS: Final[Mapping[str, tuple[str, ...]]] = {
     "policy": ("poddisruptionbudgets",),
     "rbac.authorization.k8s.io": ("rolebindings", "roles"),
 }
-"""By API group. The workloads are added from `bot.core.workload.Kind`."""
+"""By API group. The workloads are added from `WorkloadKind`."""
 
 CLUSTER_KINDS: Final[Mapping[str, tuple[str, ...]]] = {
     "": ("namespaces", "nodes", "persistentvolumes"),

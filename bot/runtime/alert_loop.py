@@ -7,7 +7,7 @@ from typing import Final
 
 import structlog
 
-from bot.core.alerts.channel_access import ChannelCheck, RouteAccess
+from bot.core.alerts.channel_access import RouteAccess
 from bot.core.alerts.message_writer import AlertWriter
 from bot.core.alerts.observer import AlertObserver
 from bot.core.alerts.policy_routes import sync_policy_routes
@@ -16,6 +16,7 @@ from bot.core.clock import Clock
 from bot.core.cluster import NamespaceScope
 from bot.core.command import CommandRegistry
 from bot.core.errors import SteersmanError, StoreUnavailable
+from bot.core.outbox import ChannelCheck
 from bot.core.people import Directory, Identity
 from bot.core.policy.engine import Policy
 from bot.core.policy.rules import OBSERVER_IDENTITY

@@ -19,7 +19,7 @@ from bot.core.errors import NotFound, SteersmanError, StoreUnavailable
 from bot.core.inbox import Inbox, Request
 from bot.core.ledger import Ledger
 from bot.core.masking import redact_line
-from bot.core.outbox import Outbox
+from bot.core.outbox import ChannelCheck, Outbox
 from bot.core.people import Directory
 from bot.core.policy.directory import PolicyDirectory
 from bot.core.policy.engine import Policy
@@ -32,7 +32,7 @@ from bot.core.requests.typed_secrets import mask_unnamed_value
 from bot.kube.credentials import ClusterSource
 from bot.policyfile.reloader import PolicySource
 from bot.runtime.alert_loop import watch_for_alerts
-from bot.runtime.digest_loop import ChannelCheck, Digests, allow_all_channels
+from bot.runtime.digest_loop import Digests, allow_all_channels
 from bot.runtime.monitor import Monitor
 from bot.runtime.timers import Job, run_periodically
 from bot.runtime.wiring import SystemClock, build_pipeline, connect_clusters, new_uid, report_bug, run_in_background

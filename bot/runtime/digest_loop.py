@@ -11,10 +11,10 @@ from bot.core.clock import Clock
 from bot.core.cluster import Clusters
 from bot.core.command import CommandRegistry
 from bot.core.digests.policy_digests import sync_policy_digests
-from bot.core.digests.renderer import ChannelCheck as ChannelCheck
 from bot.core.digests.renderer import DigestRenderer
 from bot.core.digests.sampler import Sampler
 from bot.core.errors import SteersmanError, StoreUnavailable
+from bot.core.outbox import ChannelCheck
 from bot.core.people import Directory, Identity
 from bot.core.policy.engine import Policy
 from bot.core.policy.rules import OBSERVER_IDENTITY

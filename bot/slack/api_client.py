@@ -127,7 +127,7 @@ class SlackApi:
 async def open_slack_api(
     token: str, *, timeout: timedelta, base_url: str = API_URL, reply_origins: Collection[str] = (_REPLY_ORIGIN,)
 ) -> AsyncIterator[SlackApi]:
-    """A client with this bot token. Each call answers or fails `timeout` a time, twice that where it is repeated.
+    """Open a client with this bot token. Each call ends within `timeout`, or twice that if it is retried.
 
     A proxy of the environment is used, and NO_PROXY is honoured.
     """

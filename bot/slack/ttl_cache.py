@@ -45,7 +45,9 @@ class TtlCache(Generic[V]):
         if self._get_running_lookup(key) is asyncio.current_task():
             if len(self._entries) >= _CLEANUP_THRESHOLD:
                 self._entries = {
-                    cached_key: entry for cached_key, entry in self._entries.items() if requested_at - entry[0] < self._ttl
+                    cached_key: entry
+                    for cached_key, entry in self._entries.items()
+                    if requested_at - entry[0] < self._ttl
                 }
             self._entries[key] = (requested_at, value)
         return value

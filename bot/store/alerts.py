@@ -22,7 +22,7 @@ _ALREADY_ENDED: Final = 1  # long ago; 0 is never
 
 
 class SqlAlertStore:
-    """`bot.core.alerts.store.Alerts` on a database."""
+    """`bot.core.alerts.store.AlertStore` on a database."""
 
     def __init__(self, database: Database) -> None:
         self._database = database

@@ -1,6 +1,6 @@
 """Translate database errors into one sentence and a hint.
 
-Everything that leaves this package passes `translated`. No sentence holds an address with its password, an SQL
+Everything that leaves this package passes `translate_errors`. No sentence holds an address with its password, an SQL
 statement or a parameter; the error that it came from is kept as the cause.
 """
 

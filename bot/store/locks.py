@@ -15,7 +15,7 @@ from bot.store.tables import from_micros, locks, to_micros
 
 
 class SqlLockStore:
-    """`bot.core.locks.Holds` on a database. One that cannot be read is an error, never ignored."""
+    """`bot.core.locks.LockStore` on a database. One that cannot be read is an error, never ignored."""
 
     def __init__(self, database: Database) -> None:
         self._database = database

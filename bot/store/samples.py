@@ -11,7 +11,7 @@ from bot.store.tables import samples, to_micros
 
 
 class SqlSampleStore:
-    """`bot.core.samples.Samples` on a database."""
+    """`bot.core.samples.SampleStore` on a database."""
 
     def __init__(self, database: Database) -> None:
         self._database = database

@@ -148,7 +148,7 @@ locks = Table(
     Column("ends", BigInteger, nullable=False, index=True),
     Column("content", Text, nullable=False),
 )
-"""`ends` is when a hold is over for its whole queue, 0 where never; without content it was lifted."""
+"""`ends` is when a lock is over for its whole queue, 0 where never; without content it was lifted."""
 
 subscriptions = Table(
     "subscriptions",

@@ -115,7 +115,11 @@ def build_approver_mention(
 
     Each appears once, and the requester is left out.
     """
-    people = (policy.find_person(person_id) for person_id in requirement.people if not policy.is_same_person(person_id, requester.id))
+    people = (
+        policy.find_person(person_id)
+        for person_id in requirement.people
+        if not policy.is_same_person(person_id, requester.id)
+    )
     approvers = [Actor(person.id, person.name) for person in people if person is not None]
     groups = {group.name: group for group in policy.user_groups if group.name in requirement.groups}
     members = {member for group in groups.values() for member in group.members}

@@ -111,7 +111,7 @@ class ClusterStepHandler:
                 raise Overtaken(write.target)
         if resumption.refusal:
             raise resumption.refusal
-        if not write.body and write.verb not in (Verb.DELETE, Verb.EVICT):  # see `Work.written`
+        if not write.body and write.verb not in (Verb.DELETE, Verb.EVICT):  # see `ResumeState.to_json`
             await read_expected(self._clusters.get_writer(write.target.cluster, identity), write)
             raise Refused(
                 f"{write.target} was not changed: I was restarted, and changes with secrets are not stored.",
@@ -129,7 +129,9 @@ class ClusterStepHandler:
                 raise Overtaken(write.target) from None
             raise
 
-    async def _is_overtaken(self, write: ClusterWrite, manifest: Json | None, resumption: Resumption, prior_action_id: str) -> bool:
+    async def _is_overtaken(
+        self, write: ClusterWrite, manifest: Json | None, resumption: Resumption, prior_action_id: str
+    ) -> bool:
         if not carries_action_id(write):
             return await resumption.is_overtaken(write.target)
         is_gone = manifest is None and not isinstance(write.expects, Absent)
@@ -201,4 +203,6 @@ class ClusterStepHandler:
                 return WriteResult(manifest or {})
             check_note = "When I looked again it had not happened, but it still may. "
             break
-        raise TimedOut(error.message, hint=f"{check_note}Check the current state before you repeat the command.") from error
+        raise TimedOut(
+            error.message, hint=f"{check_note}Check the current state before you repeat the command."
+        ) from error

@@ -91,7 +91,7 @@ class DecisionHandler:
     ) -> None:
         """Apply one person's decision to an action, and report the result. One at a time in this process.
 
-        Where somebody else in another process was quicker, it is taken anew on what they left: a no is never lost to a
+        If another process changed the action first, the decision is applied to the new state: a denial never loses to a
         vote that came in the same moment. `value` is from the form for a Secret: "" if it was lost, None without one.
         """
         async with self._action_locks.setdefault(action_id, asyncio.Lock()):

@@ -50,7 +50,7 @@ _SILENCE_DURATION: Final = timedelta(minutes=10)
 class NodeDrain:
     """The `Follower` for one drain. `_block_reasons` says for each pod, by uid, why its eviction was refused.
 
-    `_initial_pods` are the pods of its first look, by uid; `_remaining_pods` those of them that are still there;
+    `_initial_pods` are the pods of its first check, by uid; `_remaining_pods` those of them that are still there;
     `_new_pods` all others.
     """
 

@@ -18,7 +18,7 @@ from bot.core.rollouts.tracked_write import TrackedWrite
 
 @dataclass(frozen=True, slots=True)
 class ResumeState:
-    """What is to be done, the stamp of each step, and, once it is done, what is followed."""
+    """What is to be done, the ids of each step, and, once it is done, what is followed."""
 
     proposal: Proposal = field(metadata=stored_as("offer"))
     write_ids: tuple[WriteIds, ...] = field(metadata=stored_as("stamps"))

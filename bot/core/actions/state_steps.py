@@ -128,7 +128,7 @@ class StateStepHandler:
                 raise Overtaken(write.target)
         if resumption.refusal:
             raise resumption.refusal
-        if not write.body and write.verb is not Verb.DELETE:  # see `Work.written`
+        if not write.body and write.verb is not Verb.DELETE:  # see `ResumeState.to_json`
             raise Refused(
                 f"{write.target} was not changed: I was restarted, and text with secrets is not stored.",
                 hint="Run the command again.",

@@ -88,7 +88,7 @@ class StepHandler(Protocol[W_contra]):
     ) -> AppliedStep:
         """Apply the write unless another process already did.
 
-        `prior_action_id` is what that process gave to `confirm_lease`; None if it did not get so far. Raises Overtaken if the
-        outcome of its write is unknown, or `resumption.refusal` if a write is needed and no longer permitted.
+        `prior_action_id` is what that process gave to `confirm_lease`; None if it did not get so far. Raises Overtaken
+        if the outcome of its write is unknown, or `resumption.refusal` if a write is needed and no longer permitted.
         """
         ...

@@ -1,23 +1,21 @@
 """Check before each message that a channel may still get the alerts of a place."""
 
 import asyncio
-from collections.abc import Awaitable, Callable
+from collections.abc import Callable
 from dataclasses import dataclass
-from typing import Final, TypeAlias
+from typing import Final
 
 from bot.core.alerts.settings import AlertRoute
 from bot.core.cluster import Clusters, NamespaceScope, Reader
 from bot.core.command import CommandRegistry
 from bot.core.digests.subscriptions import check_readable, to_policy_place
 from bot.core.errors import Forbidden, RefusedBy, TimedOut
+from bot.core.outbox import ChannelCheck
 from bot.core.people import Directory, Identity
 from bot.core.policy.engine import Deny, Policy
 from bot.core.policy.rules import get_min_risk
 
 _ACCESS_CHECK_TIMEOUT: Final = 5.0  # seconds
-
-ChannelCheck: TypeAlias = Callable[[str], Awaitable[str]]
-"""Says why nothing may be posted to a channel, "" where it may. Raises Unavailable where that cannot be found out."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -34,7 +32,7 @@ class RouteAccess:
     async def authorize_reader(self, route: AlertRoute, *, unreadable: bool = False) -> Reader:
         """Return a reader as the owner of a route, who may read all of its place.
 
-        A `unreadable` cluster cannot be asked what it lets them read, so the policy alone decides. Raises Forbidden
+        An `unreadable` cluster cannot be asked what it lets them read, so the policy alone decides. Raises Forbidden
         where the channel may not be told any more, Unavailable where that cannot be found out now.
         """
         place = route.place

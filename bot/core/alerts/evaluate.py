@@ -33,8 +33,8 @@ _FLAPPING_RECOVERY_FACTOR: Final = 3  # a flapping incident must stay healthy th
 def evaluate_incidents(state: AlertState, observation: Observation, now: datetime, timing: AlertTiming) -> AlertState:
     """Return a cluster's incidents after an observation, with new ones last.
 
-    Missing data never resolves an incident: all its subjects must be seen healthy for `timing.calm`. An incident that
-    returns within `timing.reopens` is reopened.
+    Missing data never resolves an incident: all its subjects must be seen healthy for `timing.recovery_period`. An
+    incident that returns within `timing.reopen_window` is reopened.
     """
     expired = [
         incident

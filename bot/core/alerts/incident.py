@@ -69,8 +69,8 @@ class FindingGroup:
 class Observation:
     """One observation of a cluster.
 
-    `finding_groups` have lasted long enough to alert. `pending` subjects are unhealthy, but not for long enough yet;
-    the first of them counts from `due`. `unassessed_rules` rules lack data, so their findings cannot be resolved.
+    The `finding_groups` have lasted long enough to alert. `pending` subjects are unhealthy, but not for long enough
+    yet; the first of them counts from `due`. The `unassessed_rules` lack data, so their findings cannot be resolved.
     `read_error` is why the cluster cannot be read, since `unreadable_since`.
 
     `workloads` lists all workloads, or is None if unknown. `stopped` has those scaled to 0, with the tool that did it
@@ -115,7 +115,7 @@ class IncidentPost:
 
 @dataclass(frozen=True, slots=True)
 class PrecedingChange:
-    """What was changed just before something broke, in `description`: by whom, and what.
+    """What was changed just before something broke, and who changed it, in `description`.
 
     `key` is the message that tells of it in its `channel`, "" each for a change by another tool.
     `undo` is the line that takes back exactly this change, if it was a deploy.

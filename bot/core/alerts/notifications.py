@@ -1,6 +1,6 @@
 """Decide which alert messages each channel gets: one per incident, edited in place, with updates in its thread.
 
-A new message and a line that is `loud` notify people, an edit notifies nobody.
+A new message and a line that is `is_broadcast` notify people, an edit notifies nobody.
 """
 
 from collections import defaultdict
@@ -214,8 +214,8 @@ class _ChannelPlanner:
             posts = [post for member in members if (post := member.find_post(self.channel))]
             if all(post.content_hash == content_hash for post in posts):
                 continue
-            for one, post in zip(members, posts, strict=True):
-                incidents[one.id] = _with_post(one, replace(post, content_hash=content_hash))
+            for member, post in zip(members, posts, strict=True):
+                incidents[member.id] = _with_post(member, replace(post, content_hash=content_hash))
             summary = posts[0].summary
             new = not any(post.content_hash for post in posts)
             yield IncidentCard(self.channel, key, views, self._places, self._list_mentions(members), summary, new)

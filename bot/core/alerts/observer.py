@@ -99,7 +99,7 @@ class AlertObserver:
                 async for change in changes:
                     if change.is_bad:
                         pod_failed.set()
-        except SteersmanError as error:  # without the right to watch them they are listed at each look
+        except SteersmanError as error:  # without the right to watch them they are listed at each poll
             self.report_error(f"watch of the pods of {cluster}", error)
 
     async def _poll_forever(self, cluster: str, pods: FollowedPods, pod_failed: asyncio.Event) -> None:
@@ -108,7 +108,7 @@ class AlertObserver:
             try:
                 due = await self.poll(cluster, pods)
             except (StoreUnavailable, Superseded):
-                pass  # the next look finds the same, here or in another process
+                pass  # the next poll finds the same, here or in another process
             except Exception as error:  # noqa: BLE001 - one bad look must not end the others
                 self.report_error(f"alerts of {cluster}", error)
             now = self.clock.now()

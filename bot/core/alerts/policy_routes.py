@@ -21,7 +21,9 @@ async def sync_policy_routes(policy: Policy, alerts: AlertStore, now: datetime) 
     Any replica may do it, and at the same time as others.
     """
     stored_routes = {
-        setting.id: setting for setting in await alerts.list_settings() if isinstance(setting, AlertRoute) and setting.declared
+        setting.id: setting
+        for setting in await alerts.list_settings()
+        if isinstance(setting, AlertRoute) and setting.declared
     }
     policy_routes = {alert_route.id: alert_route for alert_route in (_build_route(rule, now) for rule in policy.alerts)}
     writes: list[StateWrite] = [

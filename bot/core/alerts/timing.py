@@ -32,7 +32,11 @@ class AlertTiming:
 
     def speed_up(self, factor: int) -> Self:
         """Return the same with each time divided by a number, for tests and the demo."""
-        shorter = {timing_field.name: getattr(self, timing_field.name) / factor for timing_field in fields(self) if timing_field.type is timedelta}
+        shorter = {
+            timing_field.name: getattr(self, timing_field.name) / factor
+            for timing_field in fields(self)
+            if timing_field.type is timedelta
+        }
         return replace(
             self, **shorter, reminders=tuple(after / factor for after in self.reminders), speedup=self.speedup * factor
         )

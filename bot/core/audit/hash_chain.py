@@ -1,7 +1,7 @@
 """The audit's hash chain: each hash covers the previous one, which reveals changed, deleted and inserted records.
 
 Pure. A person with write access to the database can also make a whole new chain; a checkpoint reveals that, signed and
-kept elsewhere (`checkpoint`). `verify` has the walk that says what was found and how far the proof goes.
+kept elsewhere (checkpoints.py). `verify_chain` reports what it finds and how far the proof goes.
 """
 
 import hashlib

@@ -144,7 +144,9 @@ def _check_storage_classes(inventory: Inventory) -> Iterator[ObjectResult]:
 
 def _check_control_plane_toleration(app: Application) -> str | None:
     tolerated = [
-        get_text(toleration, "key") for toleration in get_items(app.pod, "tolerations") if get_text(toleration, "key") in CONTROL_PLANE
+        get_text(toleration, "key")
+        for toleration in get_items(app.pod, "tolerations")
+        if get_text(toleration, "key") in CONTROL_PLANE
     ]
     return f"it tolerates {tolerated[0]}" if tolerated and not app.workload.kind.per_node else ""
 
@@ -160,7 +162,10 @@ def _check_env_files(app: Application, maps: dict[str, tuple[str, ...]]) -> str:
 
 
 def _check_files_as_variables(inventory: Inventory) -> Iterator[ObjectResult]:
-    maps = {name: get_strings(config_map, "files") for name, config_map in inventory.objects.index_by_name("configmaps").items()}
+    maps = {
+        name: get_strings(config_map, "files")
+        for name, config_map in inventory.objects.index_by_name("configmaps").items()
+    }
     yield from build_workload_check(lambda app: _check_env_files(app, maps), "spec.template.spec.containers")(inventory)
 
 
@@ -231,7 +236,9 @@ CHECKS: Final = (
         "No liveness probe",
         "A container that hangs is never restarted.",
         "Add a `livenessProbe` if the app can hang. It must not test other services.",
-        build_container_check(lambda container: "" if container.get("livenessProbe") else "none is set", "livenessProbe"),
+        build_container_check(
+            lambda container: "" if container.get("livenessProbe") else "none is set", "livenessProbe"
+        ),
     ),
     Check(
         "probe-timing",

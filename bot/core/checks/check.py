@@ -57,7 +57,7 @@ class Check:
     needs: tuple[str, ...] = ()
 
     def format_fix(self, *results: ObjectResult) -> str:
-        """Return the cure, with the name of the workload in its commands where the results are about one."""
+        """Return the fix, with the name of the workload in its commands where the results are about one."""
         names = {name for result in results for name in result.workloads}
         return self.fix.replace("<app>", names.pop()) if len(names) == 1 else self.fix
 
@@ -68,7 +68,9 @@ def build_container_check(test: Callable[[Json], str], field: str, *, init: bool
     def examine(inventory: Inventory) -> Iterable[ObjectResult]:
         for app in inventory.applications:
             failures = [
-                (container, problem) for container in (app.all_containers if init else app.containers) if (problem := test(container))
+                (container, problem)
+                for container in (app.all_containers if init else app.containers)
+                if (problem := test(container))
             ]
             if not failures:
                 yield ObjectResult(app.label)
@@ -77,7 +79,9 @@ def build_container_check(test: Callable[[Json], str], field: str, *, init: bool
             list_name = "containers" if first in app.containers else "initContainers"
             path = f"spec.template.spec.{list_name}[name={get_text(first, 'name')}].{field}"
             yield ObjectResult(
-                app.label, path, "; ".join(f"{get_text(container, 'name')}: {problem}" for container, problem in failures)
+                app.label,
+                path,
+                "; ".join(f"{get_text(container, 'name')}: {problem}" for container, problem in failures),
             )
 
     return examine

@@ -37,7 +37,9 @@ def _check_config_map_secrets(inventory: Inventory) -> Iterator[ObjectResult]:
 def _check_placeholders(inventory: Inventory) -> Iterator[ObjectResult]:
     for app in inventory.applications:
         variables = [
-            (get_text(variable, "name"), get_text(variable, "value")) for c in app.all_containers for variable in get_items(c, "env")
+            (get_text(variable, "name"), get_text(variable, "value"))
+            for c in app.all_containers
+            for variable in get_items(c, "env")
         ]
         yield _find_placeholders(app.label, "env", variables)
     users = inventory.index_users(lambda app: app.storage_classes)

@@ -53,7 +53,11 @@ def _build_tolerations_patch(app: Application) -> Json:
     if app.pod.get("nodeSelector") or get_path(app.pod, "affinity.nodeAffinity"):
         return {}
     return {
-        "tolerations": [toleration for toleration in get_items(app.pod, "tolerations") if get_text(toleration, "key") not in CONTROL_PLANE]
+        "tolerations": [
+            toleration
+            for toleration in get_items(app.pod, "tolerations")
+            if get_text(toleration, "key") not in CONTROL_PLANE
+        ]
     }
 
 

@@ -30,7 +30,7 @@ class ObjectLists:
 class Application:
     """A workload with what selects and scales its pods. `autoscaler` is empty where it has none.
 
-    `claims` are those that all its pods share; `min_replicas` and `max_replicas` replicas are what it may have.
+    `claims` are those that all its pods share; `min_replicas` and `max_replicas` bound its replicas.
     `monitored`: a ServiceMonitor or a PodMonitor selects it.
     """
 

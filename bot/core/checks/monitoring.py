@@ -35,14 +35,19 @@ def _check_owner_label(app: Application) -> str | None:
 
 
 def _check_log_files(container: Json) -> str:
-    paths = [get_text(mount, "mountPath") for mount in get_items(container, "volumeMounts") if not mount.get("readOnly")]
+    paths = [
+        get_text(mount, "mountPath") for mount in get_items(container, "volumeMounts") if not mount.get("readOnly")
+    ]
     return next((f"it may write to {path}" for path in paths if f"{path}/".startswith("/var/log/")), "")
 
 
 def _check_tracing(app: Application) -> str | None:
     if not app.services:
         return None
-    names = (*app.annotations, *(get_text(variable, "name") for each in app.containers for variable in get_items(each, "env")))
+    names = (
+        *app.annotations,
+        *(get_text(variable, "name") for each in app.containers for variable in get_items(each, "env")),
+    )
     return "" if any(name.startswith(_TRACING) for name in names) else "no variable or annotation sets it up"
 
 

@@ -58,7 +58,9 @@ async def read_inventories(reader: Reader, workloads: Sequence[Workload], now: d
     converters: Mapping[str, Callable[[Json], Json]] = {
         "nodes": lambda node: {"metadata": {"labels": get_mapping(node, "metadata.labels")}},
         "configmaps": lambda config_map: (
-            _summarize_config_map(config_map) if (_get_namespace(config_map), get_text(config_map, "metadata.name")) in used else {}
+            _summarize_config_map(config_map)
+            if (_get_namespace(config_map), get_text(config_map, "metadata.name")) in used
+            else {}
         ),
     }
     objects: defaultdict[str, dict[str, list[Json]]] = defaultdict(dict)

@@ -1,4 +1,4 @@
-"""What one look at a rollout shows: its new and old pods, and the cause where it does not move. Reads only.
+"""A snapshot of a rollout: its new and old pods, and the cause where it does not move. Reads only.
 
 A follow looks again and again; `rollout status` looks once.
 """
@@ -135,8 +135,8 @@ async def take_snapshot(
 ) -> RolloutSnapshot:
     """Read the revisions and pods of a workload, and its events and log where something is amiss.
 
-    `since` is when the rollout began, `changes` what brought it about; `before` spares what a look just before has
-    read already. A `quick` look reads the events only if a fault shows without them.
+    `since` is when the rollout began, `changes` what brought it about; `before` spares what the last snapshot has
+    read already. A `quick` snapshot reads the events only if a fault shows without them.
     Raises what the reader raises; `reads` goes on without events and logs that may not be read.
     """
     snapshot = await _read_pods(reader, workload, before)

@@ -1,10 +1,10 @@
 """Render a digest that is due, after checking again who may read it."""
 
 import asyncio
-from collections.abc import Awaitable, Callable, Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
-from typing import Final, TypeAlias
+from typing import Final
 
 from bot.core.alerts.store import AlertsReader
 from bot.core.clock import Clock
@@ -24,7 +24,7 @@ from bot.core.errors import Forbidden, RefusedBy, Unavailable
 from bot.core.ledger import Ledger
 from bot.core.lock_messages import format_lock_place
 from bot.core.locks import LockReader
-from bot.core.outbox import Message
+from bot.core.outbox import ChannelCheck, Message
 from bot.core.people import Actor, Directory, Identity
 from bot.core.plan import Place
 from bot.core.policy.engine import Deny, Policy
@@ -39,9 +39,6 @@ from bot.core.text.calendar import parse_zone
 from bot.core.text.durations import format_rounded_duration
 
 _ACCESS_CHECK_TIMEOUT: Final = 5.0  # seconds; with reading the cluster it stays below what a slot may take
-
-ChannelCheck: TypeAlias = Callable[[str], Awaitable[str]]
-"""Says why nothing may be posted to a channel, "" where it may. Raises Unavailable where that cannot be found out."""
 
 
 @dataclass(frozen=True, slots=True)

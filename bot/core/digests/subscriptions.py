@@ -36,7 +36,9 @@ def encode_scope(scope: DigestScope, *, declared: bool = False) -> Json:
 def decode_scope(subscription: Subscription) -> DigestScope:
     """Return what a subscribed digest is about."""
     stored_scope = subscription.scope
-    more = (Place(get_text(place, "cluster"), get_text(place, "namespace")) for place in get_items(stored_scope, "also"))
+    more = (
+        Place(get_text(place, "cluster"), get_text(place, "namespace")) for place in get_items(stored_scope, "also")
+    )
     app = get_text(stored_scope, "app")
     return DigestScope((subscription.place, *more), AppRef.parse(app) if app else None)
 

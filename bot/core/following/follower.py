@@ -47,7 +47,9 @@ async def run_phases(
         if follow_result.healthy_revision:
             revisions[ref] = follow_result.healthy_revision
         if is_last_phase and follow_result.outcome is RolloutOutcome.ROLLED_OUT and (revision := revisions.get(ref)):
-            await record_outcome(follow_result.tracked_write, revision.name, RevisionOutcome.ROLLED_OUT, revision.number)
+            await record_outcome(
+                follow_result.tracked_write, revision.name, RevisionOutcome.ROLLED_OUT, revision.number
+            )
 
     *earlier_phases, last_phase = phases
     for phase in earlier_phases:

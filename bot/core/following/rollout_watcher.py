@@ -1,6 +1,6 @@
 """Watch one workload from a write to its verdict: what to read, how often, and when to stop.
 
-It only reads and posts nothing: messages.py describes its `standing`.
+It only reads and posts nothing: messages.py describes its `progress`.
 """
 
 import asyncio
@@ -176,7 +176,7 @@ class RolloutWatcher:
             )
 
     def _complete_tracked_write(self, workload: Workload) -> None:
-        """Take from the first look what the write's answer did not hold."""
+        """Take from the first snapshot what the write's response lacked."""
         tracked_write = self.progress.tracked_write
         template = hash_template(workload.manifest) if workload.generation >= tracked_write.generation else ""
         completed = replace(
@@ -244,7 +244,7 @@ class RolloutWatcher:
             await self._finish(RolloutVerdict(RolloutOutcome.UNKNOWN, final.message.rstrip(".")))
             return
         except SteersmanError:
-            return  # asked again at the next look
+            return  # asked again at the next poll
         self._read_error = error.message
 
     async def _update_phase(self, snapshot: RolloutSnapshot, now: datetime) -> None:

@@ -19,7 +19,7 @@ _SYMPTOM_RULES: Final = frozenset({Rule.ROLLOUT_STUCK, Rule.UNAVAILABLE, Rule.NO
 class ProblemGroup:
     """Everything that is wrong with one subject: the main cause first, then what follows from it.
 
-    `caused` are other subjects that fail because of this one. The main cause is reported even before its hold time is
+    `caused` are other subjects that fail because of this one. The main cause is reported even before `pending_for` is
     over if its effects are already due.
     """
 

@@ -103,7 +103,7 @@ class Problem:
 
     @property
     def due(self) -> datetime | None:
-        """When its hold time is over; None if its start is unknown, in which case it counts at once."""
+        """When `pending_for` is over; None if its start is unknown, in which case it counts at once."""
         return None if self.since is None else self.since + self.pending_for
 
     def is_due(self, now: datetime) -> bool:

@@ -160,5 +160,7 @@ def _build_changed_error(ctx: Context, change: ActionRecord, ref: ObjectRef, det
     return Refused(
         f"{ref} was changed after that apply. {detail}",
         hint="Nothing was changed.",
-        choices=[Choice(f"Undo {other}", f"apply --undo {change.id} --only {other} {ctx.at()}") for other in others[:10]],
+        choices=[
+            Choice(f"Undo {other}", f"apply --undo {change.id} --only {other} {ctx.at()}") for other in others[:10]
+        ],
     )

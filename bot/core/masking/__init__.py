@@ -1,8 +1,8 @@
 """The one judge of what is a secret: for refusing input, for redacting what is shown or stored, and for `check`.
 
 `names` and `values` judge one setting. `text` finds secrets in any text, by their `forms` and as `settings`; `objects`
-in JSON values; `lines` in typed lines. `known` removes values that are known already from a text that repeats them.
-docs/secrets.md has the rules for people.
+in JSON values; `lines` in typed lines. `known_secrets` removes values that are known already from a text that repeats
+them. docs/secrets.md has the rules for people.
 """
 
 from bot.core.masking.known_secrets import remove_secrets

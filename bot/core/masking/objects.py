@@ -36,12 +36,12 @@ def redact_object(value: Json) -> dict[str, JsonValue]:
 
 
 def has_secrets(value: JsonValue) -> bool:
-    """Whether `masked` would hide anything of a value."""
+    """Whether `redact_json` would hide anything of a value."""
     return json.dumps(redact_json(value)) != json.dumps(value, default=list)
 
 
 def collect_secrets(*objects: JsonValue) -> frozenset[str]:
-    """Return the values that `masked` hides in these objects, and those of Secrets, except for ordinary words."""
+    """Return the values that `redact_json` hides in these objects, and those of Secrets, except for ordinary words."""
     secrets: set[str] = set()
     for value in objects:
         if isinstance(value, Mapping) and isinstance(metadata := value.get("metadata"), Mapping):

@@ -50,7 +50,7 @@ _PIECE: Final = re.compile(r"\d+|[A-Z]?[a-z]+|[A-Z]+(?![a-z])")
 
 
 def is_secret(name: str, value: str) -> bool:
-    """Return whether a setting's whole value is a secret. `holds_secret` also looks inside the value."""
+    """Return whether a setting's whole value is a secret. `contains_secret` also looks inside the value."""
     name_class = classify_name(name)
     if name_class is NameClass.NOTHING:
         return False

@@ -18,7 +18,7 @@ SECRETS: Final = ServedKind("v1", "Secret", "secrets", "secret", (), True, ("get
 
 @dataclass(frozen=True, slots=True)
 class SecretKeys:
-    """A Secret as `Objects.secret` returns it, with its type and number of keys from the server's table."""
+    """A Secret as `get_masked_secret` returns it, with its type and number of keys from the server's table."""
 
     manifest: Json
     type: str
@@ -51,7 +51,8 @@ async def read_for_display(ctx: Context, ref: ObjectRef) -> Json:
     if (ref.api_version, ref.kind) == ("v1", "Secret") and isinstance(ctx.identity, Impersonated):
         anywhere = Place(ref.cluster, "")
         if any(
-            is_secret_command(command) and ctx.permissions.permission_for(command, anywhere).allowed for command in ctx.registry
+            is_secret_command(command) and ctx.permissions.permission_for(command, anywhere).allowed
+            for command in ctx.registry
         ):
             line = f"secret keys {ref.name} --cluster {ref.cluster} -n {ref.namespace}"
             raise Refused("I do not read the values of Secrets.", choices=[Choice("List its keys", line)])

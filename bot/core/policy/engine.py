@@ -255,7 +255,11 @@ class Policy:
         """Return the names of the people in the rules: `@bob`, `anyone in sre`. Undefined people are left out."""
         groups = {group.id: f"anyone in {group.name}" for group in self.user_groups}
         people = [(person_id, self.find_person(person_id)) for person_id in ids]
-        return [f"@{person.name}" if person else groups[person_id] for person_id, person in people if person or person_id in groups]
+        return [
+            f"@{person.name}" if person else groups[person_id]
+            for person_id, person in people
+            if person or person_id in groups
+        ]
 
     def find_person(self, actor_id: str) -> Person | None:
         return self._people_by_account.get(actor_id)

@@ -29,7 +29,9 @@ def with_members(policy: Policy, members: Mapping[str, frozenset[str]]) -> Polic
     members_by_group = {group.id: group.members for group in groups}
 
     def expand_groups(ids: Ids) -> Ids:
-        return tuple(dict.fromkeys(person for member_id in ids for person in members_by_group.get(member_id, (member_id,))))
+        return tuple(
+            dict.fromkeys(person for member_id in ids for person in members_by_group.get(member_id, (member_id,)))
+        )
 
     return replace(map_people(policy, expand_groups), user_groups=groups)
 

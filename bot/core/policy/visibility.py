@@ -39,7 +39,7 @@ class Visibility:
         return tuple(dict.fromkeys(pattern for grant in grants for pattern in grant.namespaces))
 
     def narrow_places(self, places: tuple[Place, ...]) -> tuple[Place, ...]:
-        """Return what may be read of these places, or of all if none is given, as patterns for a `Span`."""
+        """Return what may be read of these places, or of all if none is given, as patterns for an `AuditQuery`."""
         if not places:
             pairs = (pair for grant in self.grants for pair in product(grant.clusters, grant.namespaces))
             return tuple(dict.fromkeys(Place(*pair) for pair in pairs))

@@ -12,7 +12,7 @@ class FairShares:
     def __init__(self, slots: int) -> None:
         self._person_limit = max(1, slots // 4)
         self._channel_limit = max(1, slots // 2)
-        # Each lives as long as somebody holds or awaits it.
+        # Each lives as long as a request holds or awaits it.
         self._semaphores: WeakValueDictionary[tuple[str, str], asyncio.Semaphore] = WeakValueDictionary()
         self.waiting = 0
 

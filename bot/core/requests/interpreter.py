@@ -198,7 +198,7 @@ class RequestInterpreter:
     ) -> Parsed:
         """Parse a line as free text.
 
-        Raises `error` if there is no reading other `failed_reading` the one that failed.
+        Raises `error` if there is no reading other than `failed_reading`.
         """
         # An error that offers something, or says which argument is wrong, is better than a guess.
         is_helpful = bool(error.choices) or (isinstance(error, UsageError) and bool(error.field and error.usage))

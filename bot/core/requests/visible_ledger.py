@@ -72,7 +72,7 @@ class VisibleLedger:
         return await self.ledger.get_button(button_id)
 
     async def _read_own_elsewhere(self, query: AuditQuery) -> list[AuditRecord]:
-        """Return the person's own records at places that they may not read, and with `whole` those of their actions."""
+        """Return the person's own records at places that they may not read; `whole_actions` adds the related ones."""
         actor, covers = self.visibility.actor, self.visibility.covers
         if query.actor.lower() not in ("", actor.id.lower(), actor.name.lower()):
             return []

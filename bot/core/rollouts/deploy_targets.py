@@ -23,7 +23,7 @@ class DeployTarget:
 
     @property
     def path(self) -> str:
-        """The path of its image, for `pick`."""
+        """The path of its image, for `get_path`."""
         return f"spec.template.spec.{self.list_name}[name={self.container.name}].image"
 
     @property

@@ -24,7 +24,7 @@ class TrackedWrite:
     """A workload pinned to a write.
 
     `uid`, `generation` and `template` (`status.hash_template`) are those of the write's own answer; where an answer
-    has none (a Scale's), 0 and "" let the follow take them from its first look. `since` is when it was written,
+    has none (a Scale's), 0 and "" let the follow take them from its first read. `since` is when it was written,
     `changes` what it changed by the server's dry run, `undo` the command line that takes it back ("" for none).
     """
 

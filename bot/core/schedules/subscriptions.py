@@ -175,7 +175,9 @@ def preview_fields(subscription: Subscription | None) -> Json | None:
     if subscription is None:
         return None
     pause = subscription.pause
-    until = pause and (format_time(pause.until, parse_zone(subscription.schedule.zone)) if pause.until else "someone resumes it")
+    until = pause and (
+        format_time(pause.until, parse_zone(subscription.schedule.zone)) if pause.until else "someone resumes it"
+    )
     return {
         "schedule": subscription.schedule.description,
         "scope": subscription.scope,

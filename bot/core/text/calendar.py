@@ -45,7 +45,10 @@ class WeeklyWindow:
 
 
 def build_weekly_window(begins: datetime, ends: datetime) -> WeeklyWindow:
-    """Build a weekly window from two local times returned by `coming`. Raises ValueError as `parse_zone` does."""
+    """Build a weekly window from two local times returned by `parse_future_time`.
+
+    Raises ValueError as `parse_zone` does.
+    """
     if ends - begins > _WEEK:
         raise ValueError("must be within a week of the beginning")
     return WeeklyWindow(_count_week_minutes(begins), _count_week_minutes(ends))

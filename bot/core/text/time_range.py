@@ -44,7 +44,10 @@ def parse_time_range(text: str, now: datetime) -> TimeRange:
 
 
 def parse_moment(text: str, now: datetime) -> datetime:
-    """A single moment: so long ago, the beginning of a day, or an ISO time. Raises ValueError as `period` does."""
+    """A single moment: so long ago, the beginning of a day, or an ISO time.
+
+    Raises ValueError as `parse_time_range` does.
+    """
     return _parse_start(text, now)
 
 

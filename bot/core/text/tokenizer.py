@@ -132,7 +132,7 @@ def tokenize(text: str) -> tuple[Token, ...]:
 
 
 def quote(value: str) -> str:
-    """Quote a value so that `words` reads it back as one word, exactly, whether it is stored or typed again."""
+    """Quote a value so that `tokenize` reads it back as one word, exactly, whether it is stored or typed again."""
     if _SAFE.fullmatch(value):
         return value
     if '"' in value and "'" not in value and not MARK_START.search(value):

@@ -74,9 +74,9 @@ def find_last_good(
 ) -> UndoTarget | NoUndoTarget:
     """Return the newest earlier revision that ran well until it was replaced, whatever tool rolled it out.
 
-    A revision's latest outcome counts: one that passed its deadline and ran well later is good. Where none is known to
-    be good it is the newest of which nothing is recorded. Revisions that differ only by a restart are one. Those named
-    whose newest revision is named in `undone` are no candidates: an undo ended their last run.
+    A revision's latest outcome counts: one that passed its deadline and ran well later is good. If none is known to
+    be good, the newest without a record is chosen. Revisions that differ only by a restart count as one version. A
+    version is skipped if its newest revision is in `undone`: an undo ended its last run.
     """
     versions = group_by_version(workload, revisions)
     current_version = next((version for version in versions if runs_revision(workload, version[-1])), None)

@@ -64,7 +64,7 @@ def select_last_changed(
 def choose_target(history: WorkloadHistory, serving: Sequence[Revision] = ()) -> UndoTarget | NoUndoTarget:
     """Return the first of the revisions that serve, else the last good one.
 
-    The result is `known` only if the ledger chooses the same version by itself.
+    The result is `known_good` only if the ledger chooses the same version by itself.
     """
     rerun = _find_unseen_runs(history)
     choice = find_last_good(

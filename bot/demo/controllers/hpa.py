@@ -84,7 +84,7 @@ class AutoscalerController:
         target = self._store.find(kind.resource, get_namespace(scaler), ref["name"])
         return target if target is not None else f'{kind.resource} "{ref["name"]}" not found'
 
-    # -- one look ------------------------------------------------------------------------------------------------------
+    # -- one sync ------------------------------------------------------------------------------------------------------
 
     def _scale_target(self, key: Key, scaler: Json, target: Json) -> None:
         spec, current = scaler["spec"], target["spec"].get("replicas", 1)

@@ -32,7 +32,7 @@ def find_end_condition(job: Json) -> Json | None:
 
 @dataclass(slots=True)
 class JobState:
-    """One look at a job: its status as it becomes, and its active pods."""
+    """One sync of a job: its status as it becomes, and its active pods."""
 
     job: Json
     status: Json

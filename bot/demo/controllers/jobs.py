@@ -98,7 +98,7 @@ class JobController:
     # -- counting ------------------------------------------------------------------------------------------------------
 
     def _count_pods(self, job: Json) -> JobState:
-        """Count the pods that have ended since the last look. The finalizer that marks them goes with the count."""
+        """Count the pods that have ended since the last sync. The finalizer that marks them goes with the count."""
         pods = list_owned(self._store, job, "pods")
         fresh = [pod for pod in pods if _TRACKED in (pod["metadata"].get("finalizers") or ())]
         succeeded = [pod for pod in fresh if podstate.get_phase(pod) == "Succeeded"]
@@ -133,7 +133,7 @@ class JobController:
     # -- pods ----------------------------------------------------------------------------------------------------------
 
     def _manage_pods(self, state: JobState) -> float | None:
-        """Create or delete what is missing or too much; return the seconds until the next look."""
+        """Create or delete what is missing or too much; return the seconds until the next sync."""
         surplus = len(state.active) - state.desired_active
         if surplus > 0:
             chosen = podstate.sort_for_deletion(state.active, {})[:surplus]

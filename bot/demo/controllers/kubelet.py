@@ -289,7 +289,10 @@ class Kubelet:
                 conditions, kind, _format_status(not unready), now, reason=reason, message=message
             )
         order = ("PodReadyToStartContainers", "Initialized", "Ready", "ContainersReady", "PodScheduled")
-        return sorted(conditions, key=lambda condition: order.index(condition["type"]) if condition["type"] in order else len(order))
+        return sorted(
+            conditions,
+            key=lambda condition: order.index(condition["type"]) if condition["type"] in order else len(order),
+        )
 
 
 def _format_status(is_true: bool) -> str:

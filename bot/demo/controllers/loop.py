@@ -1,8 +1,8 @@
 """The work queue that runs the controllers: every change becomes keys, every key is looked at once, timers wake.
 
 As in client-go: a key that is queued twice is worked once, a controller that fails is asked again later, and nobody
-polls. The loop works in two ways: ``run`` works in real time, and ``settle`` fast-forwards a manual clock, to replay a
-seed's history.
+polls. The loop works in two ways: ``run`` works in real time, and ``fast_forward`` fast-forwards a manual clock, to
+replay a seed's history.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Render a reply for Slack, without network access. Start with `renderings`; `payload` is what is sent."""
+"""Render a reply for Slack, without network access. Start with `render_each_level`; `to_payload` is what is sent."""
 
 import re
 from collections.abc import Iterator

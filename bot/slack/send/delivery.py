@@ -77,4 +77,6 @@ class Delivery:
             return ()
         mentions = [part for part in self.reply.parts if isinstance(part, Mention)]
         people = [actor.id for part in mentions for actor in (*part.people, *part.members)]
-        return tuple(dict.fromkeys(person_id for person_id in people if is_person(person_id) and person_id != self.requester_id))
+        return tuple(
+            dict.fromkeys(person_id for person_id in people if is_person(person_id) and person_id != self.requester_id)
+        )

@@ -16,7 +16,7 @@ _OPENED_ALREADY: Final = "exchanged_trigger_id"
 
 
 class SlackImmediateReplies:
-    """`bot.slack.receive.receiver.Asides` by the Web API."""
+    """`bot.slack.receive.receiver.ImmediateReplies` by the Web API."""
 
     def __init__(self, api: SlackApi) -> None:
         self._api = api

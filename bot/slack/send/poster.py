@@ -185,7 +185,9 @@ class SlackPoster:
         member_ids = (
             frozenset[str]() if is_direct(copy.channel) else await self._channel_members.get_member_ids(copy.channel)
         )
-        return tuple(person_id for person_id in delivery.mentioned_ids if person_id not in member_ids)[:_MAX_DIRECT_COPIES]
+        return tuple(person_id for person_id in delivery.mentioned_ids if person_id not in member_ids)[
+            :_MAX_DIRECT_COPIES
+        ]
 
     async def _update_direct_copy(self, delivery: Delivery, direct_copy: MessageCopy) -> MessageCopy:
         """Update one person's copy. A permanent refusal by Slack does not stop the other copies."""

@@ -129,7 +129,7 @@ def apply_assignments(
 def remove_settings(
     config_maps: Sequence[ConfigMap], names: Sequence[str], line: Callable[[Sequence[str]], str]
 ) -> tuple[NewText, ...]:
-    """Remove each setting, and return the texts that change. Raises as `assigned` does, and NotFound."""
+    """Remove each setting, and return the texts that change. Raises as `apply_assignments` does, and NotFound."""
     edits = TextEdits()
     for name in names:
 
@@ -165,7 +165,9 @@ def _place_new_setting(
     place: str,
 ) -> Setting:
     """Return where a setting goes that is nowhere yet. Raises Ambiguous if that is not clear, or it may be a typo."""
-    near = find_nearest(name, [known_name for config_map in config_maps for known_name in config_map.list_setting_names()])
+    near = find_nearest(
+        name, [known_name for config_map in config_maps for known_name in config_map.list_setting_names()]
+    )
     files = [Setting(config_map, name, file) for config_map in config_maps for file in config_map.files]
     keys = [Setting(config_map, name) for config_map in config_maps if _KEY.fullmatch(name)]
     texts = [(config_map, key) for config_map in config_maps for key in _list_other_files(config_map, name)]
@@ -210,7 +212,9 @@ def _list_other_files(config_map: ConfigMap, name: str) -> list[str]:
 
 
 def _report_unknown_setting(config_maps: Sequence[ConfigMap], name: str, line_with: Callable[[str], str]) -> NotFound:
-    near = find_nearest(name, [known_name for config_map in config_maps for known_name in config_map.list_setting_names()])
+    near = find_nearest(
+        name, [known_name for config_map in config_maps for known_name in config_map.list_setting_names()]
+    )
     return NotFound(
         f"{join_names([config_map.name for config_map in config_maps])} has no `{name}`.",
         hint=format_did_you_mean(near),

@@ -91,7 +91,7 @@ class Setting:
 
     @property
     def value(self) -> str | None:
-        """Its present value; None where it is not there. Raises as `editor.find` does."""
+        """Its present value; None where it is not there. Raises as `editor.find_property` does."""
         if not self.file:
             return self.config_map.data.get(self.key)
         file_property = editor.find_property(self.file, self.config_map.data[self.file], self.key, self.document)

@@ -37,7 +37,9 @@ def check_typed(draft: Draft, text: str) -> str:
     new = {number: line for number, line in enumerate(typed.split("\n"), 1) if line not in original_lines}
     placeholders = frozenset(_PLACEHOLDER.findall(draft.original))
     for number, line in new.items():
-        if moved := next((placeholder for placeholder in _PLACEHOLDER.findall(line) if placeholder in placeholders), ""):
+        if moved := next(
+            (placeholder for placeholder in _PLACEHOLDER.findall(line) if placeholder in placeholders), ""
+        ):
             raise Refused(
                 f"Line {number} has {moved}, which stands for a hidden value.",
                 hint="Leave that line as it was, or delete it.",

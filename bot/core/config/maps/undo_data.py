@@ -13,19 +13,19 @@ from bot.core.plan import FieldChange
 
 
 def build_data_path(key: str) -> str:
-    """Return the path of a key, as `pick` reads it."""
+    """Return the path of a key, as `get_path` reads it."""
     return f'data."{key}"'
 
 
 def build_undo_fields(key: str, before: str | None, after: str | None) -> tuple[FieldChange, ...]:
-    """Return the data that `restored` needs to undo a change."""
+    """Return the data that `restore_texts` needs to undo a change."""
     if before is None or after is None or not (_is_file(before) or _is_file(after)):
         return (FieldChange(build_data_path(key), before, after),)
     return tuple(_encode_change(key, change) for change in diff_lines(key, before, after))
 
 
 def would_store_secret(key: str, before: str | None, after: str | None) -> bool:
-    """Return whether a secret is in what `former` would store, also one that only its place in the file tells."""
+    """Return whether `build_undo_fields` would store a secret, also one known only by its place in the file."""
     if any(is_secret(key, text) for text in (before, after) if text):
         return True
     if before is None or after is None:
@@ -105,7 +105,9 @@ def _has_secret_lines(key: str, text: str, lines: Sequence[int] | None) -> bool:
         file_properties = ()
     within = None if lines is None else frozenset(lines)
     if any(
-        file_property.value and is_secret(file_property.name, file_property.value) and (within is None or file_property.line in within)
+        file_property.value
+        and is_secret(file_property.name, file_property.value)
+        and (within is None or file_property.line in within)
         for file_property in file_properties
     ):
         return True

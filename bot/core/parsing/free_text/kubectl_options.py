@@ -6,8 +6,7 @@ from typing import Final
 
 from bot.core.errors import UsageError
 from bot.core.parsing.free_text.kubectl_words import strip_kubectl, translate_kubectl
-from bot.core.text.tokenizer import Token
-from bot.core.text.tokenizer import tokenize
+from bot.core.text.tokenizer import Token, tokenize
 
 # Only what changes how a terminal shows an answer is dropped. `--force` and filters stay, and are refused.
 _REWRITES: Final = tuple(

@@ -1,4 +1,4 @@
-"""The first schema: actions, the audit with its chain, fates, buttons, inbox and outbox."""
+"""The first schema: actions, the audit with its chain, revision outcomes, buttons, inbox and outbox."""
 
 from typing import Final
 
