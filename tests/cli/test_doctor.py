@@ -12,7 +12,8 @@ from typing import NamedTuple
 
 import pytest
 from click.testing import CliRunner
-from rigs.bots.whole_bot import Ahead, run_small_world
+from rigs.bots.whole_bot import run_small_world
+from rigs.fakes.clock import ShiftedClock
 from rigs.slack.rig import SlackRig
 from rigs.slack.running_bot import POLICY, make_environment, prepare_world
 from rigs.slack.workspace import APP_TOKEN, BOT_TOKEN, SHOP
@@ -34,7 +35,7 @@ class Installation:
     world: DemoClusters
     folder: Path
     patch: pytest.MonkeyPatch
-    clock: Ahead
+    clock: ShiftedClock
     listening: socket.socket
 
     async def ask(self) -> tuple[list[str], list[str]]:
@@ -90,7 +91,7 @@ async def desk(
         prepare_world(world, tmp_path)
         for name, value in make_environment(slack, tmp_path).items():
             monkeypatch.setenv(name, value)
-        yield Installation(slack, world, tmp_path, monkeypatch, Ahead(), listening)
+        yield Installation(slack, world, tmp_path, monkeypatch, ShiftedClock(), listening)
 
 
 async def test_doctor_passes_a_working_installation(desk: Installation) -> None:

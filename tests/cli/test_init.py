@@ -5,7 +5,8 @@ from pathlib import Path
 
 import pytest
 from click.testing import CliRunner, Result
-from rigs.bots.whole_bot import Ahead, run_small_world
+from rigs.bots.whole_bot import run_small_world
+from rigs.fakes.clock import ShiftedClock
 from rigs.slack.rig import SlackRig
 from rigs.slack.workspace import ALICE, APP_TOKEN, BOB, BOT_TOKEN
 
@@ -47,7 +48,7 @@ async def test_init_files_and_steps_make_a_bot_that_passes_doctor(
         monkeypatch.chdir(folder)
         monkeypatch.setenv("STEERSMAN_SLACK_API_URL", slack.api_url)
         monkeypatch.setenv("STEERSMAN_HEALTH_PORT", "0")
-        check_results = [check_result async for check_result in run_checks(Path("policy.yaml"), Ahead())]
+        check_results = [check_result async for check_result in run_checks(Path("policy.yaml"), ShiftedClock())]
 
     assert [str(result) for result in check_results if result.status is CheckStatus.WRONG] == []
     assert "api.slack.com/apps?new_app=1" in result.output

@@ -58,7 +58,7 @@ async def test_second_user_sees_the_lock_owner_end_reason_and_who_can_lift_it(ch
 async def test_owner_extends_a_lock_by_locking_again_and_sees_the_queue(chat: LockRig) -> None:
     await locked(chat)
     await chat.says("lock myapp --queue --reason hotfix", "bob")
-    chat.clock.passes(minutes=30)
+    chat.clock.advance(minutes=30)
 
     said = await chat.says("lock myapp --for 3h")
 
@@ -90,12 +90,12 @@ async def test_waiting_user_gets_the_lock_when_it_expires(chat: LockRig) -> None
     await locked(chat)
     await chat.says("lock myapp --queue --reason hotfix", "bob")
     await chat.says("lock myapp --queue --reason later", "carol")
-    chat.clock.passes(minutes=61)
+    chat.clock.advance(minutes=61)
 
     assert "is locked by @bob until 11:00 UTC: hotfix" in await chat.says("lock myapp --reason x")
-    chat.clock.passes(hours=1)
+    chat.clock.advance(hours=1)
     assert "is locked by @carol until 12:00 UTC: later" in await chat.says("lock myapp --reason x")
-    chat.clock.passes(hours=1)
+    chat.clock.advance(hours=1)
     assert "is yours until" in await chat.says("lock myapp --reason x")
 
 

@@ -61,7 +61,7 @@ async def test_unlock_names_a_freeze_only_once_it_has_begun(chat) -> None:
     await chat.says("lock myapp --reason migration")
     assert "myapp in dev/shop is free" in await chat.says("unlock myapp")
     await chat.says("lock myapp --reason migration")
-    chat.clock.passes(minutes=40)
+    chat.clock.advance(minutes=40)
 
     assert "is released, but dev is frozen" in await chat.says("unlock myapp")
     assert "has no lock of its own, but dev is frozen" in await chat.says("unlock myapp")
@@ -71,7 +71,7 @@ async def test_unlock_names_a_freeze_only_once_it_has_begun(chat) -> None:
 @pytest.mark.parametrize("change", ["--for 3h", "--for 5m --reason other", "--reason other"])
 async def test_lock_returns_to_its_former_end_and_reason_by_undo(chat, what, change) -> None:
     await chat.says(f'lock {what} --for 2h --reason "bob\'s migration"')
-    chat.clock.passes(minutes=10)
+    chat.clock.advance(minutes=10)
     await chat.says(f"lock {what} {change}")
     undo = chat.bot.button("Undo").line
     await chat.says(f"lock {what} --queue --reason hotfix", "bob")
@@ -91,7 +91,7 @@ async def test_lock_stays_as_it_is_after_an_outdated_undo(chat, since, minutes, 
     await chat.says("lock myapp --for 3h")
     undo = chat.bot.button("Undo").line
     await chat.says(since)
-    chat.clock.passes(minutes=minutes)
+    chat.clock.advance(minutes=minutes)
     before = await chat.locks.list_active()
 
     assert words in await chat.says(undo)
@@ -116,5 +116,5 @@ async def test_lock_gets_shorter_only_with_for(chat) -> None:
     assert (await chat.only()).reason == "still migrating"
     assert "is yours until 14:00 UTC already" in await chat.says("lock myapp")
     assert "is yours until 10:00 UTC" in await chat.says("lock myapp --for 1h")
-    chat.clock.passes(minutes=30)
+    chat.clock.advance(minutes=30)
     assert "is yours until 10:30 UTC" in await chat.says("lock myapp")

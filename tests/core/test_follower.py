@@ -3,15 +3,8 @@
 from dataclasses import dataclass, field, replace
 
 import pytest
-from rigs.fakes.rollouts import (
-    Frame,
-    HeldClock,
-    PlaybackReader,
-    make_revision,
-    make_tracked_write,
-    make_workload,
-    play_frames,
-)
+from rigs.fakes.clock import SimulatedClock
+from rigs.fakes.rollouts import Frame, PlaybackReader, make_revision, make_tracked_write, make_workload, play_frames
 
 from bot.core.errors import StoreUnavailable
 from bot.core.following.follower import run_phases
@@ -78,7 +71,7 @@ async def test_next_phase_follows_the_write_as_the_earlier_one_left_it() -> None
 
 
 async def test_good_revision_is_recorded_while_another_workload_still_rolls_out() -> None:
-    clock, recorded_after = HeldClock(), []
+    clock, recorded_after = SimulatedClock(), []
     began = clock.now()
     slow = make_workload(name="worker", status=WorkloadStatus(replicas=4, updated=1, ready=3, available=3))
     worker = PlaybackReader(clock, {0.0: Frame(slow), 60.0: Frame(make_workload(name="worker"))})
@@ -97,7 +90,7 @@ async def test_good_revision_is_recorded_while_another_workload_still_rolls_out(
 
 
 async def test_success_is_not_reported_if_the_good_revision_cannot_be_recorded() -> None:
-    clock, updates = HeldClock(), []
+    clock, updates = SimulatedClock(), []
 
     async def remember(*_outcome) -> None:
         raise StoreUnavailable("The database does not answer.")

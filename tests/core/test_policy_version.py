@@ -4,7 +4,7 @@ from dataclasses import fields, make_dataclass, replace
 
 import pytest
 from rigs.bots.approval_rig import ApprovalRig, FakeObject, make_approval_policy
-from rigs.fakes.rollouts import HeldClock
+from rigs.fakes.clock import SimulatedClock
 
 from bot.core.policy.engine import Policy
 from bot.policyfile.load import load_policy as load
@@ -75,7 +75,7 @@ def test_version_changes_with_a_rule(old: str, new: str) -> None:
 
 
 async def test_approval_requested_under_an_older_version_stays_valid(monkeypatch: pytest.MonkeyPatch) -> None:
-    rig = ApprovalRig(FakeObject(), make_approval_policy(), clock=HeldClock())
+    rig = ApprovalRig(FakeObject(), make_approval_policy(), clock=SimulatedClock())
     old_version = "sample@536c3c9a453a"
     with monkeypatch.context() as older_release:
         older_release.setattr(Policy, "version", property(lambda _: old_version))

@@ -8,9 +8,10 @@ from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
-from rigs.bots.whole_bot import Ahead, run_small_world
+from rigs.bots.whole_bot import run_small_world
 from rigs.clusters.real import LONE, eventually, open_real_cluster
 from rigs.clusters.real_rights import write_account_kubeconfig
+from rigs.fakes.clock import ShiftedClock
 from rigs.oracle.kubectl import Kubectl, needs_kubectl
 
 from bot.__main__ import cli
@@ -57,7 +58,7 @@ class Admin:
         await self.kubectl.run("apply -f -", text=self.print_rights(policy, options))
 
     async def ask_doctor(self, state: CheckStatus = CheckStatus.WRONG) -> list[CheckResult]:
-        findings = [finding async for finding in run_checks(Path("policy.yaml"), Ahead())]
+        findings = [finding async for finding in run_checks(Path("policy.yaml"), ShiftedClock())]
         return [finding for finding in findings if finding.subject in ("rights", "cluster") and finding.status is state]
 
     async def run_cure(self, finding: CheckResult) -> None:

@@ -6,7 +6,8 @@ from datetime import timedelta
 from pathlib import Path
 
 import pytest
-from rigs.bots.whole_bot import Ahead, run_small_world, unbind_groups
+from rigs.bots.whole_bot import run_small_world, unbind_groups
+from rigs.fakes.clock import ShiftedClock
 
 from bot.core.digests.sampler import Sampler
 from bot.core.errors import SteersmanError
@@ -28,7 +29,7 @@ class Sampling:
     world: DemoClusters
     sampler: Sampler
     store: Store
-    clock: Ahead
+    clock: ShiftedClock
     failed: dict[str, SteersmanError] = field(default_factory=dict)
 
     async def newest(self, cluster: str) -> SampledHour | None:
@@ -38,7 +39,7 @@ class Sampling:
 
 @pytest.fixture
 async def sampling(tmp_path: Path) -> AsyncIterator[Sampling]:
-    clock, failed = Ahead(), {}
+    clock, failed = ShiftedClock(), {}
     database = f"sqlite:///{tmp_path}/steersman.db"
     lease = timedelta(seconds=15)
     async with (

@@ -6,9 +6,9 @@ from datetime import UTC, datetime
 from pathlib import Path
 
 import pytest
-from rigs.bots.whole_bot import AGENT, Ahead, run_small_world
+from rigs.bots.whole_bot import AGENT, run_small_world
+from rigs.fakes.clock import FakeClock, ShiftedClock
 from rigs.network.faulty_proxy import FaultyProxy
-from rigs.network.recording_server import Standstill
 
 from bot.core.cluster import NamespaceScope, Right, WriteIds
 from bot.core.errors import Forbidden, SteersmanError, Unavailable
@@ -44,7 +44,7 @@ async def door(world: DemoClusters, folder: Path, user: str = BOT) -> AsyncItera
 @asynccontextmanager
 async def opened(path: Path, world: DemoClusters) -> AsyncIterator[KubeClusters]:
     sources = {name: Kubeconfig(str(path), name) for name in world.clusters}
-    clusters = await connect(sources, ConnectionOptions(Ahead(), lambda: 0.0, agent=AGENT, deadline=5.0))
+    clusters = await connect(sources, ConnectionOptions(ShiftedClock(), lambda: 0.0, agent=AGENT, deadline=5.0))
     try:
         yield clusters
     finally:
@@ -131,7 +131,7 @@ async def test_unchecked_cluster_refuses_requests(tmp_path: Path) -> None:
                     PAUSE, resource_version="", write_ids=WriteIds("a", new_uid()), dry_run=True
                 )
 
-            await recheck_blocked(clusters, barred, SPACES, clock=Standstill(), on_finding=quiet)
+            await recheck_blocked(clusters, barred, SPACES, clock=FakeClock(), on_finding=quiet)
 
             assert await clusters.get_reader("prod", ALICE, NamespaceScope(("*",))).pods.list("shop")
 

@@ -12,14 +12,8 @@ from typing import Any
 
 import pytest
 from aiohttp import web
-from rigs.network.recording_server import (
-    RecordingServer,
-    Standstill,
-    connect_by_kubeconfig,
-    make_reader,
-    make_status,
-    write_config,
-)
+from rigs.fakes.clock import FakeClock
+from rigs.network.recording_server import RecordingServer, connect_by_kubeconfig, make_reader, make_status, write_config
 from rigs.oracle.kubectl import Kubectl, needs_kubectl
 
 from bot.core.errors import Refused, Unavailable
@@ -34,7 +28,7 @@ API = "client.authentication.k8s.io/v1"
 
 
 async def opened(path: Path, context: str = "") -> credentials.Credentials:
-    return await open_credentials(Kubeconfig(str(path), context), Standstill().now)
+    return await open_credentials(Kubeconfig(str(path), context), FakeClock().now)
 
 
 def script(path: Path, body: str) -> str:
@@ -92,7 +86,7 @@ async def test_two_contexts_of_one_file_keep_their_own_credentials(
 
 
 async def test_token_file_overrides_the_inline_token_and_is_read_again(tmp_path: Path) -> None:
-    clock = Standstill()
+    clock = FakeClock()
     (tmp_path / "token").write_text("one\n")
     path = write_config(tmp_path / "config", HERE, user={"token": "stale", "tokenFile": str(tmp_path / "token")})
     credentials = await open_credentials(Kubeconfig(str(path)), clock.now)
@@ -100,41 +94,41 @@ async def test_token_file_overrides_the_inline_token_and_is_read_again(tmp_path:
 
     (tmp_path / "token").write_text("two\n")
     assert await credentials.get_authorization() == "Bearer one"
-    clock.time += timedelta(minutes=2)
+    clock.at += timedelta(minutes=2)
     assert await credentials.get_authorization() == "Bearer two"
 
 
 async def test_a_token_file_that_vanishes_for_a_moment_does_not_lock_us_out(tmp_path: Path) -> None:
-    clock = Standstill()
+    clock = FakeClock()
     (tmp_path / "token").write_text("one")
     path = write_config(tmp_path / "config", HERE, user={"tokenFile": str(tmp_path / "token")})
     credentials = await open_credentials(Kubeconfig(str(path)), clock.now)
 
     (tmp_path / "token").unlink()
-    clock.time += timedelta(minutes=2)
+    clock.at += timedelta(minutes=2)
 
     assert await credentials.get_authorization() == "Bearer one"
 
 
 async def test_a_plugins_token_is_used_until_shortly_before_it_expires(tmp_path: Path) -> None:
-    clock = Standstill()
-    expires = (clock.time + timedelta(minutes=30)).isoformat().replace("+00:00", "Z")
+    clock = FakeClock()
+    expires = (clock.at + timedelta(minutes=30)).isoformat().replace("+00:00", "Z")
     count = tmp_path / "count"
     command = script(tmp_path / "login", f'echo x >> "{count}"\n{printing(token="fresh", expirationTimestamp=expires)}')
     path = write_config(tmp_path / "config", HERE, user=plugin(command))
     credentials = await open_credentials(Kubeconfig(str(path)), clock.now)
 
-    clock.time += timedelta(minutes=28)
+    clock.at += timedelta(minutes=28)
     assert await credentials.get_authorization() == "Bearer fresh"
     assert count.read_text() == "x\n"
-    clock.time += timedelta(minutes=1, seconds=1)
+    clock.at += timedelta(minutes=1, seconds=1)
     for _ in range(20):  # the plugin prints the cached token again, which now lives for 59 s
         assert await credentials.get_authorization() == "Bearer fresh"
     assert count.read_text() == "x\nx\n"
 
 
 async def test_concurrent_callers_share_one_renewal(tmp_path: Path) -> None:
-    clock = Standstill()
+    clock = FakeClock()
     count = tmp_path / "count"
     command = script(tmp_path / "login", f'echo x >> "{count}"\nsleep 0.1\n{printing(token="t")}')
     path = write_config(tmp_path / "config", HERE, user=plugin(command))
@@ -293,7 +287,7 @@ async def test_the_service_account_of_a_pod_is_read_with_its_line_break_stripped
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, write_ca: Callable[[Path], Path]
 ) -> None:
     with pytest.raises(Refused, match="does not run in a pod"):
-        await open_credentials(InCluster(), Standstill().now)
+        await open_credentials(InCluster(), FakeClock().now)
 
     (tmp_path / "token").write_text("pod-token\n")
     write_ca(tmp_path)
@@ -301,7 +295,7 @@ async def test_the_service_account_of_a_pod_is_read_with_its_line_break_stripped
     monkeypatch.setenv("KUBERNETES_SERVICE_HOST", "10.0.0.1")
     monkeypatch.setenv("KUBERNETES_SERVICE_PORT", "443")
 
-    found = await open_credentials(InCluster(), Standstill().now)
+    found = await open_credentials(InCluster(), FakeClock().now)
 
     assert found.server.url == "https://10.0.0.1:443"
     assert await found.get_authorization() == "Bearer pod-token"

@@ -11,6 +11,7 @@ from pathlib import Path
 
 import pytest
 import yaml
+from rigs.fakes.clock import ShiftedClock
 
 from bot.core.cluster import Gone, NamespaceScope, Right, WriteIds
 from bot.core.errors import Forbidden, Invalid, NotFound, Refused, Stale, Unavailable
@@ -33,14 +34,6 @@ MYAPP = WorkloadKind.DEPLOYMENT.ref(Place("dev", "shop"), "myapp")
 STAMP = WriteIds("a-1", "audit-1")
 
 
-class RealTime:
-    def now(self) -> datetime:
-        return datetime.now(UTC)
-
-    async def sleep(self, seconds: float) -> None:
-        await asyncio.sleep(seconds)
-
-
 @pytest.fixture
 async def world() -> AsyncIterator[DemoClusters]:
     numbers = count(1)
@@ -54,7 +47,7 @@ async def world() -> AsyncIterator[DemoClusters]:
 async def kube(world: DemoClusters, tmp_path: Path) -> AsyncIterator[KubeClusters]:
     world.write_kubeconfig(tmp_path / "config")
     sources = {name: Kubeconfig(str(tmp_path / "config"), name) for name in world.clusters}
-    clusters = await connect(sources, ConnectionOptions(RealTime(), random.random))
+    clusters = await connect(sources, ConnectionOptions(ShiftedClock(), random.random))
     yield clusters
     await clusters.close()
 
@@ -295,7 +288,7 @@ async def test_a_certificate_of_a_stranger_is_not_trusted(world: DemoClusters, t
     (tmp_path / "config").write_text(yaml.safe_dump(config))
     kube = await connect(
         {name: Kubeconfig(str(tmp_path / "config"), name) for name in ("dev", "prod")},
-        ConnectionOptions(RealTime(), random.random),
+        ConnectionOptions(ShiftedClock(), random.random),
     )
     try:
         with pytest.raises(Unavailable, match="certificate that is not trusted"):

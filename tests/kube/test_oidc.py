@@ -12,8 +12,9 @@ import aiohttp
 import pytest
 from aiohttp import web
 from rigs.controlplane.credentials import PlaneCredentials
+from rigs.fakes.clock import FakeClock
 from rigs.network.forward_proxy import make_credentials, make_server_tls
-from rigs.network.recording_server import RecordingServer, Standstill, write_config
+from rigs.network.recording_server import RecordingServer, write_config
 
 from bot.core.errors import Refused, Unavailable
 from bot.kube.credentials import Credentials, Kubeconfig, open_credentials
@@ -41,7 +42,7 @@ async def provider(own: PlaneCredentials) -> AsyncIterator[RecordingServer]:
         yield wire
 
 
-async def login(folder: Path, provider: RecordingServer, clock: Standstill, **config: str) -> Credentials:
+async def login(folder: Path, provider: RecordingServer, clock: FakeClock, **config: str) -> Credentials:
     given = {"idp-issuer-url": provider.url, "client-id": "kube", "client-secret": "s", **config}
     user = {"auth-provider": {"name": "oidc", "config": given}}
     return await open_credentials(Kubeconfig(str(write_config(folder / "config", HERE, user=user))), clock.now)
@@ -50,8 +51,8 @@ async def login(folder: Path, provider: RecordingServer, clock: Standstill, **co
 async def test_a_login_is_refreshed_before_it_expires_with_the_newest_refresh_token(
     tmp_path: Path, provider: RecordingServer, own: PlaneCredentials
 ) -> None:
-    clock = Standstill()
-    first, second, third = (token(str(hour), clock.time + timedelta(hours=hour)) for hour in (1, 2, 3))
+    clock = FakeClock()
+    first, second, third = (token(str(hour), clock.at + timedelta(hours=hour)) for hour in (1, 2, 3))
 
     async def answer(request: web.BaseRequest) -> web.StreamResponse:
         asked = parse_qs(provider.received[-1].body.decode())["refresh_token"]
@@ -68,7 +69,7 @@ async def test_a_login_is_refreshed_before_it_expires_with_the_newest_refresh_to
     seen = []
     for _ in range(3):
         seen.append(await credentials.get_authorization())
-        clock.time += timedelta(hours=1)
+        clock.at += timedelta(hours=1)
 
     assert seen == [f"Bearer {each}" for each in (first, second, third)]
     asked = [parse_qs(heard.body.decode()) for heard in provider.received if heard.path == "/token"]
@@ -77,8 +78,8 @@ async def test_a_login_is_refreshed_before_it_expires_with_the_newest_refresh_to
 
 
 async def test_a_client_id_may_be_an_address(tmp_path: Path, provider: RecordingServer, own: PlaneCredentials) -> None:
-    clock = Standstill()
-    provider.serve("/token", {"id_token": token("alice", clock.time + timedelta(hours=1))})
+    clock = FakeClock()
+    provider.serve("/token", {"id_token": token("alice", clock.at + timedelta(hours=1))})
 
     await login(
         tmp_path,
@@ -92,7 +93,7 @@ async def test_a_client_id_may_be_an_address(tmp_path: Path, provider: Recording
 
 async def test_a_provider_that_is_not_trusted_is_sent_no_token(tmp_path: Path, provider: RecordingServer) -> None:
     with pytest.raises(Unavailable, match="gives no new token"):
-        await login(tmp_path, provider, Standstill(), **{"refresh-token": "r1"})
+        await login(tmp_path, provider, FakeClock(), **{"refresh-token": "r1"})
     assert provider.received == []
 
 
@@ -103,7 +104,7 @@ async def test_tokens_are_never_sent_unencrypted(
 
     with pytest.raises(Unavailable, match="gives no new token"):
         await login(
-            tmp_path, provider, Standstill(), **{"refresh-token": "r1", "idp-certificate-authority": str(own.ca)}
+            tmp_path, provider, FakeClock(), **{"refresh-token": "r1", "idp-certificate-authority": str(own.ca)}
         )
 
 
@@ -119,7 +120,7 @@ async def test_a_login_that_needs_a_person_is_refused(
     tmp_path: Path, provider: RecordingServer, config: dict[str, str], words: str
 ) -> None:
     with pytest.raises(Refused, match=words):
-        await login(tmp_path, provider, Standstill(), **config)
+        await login(tmp_path, provider, FakeClock(), **config)
 
 
 async def test_provider_refusal_is_reported_without_its_text(
@@ -129,6 +130,6 @@ async def test_provider_refusal_is_reported_without_its_text(
 
     with pytest.raises(Unavailable, match=r"gives no new token \(HTTP 400\)") as told:
         await login(
-            tmp_path, provider, Standstill(), **{"refresh-token": "r1", "idp-certificate-authority": str(own.ca)}
+            tmp_path, provider, FakeClock(), **{"refresh-token": "r1", "idp-certificate-authority": str(own.ca)}
         )
     assert "hunter2" not in f"{told.value}"

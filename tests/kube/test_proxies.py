@@ -8,8 +8,9 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from rigs.fakes.clock import FakeClock
 from rigs.network.forward_proxy import ForwardProxy, make_credentials, make_server_tls
-from rigs.network.recording_server import RecordingServer, Standstill, connect_by_kubeconfig, make_reader, write_config
+from rigs.network.recording_server import RecordingServer, connect_by_kubeconfig, make_reader, write_config
 from rigs.oracle.kubectl import KUBECTL, needs_kubectl
 
 from bot.core.errors import Refused, Unavailable
@@ -138,7 +139,7 @@ async def test_a_cluster_behind_a_proxy_is_reached(
 ) -> None:
     async with behind(tmp_path, **way) as (proxy, config, environment):
         env(environment)
-        async with connect_by_kubeconfig(config, Standstill()) as clusters:
+        async with connect_by_kubeconfig(config, FakeClock()) as clusters:
             assert await make_reader(clusters).pods.list("shop") == ()
 
     assert proxy.targets == [way.get("server", AWAY).removeprefix("https://")]
@@ -149,7 +150,7 @@ async def test_proxy_sees_neither_the_credential_nor_the_request(
 ) -> None:
     async with behind(tmp_path) as (proxy, config, environment):
         env(environment)
-        async with connect_by_kubeconfig(config, Standstill()) as clusters:
+        async with connect_by_kubeconfig(config, FakeClock()) as clusters:
             await make_reader(clusters).pods.list("shop")
 
     assert len(proxy.seen) > 500
@@ -186,7 +187,7 @@ async def test_a_proxy_that_refuses_is_named_with_its_setting_and_without_its_pa
 ) -> None:
     async with behind(tmp_path, scheme=scheme, refuses=refuses, login="bot:sesame") as (proxy, config, environment):
         env(environment)
-        async with connect_by_kubeconfig(config, Standstill()) as clusters:
+        async with connect_by_kubeconfig(config, FakeClock()) as clusters:
             with pytest.raises(Unavailable, match=words) as told:
                 await make_reader(clusters).pods.list("shop")
 
@@ -199,7 +200,7 @@ async def test_a_proxy_that_is_down_is_named(tmp_path: Path, env: Callable[[dict
         pass
     env({})
 
-    async with connect_by_kubeconfig(config, Standstill()) as clusters:
+    async with connect_by_kubeconfig(config, FakeClock()) as clusters:
         with pytest.raises(Unavailable, match=r"its proxy 127\.0\.0\.1 does not answer") as told:
             await make_reader(clusters).pods.list("shop")
     assert f"{proxy.address} (`proxy-url`)" in told.value.hint
@@ -209,6 +210,6 @@ async def test_a_proxy_that_is_down_is_named(tmp_path: Path, env: Callable[[dict
 async def test_invalid_proxy_url_is_refused(tmp_path: Path, url: str) -> None:
     config = write_config(tmp_path / "config", AWAY, cluster={"proxy-url": url})
 
-    async with connect_by_kubeconfig(config, Standstill()) as clusters:
+    async with connect_by_kubeconfig(config, FakeClock()) as clusters:
         assert isinstance(clusters.failures["prod"], Refused)
         assert "`proxy-url` is not the address of" in clusters.failures["prod"].message

@@ -13,15 +13,9 @@ from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption,
 from cryptography.x509.oid import NameOID
 from rigs.controlplane.credentials import PlaneCredentials
 from rigs.controlplane.programs import find_free_port
+from rigs.fakes.clock import FakeClock
 from rigs.network.forward_proxy import make_credentials, make_server_tls
-from rigs.network.recording_server import (
-    RecordingServer,
-    Standstill,
-    connect_by_kubeconfig,
-    make_reader,
-    make_status,
-    write_config,
-)
+from rigs.network.recording_server import RecordingServer, connect_by_kubeconfig, make_reader, make_status, write_config
 from rigs.oracle.kubectl import Kubectl, needs_kubectl
 
 from bot.core.errors import Refused, Unavailable
@@ -61,7 +55,7 @@ async def test_a_renewed_client_certificate_is_shown_within_a_minute(tmp_path: P
             await make_reader(clusters).pods.list("shop")
             give(new, tmp_path)
             await make_reader(clusters).pods.list("shop")
-            wire.clock.time += timedelta(minutes=1)
+            wire.clock.at += timedelta(minutes=1)
             await make_reader(clusters).pods.list("shop")
 
     assert shown == ["old rig CA", "old rig CA", "new rig CA"]
@@ -84,18 +78,18 @@ async def test_a_client_certificate_that_has_expired_is_read_again_at_once(tmp_p
 
 
 async def test_half_of_a_renewed_pair_is_not_used(tmp_path: Path) -> None:
-    clock, old, new = Standstill(), make_credentials(tmp_path / "old", "old"), make_credentials(tmp_path / "new", "new")
+    clock, old, new = FakeClock(), make_credentials(tmp_path / "old", "old"), make_credentials(tmp_path / "new", "new")
     config = write_config(tmp_path / "config", "https://127.0.0.1:6443", user=give(old, tmp_path))
     credentials = await open_credentials(Kubeconfig(str(config)), clock.now)
     before = credentials.ssl
 
     (tmp_path / "tls.crt").write_bytes(new.client_certificate.read_bytes())
-    clock.time += timedelta(minutes=1)
+    clock.at += timedelta(minutes=1)
     assert await credentials.get_authorization() == ""
     assert credentials.ssl is before
 
     (tmp_path / "tls.key").write_bytes(new.client_key.read_bytes())
-    clock.time += timedelta(seconds=10)
+    clock.at += timedelta(seconds=10)
     await credentials.get_authorization()
     assert credentials.ssl is not before
 
@@ -106,7 +100,7 @@ async def test_a_renewed_authority_is_trusted_at_once_and_the_old_one_no_longer(
     trusted.write_bytes(old.ca.read_bytes())
     port = find_free_port()
     config = write_config(tmp_path / "config", f"https://127.0.0.1:{port}", cluster={"certificate-authority": "ca.crt"})
-    async with connect_by_kubeconfig(config, Standstill()) as clusters:
+    async with connect_by_kubeconfig(config, FakeClock()) as clusters:
         async with RecordingServer().listen(tls=make_server_tls(old), port=port) as first:
             first.serve(PODS, EMPTY)
             assert await make_reader(clusters).pods.list("shop") == ()
@@ -123,7 +117,7 @@ async def test_a_renewed_authority_is_trusted_at_once_and_the_old_one_no_longer(
 
 
 async def test_an_authority_that_is_half_written_changes_nothing(tmp_path: Path) -> None:
-    clock, own = Standstill(), make_credentials(tmp_path / "own", "own")
+    clock, own = FakeClock(), make_credentials(tmp_path / "own", "own")
     config = write_config(
         tmp_path / "config", "https://127.0.0.1:6443", cluster={"certificate-authority": "own/ca.crt"}
     )
@@ -131,7 +125,7 @@ async def test_an_authority_that_is_half_written_changes_nothing(tmp_path: Path)
     before = credentials.ssl
 
     own.ca.write_bytes(b"")
-    clock.time += timedelta(minutes=1)
+    clock.at += timedelta(minutes=1)
 
     assert await credentials.get_authorization() == "Bearer sesame"
     assert credentials.ssl is before
@@ -142,7 +136,7 @@ async def test_an_empty_authority_does_not_mean_that_every_public_one_is_trusted
     config = write_config(tmp_path / "config", "https://127.0.0.1:6443", cluster={"certificate-authority": "ca.crt"})
 
     with pytest.raises(Refused, match="certificate authority of the context prod is missing or damaged"):
-        await open_credentials(Kubeconfig(str(config)), Standstill().now)
+        await open_credentials(Kubeconfig(str(config)), FakeClock().now)
 
 
 @pytest.mark.parametrize(

@@ -4,7 +4,7 @@ import asyncio
 from typing import cast
 
 import pytest
-from rigs.network.recording_server import Standstill
+from rigs.fakes.clock import FakeClock
 
 import commands
 from bot.core.cluster import Access, NamespaceScope, Reader, Right, Writer
@@ -168,10 +168,10 @@ async def test_unresponsive_cluster_delays_startup_by_seconds_only(
 
 async def test_a_barred_cluster_is_opened_once_it_is_found_in_order() -> None:
     prod = Login(down=True)
-    logins, log, clock = Logins(dev=Login(), prod=prod), Log(), Standstill()
+    logins, log, clock = Logins(dev=Login(), prod=prod), Log(), FakeClock()
     barred = await refuse_overprivileged(logins, (), allowed=False, on_finding=log)
 
-    class Turning(Standstill):
+    class Turning(FakeClock):
         """The cluster comes up with too many rights at the third look, and is mended before the fifth."""
 
         async def sleep(self, seconds: float) -> None:

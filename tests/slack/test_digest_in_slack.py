@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 from rigs.bots.whole_bot import run_small_world
+from rigs.fakes.clock import ShiftedClock
 from rigs.slack.channel import ChannelView
 from rigs.slack.rig import SlackRig
 from rigs.slack.running_bot import POLICY, BotInSlack, run_bot_in_slack
@@ -26,15 +27,7 @@ SOME_READ = POLICY.replace(
 HOUR = (datetime.now(UTC).hour + 12) % 24
 
 
-class MovableClock:
-    """The hands of the bot's clock."""
-
-    def __init__(self) -> None:
-        self.by = timedelta()
-
-    def now(self) -> datetime:
-        return datetime.now(UTC) + self.by
-
+class DigestClock(ShiftedClock):
     def turn_to_digest(self) -> None:
         """Turn to a second after the next digest is due."""
         due = self.now().replace(hour=HOUR, minute=0, second=1, microsecond=0)
@@ -42,11 +35,11 @@ class MovableClock:
 
 
 @pytest.fixture
-def clock(monkeypatch: pytest.MonkeyPatch) -> MovableClock:
-    hands = MovableClock()
-    monkeypatch.setattr(SystemClock, "now", lambda _: hands.now())
+def clock(monkeypatch: pytest.MonkeyPatch) -> DigestClock:
+    digest_clock = DigestClock()
+    monkeypatch.setattr(SystemClock, "now", lambda _: digest_clock.now())
     monkeypatch.setattr("bot.runtime.backend._DIGEST_INTERVAL", timedelta(seconds=1))
-    return hands
+    return digest_clock
 
 
 @pytest.fixture
@@ -56,7 +49,7 @@ async def world() -> AsyncIterator[DemoClusters]:
 
 
 @pytest.fixture
-async def bot(slack: SlackRig, world: DemoClusters, clock: MovableClock, tmp_path: Path) -> AsyncIterator[BotInSlack]:
+async def bot(slack: SlackRig, world: DemoClusters, clock: DigestClock, tmp_path: Path) -> AsyncIterator[BotInSlack]:
     async with run_bot_in_slack(slack, world, tmp_path, policy=SOME_READ) as running:
         yield running
 
@@ -72,7 +65,7 @@ def posted(room: ChannelView) -> list[str]:
 
 
 async def test_a_channel_gets_its_digest_when_it_is_due_until_it_is_paused(
-    room: ChannelView, bot: BotInSlack, clock: MovableClock
+    room: ChannelView, bot: BotInSlack, clock: DigestClock
 ) -> None:
     await room.types(f"digest daily {HOUR:02}:00 UTC")
     await room.sees(f"The digest of dev/shop comes daily at {HOUR:02}:00, UTC", "Now it would say: All is well")
@@ -93,7 +86,7 @@ async def test_a_channel_gets_its_digest_when_it_is_due_until_it_is_paused(
 
 
 async def test_a_channel_subscribes_waits_reads_presses_a_button_pauses_and_stops(
-    room: ChannelView, clock: MovableClock
+    room: ChannelView, clock: DigestClock
 ) -> None:
     await room.types(f"digest daily {HOUR:02}:00 UTC")
     await room.sees("The digest of dev/shop comes daily")
@@ -123,7 +116,7 @@ async def test_person_without_full_read_rights_cannot_schedule_a_digest(room: Ch
 
 
 async def test_owner_who_lost_read_rights_gets_the_reason_instead_of_the_digest(
-    room: ChannelView, bot: BotInSlack, clock: MovableClock, tmp_path: Path
+    room: ChannelView, bot: BotInSlack, clock: DigestClock, tmp_path: Path
 ) -> None:
     await room.types(f"digest daily {HOUR:02}:00 UTC")
     await room.sees("The digest of dev/shop comes daily")
@@ -139,7 +132,7 @@ async def test_owner_who_lost_read_rights_gets_the_reason_instead_of_the_digest(
     assert not posted(room)
 
 
-async def test_externally_shared_channel_gets_no_digest(room: ChannelView, clock: MovableClock) -> None:
+async def test_externally_shared_channel_gets_no_digest(room: ChannelView, clock: DigestClock) -> None:
     await room.types(f"digest daily {HOUR:02}:00 UTC")
     await room.sees("The digest of dev/shop comes daily")
     room.slack.installation.change(replace(SHOP, shared=True))
@@ -153,7 +146,7 @@ async def test_externally_shared_channel_gets_no_digest(room: ChannelView, clock
 
 
 async def test_a_digest_of_the_policy_is_posted_and_cannot_be_changed_in_the_chat(
-    slack: SlackRig, world: DemoClusters, clock: MovableClock, tmp_path: Path
+    slack: SlackRig, world: DemoClusters, clock: DigestClock, tmp_path: Path
 ) -> None:
     declared = POLICY.replace("namespace: shop}", f'namespace: shop, digest: "daily {HOUR}:00 UTC"}}')
     async with run_bot_in_slack(slack, world, tmp_path, policy=declared):

@@ -3,9 +3,10 @@
 import asyncio
 from collections.abc import AsyncIterator
 from dataclasses import replace
-from datetime import UTC, datetime, timedelta
+from datetime import timedelta
 
 import pytest
+from rigs.fakes.clock import FakeClock
 from rigs.slack.faults import Fault, make_rate_limit_fault
 from rigs.slack.rig import SlackRig
 from rigs.slack.workspace import ALICE, BOB, BOT_TOKEN, GONE, GUEST, ROBOT, SINGLE, SRE, STRANGER, TEAM
@@ -29,19 +30,6 @@ POLICY = Policy(
     (Grant((ALICE.id,), "viewer"),),
 )
 REVOKED_IN = timedelta(seconds=60)
-
-
-class FakeClock:
-    """An hour that a test moves."""
-
-    def __init__(self) -> None:
-        self.at = datetime(2026, 11, 24, 9, 0, tzinfo=UTC)
-
-    def now(self) -> datetime:
-        return self.at
-
-    async def sleep(self, seconds: float) -> None:
-        self.at += timedelta(seconds=seconds)
 
 
 @pytest.fixture

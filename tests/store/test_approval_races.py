@@ -7,8 +7,9 @@ from collections import Counter
 from collections.abc import Sequence
 
 import pytest
-from rigs.bots.approval_rig import APPROVERS, ApprovalRig, FakeObject, HurriedClock, make_approval_policy
+from rigs.bots.approval_rig import APPROVERS, ApprovalRig, FakeObject, make_approval_policy
 from rigs.databases.stores import SqlStores
+from rigs.fakes.clock import FakeClock
 
 from bot.core.ledger import ActionState, AuditQuery
 
@@ -29,7 +30,7 @@ class Case:
                 self.thing,
                 make_approval_policy(quorum=quorum),
                 ledger=sql.of(f"process-{process}").ledger,
-                clock=HurriedClock(),
+                clock=FakeClock(),
                 name=f"{number}-{process}-",
             )
             for process in range(PROCESSES)

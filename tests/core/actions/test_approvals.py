@@ -5,8 +5,8 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 from rigs.bots.approval_rig import APPROVERS, PROD, ApprovalRig, FakeObject, make_approval_policy, make_change_action
+from rigs.fakes.clock import SimulatedClock
 from rigs.fakes.locks import MemoryLockStore
-from rigs.fakes.rollouts import HeldClock
 
 from bot.core.locks import ChangeLock, LockKind, build_put_write
 from bot.core.people import Actor
@@ -16,7 +16,7 @@ from bot.core.policy.rules import ApprovalRule, BreakGlassRule, Gate
 
 
 def council(policy: Policy | None = None, **more: object) -> ApprovalRig:
-    return ApprovalRig(FakeObject(), policy or make_approval_policy(), clock=HeldClock(), **more)
+    return ApprovalRig(FakeObject(), policy or make_approval_policy(), clock=SimulatedClock(), **more)
 
 
 async def test_the_card_says_who_asked_for_what_who_decides_and_until_when() -> None:
@@ -188,11 +188,14 @@ async def test_on_call_goes_back_to_the_last_good_revision_alone_where_the_polic
     back = ApprovalRig(
         thing,
         make_approval_policy(approval_rule=approval_rule),
-        clock=HeldClock(),
+        clock=SimulatedClock(),
         action=make_change_action(thing, restores=True),
     )
     forth = ApprovalRig(
-        thing, make_approval_policy(approval_rule=approval_rule), clock=HeldClock(), action=make_change_action(thing)
+        thing,
+        make_approval_policy(approval_rule=approval_rule),
+        clock=SimulatedClock(),
+        action=make_change_action(thing),
     )
 
     await forth.says("change myapp")
@@ -270,7 +273,7 @@ async def test_approvals_lists_requests_to_decide_and_own_requests() -> None:
 async def test_dangerous_change_without_approvers_is_confirmed_and_the_card_loses_its_buttons() -> None:
     thing = FakeObject()
     rules = make_approval_policy(Gate(from_risk=Risk.DANGER, reason="It takes something out of service."))
-    room = ApprovalRig(thing, rules, clock=HeldClock(), action=make_change_action(thing, risk=Risk.DANGER))
+    room = ApprovalRig(thing, rules, clock=SimulatedClock(), action=make_change_action(thing, risk=Risk.DANGER))
     await room.request_change()
 
     refused = await room.clicks("Confirm", by="bob")

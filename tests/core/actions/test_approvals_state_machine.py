@@ -14,8 +14,8 @@ from hypothesis import settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, rule
 from rigs.bots.approval_rig import ApprovalRig, FakeObject, make_approval_policy, without_approver
+from rigs.fakes.clock import SimulatedClock
 from rigs.fakes.ledger import MemoryLedger, SharedMemory
-from rigs.fakes.rollouts import HeldClock
 
 from bot.core.ledger import ActionRecord, ActionState
 from bot.core.policy.engine import Policy
@@ -44,7 +44,7 @@ class Room:
         self.memory = SharedMemory()
         self.policy = rules(self.quorum)
         ledger = MemoryLedger(self.memory)
-        self.council = ApprovalRig(self.thing, self.policy, ledger=ledger, clock=HeldClock())
+        self.council = ApprovalRig(self.thing, self.policy, ledger=ledger, clock=SimulatedClock())
         self.action = ""
         self.drifted = False
         self.left = False  # bob left the group

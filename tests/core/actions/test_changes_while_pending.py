@@ -13,9 +13,9 @@ from rigs.bots.approval_rig import (
     without_approver,
 )
 from rigs.bots.chat import as_text
+from rigs.fakes.clock import SimulatedClock
 from rigs.fakes.ledger import MemoryLedger, SharedMemory
 from rigs.fakes.locks import MemoryLockStore
-from rigs.fakes.rollouts import HeldClock
 
 from bot.core.errors import Unavailable
 from bot.core.ledger import ActionState
@@ -27,11 +27,11 @@ from bot.core.policy.rules import ApprovalRule, BreakGlassRule, Gate, Grant
 
 
 def council(policy: Policy | None = None, **more: object) -> ApprovalRig:
-    return ApprovalRig(FakeObject(), policy or make_approval_policy(), clock=HeldClock(), **more)
+    return ApprovalRig(FakeObject(), policy or make_approval_policy(), clock=SimulatedClock(), **more)
 
 
 async def test_undecided_request_expires_by_the_database_clock() -> None:
-    memory, clock = SharedMemory(), HeldClock()
+    memory, clock = SharedMemory(), SimulatedClock()
     room = council(
         make_approval_policy(approval_rule=ApprovalRule(APPROVERS, within=timedelta(minutes=10))),
         ledger=MemoryLedger(memory),
@@ -229,7 +229,7 @@ async def test_on_call_acts_alone_also_where_too_few_others_could_agree() -> Non
     back = ApprovalRig(
         thing,
         make_approval_policy(approval_rule=approval_rule),
-        clock=HeldClock(),
+        clock=SimulatedClock(),
         action=make_change_action(thing, restores=True),
     )
     await back.says("change myapp", by="dave")

@@ -2,11 +2,11 @@
 
 from collections.abc import Callable
 from dataclasses import dataclass, field
-from datetime import UTC, datetime
 from typing import Any, cast
 
 import pytest
 from rigs.fakes.alerts import MemoryAlerts
+from rigs.fakes.clock import FakeClock
 from rigs.fakes.locks import MemoryLockStore
 from rigs.fakes.subscriptions import MemorySubscriptions
 
@@ -31,19 +31,6 @@ ALICE = Impersonated("alice")
 REF = ObjectRef("dev", "apps/v1", "Deployment", "deployments", "shop", "myapp")
 ANNOTATION = "steersman.dev/action-id"
 STAMPS = (WriteIds("a1", "audit-1"),)
-
-
-class StillClock:
-    """Time passes only where somebody sleeps."""
-
-    def __init__(self) -> None:
-        self.slept: list[float] = []
-
-    def now(self) -> datetime:
-        return datetime(2026, 11, 23, tzinfo=UTC)
-
-    async def sleep(self, seconds: float) -> None:
-        self.slept.append(seconds)
 
 
 @dataclass
@@ -105,9 +92,9 @@ def plan(manifest: Json, image: str = "v2") -> Plan:
     return Plan("Deploy", (write,), Risk.CHANGE)
 
 
-def executor(backend: OneObject, clock: StillClock | None = None) -> Executor:
+def executor(backend: OneObject, clock: FakeClock | None = None) -> Executor:
     return Executor(
-        cast("Clusters", backend), MemoryLockStore(), MemorySubscriptions(), MemoryAlerts(), clock or StillClock()
+        cast("Clusters", backend), MemoryLockStore(), MemorySubscriptions(), MemoryAlerts(), clock or FakeClock()
     )
 
 
@@ -156,7 +143,7 @@ async def test_a_write_is_stamped_and_sent_as_the_person() -> None:
 
 async def test_status_update_in_between_is_ignored() -> None:
     backend = cluster(before_send=[bump, bump])
-    clock = StillClock()
+    clock = FakeClock()
 
     await executor(backend, clock).run(plan(backend.manifest), ALICE, STAMPS, held)
 
@@ -199,7 +186,7 @@ async def test_an_object_that_is_gone_is_stale_and_one_that_is_there_is_not_crea
 
 
 async def test_a_busy_server_is_asked_again_when_it_says() -> None:
-    clock = StillClock()
+    clock = FakeClock()
     backend = cluster(before_send=[failing(TooManyRequests("Busy.", retry_after=7))])
 
     await executor(backend, clock).run(plan(backend.manifest), ALICE, STAMPS, held)

@@ -1,10 +1,10 @@
 """The ledger stores no write body that contains a secret, and resuming an action handles that."""
 
-from datetime import UTC, datetime
 from typing import Any, cast
 
 import pytest
 from rigs.fakes.alerts import MemoryAlerts
+from rigs.fakes.clock import FakeClock
 from rigs.fakes.locks import MemoryLockStore
 from rigs.fakes.subscriptions import MemorySubscriptions
 
@@ -47,14 +47,6 @@ class OneObject:
         raise AssertionError(f"{write.body} was sent")
 
 
-class Still:
-    def now(self) -> datetime:
-        return datetime(2026, 11, 24, tzinfo=UTC)
-
-    async def sleep(self, seconds: float) -> None:
-        return None
-
-
 def work(manifest: Json, change: Json) -> ResumeState:
     write = ClusterWrite(REF, Verb.PATCH, change, PatchType.STRATEGIC, expect_unchanged("u1", manifest, IMAGE))
     return ResumeState(Proposal(Plan("Undo bank", (write,), Risk.CHANGE), Preview(())), STAMPS)
@@ -67,7 +59,9 @@ async def resumed(cluster: OneObject, resume_state: ResumeState) -> None:
     async def overtaken(target: ObjectRef) -> bool:
         return False
 
-    executor = Executor(cast("Clusters", cluster), MemoryLockStore(), MemorySubscriptions(), MemoryAlerts(), Still())
+    executor = Executor(
+        cast("Clusters", cluster), MemoryLockStore(), MemorySubscriptions(), MemoryAlerts(), FakeClock()
+    )
     await executor.resume(resume_state.proposal.plan, ALICE, STAMPS, held, Resumption(None, ("",), overtaken))
 
 

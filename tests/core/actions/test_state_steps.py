@@ -6,6 +6,7 @@ from typing import cast
 
 import pytest
 from rigs.fakes.alerts import MemoryAlerts
+from rigs.fakes.clock import FakeClock
 from rigs.fakes.locks import MemoryLockStore
 from rigs.fakes.subscriptions import MemorySubscriptions
 
@@ -28,21 +29,13 @@ ALICE, BOB, WHO = Actor("U1", "alice"), Actor("U2", "bob"), Impersonated("alice"
 MINE = (WriteIds("a1", "audit-1"),)
 
 
-class Still:
-    def now(self) -> datetime:
-        return NOW
-
-    async def sleep(self, seconds: float) -> None:
-        raise AssertionError("nothing to wait for")
-
-
 class Unreachable:
     """Every cluster: none of this asks one anything."""
 
 
 def executor(holds: MemoryLockStore, subscriptions: MemorySubscriptions | None = None) -> Executor:
     return Executor(
-        cast(Clusters, Unreachable()), holds, subscriptions or MemorySubscriptions(), MemoryAlerts(), Still()
+        cast(Clusters, Unreachable()), holds, subscriptions or MemorySubscriptions(), MemoryAlerts(), FakeClock(NOW)
     )
 
 

@@ -3,7 +3,7 @@
 from dataclasses import replace
 
 from rigs.bots.approval_rig import ApprovalRig, ChangeObjectArgs, FakeObject, make_approval_policy, make_change_action
-from rigs.fakes.rollouts import HeldClock
+from rigs.fakes.clock import SimulatedClock
 
 from bot.core.command import Action, Context
 from bot.core.plan import FieldChange, ObjectChange, ObjectRef, Plan
@@ -20,7 +20,7 @@ async def test_secret_like_value_is_not_stored_for_undo_and_the_reply_says_so() 
     )
 
     approval_rig, left_out = [
-        ApprovalRig(thing, EXEMPT, clock=HeldClock(), action=writing(thing, former)) for former in (plain, secret)
+        ApprovalRig(thing, EXEMPT, clock=SimulatedClock(), action=writing(thing, former)) for former in (plain, secret)
     ]
     answer, hidden = await approval_rig.says("change myapp"), await left_out.says("change myapp v3")
 

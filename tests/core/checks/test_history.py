@@ -4,7 +4,7 @@ from dataclasses import replace
 
 from rigs.bots.chat import Bot
 from rigs.bots.check_results import read_score
-from rigs.bots.whole_bot import Ahead
+from rigs.fakes.clock import ShiftedClock
 
 from bot.cli.chat import open_demo_bot
 from bot.core.checks.score import compute_score_change
@@ -15,14 +15,14 @@ from bot.demo.controllers.delays import FAST
 
 async def test_a_fix_shows_in_the_next_check_and_in_the_next_digest(settings) -> None:
     async with open_demo_bot(settings, FAST) as demo:
-        bot, clock, failed = Bot(demo.pipeline), Ahead(), {}
+        bot, clock, failed = Bot(demo.pipeline), ShiftedClock(), {}
         sampler = Sampler(demo.digests.clusters, demo.store.samples, demo.store.ledger, clock, failed.__setitem__)
         clock.by = -HOUR
         await sampler.sample_all()
         first = {line: await bot.says(line) for line in ("check", "check mailer")}
 
         await bot.says("check fix mailer")
-        clock.by = (await demo.store.samples.list_hours("dev", clock.now() - DAY))[0].hour + HOUR - Ahead().now()
+        clock.by = (await demo.store.samples.list_hours("dev", clock.now() - DAY))[0].hour + HOUR - ShiftedClock().now()
         await sampler.sample_all()
         clock.by = 0 * HOUR
         await sampler.sample_all()

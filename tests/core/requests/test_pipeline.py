@@ -7,9 +7,9 @@ from typing import cast
 
 import pytest
 from rigs.bots.chat import Bot, Recorder
+from rigs.fakes.clock import SimulatedClock
 from rigs.fakes.planning import PlanningReader, make_workload
 from rigs.fakes.process_ledger import ProcessLedger
-from rigs.fakes.rollouts import HeldClock
 from rigs.pipelines import build_pipeline, build_services
 
 from bot.core.args import AppArgs, Args
@@ -71,7 +71,7 @@ def talking(
     pipeline = build_pipeline(
         PolicyDirectory(POLICY),
         cast(Clusters, OneCluster()),
-        HeldClock(),
+        SimulatedClock(),
         build_services(ledger),
         registry=CommandRegistry(commands),
         report=lambda reference, error: bugs.append((reference, error)),

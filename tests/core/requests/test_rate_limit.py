@@ -5,9 +5,9 @@ from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime, timedelta
 
 import pytest
-from rigs.bots.whole_bot import Ahead
 from rigs.clusters.apiserver import eventually
 from rigs.databases.stores import MemoryStores
+from rigs.fakes.clock import ShiftedClock
 
 from bot.core.errors import TooManyRequests
 from bot.core.inbox import Conversation, Request
@@ -39,7 +39,7 @@ async def test_the_others_are_answered_while_one_floods(flood: str, places: int)
         view.inbox,
         view.outbox,
         answers,
-        Ahead(),
+        ShiftedClock(),
         concurrency=16,
         maintenance_interval=1.0,
         wake_outbox=lambda: None,

@@ -3,10 +3,11 @@
 import asyncio
 from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass, field, replace
-from datetime import UTC, datetime, timedelta
+from datetime import timedelta
 
 import pytest
 from rigs.clusters.apiserver import eventually
+from rigs.fakes.clock import ShiftedClock
 
 from bot.core.errors import SteersmanError, StoreUnavailable, TimedOut, TooManyRequests, Unavailable
 from bot.core.inbox import Conversation, Request
@@ -17,19 +18,6 @@ from bot.core.requests.outbox_worker import OutboxWorker, PartlySent, Undelivera
 
 ASKED = Request("r1", "alice", "shop", "pods myapp")
 SAID = OutgoingMessage(Message("r1", "shop", "alice", Reply("Two pods.")), 1)
-
-
-class Quick:
-    """The real hour, in which nobody sleeps for long; it can be moved."""
-
-    def __init__(self) -> None:
-        self.ahead = timedelta()
-
-    def now(self) -> datetime:
-        return datetime.now(UTC) + self.ahead
-
-    async def sleep(self, seconds: float) -> None:
-        await asyncio.sleep(min(seconds, 0.01))
 
 
 @dataclass
@@ -135,7 +123,14 @@ def no_trouble(error: SteersmanError) -> None:
 
 def worker(box: Box, road: Road) -> "asyncio.Task[None]":
     made = InboxWorker(
-        box, box, road, Quick(), concurrency=4, maintenance_interval=1.0, wake_outbox=lambda: None, report=fail
+        box,
+        box,
+        road,
+        ShiftedClock(max_sleep=0.01),
+        concurrency=4,
+        maintenance_interval=1.0,
+        wake_outbox=lambda: None,
+        report=fail,
     )
     return asyncio.create_task(made.run())
 
@@ -179,7 +174,7 @@ async def test_stopped_worker_releases_unanswered_requests() -> None:
 async def test_stopped_worker_records_the_post_in_progress() -> None:
     box, door = Box(messages=[(SAID,)]), Door()
     running = asyncio.create_task(
-        OutboxWorker(box, door, Quick(), fail, on_temporary_error=no_trouble, lease=LEASE).run()
+        OutboxWorker(box, door, ShiftedClock(max_sleep=0.01), fail, on_temporary_error=no_trouble, lease=LEASE).run()
     )
     await eventually(lambda: door.posts == 1)
 
@@ -192,12 +187,12 @@ async def test_stopped_worker_records_the_post_in_progress() -> None:
 
 
 async def test_worker_does_not_post_a_message_after_its_lease_expired() -> None:
-    clock, door = Quick(), Door()
+    clock, door = ShiftedClock(max_sleep=0.01), Door()
     door.open.set()
     box = Box(messages=[(SAID,)])
 
     def sleep_over() -> None:
-        clock.ahead += timedelta(seconds=10) if box.messages else timedelta()
+        clock.by += timedelta(seconds=10) if box.messages else timedelta()
 
     box.on_due = sleep_over
     running = asyncio.create_task(
@@ -218,7 +213,7 @@ async def sent(door: Door, reported: list[str], troubles: list[SteersmanError] |
     outbox_worker = OutboxWorker(
         box,
         door,
-        Quick(),
+        ShiftedClock(max_sleep=0.01),
         lambda what, error: reported.append(f"{what}: {error}"),
         on_temporary_error=(troubles if troubles is not None else []).append,
         lease=timedelta(9),
@@ -270,7 +265,7 @@ async def test_bug_in_one_message_is_reported_and_the_message_is_retried() -> No
 async def test_slow_post_blocks_no_other_message() -> None:
     box, door = Box(messages=[(SAID,), (SAID,), (SAID,)]), Door()
     running = asyncio.create_task(
-        OutboxWorker(box, door, Quick(), fail, on_temporary_error=no_trouble, lease=LEASE).run()
+        OutboxWorker(box, door, ShiftedClock(max_sleep=0.01), fail, on_temporary_error=no_trouble, lease=LEASE).run()
     )
 
     await eventually(lambda: door.posts == 3)
@@ -283,7 +278,14 @@ async def test_slow_post_blocks_no_other_message() -> None:
 async def test_a_worker_that_drains_gives_back_its_queue_at_once_and_finishes_the_rest() -> None:
     box, road = Box(requests=[tuple(replace(ASKED, id=f"r{number}") for number in (1, 2, 3))]), Road()
     made = InboxWorker(
-        box, box, road, Quick(), concurrency=4, maintenance_interval=1.0, wake_outbox=lambda: None, report=fail
+        box,
+        box,
+        road,
+        ShiftedClock(max_sleep=0.01),
+        concurrency=4,
+        maintenance_interval=1.0,
+        wake_outbox=lambda: None,
+        report=fail,
     )
     working = asyncio.create_task(made.run())
     await eventually(lambda: road.begun == 1)
@@ -314,7 +316,7 @@ async def test_a_message_is_not_posted_again_when_the_store_failed_after_its_pos
     box, door = Box(messages=[(SAID,)], outages=1), Door()
     door.open.set()
     sending = asyncio.create_task(
-        OutboxWorker(box, door, Quick(), fail, on_temporary_error=no_trouble, lease=LEASE).run()
+        OutboxWorker(box, door, ShiftedClock(max_sleep=0.01), fail, on_temporary_error=no_trouble, lease=LEASE).run()
     )
     await eventually(lambda: not box.outages)
 

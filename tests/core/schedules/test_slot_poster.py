@@ -3,11 +3,12 @@
 import asyncio
 from collections.abc import Callable
 from dataclasses import dataclass, field
-from datetime import datetime, timedelta
+from datetime import timedelta
 
 import pytest
 from rigs.clusters.apiserver import eventually
 from rigs.databases.stores import MORE_THAN_A_LEASE, MemoryStores
+from rigs.fakes.clock import FakeClock
 from rigs.fakes.ledger import START_TIME
 from rigs.fakes.store_values import ALICE, SHOP
 from rigs.fakes.subscriptions import MemorySubscriptions
@@ -25,26 +26,12 @@ LEASE = timedelta(seconds=15)
 
 
 @dataclass
-class Hour:
-    """A clock that moves when somebody sleeps."""
-
-    moment: datetime = START_TIME + timedelta(hours=9)
-
-    def now(self) -> datetime:
-        return self.moment
-
-    async def sleep(self, seconds: float) -> None:
-        self.moment += timedelta(seconds=seconds)
-        await asyncio.sleep(0)
-
-
-@dataclass
 class Replica:
     """One of several processes that post; `renders` may be replaced by a test."""
 
     stores: MemoryStores
     name: str = "me"
-    clock: Hour = field(default_factory=Hour)
+    clock: FakeClock = field(default_factory=lambda: FakeClock(START_TIME + timedelta(hours=9)))
     rendered: list[Slot] = field(default_factory=list)
     broken: list[str] = field(default_factory=list)
     outcomes: list[SlotOutcome] = field(default_factory=list)
@@ -146,7 +133,7 @@ async def test_a_renderer_can_pause_the_subscription(stores: MemoryStores) -> No
     replica = Replica(stores, renders=lambda _: RenderedSlot([], Pause(None, "the channel is archived")))
 
     await replica.wake()
-    replica.clock.moment += timedelta(days=3)
+    replica.clock.at += timedelta(days=3)
     await replica.wake()
 
     assert len(replica.rendered) == 1
@@ -178,7 +165,7 @@ async def test_one_replica_runs_a_job_and_another_takes_it_over(stores: MemorySt
             finally:
                 running.remove(name)
 
-        return asyncio.create_task(run_as_leader(stores.of(name).leases, "watch", LEASE, Hour(), run))
+        return asyncio.create_task(run_as_leader(stores.of(name).leases, "watch", LEASE, FakeClock(), run))
 
     first, second = replica("first"), replica("second")
     await eventually(lambda: running == ["first"])

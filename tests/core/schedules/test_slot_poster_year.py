@@ -8,7 +8,7 @@ import os
 import random
 from collections.abc import Iterator, Sequence
 from contextlib import AsyncExitStack
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from datetime import UTC, datetime, time, timedelta
 from pathlib import Path
 from uuid import uuid4
@@ -16,6 +16,7 @@ from zoneinfo import ZoneInfo
 
 import pytest
 from rigs.databases.stores import MORE_THAN_A_LEASE, SqlStores, create_database, open_sql_stores
+from rigs.fakes.clock import FakeClock
 from rigs.fakes.store_values import ALICE, SHOP
 from sqlalchemy import select
 
@@ -129,19 +130,6 @@ def broken(what: str, error: Exception) -> None:
     raise AssertionError(what) from error
 
 
-@dataclass
-class At:
-    """A clock that stands still."""
-
-    moment: datetime
-
-    def now(self) -> datetime:
-        return self.moment
-
-    async def sleep(self, seconds: float) -> None:
-        raise AssertionError("nothing here waits")
-
-
 async def subscribe(store: Subscriptions, since: datetime) -> None:
     """Set all subscriptions up, or let them begin again at a later time."""
     for number, (typed, _, _, _) in enumerate(WANTED):
@@ -155,7 +143,7 @@ async def subscribe(store: Subscriptions, since: datetime) -> None:
 async def wake(stores: SqlStores, moment: datetime, deaths: Sequence[str]) -> None:
     """Wake a process for each death ("" for none), all at once."""
     processes = [Mortal(replace(stores.database, owner=str(uuid4())), death) for death in deaths]
-    await asyncio.gather(*(process.wake(At(moment)) for process in processes))
+    await asyncio.gather(*(process.wake(FakeClock(moment)) for process in processes))
 
 
 @pytest.mark.slow

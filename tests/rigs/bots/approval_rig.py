@@ -9,14 +9,12 @@ import asyncio
 import copy
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
-from datetime import timedelta
 from typing import Annotated, cast
 
 from rigs.bots.chat import Bot, as_text
 from rigs.fakes.locks import MemoryLockStore
 from rigs.fakes.planning import PlanningReader, make_workload
 from rigs.fakes.process_ledger import ProcessLedger
-from rigs.fakes.rollouts import HeldClock
 from rigs.pipelines import build_pipeline, build_services
 
 import commands.approvals
@@ -111,14 +109,6 @@ class FakeObject:
         for name, value in fields.items():
             setattr(self, name, value)
         self.version += 1
-
-
-class HurriedClock(HeldClock):
-    """A clock on which every sleep is over at once, when the others had their turn."""
-
-    async def sleep(self, seconds: float) -> None:
-        self.at += timedelta(seconds=seconds)
-        await asyncio.sleep(0)
 
 
 @dataclass(frozen=True)

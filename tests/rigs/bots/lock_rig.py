@@ -1,12 +1,12 @@
 """A chat about locks and freezes: three people, two clusters that take no write, and a clock that a test moves."""
 
-import asyncio
 from collections.abc import Sequence
-from dataclasses import dataclass, replace
-from datetime import datetime, timedelta
+from dataclasses import replace
+from datetime import datetime
 
 from rigs.bots.chat import Answer, Bot
 from rigs.fakes.alerts import MemoryAlerts
+from rigs.fakes.clock import FakeClock
 from rigs.fakes.locks import MemoryLockStore
 from rigs.fakes.planning import NOW
 from rigs.fakes.process_ledger import ProcessLedger
@@ -35,26 +35,10 @@ POLICY = Policy(
 )
 
 
-@dataclass
-class Hour:
-    """A clock that a test moves."""
-
-    at: datetime = NOW
-
-    def now(self) -> datetime:
-        return self.at
-
-    def passes(self, **parts: float) -> None:
-        self.at += timedelta(**parts)
-
-    async def sleep(self, seconds: float) -> None:
-        await asyncio.sleep(0)
-
-
 class TimedLedger(ProcessLedger):
     """Its database shows the test's hour."""
 
-    def __init__(self, clock: Hour) -> None:
+    def __init__(self, clock: FakeClock) -> None:
         super().__init__()
         self._clock = clock
 
@@ -72,7 +56,7 @@ class LockRig:
         self, locks: LockStore | None = None, ledger: Ledger | None = None, gates: Sequence[Gate] = POLICY.gates
     ) -> None:
         people = PolicyDirectory(replace(POLICY, gates=tuple(gates)))
-        self.clock = Hour()
+        self.clock = FakeClock(NOW)
         self.locks = locks or MemoryLockStore(self.clock.now)
         self.ledger = ledger or TimedLedger(self.clock)
         self.alerts = MemoryAlerts()

@@ -1,6 +1,5 @@
 """The whole bot on embedded clusters, with a policy, a clock, a ledger and network faults of the test's choice."""
 
-import asyncio
 import ssl
 from collections.abc import AsyncIterator, Mapping, Sequence
 from contextlib import AsyncExitStack, asynccontextmanager
@@ -13,6 +12,7 @@ from tempfile import TemporaryDirectory
 import aiohttp
 from rigs.bots.chat import Bot
 from rigs.clusters.apiserver import eventually
+from rigs.fakes.clock import ShiftedClock
 from rigs.fakes.locks import MemoryLockStore
 from rigs.fakes.process_ledger import ProcessLedger
 from rigs.network.faulty_proxy import FaultyProxy
@@ -40,19 +40,6 @@ from bot.runtime.wiring import new_uid
 AGENT = "steersman/test"
 
 
-@dataclass
-class Ahead:
-    """The real clock, with its hands moved on by `by`."""
-
-    by: timedelta = timedelta()
-
-    def now(self) -> datetime:
-        return datetime.now(UTC) + self.by
-
-    async def sleep(self, seconds: float) -> None:
-        await asyncio.sleep(seconds)
-
-
 class InspectableLedger(ProcessLedger):
     """A ledger that can be looked into."""
 
@@ -77,7 +64,7 @@ class WholeBot:
     world: DemoClusters
     pipeline: Pipeline
     ledger: InspectableLedger
-    clock: Ahead
+    clock: ShiftedClock
     proxies: Mapping[str, FaultyProxy]
     people: PolicyDirectory
     token: str
@@ -132,7 +119,7 @@ async def run_whole_bot(
                 for name, proxy in proxies.items()
             ],
         )
-        clock, people = Ahead(), directory or PolicyDirectory(policy or build_demo_policy())
+        clock, people = ShiftedClock(), directory or PolicyDirectory(policy or build_demo_policy())
         ledger = InspectableLedger(clock.now)
         clusters = await connect(
             {name: Kubeconfig(str(path), name) for name in proxies},

@@ -8,7 +8,8 @@ from datetime import timedelta
 from pathlib import Path
 
 from rigs.bots.chat import as_text
-from rigs.bots.whole_bot import AGENT, Ahead
+from rigs.bots.whole_bot import AGENT
+from rigs.fakes.clock import ShiftedClock
 from rigs.network.faulty_proxy import FaultyProxy
 
 import commands
@@ -44,7 +45,7 @@ class WatchedCluster:
     cluster: str
     store: Store
     observer: AlertObserver
-    clock: Ahead
+    clock: ShiftedClock
     people: PolicyDirectory
     outbox_woken: asyncio.Event
     bugs: list[tuple[str, Exception]] = field(default_factory=list)
@@ -97,7 +98,7 @@ async def watch_cluster(kubeconfig: Path, cluster: str, folder: Path) -> AsyncIt
     async with AsyncExitStack() as stack:
         policy = build_demo_policy()
         clock, people = (
-            Ahead(),
+            ShiftedClock(),
             PolicyDirectory(replace(policy, clusters=(ClusterRule(cluster, Environment.DEVELOPMENT),))),
         )
         options = ConnectionOptions(clock=clock, random=lambda: 0.0, agent=AGENT, deadline=5.0)

@@ -3,9 +3,10 @@
 import asyncio
 from collections.abc import AsyncIterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from datetime import datetime, timedelta
+from datetime import timedelta
 
 from rigs.bots.chat import Bot
+from rigs.fakes.clock import FakeClock
 from rigs.fakes.planning import NOW, make_workload
 from rigs.fakes.process_ledger import ProcessLedger
 from rigs.pipelines import build_pipeline, build_services
@@ -250,16 +251,6 @@ class FakeClusters:
         raise AssertionError(f"a reading command asked to write to {cluster}: {ClusterWrite}")
 
 
-class StillClock:
-    """Always the same moment."""
-
-    def now(self) -> datetime:
-        return NOW
-
-    async def sleep(self, seconds: float) -> None:
-        await asyncio.sleep(0)
-
-
 def make_reading_bot(*shelves: FakeCluster, ledger: ProcessLedger | None = None) -> Bot:
     """A chat over these clusters; alice may do everything, the channel speaks of the first cluster's `shop`."""
     names = tuple(cluster.name for cluster in shelves)
@@ -272,7 +263,7 @@ def make_reading_bot(*shelves: FakeCluster, ledger: ProcessLedger | None = None)
         channels=(ChannelRule("shop", Place(names[0], "shop")),),
     )
     clusters = FakeClusters({cluster.name: cluster for cluster in shelves})
-    return Bot(build_pipeline(PolicyDirectory(policy), clusters, StillClock(), build_services(ledger)))
+    return Bot(build_pipeline(PolicyDirectory(policy), clusters, FakeClock(NOW), build_services(ledger)))
 
 
 def make_app_workload(name: str = "myapp", *, status: WorkloadStatus | None = None, **more: object) -> Workload:

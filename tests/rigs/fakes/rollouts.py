@@ -1,12 +1,12 @@
 """Rollouts without a cluster: states of a workload as values, a Reader that plays them back, and a clock held still."""
 
-import asyncio
-import heapq
 import itertools
-from collections.abc import AsyncIterator, Awaitable, Mapping, Sequence
+from collections.abc import AsyncIterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from datetime import UTC, datetime, timedelta
+from datetime import datetime, timedelta
 from typing import TypeVar, cast
+
+from rigs.fakes.clock import START, SimulatedClock
 
 from bot.core.cluster import Gone, Reader
 from bot.core.errors import SteersmanError
@@ -23,7 +23,7 @@ from bot.core.rollouts.tracked_write import TrackedWrite
 from bot.core.workload import Condition, Container, Edit, Revision, Strategy, Workload, WorkloadKind, WorkloadStatus
 
 T = TypeVar("T")
-BEGAN = datetime(2026, 11, 23, 9, 0, tzinfo=UTC)
+BEGAN = START
 SHOP = Place("dev", "shop")
 IMAGE_PATH = "spec.template.spec.containers[name=web].image"
 CRASHED = Terminated("Error", 1, "", BEGAN)
@@ -183,44 +183,6 @@ def make_event(
 
 
 @dataclass
-class HeldClock:
-    """A clock that moves to the next sleeper's hour when nobody has anything left to do."""
-
-    at: datetime = BEGAN
-    _sleepers: list[tuple[datetime, int, asyncio.Future[None]]] = field(default_factory=list)
-    _order: "itertools.count[int]" = field(default_factory=itertools.count)
-
-    def now(self) -> datetime:
-        return self.at
-
-    async def sleep(self, seconds: float) -> None:
-        waiter: asyncio.Future[None] = asyncio.get_running_loop().create_future()
-        heapq.heappush(self._sleepers, (self.at + timedelta(seconds=seconds), next(self._order), waiter))
-        await waiter
-
-    async def run(self, work: Awaitable[T]) -> T:
-        task = asyncio.ensure_future(work)
-        try:
-            while not task.done():
-                for _ in range(40):  # more turns than any chain of tasks here needs to come to rest
-                    await asyncio.sleep(0)
-                if not task.done():
-                    self._forward()
-            return await task
-        finally:
-            task.cancel()
-
-    def _forward(self) -> None:
-        while self._sleepers:
-            due, _, waiter = heapq.heappop(self._sleepers)
-            if not waiter.done():
-                self.at = max(self.at, due)
-                waiter.set_result(None)
-                return
-        raise AssertionError("everybody waits for something that never happens")
-
-
-@dataclass
 class Frame:
     """What the cluster looks like from a second on. An error in a field is raised by whoever reads it."""
 
@@ -236,7 +198,7 @@ class Frame:
 class PlaybackReader:
     """A Reader that shows one frame after the other; the last one stays. `beside` holds other workloads' by name."""
 
-    clock: HeldClock
+    clock: SimulatedClock
     frames: Mapping[float, Frame]
     beside: Mapping[str, "PlaybackReader"] = field(default_factory=dict)
     logs_read: list[LogRequest] = field(default_factory=list)
@@ -371,7 +333,7 @@ async def play_frames(
     after: Sequence[Follower] = (),
 ) -> FollowRecord:
     """Follow the pins through the frames, to their endings. `before` and `after` are further phases."""
-    clock = HeldClock()
+    clock = SimulatedClock()
     play = PlaybackReader(
         clock, frames, {name: PlaybackReader(clock, others) for name, others in (beside or {}).items()}
     )

@@ -6,13 +6,13 @@ import ssl
 from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import asynccontextmanager
 from dataclasses import dataclass, field
-from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import Any
 
 import yaml
 from aiohttp import web
 from multidict import CIMultiDictProxy
+from rigs.fakes.clock import FakeClock
 
 from bot.core.cluster import NamespaceScope
 from bot.core.people import Identity, KubeconfigUser
@@ -37,22 +37,6 @@ class RecordedRequest:
     @property
     def json(self) -> Any:
         return json.loads(self.body)
-
-
-class Standstill:
-    """A clock that stands until somebody sleeps; `slept` are the naps, which take no time."""
-
-    def __init__(self) -> None:
-        self.time = datetime(2026, 11, 23, 9, 0, tzinfo=UTC)
-        self.slept: list[float] = []
-
-    def now(self) -> datetime:
-        return self.time
-
-    async def sleep(self, seconds: float) -> None:
-        self.slept.append(seconds)
-        self.time += timedelta(seconds=seconds)
-        await asyncio.sleep(0)
 
 
 def make_status(code: int, reason: str = "", message: str = "", **details: Any) -> web.Response:
@@ -92,7 +76,7 @@ async def stay_silent(_: web.BaseRequest) -> None:
 class RecordingServer:
     """The server. `answer` is called for each request that has no entry in `routes` (path → answer)."""
 
-    clock: Standstill = field(default_factory=Standstill)
+    clock: FakeClock = field(default_factory=FakeClock)
     received: list[RecordedRequest] = field(default_factory=list)
     routes: dict[str, Handler] = field(default_factory=dict)
     url: str = ""
@@ -155,7 +139,7 @@ class RecordingServer:
 
 @asynccontextmanager
 async def connect_by_kubeconfig(
-    config: Path, clock: Standstill, *, deadline: float = 5.0
+    config: Path, clock: FakeClock, *, deadline: float = 5.0
 ) -> AsyncIterator[KubeClusters]:
     """Our connection by a kubeconfig's current context, as the cluster `prod`."""
     options = ConnectionOptions(clock, lambda: 0.0, agent="steersman/test", deadline=deadline)

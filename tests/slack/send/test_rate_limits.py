@@ -1,32 +1,14 @@
 """Rate limits: calls to Slack are spaced, fair, and respect Retry-After."""
 
 from collections import defaultdict
-from datetime import UTC, datetime, timedelta
 from itertools import pairwise
 from random import Random
 
 import pytest
+from rigs.fakes.clock import FakeClock
 
 from bot.core.errors import TooManyRequests
 from bot.slack.send.rate_limits import RateLimiter, RateLimits
-
-
-class FakeClock:
-    """An hour that passes while somebody sleeps, and when a test says so."""
-
-    def __init__(self) -> None:
-        self.at = datetime(2026, 11, 24, 9, 0, tzinfo=UTC)
-        self.begun = self.at
-
-    def now(self) -> datetime:
-        return self.at
-
-    async def sleep(self, seconds: float) -> None:
-        self.at += timedelta(seconds=seconds)
-
-    @property
-    def passed(self) -> float:
-        return (self.at - self.begun).total_seconds()
 
 
 @pytest.fixture
@@ -38,7 +20,7 @@ async def test_posts_to_one_channel_are_a_second_apart(hour: FakeClock) -> None:
     rates, times = RateLimits(hour), []
     for number in range(5):
         await rates.wait_to_post("C1", f"r{number}")
-        times.append(hour.passed)
+        times.append(hour.elapsed)
 
     assert times == [0, 1, 2, 3, 4]
 
@@ -48,7 +30,7 @@ async def test_channels_do_not_wait_for_each_other(hour: FakeClock) -> None:
     for number in range(50):
         await rates.wait_to_post(f"C{number}", "r")
 
-    assert hour.passed == 0
+    assert hour.elapsed == 0
 
 
 async def test_edits_wait_for_each_other_in_all_channels_together(hour: FakeClock) -> None:
@@ -56,7 +38,7 @@ async def test_edits_wait_for_each_other_in_all_channels_together(hour: FakeCloc
     await rates.wait_to_edit("C1 1")
     await rates.wait_to_edit("C2 2")
 
-    assert hour.passed == pytest.approx(1.2)
+    assert hour.elapsed == pytest.approx(1.2)
 
 
 async def test_caller_facing_a_long_wait_gets_a_retry_time(hour: FakeClock) -> None:
@@ -67,11 +49,11 @@ async def test_caller_facing_a_long_wait_gets_a_retry_time(hour: FakeClock) -> N
         await rates.wait_to_post("C1", "r1")
     assert refused.value.retry_after == 30
     await rates.wait_to_post("C2", "r2")
-    assert hour.passed == 0
+    assert hour.elapsed == 0
 
     await hour.sleep(30)
     await rates.wait_to_post("C1", "r1")
-    assert hour.passed == 30
+    assert hour.elapsed == 30
 
 
 async def test_returning_caller_keeps_its_turn(hour: FakeClock) -> None:
@@ -81,7 +63,7 @@ async def test_returning_caller_keeps_its_turn(hour: FakeClock) -> None:
         try:
             await rates.wait_to_edit(who)
         except TooManyRequests as refused:
-            waits.append((who, hour.passed + refused.retry_after))
+            waits.append((who, hour.elapsed + refused.retry_after))
 
     assert waits == []  # each waited for its turn here
 
@@ -112,16 +94,16 @@ async def test_every_caller_gets_a_turn_and_none_too_early(seed: int) -> None:
     waited = defaultdict[int, float](float)
     while waiting:
         who = min(waiting, key=lambda one: waiting[one])
-        if (until := waiting.pop(who)) > hour.passed:
-            await hour.sleep(until - hour.passed + chance.choice((0, 0, 0.3)))
+        if (until := waiting.pop(who)) > hour.elapsed:
+            await hour.sleep(until - hour.elapsed + chance.choice((0, 0, 0.3)))
         if chance.random() < 0.05:
-            pauses.append((hour.passed, chance.uniform(1, 20)))
+            pauses.append((hour.elapsed, chance.uniform(1, 20)))
             turns.pause(pauses[-1][1])
         if seconds := turns.try_acquire(str(who)):
-            waiting[who] = hour.passed + seconds
+            waiting[who] = hour.elapsed + seconds
             waited[who] += seconds
         else:
-            taken.append(hour.passed)
+            taken.append(hour.elapsed)
 
     assert len(taken) == 40
     assert all(later - earlier >= 1.2 - 1e-5 for earlier, later in pairwise(taken))
@@ -132,7 +114,7 @@ async def test_a_message_that_keeps_losing_its_turn_is_retried_later_and_not_sen
     class Crowded(FakeClock):
         async def sleep(self, seconds: float) -> None:
             await super().sleep(seconds)
-            if self.passed < 60:
+            if self.elapsed < 60:
                 rates.pause_ephemerals(0.1)
 
     rates = RateLimits(hour := Crowded())
@@ -140,4 +122,4 @@ async def test_a_message_that_keeps_losing_its_turn_is_retried_later_and_not_sen
 
     with pytest.raises(TooManyRequests):
         await rates.wait_to_post_ephemeral("second")
-    assert hour.passed <= 2
+    assert hour.elapsed <= 2
