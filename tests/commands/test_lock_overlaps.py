@@ -79,7 +79,7 @@ async def test_lock_returns_to_its_former_end_and_reason_by_undo(chat, what, cha
     assert "is not yours" in await chat.says(undo, "bob")
     assert "is yours until 11:00 UTC" in await chat.says(undo)
     hold = await chat.only()
-    assert (hold.owner.name, hold.reason, hold.until.clock, len(hold.queue)) == ("alice", "bob's migration", 11, 1)
+    assert (hold.owner.name, hold.reason, hold.until.hour, len(hold.queue)) == ("alice", "bob's migration", 11, 1)
 
 
 @pytest.mark.parametrize(

@@ -45,7 +45,7 @@ class OneObject:
     identities: list[Identity] = field(default_factory=list)
     exists: bool = True
 
-    def writer(self, cluster: str, identity: Identity) -> Writer:
+    def get_writer(self, cluster: str, identity: Identity) -> Writer:
         self.identities.append(identity)
         return cast("Writer", self)
 

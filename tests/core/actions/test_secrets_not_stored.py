@@ -37,7 +37,7 @@ class OneObject:
     def __init__(self) -> None:
         self.manifest: dict[str, Any] = {"metadata": {"uid": "u1"}, **body()}
 
-    def writer(self, cluster: str, identity: Identity) -> Writer:
+    def get_writer(self, cluster: str, identity: Identity) -> Writer:
         return cast("Writer", self)
 
     async def read(self, target: ObjectRef) -> Json:

@@ -50,7 +50,7 @@ class OneCluster:
 
     names = ("dev",)
 
-    def reader(self, cluster: str, identity: Identity, reach: NamespaceScope) -> Reader:
+    def get_reader(self, cluster: str, identity: Identity, reach: NamespaceScope) -> Reader:
         return cast(Reader, PlanningReader(all_workloads=(make_workload(),)))
 
 

@@ -51,7 +51,7 @@ class Box:
     async def route(self, request_id: str) -> str:
         return ""
 
-    async def give_back(self, *request_ids: str) -> None:
+    async def release(self, *request_ids: str) -> None:
         self.happened.append(f"gave back {', '.join(request_ids)}")
 
     async def post(self, message: Message) -> None:

@@ -236,7 +236,7 @@ class PlaybackReader:
         assert isinstance(frame.seen, Workload)
         return frame.seen
 
-    async def revisions(self, workload: Workload) -> tuple[Revision, ...]:
+    async def list_revisions(self, workload: Workload) -> tuple[Revision, ...]:
         return tuple(self.of(workload.name).frame.revisions)
 
     async def watch(self, ref: ObjectRef) -> AsyncIterator[Workload | Gone]:
