@@ -10,7 +10,7 @@ from benchmarks.figures import Figure, Unit, percentile, spread
 from rich.console import Console
 from rigs.fakes.reading import FakeCluster, make_app_workload, make_event, make_pod, make_reading_bot
 
-from bot.console.render import render_message as shown
+from bot.console.render import render_message
 from bot.core.inbox import Request
 from bot.core.outbox import Message
 from bot.core.reply import Reply
@@ -48,7 +48,7 @@ def _terminal() -> Callable[[Reply], str]:
 
     def draw(reply: Reply) -> str:
         with console.capture() as capture:
-            console.print(shown(reply, {}))
+            console.print(render_message(reply, {}))
         return capture.get()
 
     return draw

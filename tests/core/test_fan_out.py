@@ -4,14 +4,14 @@ import asyncio
 
 import pytest
 
-from bot.core import fan_out as module
+from bot.core import fan_out
 from bot.core.errors import TimedOut, Unavailable
 from bot.core.fan_out import query_clusters
 
 
 @pytest.fixture
 def hurried(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(module, "_TIMEOUT_SECONDS", 0.02)
+    monkeypatch.setattr(fan_out, "_TIMEOUT_SECONDS", 0.02)
 
 
 async def look(cluster: str) -> str:

@@ -11,7 +11,7 @@ from bot.core.manifests.kinds import APPLIED_KINDS
 from bot.core.plan import ClusterWrite, PatchType, Verb, expect_unchanged
 from bot.core.rights import CHANGE_PODS, FIND
 from bot.core.workload import WorkloadKind, patch_workload
-from bot.kube.workloads import parse_workload as decode_workload
+from bot.kube.workloads import parse_workload
 
 ROOT = Path(__file__).parents[2]
 
@@ -27,7 +27,7 @@ def test_every_kind_can_be_typed_found_changed_and_applied(kind):
 @pytest.mark.parametrize("kind", WorkloadKind)
 def test_a_patch_is_strategic_and_expects_the_named_fields_unchanged(kind):
     manifest = {"metadata": {"name": "web", "namespace": "shop", "uid": "u1"}, "spec": {"minReadySeconds": 5}}
-    workload = decode_workload(kind, "dev", manifest)
+    workload = parse_workload(kind, "dev", manifest)
     body = {"spec": {"minReadySeconds": 10}}
     expects = expect_unchanged("u1", manifest, "spec.minReadySeconds")
 

@@ -5,7 +5,7 @@ from typing import Final
 
 import pytest
 from rigs.databases.postgres import get_shared_server
-from rigs.replicas.approvers import POLICY as COUNCIL
+from rigs.replicas.approvers import POLICY as APPROVAL_POLICY
 from rigs.replicas.fleet import POLICY, Fleet, FleetFactory, Post, grant_rights
 from rigs.replicas.process import wait_until
 from rigs.replicas.records import find_inconsistencies, wait_until_quiet
@@ -73,7 +73,7 @@ async def test_approval_received_by_another_process_runs_at_once(fleets: FleetFa
     """Long before a lease ends."""
     async with (
         (await get_shared_server()).database() as url,
-        fleets.of(2, url, ["app0"], policy=COUNCIL, confirmed=False, lease=60.0) as fleet,
+        fleets.of(2, url, ["app0"], policy=APPROVAL_POLICY, confirmed=False, lease=60.0) as fleet,
     ):
         for version in range(2, 8):  # by chance each of the two has asked, and each has heard the answer
             fleet.ask(f"deploy app0 v{version}", by="alice")

@@ -20,7 +20,7 @@ from bot.core.policy.directory import PolicyDirectory
 from bot.core.requests.pipeline import Pipeline, PipelineLimits
 from bot.core.services import WritableServices
 from bot.kube.credentials import ClusterSource
-from bot.runtime.wiring import build_pipeline as pipeline_with
+from bot.runtime import wiring
 from bot.runtime.wiring import connect_clusters, load_registry
 from bot.settings import Settings
 
@@ -79,6 +79,6 @@ async def open_pipeline(
     settings = Settings.model_construct()
     async with (
         connect_clusters(settings, sources, directory.policy if guarded else None) as clusters,
-        pipeline_with(settings, registry, clusters, lambda: directory.policy, directory, services) as pipeline,
+        wiring.build_pipeline(settings, registry, clusters, lambda: directory.policy, directory, services) as pipeline,
     ):
         yield pipeline

@@ -9,7 +9,7 @@ from urllib.parse import parse_qs, urlsplit
 
 import pytest
 from click.testing import CliRunner, Result
-from rigs.slack import scopes as slacks
+from rigs.slack import scopes
 from rigs.slack.manifest_errors import find_manifest_errors
 
 import commands
@@ -55,13 +55,13 @@ def called() -> set[str]:
         node.value
         for path in (ROOT / "bot/slack").rglob("*.py")
         for node in ast.walk(ast.parse(path.read_text()))
-        if isinstance(node, ast.Constant) and isinstance(node.value, str) and slacks.is_known_method(node.value)
+        if isinstance(node, ast.Constant) and isinstance(node.value, str) and scopes.is_known_method(node.value)
     }
 
 
 def scopes_of(method: str) -> Iterator[str]:
     for family in FAMILIES.get(method, ("channels", "groups")):
-        if scope := slacks.get_needed_scope(method, family):
+        if scope := scopes.get_needed_scope(method, family):
             yield scope
 
 

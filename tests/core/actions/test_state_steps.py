@@ -11,8 +11,7 @@ from rigs.fakes.locks import MemoryLockStore
 from rigs.fakes.subscriptions import MemorySubscriptions
 
 from bot.core.actions.applied_writes import Overtaken
-from bot.core.actions.executor import ConfirmLease as HoldOn
-from bot.core.actions.executor import Executor, Interrupted
+from bot.core.actions.executor import ConfirmLease, Executor, Interrupted
 from bot.core.actions.step_handler import Resumption
 from bot.core.cluster import Clusters, WriteIds
 from bot.core.errors import Refused, Stale, StoreUnavailable, Superseded
@@ -53,7 +52,7 @@ def holds() -> MemoryLockStore:
     return MemoryLockStore(lambda: NOW)
 
 
-def noted(into: list[tuple[int, str]]) -> HoldOn:
+def noted(into: list[tuple[int, str]]) -> ConfirmLease:
     async def hold(step: int, signature: str) -> None:
         into.append((step, signature))
 

@@ -6,8 +6,7 @@ from textwrap import fill
 
 import pytest
 from inline_snapshot import snapshot
-from rigs.clusters.health import HOUR, copy_objects
-from rigs.clusters.health import build_snapshot as snapshot_of
+from rigs.clusters.health import HOUR, build_snapshot, copy_objects
 from rigs.clusters.virtual_cluster import NAMESPACE
 from rigs.fakes.store_values import BOB
 from rigs.samples.digests import SITUATIONS, build_digest, build_report, make_healthy_cluster, with_history
@@ -237,7 +236,7 @@ def test_digest_fits_a_slack_message_and_its_buttons_run(name: str) -> None:
 
 def test_a_list_that_may_not_be_read_is_named_and_the_digest_is_not_green() -> None:
     lab = make_healthy_cluster()
-    partly = replace(snapshot_of(copy_objects(lab.store)), nodes=None)
+    partly = replace(build_snapshot(copy_objects(lab.store)), nodes=None)
 
     reply = build_digest(build_report(lab, health=compute_health(partly, lab.now, {NAMESPACE}))).main
 

@@ -6,8 +6,7 @@ from functools import cache, lru_cache
 from typing import TypeAlias
 
 import msgspec
-from rigs.clusters.virtual_cluster import DEPLOYMENTS, VirtualCluster
-from rigs.clusters.virtual_cluster import make_workload as app_body
+from rigs.clusters.virtual_cluster import DEPLOYMENTS, VirtualCluster, make_workload
 
 import commands
 from bot.core.command import CommandRegistry
@@ -114,7 +113,7 @@ def _get_parser() -> CommandParser:
 
 
 def create_app(cluster: VirtualCluster, name: str, image: str, replicas: int = 3) -> None:
-    body = app_body(image, replicas=replicas)
+    body = make_workload(image, replicas=replicas)
     labels = {"app": name}
     body["metadata"] = {"name": name}
     body["spec"] |= {"selector": {"matchLabels": labels}}

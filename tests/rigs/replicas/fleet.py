@@ -27,7 +27,7 @@ from bot.core.inbox import Request
 from bot.demo import admission
 from bot.demo.clusters import DemoClusters
 from bot.demo.server import EmbeddedCluster
-from bot.demo.store import ObjectStore as ClusterStore
+from bot.demo.store import ObjectStore
 from bot.policyfile.load import load_policy
 from bot.rbac.manifests import build_manifests
 
@@ -248,6 +248,6 @@ def grant_rights(world: DemoClusters, policy: str) -> None:
     )
 
 
-def _is_available(store: ClusterStore, app: str) -> bool:
+def _is_available(store: ObjectStore, app: str) -> bool:
     status = store.get("deployments.apps", "shop", app).get("status") or {}
     return bool(status.get("availableReplicas") == _REPLICAS)

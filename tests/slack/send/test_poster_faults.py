@@ -13,7 +13,7 @@ from rigs.slack.record import SlackMessage
 from rigs.slack.rig import SlackRig
 from rigs.slack.workspace import ALICE, BOB, CAROL, EVE, OPS, PRIVATE, SHOP
 
-from bot.core.outbox import Message as MessageOfOurs
+from bot.core.outbox import Message
 from bot.core.people import Actor
 from bot.core.reply import Mention, Reply, Table
 from bot.runtime.wiring import SystemClock
@@ -139,7 +139,7 @@ async def test_post_interrupted_by_a_crash_is_marked_as_a_possible_duplicate(sla
     clock, lease = SystemClock(), timedelta(seconds=15)
     address = f"sqlite:///{tmp_path}/out.db"
     async with open_store(address, owner="the dead", lease=lease, outbox=True, clock=clock) as store:
-        await store.outbox.post(MessageOfOurs("r1", SHOP.id, ALICE.id, Reply("Deploying")))
+        await store.outbox.post(Message("r1", SHOP.id, ALICE.id, Reply("Deploying")))
         await store.outbox.claim_due(1)
 
     async with run_posting_rig(slack, tmp_path):
