@@ -1,4 +1,4 @@
-"""The rights in the demo's seeds, made as `steersman rbac` makes them; run as a script, this writes them anew."""
+"""The rights in the demo's seeds, made as `steersman rbac` makes them; run as a script, this regenerates them."""
 
 from pathlib import Path
 

@@ -1,6 +1,6 @@
 """Blocks as a page that looks much as Slack shows them, and as pictures: those of docs/slack-messages.md.
 
-`PYTHONPATH=tests python -m scripts.slack_preview` draws them anew, with Chromium. A reading of the Block Kit reference of
+`PYTHONPATH=tests python -m scripts.slack_preview` redraws them, with Chromium. A reading of the Block Kit reference of
 its own, made beside the renderer and not with it: what it does not know is an error.
 """
 
@@ -176,7 +176,7 @@ def _list_objects(owner: Block, name: str) -> list[Block]:
 
 
 def main(folder: Path) -> None:
-    """Draw the pictures of the documentation anew."""
+    """Redraw the pictures of the documentation."""
     folder.mkdir(parents=True, exist_ok=True)
     for name, replies in PICTURES.items():
         draw_picture([render(reply).blocks for reply in replies()], folder / f"{name}.png")

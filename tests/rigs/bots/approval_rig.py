@@ -69,7 +69,7 @@ def make_approval_policy(
 
 @dataclass(slots=True)
 class SentWrite:
-    """One write: what it made of the image, as whom, and for which action."""
+    """One write: what it made of the image, as which user, and for which action."""
 
     image: str
     identity: str
@@ -78,7 +78,7 @@ class SentWrite:
 
 @dataclass
 class FakeObject:
-    """The object. `fails` is raised by whoever touches it; what is `precious` is dangerous to change."""
+    """The object. `fails` is raised on every access; what is `precious` is dangerous to change."""
 
     image: str = "myapp:v1"
     note: str = ""
@@ -105,7 +105,7 @@ class FakeObject:
         }
 
     def changes(self, **fields: JsonValue) -> None:
-        """Somebody else changes it."""
+        """Another writer changes it."""
         for name, value in fields.items():
             setattr(self, name, value)
         self.version += 1
@@ -236,7 +236,7 @@ class ApprovalRig(Bot):
 
 
 def without_approver(policy: Policy, approver: str) -> Policy:
-    """The policy after somebody left the group of those who approve."""
+    """The policy after a person left the group of those who approve."""
     gates = tuple(
         replace(
             gate,

@@ -84,7 +84,7 @@ def open_terminal(
         stdout=slave,
         stderr=slave,
         start_new_session=True,
-        # Ctrl-C reaches whoever the terminal belongs to.
+        # Ctrl-C reaches the process that owns the terminal.
         preexec_fn=lambda: fcntl.ioctl(0, termios.TIOCSCTTY, 0),
         env={**os.environ, "TERM": "xterm-256color", **environ},
     )

@@ -73,7 +73,7 @@ class WholeBot:
     async def request_with_bot_token(
         self, method: str, path: str, *, as_user: str = "", as_groups: Sequence[str] = ()
     ) -> int:
-        """The status that dev answers to the bot's bare token, or to whom it says it speaks for."""
+        """The status that dev answers to the bot's bare token, or to the user that it impersonates."""
         headers = [("Authorization", f"Bearer {self.token}"), *(("Impersonate-Group", group) for group in as_groups)]
         if as_user:
             headers.append(("Impersonate-User", as_user))
@@ -105,7 +105,7 @@ async def run_whole_bot(
     answer: timedelta = timedelta(seconds=20),
     follow: FollowLimits | None = None,
 ) -> AsyncIterator[WholeBot]:
-    """A bot that reaches each cluster through its own weather. `deadline` is in seconds, of one request."""
+    """A bot that reaches each cluster through its own faulty proxy. `deadline` is in seconds, of one request."""
     async with AsyncExitStack() as stack:
         proxies = {
             name: await stack.enter_async_context(FaultyProxy(cluster)) for name, cluster in world.clusters.items()

@@ -1,7 +1,7 @@
 """Replay the demo clusters' history once per worker, and start each further test from a copy.
 
 A replay takes a second and a copy five milliseconds, and hundreds of tests need one. Tests of the history itself replay
-it (`bot.demo.seed.play`).
+it (`bot.demo.seed.replay_releases`).
 """
 
 import pickle

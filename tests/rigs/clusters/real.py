@@ -73,7 +73,7 @@ class RealCluster:
         await eventually(lambda: self._are_all_ready(namespace))
 
     async def seed_myapp(self, *, anew: bool = False) -> None:
-        """Let the demo's `myapp:v1` stand in its namespace, `shop`; `anew` without whatever was done to it before."""
+        """Let the demo's `myapp:v1` stand in its namespace, `shop`; `anew` discards its earlier changes."""
         if anew:
             gone = {"propagationPolicy": "Foreground"}
             with suppress(ApiRefusal):
@@ -83,7 +83,7 @@ class RealCluster:
         await eventually(lambda: self._are_all_ready("shop"))
 
     async def seed_all_apps(self) -> None:
-        """Let all of the demo's apps stand there, each at its newest release, applied by whom it is in the demo."""
+        """Let all of the demo's apps stand there, each at its newest release, with the demo's field managers."""
         await self.seed_myapp(anew=True)
         for app in APPS:
             if self.at.cluster in app.clusters:
@@ -122,7 +122,7 @@ class RealCluster:
                 assert answer.status == 200, await answer.text()
 
     async def compact_and_restart(self, namespace: str) -> None:
-        """Let nobody remember a version from before: neither etcd nor the API server, which starts anew."""
+        """Let nobody remember a version from before: neither etcd nor the API server, which restarts."""
         meta = {"name": f"later-{uuid4()}", "namespace": namespace}
         await self.api.create({"apiVersion": "v1", "kind": "ConfigMap", "metadata": meta})
         await self.kill_apiserver()
@@ -130,7 +130,7 @@ class RealCluster:
         await self.revive_apiserver()
 
     def over(self, proxy: TcpProxy) -> "RealCluster":
-        """The same cluster, for whoever shall reach it over this line; `api` goes the direct way."""
+        """The same cluster, for clients that connect over this line; `api` goes the direct way."""
         return replace(self, at=replace(self.at, url=proxy.url))
 
     async def kill_apiserver(self) -> None:
@@ -174,7 +174,7 @@ async def run_real_bot(
 
 @asynccontextmanager
 async def connect_to(cluster: RealCluster, user: str = ADMIN) -> AsyncIterator[KubeClusters]:
-    """The Kubernetes door alone, as the kubeconfig's own user."""
+    """The Kubernetes client alone, as the kubeconfig's own user."""
     name = cluster.at.cluster
     options = ConnectionOptions(clock=SystemClock(), random=lambda: 0.0, agent="steersman/test")
     clusters = await connect({name: Kubeconfig(str(cluster.kubeconfig(user)), name)}, options)

@@ -84,7 +84,7 @@ class WatchedCluster:
 
 @asynccontextmanager
 async def watch_world(world: DemoClusters, folder: Path) -> AsyncIterator[WatchedCluster]:
-    """Look at dev of a world through weather."""
+    """Watch the demo's dev through a faulty proxy."""
     async with FaultyProxy(world.clusters["dev"]) as proxy:
         login = KubeconfigEntry("dev", proxy.url, proxy.ca_pem, world.clusters["dev"].issue_token(BOT), "steersman")
         write_kubeconfig(folder / "weather", [login])

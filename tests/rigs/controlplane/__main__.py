@@ -1,6 +1,6 @@
 """The rig as one process: `python -m rigs.controlplane SOCKET` starts real clusters when they are asked for.
 
-It lives as long as its standard input is open. So whoever holds the other end may end in any way, by Ctrl-C or by
+It lives as long as its standard input is open. So the parent process may end in any way, by Ctrl-C or by
 SIGKILL: the rig sees the end of the file, stops everything in order, and removes what it wrote. Should the rig itself
 be killed, the kernel ends its programs.
 """
@@ -42,7 +42,7 @@ class Rig:
         try:
             request = json.loads(await reader.readline())
             reply = {"answer": await self._perform(request["what"], request["cluster"])}
-        except Exception as error:  # noqa: BLE001 - whoever asked is told, whatever it was
+        except Exception as error:  # noqa: BLE001 - every error goes to the caller
             reply = {"error": "".join(traceback.format_exception(error))}
         writer.write(json.dumps(reply).encode() + b"\n")
         await writer.drain()

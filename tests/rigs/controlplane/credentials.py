@@ -65,7 +65,7 @@ class PlaneCredentials:
 
 
 def issue_credentials(folder: Path, cluster: str) -> PlaneCredentials:
-    """Make everything anew for one cluster; its people, with the groups of their own logins, are the demo's."""
+    """Create all credentials for one cluster; its people, with the groups of their own logins, are the demo's."""
     people = {person.name: person.get_login_groups(cluster) for person in PEOPLE}
     groups = {ADMIN: ("system:masters",), MANAGER: (), SCHEDULER: (), BOT: (), **people}
     credentials = PlaneCredentials(folder, {user: secrets.token_urlsafe(24) for user in groups})

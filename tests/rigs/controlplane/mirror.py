@@ -44,7 +44,7 @@ UNSCHEDULED: Final = "nobody"
 
 _MAX_IN_FLIGHT = 20  # requests in flight; one at a time makes about 75 pods a second ready
 _PAUSE = 0.1  # before a server that does not answer is tried again
-_EXPECTED = frozenset({403, 404, 409})  # it is gone, made anew, or its namespace ends: nothing is left to be done
+_EXPECTED = frozenset({403, 404, 409})  # it is gone, recreated, or its namespace ends: nothing is left to be done
 
 _Key = tuple[str, str, str]  # resource, namespace, name
 

@@ -97,7 +97,7 @@ class RealControlPlane:
     async def revive_apiserver(self) -> None:
         """Start the API server again, on the same port and the same data, and wait until it is ready.
 
-        The controllers start anew as well: having met a closed door they may take half a minute to knock again.
+        The controllers restart too: after a refused connection they may take half a minute to retry.
         """
         if self._apiserver is None or self._credentials is None:
             raise ProgramEnded("there was no API server")
@@ -135,7 +135,7 @@ class RealControlPlane:
                     return
 
     async def _populate(self, api: RealApiClient, credentials: PlaneCredentials, port: int) -> None:
-        """Give it nodes, the demo's namespaces and rights, figures, and somebody who runs its pods."""
+        """Give it nodes, the demo's namespaces and rights, figures, and a kubelet that runs its pods."""
         await metrics.define_resources(api)
         rights = self.name if self.name in CLUSTERS else CLUSTERS[0]
         for part in ("base", f"rights-{rights}"):

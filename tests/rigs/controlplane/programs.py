@@ -94,7 +94,7 @@ class Program:
 
 
 def _die_with_parent() -> None:
-    """Runs in the new process: it gets SIGKILL when whoever started it is gone, however that came about."""
+    """Runs in the new process: it gets SIGKILL when its parent is gone, however that came about."""
     if sys.platform == "linux":
         parent = os.getppid()
         ctypes.CDLL(None).prctl(_DIE_WITH_PARENT, signal.SIGKILL)

@@ -77,7 +77,7 @@ class _PostgresPlugin:
 
     def _begin(self) -> "subprocess.Popen[bytes]":
         folder = Path(tempfile.mkdtemp(prefix="postgres-rig-"))
-        folder.chmod(0o711)  # the server runs as somebody else, in a folder of its own inside
+        folder.chmod(0o711)  # the server runs as another user, in a folder of its own inside
         os.environ[FOLDER] = str(folder)
         return subprocess.Popen(
             [sys.executable, Path(__file__).with_name("postgres_cleanup.py"), folder],

@@ -24,7 +24,7 @@ class SettingRow:
 
 @dataclass(frozen=True, slots=True)
 class MemoryAlerts:
-    """`bot.core.alerts.store.Alerts`; all processes share one."""
+    """`bot.core.alerts.store.AlertStore`; all processes share one."""
 
     memory: SharedMemory = field(default_factory=SharedMemory)
     states: dict[str, AlertState] = field(default_factory=dict)

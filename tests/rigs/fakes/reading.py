@@ -236,7 +236,7 @@ class FakeReader:
 
 @dataclass
 class FakeClusters:
-    """`bot.core.cluster.Clusters` over shelves. Nobody may write."""
+    """`bot.core.cluster.Clusters` over fake clusters. Nobody may write."""
 
     fakes: Mapping[str, FakeCluster]
 

@@ -184,7 +184,7 @@ def make_event(
 
 @dataclass
 class Frame:
-    """What the cluster looks like from a second on. An error in a field is raised by whoever reads it."""
+    """What the cluster looks like from a second on. An error in a field is raised when it is read."""
 
     seen: Workload | Gone | SteersmanError
     revisions: Sequence[Revision] = ()

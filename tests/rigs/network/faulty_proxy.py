@@ -48,7 +48,7 @@ class ProxiedCall:
 
 @dataclass(frozen=True)
 class InterceptedCall:
-    """A call on its way, in the hands of a fault."""
+    """A call in flight, as a fault receives it."""
 
     request: web.Request
     call: ProxiedCall
@@ -235,7 +235,7 @@ def delay_by(seconds: float) -> Fault:
 
 
 def run_before(callback: Callable[[], object]) -> Fault:
-    """Somebody else is quicker: `callback` happens just before the call is carried out."""
+    """Another writer is quicker: `callback` happens just before the call is carried out."""
 
     async def fault(intercepted: InterceptedCall) -> web.StreamResponse:
         callback()

@@ -130,7 +130,7 @@ class RecordingServer:
 
     @asynccontextmanager
     async def connect(self, folder: Path, *, deadline: float = 5.0) -> AsyncIterator[KubeClusters]:
-        """Our door to this server, as the cluster `prod`."""
+        """Our client for this server, as the cluster `prod`."""
         async with connect_by_kubeconfig(
             write_config(folder / "config", self.url), self.clock, deadline=deadline
         ) as clusters:

@@ -1,7 +1,7 @@
 """kubectl as the oracle: one case is the same action by the bot and by kubectl on two equal clusters.
 
 A case is data. What it needs of a cluster is the small Protocol `Side`, so that the same cases run on any two
-clusters that are equal; `oracle_embedded` gives two embedded ones.
+clusters that are equal; `run_embedded_twins` gives two embedded ones.
 """
 
 import asyncio

@@ -56,7 +56,7 @@ def _check_approval(approvers: Approvers, records: Records, action: ActionRecord
 
 
 def _check_decision_reply(approvers: Approvers, records: Records, action: ActionRecord) -> Iterator[str]:
-    """Where somebody said no, one of those who pressed reads that it is so."""
+    """Where an approver said no, one of those who pressed reads that it is so."""
     label = {ActionState.DENIED: "Deny", ActionState.CANCELLED: "Cancel"}.get(action.state)
     if label is None:
         return

@@ -60,7 +60,7 @@ _MAX_ROUNDS: Final = 6  # rounds: each has everybody press once, and waits
 
 @dataclass(frozen=True, slots=True)
 class Press:
-    """A press of a button: on which card (its message's key), by whom, and what is filled into its form."""
+    """A press of a button: on which card (its message's key), who presses, and what is filled into its form."""
 
     card: str
     label: str
@@ -78,7 +78,7 @@ class Approvers:
     lapsed: set[str] = field(default_factory=set)
 
     def cards(self) -> list[Post]:
-        """The newest version of each message that still asks somebody.
+        """The newest version of each message that still asks for a decision.
 
         What `approvals` shows of one again is private, and its `actor` is not who asked for the change.
         """
@@ -102,7 +102,7 @@ class Approvers:
             self._press(card, press, first)
 
     async def decide_all(self) -> None:
-        """Agree to all that waits, each as somebody who may, until nothing waits any more."""
+        """Agree to all that waits, each as an eligible approver, until nothing waits any more."""
         waiting: dict[str, ActionRecord] = {}
         for _ in range(_MAX_ROUNDS):
             records = await read_records(self.fleet.config.database)
@@ -145,7 +145,7 @@ class Approvers:
             yield self.rng.choice(untried)
 
     def _review(self, first: int | None) -> None:
-        """Whoever asked what is to be reviewed says that one of it is."""
+        """The person who listed the open reviews marks one as reviewed."""
         newest = {post["key"]: post for post in self.fleet.posts}
         review_buttons = [
             (post, label) for post in newest.values() for label in post["buttons"] if label.startswith("Reviewed")
@@ -164,7 +164,7 @@ class Approvers:
         self.fleet.ask(press.text, by=press.by, button=post["buttons"][press.label], first=first, name=name)
 
     async def _expire_card(self, card: str) -> None:
-        """Let the time of a card be over, unless somebody decides at the same moment."""
+        """Let the time of a card be over, unless an approver decides at the same moment."""
         async with _open_transaction(self.fleet.config.database) as transaction:
             query = select(actions).where(actions.c.request == card, actions.c.expires > 0).with_for_update()
             row = (await transaction.execute(query)).first()

@@ -89,7 +89,7 @@ class Fleet:
 
     @property
     def posts(self) -> list[Post]:
-        """All that was posted, oldest first. Only what is new is read: somebody looks all the time."""
+        """All that was posted, oldest first. Only what is new is read: this is polled all the time."""
         file = Path(self.config.posts)
         if file.exists():
             with file.open("rb") as lines:
@@ -145,7 +145,7 @@ class Fleet:
             await asyncio.sleep(0.05)
 
     async def press(self) -> None:
-        """Press each Confirm that is shown, as whom it is shown to; again after a trouble of the moment."""
+        """Press each Confirm that is shown, as the user who sees it; again after a trouble of the moment."""
         while True:
             newest = {post["key"]: post for post in self.posts}
             for post in newest.values():
@@ -194,7 +194,7 @@ class FleetFactory:
     ) -> AsyncIterator[Fleet]:
         """So many replicas on a database and on a cluster where these apps run.
 
-        Somebody presses each Confirm, unless the test decides by itself (`confirmed` is False).
+        Each Confirm is pressed, unless the test decides by itself (`confirmed` is False).
         """
         folder = self.folder
         async with AsyncExitStack() as stack:

@@ -46,7 +46,7 @@ _DIE_WITH_PARENT: Final = 1  # PR_SET_PDEATHSIG: also a frozen one does not outl
 class ReplicaConfig:
     """What a replica is given. `posts` is the file that all append to, `log` its standard error; times in seconds.
 
-    `slack` is the address of a Web API: with it the whole bot runs behind its door to Slack, and `posts` stays empty.
+    `slack` is the address of a Web API: with it the whole bot runs behind its Slack front end, and `posts` stays empty.
     """
 
     database: str
@@ -71,7 +71,7 @@ class Crash:
 
 
 class FilePoster:
-    """The door's way out: each post is a line that is on the disk before it counts."""
+    """The front end's poster: each post is a line that is on the disk before it counts."""
 
     def __init__(self, path: Path) -> None:
         self._file = os.open(path, os.O_WRONLY | os.O_APPEND | os.O_CREAT, 0o600)
@@ -242,7 +242,7 @@ def _build_slack_settings(config: ReplicaConfig) -> Mapping[str, Any]:
 
 
 async def run_replica(connection: socket.socket) -> None:
-    """One replica, from its first line (its `ReplicaConfig`) until the connection ends, or somebody ends it."""
+    """One replica, from its first line (its `ReplicaConfig`) until the connection ends, or it is stopped."""
     reader, writer = await asyncio.open_unix_connection(sock=connection)
     control = ControlConnection(reader, writer)
     config = ReplicaConfig(**json.loads(await reader.readline()))

@@ -37,7 +37,7 @@ def generate_commands(rng: Random, apps: Sequence[str]) -> Iterator[tuple[str, s
 
 
 def generate_gated_commands(rng: Random, apps: Sequence[str]) -> Iterator[tuple[str, str]]:
-    """Without end, as `wishes`: most wait for somebody, some break the glass, a few ask what waits."""
+    """Without end, as `generate_commands`: most need approval, some break the glass, a few ask what waits."""
     version = 100
     while True:
         version += 1

@@ -1,6 +1,6 @@
 """What replicas leave behind, compared: inbox, ledger, audit, outbox, posts, and the cluster's own audit log.
 
-`unfinished` is what is still to come, `disagreements` is what must never be.
+`find_unfinished` yields what is still to come, `find_inconsistencies` what must never be.
 """
 
 import asyncio
@@ -31,7 +31,7 @@ _ENDINGS: Final = frozenset(state.value.upper() for state in ActionState if stat
 _NEVER_WRITTEN: Final = frozenset(
     {ActionState.REFUSED, ActionState.DENIED, ActionState.CANCELLED, ActionState.EXPIRED, ActionState.STALE}
 )
-_RETRY_KIND: Final = "NOT NOW"  # the cluster did not answer whoever would have approved: any number of times
+_RETRY_KIND: Final = "NOT NOW"  # the cluster did not answer for the approver: any number of times
 _READ_COMMANDS: Final = ("status", "approvals")  # their answers may speak of what is still to come
 _WRITES: Final = frozenset({"create", "update", "patch", "delete"})
 
@@ -69,7 +69,7 @@ async def read_records(database: str) -> Records:
 
 
 async def wait_until_quiet(fleet: Fleet, within: float = ENDS_WITHIN, *, undecided: bool = False) -> Records:
-    """`settled`, when everything that is still to be asked has been, too."""
+    """`wait_until_settled`, when everything that is still to be asked has been, too."""
 
     def list_unacknowledged() -> list[str]:
         return [f"{fleet.unacknowledged} requests that nobody acknowledged"] if fleet.unacknowledged else []

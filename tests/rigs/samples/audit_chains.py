@@ -1,4 +1,4 @@
-"""Audits for tests: records, the chain over them, checkpoints of it, and the ways in which somebody tampers."""
+"""Audits for tests: records, the chain over them, checkpoints of it, and the ways to tamper with them."""
 
 import random
 from collections.abc import Callable, Iterable, Sequence
@@ -86,7 +86,7 @@ def delete_records(entries: list[AuditEntry], rng: random.Random) -> list[AuditE
 
 
 def insert_record(entries: list[AuditEntry], rng: random.Random) -> list[AuditEntry]:
-    """A record more, with a hash that somebody computed; those behind it count on."""
+    """A record more, with a forged hash; those behind it count on."""
     at = rng.randrange(len(entries))
     new = make_record(rng.randrange(1000), detail="I was always here")
     before = entries[at - 1].hash if at else GENESIS
@@ -115,7 +115,7 @@ def truncate_chain(entries: list[AuditEntry], rng: random.Random) -> list[AuditE
 def with_rebuilt_chain(
     tamper: Callable[[list[AuditEntry], random.Random], list[AuditEntry]],
 ) -> Callable[..., list[AuditEntry]]:
-    """The same by somebody who knows how the chain is made, and makes all of it again."""
+    """The same by a forger who knows how the chain is made, and makes all of it again."""
     return lambda entries, rng: build_chain([entry.record for entry in tamper(entries, rng)])
 
 

@@ -61,7 +61,7 @@ def is_too_long(blocks: Sequence[object]) -> bool:
 
 
 def iter_texts(value: object) -> Iterator[str]:
-    """Every string in a piece of JSON that somebody could see, values of buttons and identifiers left out."""
+    """Every string in a piece of JSON that a user could see, values of buttons and identifiers left out."""
     if isinstance(value, str):
         yield value
     elif isinstance(value, Mapping):

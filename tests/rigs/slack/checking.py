@@ -1,6 +1,6 @@
 """Building blocks for validating JSON as Slack does: allowed properties, lengths and counts, with error paths.
 
-The grammar that the Block Kit checks (`block_kit`, `block_elements`, `build_rich_text`, `view_kit`) are written in.
+The grammar that the Block Kit checks (`block_kit`, `block_elements`, `rich_text`, `view_kit`) are written in.
 """
 
 from __future__ import annotations

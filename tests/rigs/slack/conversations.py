@@ -85,7 +85,7 @@ class Conversations:
             raise SlackRefusal(error)
 
     def resolve_for_open(self, args: Json) -> Conversation:
-        """Whom the app may write to. Raises Refusal."""
+        """The user that the app may write to. Raises Refusal."""
         user = str(args.get("users") or "")
         person = self._installation.workspace.person(user)
         if person is None:

@@ -29,7 +29,7 @@ EVENTS: Final = frozenset(
 
 @dataclass(frozen=True, slots=True, eq=False)
 class _Expected:
-    """A payload that somebody waits for. `intercepted`: it is theirs, and does not go to the app."""
+    """A payload that a test waits for. `intercepted`: it is theirs, and does not go to the app."""
 
     matches: Callable[[EnvelopeKind, Json], bool]
     copies: int

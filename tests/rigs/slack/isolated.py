@@ -2,7 +2,7 @@
 
 The program listens on every interface of the machine and cannot be told otherwise, and it checks no token. So it gets
 a machine without interfaces: `unshare` starts this file in an empty namespace, where only the loopback of that
-namespace exists. A Unix socket is a file and belongs to no namespace: whoever may enter its folder may connect.
+namespace exists. A Unix socket is a file and belongs to no namespace: access to its folder is enough to connect.
 
 A program of its own (`python isolated.py PROGRAM CONFIG FOLDER`), with the standard library alone. It writes `ready`
 when the socket listens. It ends when its standard input does, with the local Slack, and removes the folder.
@@ -94,7 +94,7 @@ async def _main(program: str, config: str, folder: Path) -> None:
             writer.close()
 
     server = await asyncio.start_unix_server(handle_connection, folder / SOCKET_NAME)
-    print(READY, flush=True)  # noqa: T201 - it is what whoever started this program waits for
+    print(READY, flush=True)  # noqa: T201 - the parent process waits for this line
     stdin = asyncio.StreamReader()
     await asyncio.get_running_loop().connect_read_pipe(lambda: asyncio.StreamReaderProtocol(stdin), sys.stdin)
     ends = (asyncio.ensure_future(stdin.read()), asyncio.ensure_future(_drain(slack.stdout)))
@@ -105,7 +105,7 @@ async def _main(program: str, config: str, folder: Path) -> None:
     with suppress(TimeoutError):
         async with asyncio.timeout(_STOPS_WITHIN):
             await slack.wait()
-    shutil.rmtree(folder, ignore_errors=True)  # whoever started us may have ended without a word
+    shutil.rmtree(folder, ignore_errors=True)  # the parent process may have ended without a word
     raise SystemExit(0)
 
 

@@ -16,7 +16,7 @@ from yarl import URL
 _TIMEOUT: Final = aiohttp.ClientTimeout(total=30)
 _LOG_LINE_PREFIX: Final = '{"t":"log"'
 _CONNECTIONS: Final = 64
-"""At once; the rest waits. The other end of the door has so many files open as well, and twice."""
+"""At once; the rest waits. The other end of the socket has so many files open as well, and twice."""
 _MAX_MESSAGE_BYTES: Final = 64 * 1024 * 1024
 
 

@@ -37,7 +37,7 @@ def local_slack(workspace: Workspace) -> Iterator[LocalSlack]:
     It blocks: call it outside of a loop, or in a thread.
     """
     program = fetch_binary()
-    folder = Path(tempfile.mkdtemp(prefix="slack-rig-"))  # for its owner alone, and with it the door
+    folder = Path(tempfile.mkdtemp(prefix="slack-rig-"))  # for its owner alone, and with it the socket
     try:
         config = folder / "config.json"
         config.write_text(json.dumps(workspace.config()))
@@ -55,7 +55,7 @@ def local_slack(workspace: Workspace) -> Iterator[LocalSlack]:
                 stdin=subprocess.PIPE,
                 stdout=subprocess.PIPE,
                 stderr=errors,
-                start_new_session=True,  # Ctrl-C is for whoever started it
+                start_new_session=True,  # Ctrl-C is for the parent process
             )
         try:
             _wait_until_ready(process, error_log)

@@ -1,6 +1,6 @@
 """The third-party Slack as a program: one exact version from npm, checked, and kept in a folder outside the repository.
 
-`find_obstacle` says in one sentence why there is none on this machine; `binary` brings it.
+`find_obstacle` says in one sentence why there is none on this machine; `fetch_binary` fetches it.
 """
 
 from __future__ import annotations

@@ -35,7 +35,7 @@ FAST_PINGS = Heartbeat(ping_interval=0.4, idle_timeout=30.0)
 
 @dataclass
 class RecordingBackend:
-    """The bot behind the door: it keeps what it accepted, once each, and may be away."""
+    """The bot behind the receiver: it keeps what it accepted, once each, and may be away."""
 
     requests: dict[str, Request] = field(default_factory=dict)
     buttons: dict[str, Button] = field(default_factory=dict)
@@ -90,7 +90,7 @@ class RecordingBackend:
 
 @dataclass
 class ReceiverRig:
-    """Everything of a door; `at` is its address, where it is an HTTP one."""
+    """All parts of a receiver; `at` is its address, where it is an HTTP one."""
 
     backend: RecordingBackend
     receiver: SlackReceiver
@@ -103,7 +103,7 @@ class ReceiverRig:
 
 
 class Transport(Protocol):
-    """How Slack reaches the door: `receive_by_sockets`, `receive_by_http`."""
+    """How Slack reaches the receiver: `receive_by_sockets`, `receive_by_http`."""
 
     def __call__(
         self, slack: SlackRig, backend: RecordingBackend | None = None
@@ -114,7 +114,7 @@ class Transport(Protocol):
 async def receive_by_sockets(
     slack: SlackRig, backend: RecordingBackend | None = None, *, count: int = 2, pulse: Heartbeat = FAST_PINGS
 ) -> AsyncIterator[ReceiverRig]:
-    """A door with sockets, all of them open."""
+    """A receiver with sockets, all of them open."""
     async with _build_receiver(slack, backend or RecordingBackend()) as parts:
         metrics = parts.metrics
         sockets = SocketPool(
@@ -140,7 +140,7 @@ async def receive_by_sockets(
 
 @asynccontextmanager
 async def receive_by_http(slack: SlackRig, backend: RecordingBackend | None = None) -> AsyncIterator[ReceiverRig]:
-    """A door that signed requests come to; the rig delivers there."""
+    """A receiver that signed requests come to; the rig delivers there."""
     async with _build_receiver(slack, backend or RecordingBackend()) as parts:
         requests = SignedRequestHandler(parts.listeners, Verifier(SIGNING_SECRET), SystemClock(), parts.metrics)
         async with serve_http(requests, "127.0.0.1", 0) as address:

@@ -1,6 +1,6 @@
 """What Slack received and made of it: calls, messages with their edits, files, forms, homes; and waiting for it.
 
-The messages, views and homes are those of the local Slack, as it tells whoever looks at its page; so they are what
+The messages, views and homes are those of the local Slack, as its page shows them; so they are what
 people would see, whichever way they came (a method, a response URL, an acknowledgement).
 """
 
@@ -189,7 +189,7 @@ class SlackRecord:
         return next(messages, None)
 
     def iter_all_texts(self) -> Iterator[str]:
-        """Every string that ever came from the bot, for whoever looks for what must not be there."""
+        """Every string that ever came from the bot, for tests that look for leaks."""
         for method_call in self.calls:
             yield f"{method_call.method} {json.dumps(method_call.args, ensure_ascii=False)}"
         yield from self.other_payloads

@@ -1,4 +1,4 @@
-"""What Slack accepts inside of `build_rich_text`, in a block or in the cell of a table."""
+"""What Slack accepts inside of `rich_text`, in a block or in the cell of a table."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
 """A Slack for tests and for the demo in a browser: a third-party local Slack, and in front of it what it lacks.
 
 `async with slack_rig() as rig:` works anywhere; in pytest the fixture `slack` (`rigs.slack.around_pytest`) gives one.
-An app finds it at `rig.api_url`, with the tokens of `rigs.slack.workspace`. What people do is `rig.hands`, what Slack
+An app finds it at `rig.api_url`, with the tokens of `rigs.slack.workspace`. What people do is `rig.users`, what Slack
 received is `rig.record`, what a test may change is `rig.installation`, how payloads travel is `rig.sockets` (the
 default), `rig.deliver_to` and `rig.deliveries`.
 

@@ -1,4 +1,4 @@
-"""What Slack hands out for a short while: trigger ids (3 s, once) and response URLs (30 minutes, five uses)."""
+"""What Slack issues for a short while: trigger ids (3 s, once) and response URLs (30 minutes, five uses)."""
 
 from __future__ import annotations
 

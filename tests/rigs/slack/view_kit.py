@@ -1,4 +1,4 @@
-"""What Slack accepts as a view, a form (modal) or somebody's App Home, and what its client lets a person submit."""
+"""What Slack accepts as a view, a form (modal) or a user's App Home, and what its client lets a person submit."""
 
 from __future__ import annotations
 
@@ -44,7 +44,7 @@ def _is_input(block: object) -> bool:
 
 
 def build_form_state(view: Json, answers: Json) -> Json:
-    """The form's `state.values` after somebody filled in `answers`, by action_id, as Slack's client lets one.
+    """The form's `state.values` after a user filled in `answers`, by action_id, as Slack's client lets one.
 
     A text, or the value (for several: the values) of what is chosen. AssertionError where the client would not let it
     go: a needed field is empty, too short or too long, or there is no such field or choice.

@@ -20,7 +20,7 @@ Guest: TypeAlias = Literal["", "multi-channel", "single-channel"]
 
 @dataclass(frozen=True, slots=True)
 class Person:
-    """Somebody whom users.info knows. `team` is the home workspace, where that is another than ours."""
+    """A user that users.info knows. `team` is the home workspace, where that is another than ours."""
 
     id: str
     name: str
@@ -207,4 +207,4 @@ WORKSPACE: Final = Workspace(
     (SHOP, OPS, PRIVATE, UNINVITED, HIDDEN, SHARED),
     (SRE, DEVELOPERS),
 )
-"""Everybody and everything that a test of the door needs; the names of the demo's people are its people."""
+"""Everybody and everything that a test of the Slack front end needs; the names of the demo's people are its people."""
