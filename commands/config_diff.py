@@ -15,7 +15,7 @@ from bot.core.errors import NotFound
 from bot.core.json_values import JsonValue, split_path
 from bot.core.ledger import ActionRecord
 from bot.core.listing import ROWS
-from bot.core.masking import collect_secrets, hidden, redact_value, remove_secrets
+from bot.core.masking import collect_secrets, redact, redact_value, remove_secrets
 from bot.core.reply import Diff, DiffSign, Note, Part, Reply, Table, Tone
 from bot.core.resolving.source_place import resolve_source_place
 from bot.core.rights import FIND
@@ -76,7 +76,7 @@ def _build_diff_lines(path: str, before: JsonValue, after: JsonValue) -> Iterato
     key = str(split_path(path)[-1])
     for sign, side in ((DiffSign.GONE, before), (DiffSign.NEW, after)):
         if isinstance(side, Mapping):
-            yield from ((sign, line) for line in hidden(str(side.get("text") or "")).splitlines() if line)
+            yield from ((sign, line) for line in redact(str(side.get("text") or "")).splitlines() if line)
         elif side is not None:
             yield sign, f"{key}: {redact_value(key, str(side))}"
 

@@ -9,7 +9,7 @@ from bot.core.command import Context, get, list_, query
 from bot.core.command_words import Keywords, Synonyms
 from bot.core.errors import Ambiguous, Choice, NotFound, Refused
 from bot.core.listing import pluralize
-from bot.core.masking import hidden
+from bot.core.masking import redact
 from bot.core.objects.jobs import list_job_pods
 from bot.core.objects.log_lines import keep_newest_lines
 from bot.core.parsing.object_args import PodRef
@@ -90,7 +90,7 @@ async def logs(ctx: Context, args: LogsArgs) -> Reply:
             place=str(ctx.place),
         )
     log = log.rstrip("\n")
-    redacted = hidden(log)
+    redacted = redact(log)
     log_text = _fit_message(redacted)
     count = log_text.count("\n") + 1
     code = Code(log_text, cut=_explain_cut(args, count, redacted.count("\n") + 1))

@@ -18,7 +18,7 @@ from bot.core.diagnosis.rollout_snapshot import RolloutSnapshot, inspect_rollout
 from bot.core.json_values import get_text
 from bot.core.ledger import ActionRecord, AuditQuery
 from bot.core.listing import pluralize
-from bot.core.masking import hidden, redact_line
+from bot.core.masking import redact, redact_line
 from bot.core.objects.diff import parse_diffs
 from bot.core.objects.edit_summary import explain_edit
 from bot.core.objects.lookup import PermittedReads
@@ -285,7 +285,7 @@ def _build_row(ctx: Context, change: _BotChange | _ExternalChange) -> tuple[str,
                 format_age(action.ran_at, ctx.now),
                 who,
                 f"{ctx.prefix} {line}",
-                hidden(f"{break_glass_text}{result}"),
+                redact(f"{break_glass_text}{result}"),
             )
         case _ExternalChange(_, edit, description):
             when = format_age(edit.at, ctx.now) if edit.at else ""

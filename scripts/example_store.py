@@ -15,7 +15,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Final
 
-from rigs.databases.stores import opened
+from rigs.databases.stores import open_test_store
 from rigs.fakes.store_values import ALICE, BOB, MYAPP, NOW, SHOP, action, message, record, request
 
 from bot.core import locks
@@ -73,7 +73,7 @@ async def fill_store(store: Store) -> None:
 
 
 async def _write_database(path: Path) -> None:
-    async with opened(f"sqlite:///{path}") as store:
+    async with open_test_store(f"sqlite:///{path}") as store:
         await fill_store(store)
 
 

@@ -14,7 +14,7 @@ from typing import Final, TypeAlias
 
 from rigs.samples.digests import build_app_down_report, build_week_report, render_digest_text
 from rigs.samples.incidents import make_open_and_resolved_replies
-from rigs.slack.samples import CARD, FAILED, PODS, PROGRESS, VERDICT
+from rigs.slack.samples import CARD, FAILED, PODS, PROGRESS, ROLLOUT_REPLY
 
 from bot.slack.render.render import render
 
@@ -23,7 +23,7 @@ Block: TypeAlias = Mapping[str, Value]
 
 PICTURES: Final = {
     "approval": lambda: (CARD,),
-    "rollout": lambda: (PROGRESS, VERDICT),
+    "rollout": lambda: (PROGRESS, ROLLOUT_REPLY),
     "stuck": lambda: (FAILED,),
     "pods": lambda: (PODS,),
     "digest": lambda: (render_digest_text(build_app_down_report()),),
@@ -153,7 +153,7 @@ def _render_chart(block: Block) -> str:
     chart = block["chart"]
     if not isinstance(chart, Mapping) or chart["type"] != "bar":
         raise ValueError("this preview draws bars alone")
-    series = {str(one["name"]): _list_objects(one, "data") for one in _list_objects(chart, "series")}
+    series = {str(entry["name"]): _list_objects(entry, "data") for entry in _list_objects(chart, "series")}
     highest = max(int(str(point["value"])) for points in series.values() for point in points) or 1
     columns = [
         "".join(f'<i style="height:{90 * int(str(point["value"])) // highest}px"></i>' for point in points)

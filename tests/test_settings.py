@@ -13,22 +13,22 @@ EXAMPLE = (Path(__file__).parents[1] / ".env.example").read_text()
 
 
 @pytest.fixture(autouse=True)
-def an_empty_folder_and_environment(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def empty_environment(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
     for field in Settings.model_fields:
         monkeypatch.delenv(PREFIX + field.upper(), raising=False)
 
 
 def test_the_example_lists_every_setting_with_its_comment_and_default() -> None:
-    listed = re.findall(r"^# (.+)\n# (STEERSMAN_\w+)=(.*)$", EXAMPLE, re.MULTILINE)
+    documented_settings = re.findall(r"^# (.+)\n# (STEERSMAN_\w+)=(.*)$", EXAMPLE, re.MULTILINE)
 
     fields = Settings.model_fields
-    assert listed == [
-        (field.description, PREFIX + name.upper(), written(field.default)) for name, field in fields.items()
+    assert documented_settings == [
+        (field.description, PREFIX + name.upper(), format_default(field.default)) for name, field in fields.items()
     ]
 
 
-def written(default: object) -> str:
+def format_default(default: object) -> str:
     """A default as a person writes it."""
     if isinstance(default, SecretStr):
         return default.get_secret_value()

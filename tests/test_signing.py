@@ -18,14 +18,14 @@ from bot import signing
 from bot.core.errors import UsageError
 
 
-def key_pair(folder: Path, name: str = "key.pem") -> tuple[Path, Path]:
+def create_key_pair(folder: Path, name: str = "key.pem") -> tuple[Path, Path]:
     private, public = folder / name, folder / f"{name}.pub"
     public.write_text(signing.create_key(private))
     return private, public
 
 
 def test_a_new_key_is_its_owners_alone_and_prints_its_public_half(tmp_path: Path) -> None:
-    private, public = key_pair(tmp_path)
+    private, public = create_key_pair(tmp_path)
 
     assert stat.S_IMODE(private.stat().st_mode) == 0o600
     assert public.read_text().startswith("-----BEGIN PUBLIC KEY-----")
@@ -33,7 +33,7 @@ def test_a_new_key_is_its_owners_alone_and_prints_its_public_half(tmp_path: Path
 
 
 def test_a_key_is_never_overwritten(tmp_path: Path) -> None:
-    private, _ = key_pair(tmp_path)
+    private, _ = create_key_pair(tmp_path)
     before = private.read_bytes()
 
     with pytest.raises(UsageError, match="exists, and a key is never overwritten"):
@@ -48,8 +48,8 @@ def test_missing_folder_gives_a_clear_error(tmp_path: Path) -> None:
 
 
 def test_signature_verifies_only_with_its_own_key(tmp_path: Path) -> None:
-    private, public = key_pair(tmp_path)
-    _, others = key_pair(tmp_path, "other.pem")
+    private, public = create_key_pair(tmp_path)
+    _, others = create_key_pair(tmp_path, "other.pem")
     signature = signing.load_signer(private)(b"statement")
 
     assert signing.load_signature_checker([public])(b"statement", signature)
@@ -62,13 +62,13 @@ def test_signature_verifies_only_with_its_own_key(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("junk", ["", "zz", "00", "00" * 64, "ü"])
 def test_junk_is_no_signature(tmp_path: Path, junk: str) -> None:
-    _, public = key_pair(tmp_path)
+    _, public = create_key_pair(tmp_path)
 
     assert not signing.load_signature_checker([public])(b"statement", junk)
 
 
 def test_files_that_are_no_keys_are_refused_by_name(tmp_path: Path) -> None:
-    private, public = key_pair(tmp_path)
+    private, public = create_key_pair(tmp_path)
     curve = tmp_path / "curve.pem"
     curve.write_bytes(
         generate_private_key(SECP256R1()).private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption())

@@ -121,7 +121,7 @@ async def _check_slack(settings: Settings, policy: Policy | None, clock: Clock) 
         yield _check_clock(clock.now() - token_info.slack_time)
     if policy is None:
         return
-    async with open_slack_api(keys.bot_token, timeout=_SLACK_TIMEOUT, base_url=settings.slack_api_url) as api:
+    async with open_slack_api(keys.bot_token, time_limit=_SLACK_TIMEOUT, base_url=settings.slack_api_url) as api:
         for missing in await find_missing(settings, token_info, (), api, policy):
             yield CheckResult(CheckStatus.NOTE, "without", missing)
         for channel in dict.fromkeys(rule.channel for rule in policy.channels):

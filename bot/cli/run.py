@@ -141,7 +141,7 @@ async def start_bot(
         probes_url = await enter(serve_probes(settings.listen_host, settings.health_port, readiness, registry))
         replies = {_parse_origin(settings.slack_api_url), "https://hooks.slack.com"}
         api = await enter(
-            open_slack_api(keys.bot_token, timeout=lease / 3, base_url=settings.slack_api_url, reply_origins=replies)
+            open_slack_api(keys.bot_token, time_limit=lease / 3, base_url=settings.slack_api_url, reply_origins=replies)
         )
         check_channel = partial(find_channel_problem, api)
         service = await enter(

@@ -86,7 +86,7 @@ class Chat:
             case Quit():
                 return False
             case SwitchUser(person):
-                self.session.speaker = person
+                self.session.current_person = person
             case TypedCommand() | ButtonPress():
                 step = self._get_tour_step()
                 is_tour_step = step is not None and console_input == self.session.parse_line(f"@{step.by} {step.line}")
@@ -202,7 +202,7 @@ class Chat:
         """Go to a tour step and switch to its speaker; after the last step, end the tour."""
         self._step_index = index
         if (step := self._get_tour_step()) is not None:
-            self.session.speaker = step.by
+            self.session.current_person = step.by
         elif self.tour_steps:
             self.session.output.print_note(f"\n{self.farewell}", "dim")
 
@@ -215,17 +215,17 @@ class Chat:
         """Return the prompt: the speaker and, while the input is empty, a hint that Enter runs the tour's next step."""
         if len(self.session.setup.people) == 1:
             return FormattedText([("bold", "▸ ")])
-        step, speaker = self._get_tour_step(), f"@{self.session.speaker}"
-        if step is not None and step.by == self.session.speaker and not self._prompt.default_buffer.text:
-            return FormattedText([("bold", speaker), ("", " · Press Enter to run ▸ ")])
-        return FormattedText([("bold", f"{speaker} ▸ ")])
+        step, current_person = self._get_tour_step(), f"@{self.session.current_person}"
+        if step is not None and step.by == self.session.current_person and not self._prompt.default_buffer.text:
+            return FormattedText([("bold", current_person), ("", " · Press Enter to run ▸ ")])
+        return FormattedText([("bold", f"{current_person} ▸ ")])
 
     def _build_placeholder(self) -> FormattedText:
         """What Enter would run."""
         step = self._get_tour_step()
         if step is None:
             return FormattedText([])
-        other = "" if step.by == self.session.speaker else f"Enter, as @{step.by}: "
+        other = "" if step.by == self.session.current_person else f"Enter, as @{step.by}: "
         return FormattedText([("ansibrightblack", f"{other}{step.line}")])
 
     def _build_key_bindings(self) -> KeyBindings:
@@ -235,8 +235,8 @@ class Chat:
 
         @keys.add("tab", filter=empty & Condition(lambda: len(people) > 1))
         def _(event: KeyPressEvent) -> None:
-            index = people.index(self.session.speaker) if self.session.speaker in people else -1
-            self.session.speaker = people[(index + 1) % len(people)]
+            index = people.index(self.session.current_person) if self.session.current_person in people else -1
+            self.session.current_person = people[(index + 1) % len(people)]
             event.app.invalidate()
 
         @keys.add(Keys.BracketedPaste)
@@ -246,7 +246,7 @@ class Chat:
         @keys.add("enter", filter=empty & Condition(lambda: self._get_tour_step() is not None))
         def _(event: KeyPressEvent) -> None:
             if (step := self._get_tour_step()) is not None:
-                self.session.speaker = step.by
+                self.session.current_person = step.by
                 event.current_buffer.text = step.line
                 event.current_buffer.validate_and_handle()
 

@@ -30,7 +30,7 @@ async def run_script(session: Session, lines: AsyncIterator[str], *, needs_confi
             case Quit():
                 return
             case SwitchUser(person):
-                session.speaker = person
+                session.current_person = person
                 continue
             case ButtonPress(by, word, form_text):
                 button = session.output.find_button(word)

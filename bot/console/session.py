@@ -71,14 +71,14 @@ ConsoleInput = TypedCommand | ButtonPress | SwitchUser | Quit
 
 
 class Session:
-    """Understands lines and sends them. `speaker` is who the next line is from."""
+    """Understands lines and sends them. `current_person` is who the next line is from."""
 
     def __init__(
         self, backend: ChatBackend, output: TerminalOutput, setup: ChatSetup, new_id: Callable[[], str]
     ) -> None:
         self.output = output
         self.setup = setup
-        self.speaker = setup.people[0]
+        self.current_person = setup.people[0]
         self._backend = backend
         self._new_id = new_id
 
@@ -87,7 +87,7 @@ class Session:
 
         A command may have its prefix, or not.
         """
-        by, text = self.speaker, line.strip(_BLANKS)
+        by, text = self.current_person, line.strip(_BLANKS)
         if text.startswith("@") and len(self.setup.people) > 1:
             name, _, rest = text[1:].partition(" ")
             if name and name != "steersman":

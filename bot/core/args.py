@@ -287,3 +287,7 @@ class AppArgs(PlaceArgs):
     """For commands about one app or workload, found before the command runs: `ctx.app`."""
 
     app: Annotated[AppRef, Arg(help="app, or deploy/…, sts/…, ds/…", metavar="app")]
+
+
+# Former names, which command files may import.
+Where = TypedPlace

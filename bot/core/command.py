@@ -391,13 +391,13 @@ class CommandRegistry:
     @classmethod
     def of(cls, package: ModuleType) -> "CommandRegistry":
         """The command values of every module in a package."""
-        found: dict[int, Command] = {}
+        commands_by_id: dict[int, Command] = {}
         for info in pkgutil.iter_modules(package.__path__):
             module = importlib.import_module(f"{package.__name__}.{info.name}")
             for value in vars(module).values():
                 if isinstance(value, Query | Action | Decision):
-                    found[id(value)] = value
-        return cls(sorted(found.values(), key=lambda command: command.name))
+                    commands_by_id[id(value)] = value
+        return cls(sorted(commands_by_id.values(), key=lambda command: command.name))
 
     def __iter__(self) -> Iterator[Command]:
         """Each command once, by name."""
@@ -412,5 +412,8 @@ class CommandRegistry:
         return tuple(self._by_name)
 
 
+# Former names, which command files may import.
+Ruling = Permission
+TakeBack = PlanUndo
+Verdict = DecisionKind
 Registry = CommandRegistry
-"""The former name, which command files may import."""

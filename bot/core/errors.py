@@ -158,3 +158,8 @@ class BudgetExhausted(TooManyRequests):
 
 class Expired(Unavailable):
     """410 Gone: the resourceVersion of a list or watch is too old; list again."""
+
+
+# Former names, which command files may import.
+Judge = RefusedBy
+Late = DeadlinePassed

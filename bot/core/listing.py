@@ -62,3 +62,9 @@ def qualified_name(kind: ServedKind) -> str:
 def pluralize(count: int, noun: str, plural: str = "") -> str:
     """`1 pod`, `3 pods`, `2 ingresses`."""
     return f"{count} {noun if count == 1 else plural or f'{noun}s'}"
+
+
+# Former names, which command files may import.
+shown = visible_columns
+spoken = qualified_name
+counted = pluralize

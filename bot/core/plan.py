@@ -88,7 +88,7 @@ class Absent:
 class Unchanged:
     """The object must still be this one (uid), and these fields must still hold what the plan was decided from.
 
-    `fields` are paths as `pick` reads them. Neither resourceVersion nor generation is among them: an HPA or a
+    `fields` are paths as `get_path` reads them. Neither resourceVersion nor generation is among them: an HPA or a
     flapping pod must not stop a plan, another edit of the same fields must.
     """
 
@@ -167,7 +167,7 @@ class FollowTarget:
 
 @dataclass(frozen=True, slots=True)
 class FieldChange:
-    """One field that a write changes. `path` as `pick` reads it; None = absent."""
+    """One field that a write changes. `path` as `get_path` reads it; None = absent."""
 
     path: str
     before: JsonValue
@@ -232,7 +232,7 @@ class Plan:
     the last good revision and no further: to one that we saw healthy. `mentions` are people to notify of its success.
 
     `previous_values` are the fields that it writes and that no revision keeps (replicas, configuration), with what they
-    hold now: they are stored with the action, and its command's `plan_config_undo` plans from them. An undo sets
+    hold now: they are stored with the action, and its command's `plan_undo` plans from them. An undo sets
     `undoes`. `concerns` are workloads that a change of other objects is about (an autoscaler's): their history tells of
     it.
     """
@@ -306,3 +306,13 @@ def _canonicalize_step(step: Change) -> object:
         step.patch_type.value if step.patch_type else None,
         expects,
     ]
+
+
+# Former names, which command files may import.
+digest = compute_digest
+pick = get_path
+Same = Unchanged
+OURS = INTERNAL_API_VERSION
+Followed = FollowTarget
+TakenBack = UndoInfo
+same = expect_unchanged

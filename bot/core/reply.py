@@ -235,3 +235,7 @@ class Reply:
 def fields(items: Iterable[tuple[str, str | None]]) -> Fields:
     """Fields without the empty ones."""
     return Fields(tuple((label, value) for label, value in items if value))
+
+
+# Former names, which command files may import.
+Sign = DiffSign

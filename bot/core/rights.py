@@ -169,3 +169,9 @@ async def explain_unlisted_kinds(
         refused_by=RefusedBy.CLUSTER,
         hint=f"The people who run {reader.cluster} can grant it: {rights} {where}.",
     )
+
+
+# Former names, which command files may import.
+of_no_namespace = is_cluster_scoped
+named_needs = list_required_rights
+for_whom = describe_who_may_decide

@@ -111,7 +111,7 @@ class SampleStore(SamplesReader, Protocol):
         ...
 
 
-class _NoSamples:
+class _NoSamples(SamplesReader):
     async def list_hours(self, cluster: str, since: datetime) -> tuple[SampledHour, ...]:
         return ()
 

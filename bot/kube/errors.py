@@ -24,7 +24,7 @@ from bot.core.errors import (
     TooManyRequests,
     Unavailable,
 )
-from bot.core.masking import hidden
+from bot.core.masking import redact
 from bot.core.people import Identity
 from bot.core.plan import Place
 from bot.core.text.sanitize import to_one_line
@@ -73,7 +73,7 @@ _LONGEST_WAIT = 600.0
 
 def sanitize_text(text: str, limit: int = 400) -> str:
     """Make external text safe for our messages: one line of printable characters, with secrets redacted."""
-    return to_one_line(hidden(text), limit)
+    return to_one_line(redact(text), limit)
 
 
 def translate_response(

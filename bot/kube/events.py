@@ -8,7 +8,7 @@ from typing import Final
 
 import msgspec
 
-from bot.core.masking import hidden
+from bot.core.masking import redact
 from bot.core.pod import Event
 from bot.kube.meta import Meta
 from bot.kube.namespaces import fetch_all_namespaces
@@ -49,7 +49,7 @@ class _Event(msgspec.Struct, rename="camel", gc=False):
         """`last` is chosen as `kubectl events` does: writers of events.k8s.io leave lastTimestamp null."""
         series = self.series or _Series()
         last = series.last_observed_time or self.last_timestamp or self.event_time or self.metadata.created
-        message = hidden(self.message.strip())
+        message = redact(self.message.strip())
         return Event(
             kind=self.involved_object.kind,
             name=self.involved_object.name,

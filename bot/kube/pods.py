@@ -11,7 +11,7 @@ import msgspec
 
 from bot.core.diagnosis.faults import trim_message
 from bot.core.errors import Invalid, NotFound, Refused, SteersmanError
-from bot.core.masking import hidden
+from bot.core.masking import redact
 from bot.core.objects.log_lines import keep_newest_lines
 from bot.core.objects.revisions import TEMPLATE_HASH
 from bot.core.pod import ContainerState, LogRequest, Pod, Terminated, Waiting
@@ -195,7 +195,7 @@ def _translate_log_error(error: Invalid, request: LogRequest) -> SteersmanError:
 def decode_pod(raw: RawPod, *, compact: bool = False) -> Pod:
     """Return a pod as a value. A `compact` one takes about a kilobyte; strings that many pods have are shared."""
     meta, spec, status = raw.metadata, raw.spec, raw.status
-    clean_message = _shorten_and_redact if compact else hidden
+    clean_message = _shorten_and_redact if compact else redact
     conditions = {condition.type: condition for condition in status.conditions or []}
     ready, scheduled, disruption = (
         conditions.get(name) or Condition() for name in ("Ready", "PodScheduled", "DisruptionTarget")
@@ -238,7 +238,7 @@ def decode_pod(raw: RawPod, *, compact: bool = False) -> Pod:
 
 
 def _shorten_and_redact(message: str) -> str:
-    return hidden(trim_message(message)) if message else ""
+    return redact(trim_message(message)) if message else ""
 
 
 def _find_app(meta: Meta) -> tuple[str, str]:

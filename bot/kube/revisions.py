@@ -8,7 +8,7 @@ from typing import Any, Final
 import msgspec
 
 from bot.core.errors import Unavailable
-from bot.core.masking import hidden
+from bot.core.masking import redact
 from bot.core.workload import Revision, Workload
 from bot.kube.meta import Meta
 from bot.kube.read_client import ReadClient
@@ -70,7 +70,7 @@ def _convert_revision(workload: Workload, manifest: dict[str, Any]) -> Revision 
             uid=meta.uid,
             created=meta.created,
             containers=replica_set.spec.template.containers,
-            change_cause=hidden((meta.annotations or {}).get(_CAUSE, "")),
+            change_cause=redact((meta.annotations or {}).get(_CAUSE, "")),
             annotations=meta.annotations or {},
             payload=manifest["spec"]["template"],
             replicas=replica_set.status.replicas,
@@ -86,7 +86,7 @@ def _convert_revision(workload: Workload, manifest: dict[str, Any]) -> Revision 
         uid=meta.uid,
         created=meta.created,
         containers=controlled.data.spec.template.containers,
-        change_cause=hidden((meta.annotations or {}).get(_CAUSE, "")),
+        change_cause=redact((meta.annotations or {}).get(_CAUSE, "")),
         annotations=meta.annotations or {},
         payload=manifest.get("data") or {},
     )

@@ -7,7 +7,7 @@ import msgspec
 
 from bot.core.cluster import ServerTable, TableColumn
 from bot.core.errors import Expired
-from bot.core.masking import hidden
+from bot.core.masking import redact
 from bot.core.text.sanitize import to_one_line
 from bot.kube.meta import ListMeta, Meta
 from bot.kube.read_client import PAGE_SIZE, ReadClient
@@ -93,10 +93,10 @@ def _format_cell(cell: object) -> str:
         case bool():
             return "true" if cell else "false"
         case str():
-            return to_one_line(hidden(cell), _LONGEST_CELL)
+            return to_one_line(redact(cell), _LONGEST_CELL)
         case int():
             return str(cell)
         case float():
             return f"{cell:g}"
         case _:
-            return to_one_line(hidden(msgspec.json.encode(cell).decode()), _LONGEST_CELL)
+            return to_one_line(redact(msgspec.json.encode(cell).decode()), _LONGEST_CELL)

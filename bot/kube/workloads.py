@@ -12,7 +12,7 @@ import msgspec
 from bot.core.cluster import Gone
 from bot.core.errors import Unavailable
 from bot.core.json_values import JsonValue
-from bot.core.masking import hidden
+from bot.core.masking import redact
 from bot.core.plan import ObjectRef, Place
 from bot.core.unread import report_unread
 from bot.core.workload import Autoscaler, Condition, Edit, Revision, Strategy, Workload, WorkloadKind, WorkloadStatus
@@ -59,7 +59,7 @@ class _Condition(msgspec.Struct, rename="camel", gc=False):
     last_transition_time: datetime | None = None
 
     def to_condition(self) -> Condition:
-        return Condition(self.type, self.status, self.reason, hidden(self.message), self.last_transition_time)
+        return Condition(self.type, self.status, self.reason, redact(self.message), self.last_transition_time)
 
 
 class _Status(msgspec.Struct, rename="camel", gc=False):

@@ -201,9 +201,18 @@ async def open_service(
         await stack.enter_async_context(run_periodically(jobs, report_bug))
         await stack.enter_async_context(run_in_background(partial(digests.sample_forever, lease)))
         watch = partial(
-            watch_for_alerts, store, registry, clusters, front_end_directory, lambda: directory.policy, clock
+            watch_for_alerts,
+            store,
+            registry,
+            clusters,
+            front_end_directory,
+            lambda: directory.policy,
+            clock,
+            lease=lease,
+            wake_outbox=sender.wake,
+            check_channel=check_channel,
+            record_event=monitor.record_event,
         )
-        watch = partial(watch, lease=lease, said=sender.wake, objection=check_channel, notice=monitor.record_event)
         await stack.enter_async_context(run_in_background(watch))
         yield Service(
             pipeline,

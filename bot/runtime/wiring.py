@@ -23,7 +23,7 @@ import commands
 from bot.core.command import CommandRegistry
 from bot.core.errors import NotFound, SteersmanError
 from bot.core.following.rollout_watcher import FollowLimits
-from bot.core.masking import hidden
+from bot.core.masking import redact
 from bot.core.people import Directory
 from bot.core.plan import Place
 from bot.core.policy.engine import Policy
@@ -243,4 +243,4 @@ def wrap_json_printer(settings: Settings, print_line: Callable[[str], None]) -> 
 
 def _redact_log_event(_logger: object, _method: str, event: EventDict) -> EventDict:
     """Redact anything that looks like a secret from a log line, including tracebacks."""
-    return {key: hidden(value) if isinstance(value, str) else value for key, value in event.items()}
+    return {key: redact(value) if isinstance(value, str) else value for key, value in event.items()}

@@ -125,16 +125,16 @@ class SlackApi:
 
 @asynccontextmanager
 async def open_slack_api(
-    token: str, *, timeout: timedelta, base_url: str = API_URL, reply_origins: Collection[str] = (_REPLY_ORIGIN,)
+    token: str, *, time_limit: timedelta, base_url: str = API_URL, reply_origins: Collection[str] = (_REPLY_ORIGIN,)
 ) -> AsyncIterator[SlackApi]:
-    """Open a client with this bot token. Each call ends within `timeout`, or twice that if it is retried.
+    """Open a client with this bot token. Each call ends within `time_limit`, or twice that if it is retried.
 
     A proxy of the environment is used, and NO_PROXY is honoured.
     """
     # If the logger has no level, the SDK logs every message and ticket.
     logger = logging.getLogger("steersman.slack")
     logger.setLevel(logging.WARNING)
-    client_timeout = aiohttp.ClientTimeout(total=timeout.total_seconds())
+    client_timeout = aiohttp.ClientTimeout(total=time_limit.total_seconds())
     async with aiohttp.ClientSession(
         timeout=client_timeout, trust_env=True, cookie_jar=aiohttp.DummyCookieJar()
     ) as session:

@@ -9,7 +9,7 @@ from sqlalchemy import Row, func, or_, select, update
 
 from bot.core.alerts.incident import AlertState
 from bot.core.alerts.settings import Setting, SettingEnvelope, StoredSetting, apply_setting_write, get_expiry
-from bot.core.alerts.store import is_visible_in_channel
+from bot.core.alerts.store import AlertStore, is_visible_in_channel
 from bot.core.codec import dumps
 from bot.core.errors import Superseded
 from bot.core.outbox import Message
@@ -21,7 +21,7 @@ from bot.store.tables import alert_messages, alert_settings, alert_states, from_
 _ALREADY_ENDED: Final = 1  # long ago; 0 is never
 
 
-class SqlAlertStore:
+class SqlAlertStore(AlertStore):
     """`bot.core.alerts.store.AlertStore` on a database."""
 
     def __init__(self, database: Database) -> None:

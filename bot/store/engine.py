@@ -76,13 +76,13 @@ async def open_store(
     clock: Clock,
     readonly: bool = False,
     shared: bool = False,
-    timeout: timedelta = timedelta(seconds=10),
+    time_limit: timedelta = timedelta(seconds=10),
     on_commit: Callable[[CommitEvent], None] = lambda _: None,
 ) -> AsyncIterator[Store]:
     """Open the database at an address, made and brought to the newest schema where it needs to be.
 
     `owner` names this process and no other, past ones included; `lease` is how long it may be silent before others take
-    its work up; without `outbox` (a console) the messages of a step are not kept. `timeout` is the deadline of each
+    its work up; without `outbox` (a console) the messages of a step are not kept. `time_limit` is the deadline of each
     transaction. `readonly` changes nothing and takes no lock. `shared` lets several processes of one machine use a
     SQLite file, as they always may a PostgreSQL. `on_commit` is told what this process committed. Raises
     StoreUnavailable with a hint.
@@ -110,13 +110,13 @@ async def open_store(
             case "postgresql" | "postgres":
                 hosts = address.host or " or ".join(address.normalized_query.get("host", ())) or "this machine"
                 name = f"{address.database or ''} on {hosts}".strip()
-                engine = postgres.create_engine(address, readonly=readonly, timeout=timeout)
+                engine = postgres.create_engine(address, readonly=readonly, timeout=time_limit)
             case other:
                 raise StoreUnavailable(
                     f"Steersman keeps things in SQLite or PostgreSQL, not in {other}.", hint=_URL_HINT
                 )
         try:
-            database = Database(engine, name, owner, lease, timeout, clock, write_queue, on_commit)
+            database = Database(engine, name, owner, lease, time_limit, clock, write_queue, on_commit)
             migration_note = ""
             if readonly:
                 await schema.check_version(database)

@@ -22,6 +22,7 @@ from bot.core.ledger import (
     ActionState,
     AuditQuery,
     AuditRecord,
+    Ledger,
     RevisionRecord,
     can_transition,
 )
@@ -45,7 +46,7 @@ _NEWEST_CHANGES: Final = (
 )
 
 
-class SqlLedger:
+class SqlLedger(Ledger):
     """`bot.core.ledger.Ledger` on a database. `stores_messages` tells whether messages are kept for a front end.
 
     In every transaction rows are locked in one order (action, request, message, the audit's head), so that two never

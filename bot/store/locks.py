@@ -8,13 +8,13 @@ from typing import Any
 from sqlalchemy import Row, or_, select, update
 
 from bot.core.codec import dumps
-from bot.core.locks import ChangeLock, StoredLock, apply_write, get_lock_id
+from bot.core.locks import ChangeLock, LockStore, StoredLock, apply_write, get_lock_id
 from bot.core.plan import StateWrite
 from bot.store.database import Database
 from bot.store.tables import from_micros, locks, to_micros
 
 
-class SqlLockStore:
+class SqlLockStore(LockStore):
     """`bot.core.locks.LockStore` on a database. One that cannot be read is an error, never ignored."""
 
     def __init__(self, database: Database) -> None:

@@ -5,12 +5,12 @@ from datetime import datetime
 from sqlalchemy import select
 
 from bot.core.codec import dumps
-from bot.core.samples import SampledHour
+from bot.core.samples import SampledHour, SampleStore
 from bot.store.database import Database
 from bot.store.tables import samples, to_micros
 
 
-class SqlSampleStore:
+class SqlSampleStore(SampleStore):
     """`bot.core.samples.SampleStore` on a database."""
 
     def __init__(self, database: Database) -> None:

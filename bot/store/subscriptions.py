@@ -11,7 +11,7 @@ from bot.core.codec import dumps
 from bot.core.errors import Superseded
 from bot.core.outbox import Message
 from bot.core.plan import StateWrite
-from bot.core.schedules.subscriptions import Pause, Slot, StoredSubscription, Subscription, apply_write
+from bot.core.schedules.subscriptions import Pause, Slot, StoredSubscription, Subscription, Subscriptions, apply_write
 from bot.store import outbox
 from bot.store.database import Database
 from bot.store.tables import LEASE_FREE, from_micros, slots, subscriptions, to_micros
@@ -20,7 +20,7 @@ _CLAIMED: Final = "claimed"
 _POSTED: Final = "posted"
 
 
-class SqlSubscriptions:
+class SqlSubscriptions(Subscriptions):
     """`bot.core.schedules.subscriptions.Subscriptions` on a database.
 
     Every transaction locks the subscription first, then the slot, then messages, so that two never wait for each other.

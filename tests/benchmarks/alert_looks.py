@@ -15,7 +15,7 @@ from datetime import UTC, datetime
 from typing import Final
 
 import psutil
-from benchmarks.full_list import Ticks
+from benchmarks.full_list import LoopMonitor
 
 from bot.core.alerts.observation import observe
 from bot.core.cluster import NamespaceScope
@@ -35,30 +35,30 @@ async def _measure(kubeconfig: str) -> None:
     reader = clusters.get_reader("dev", OBSERVER_IDENTITY, everywhere)
     observe(await read_snapshot(reader, "shop"), datetime.now(UTC))
     gc.collect()
-    ticks = Ticks()
+    ticks = LoopMonitor()
     ticking = asyncio.create_task(ticks.run())
     watched = clusters.create_pod_watch("dev", OBSERVER_IDENTITY, everywhere)
     async with aclosing(watched.iter_updates()) as news:
-        async for one in news:
-            if isinstance(one, PodsSynced):
+        async for watch_event in news:
+            if isinstance(watch_event, PodsSynced):
                 break
         began = time.perf_counter()
         for _ in range(_LOOKS):
-            seen = await read_snapshot(reader, None, tuple(watched.pods.values()))
-            await asyncio.to_thread(observe, seen, datetime.now(UTC))
+            snapshot = await read_snapshot(reader, None, tuple(watched.pods.values()))
+            await asyncio.to_thread(observe, snapshot, datetime.now(UTC))
         took = (time.perf_counter() - began) / _LOOKS
         ticking.cancel()
         gc.collect()
         after = psutil.Process().memory_info().rss
     await clusters.close()
-    found = {
+    measurements = {
         "pods": len(watched.pods),
         "seconds": took,
         "megabytes": (after - ticks.before) / 2**20,
         "most": (ticks.most - ticks.before) / 2**20,
         "blocked": ticks.blocked,
     }
-    print(json.dumps(found))  # noqa: T201 - its answer
+    print(json.dumps(measurements))  # noqa: T201 - its answer
 
 
 if __name__ == "__main__":

@@ -6,8 +6,8 @@ from collections.abc import AsyncIterator
 from itertools import cycle, islice
 from typing import Final
 
-from benchmarks.chats import Typist
-from benchmarks.figures import Figure, Unit, percentile, spread
+from benchmarks.chats import TimedUser
+from benchmarks.figures import Figure, Unit, compute_percentile, format_spread
 
 from bot.cli.chat import open_demo_pipeline
 from bot.core.reply import Tone
@@ -36,11 +36,11 @@ class _Completions:
     async def watch(self) -> None:
         async for event in self._events:
             meta = event.object["metadata"]
-            if (meta["namespace"], meta["name"]) == ("shop", self._name) and complete(event.object):
+            if (meta["namespace"], meta["name"]) == ("shop", self._name) and is_rollout_complete(event.object):
                 self.at.setdefault(meta["generation"], time.perf_counter())
 
 
-def complete(deployment: Json) -> bool:
+def is_rollout_complete(deployment: Json) -> bool:
     """As `kubectl rollout status` decides it (k8s.io/kubectl/pkg/polymorphichelpers/rollout_status.go)."""
     meta, status, wanted = deployment["metadata"], deployment.get("status", {}), deployment["spec"]["replicas"]
     counts = [status.get(name, 0) for name in ("replicas", "updatedReplicas", "availableReplicas")]
@@ -49,17 +49,17 @@ def complete(deployment: Json) -> bool:
 
 async def measure() -> AsyncIterator[Figure]:
     async with open_demo_pipeline(Settings.model_construct(), FAST) as (pipeline, world):
-        alice = Typist(pipeline)
+        alice = TimedUser(pipeline)
         for line in READS:
-            await alice.types(line)
-        reads = [(await alice.types(line)).first for line in islice(cycle(READS), READ_COUNT)]
+            await alice.send_line(line)
+        reads = [(await alice.send_line(line)).first for line in islice(cycle(READS), READ_COUNT)]
         store = world.clusters["dev"].store
         completions = _Completions(store, "myapp")
         watching = asyncio.create_task(completions.watch())
         plans, verdicts = [], []
         try:
             for number in range(2, DEPLOY_COUNT + 2):
-                heard = await alice.types(f"deploy myapp v{number}")
+                heard = await alice.send_line(f"deploy myapp v{number}")
                 if heard.reply.tone is not Tone.GOOD:
                     raise AssertionError(f"deploy v{number} ended with: {heard.reply.headline}")
                 plans.append(heard.first)
@@ -72,24 +72,24 @@ async def measure() -> AsyncIterator[Figure]:
     yield Figure(
         "Enter → first visible message of a read, p95",
         Unit.SECONDS,
-        percentile(reads, 95),
+        compute_percentile(reads, 95),
         1.0,
-        f"{len(reads)} reads; {spread(reads, unit)}",
+        f"{len(reads)} reads; {format_spread(reads, unit)}",
         _SERVER,
     )
     yield Figure(
         "Enter → first visible message of a plan with preview, p95",
         Unit.SECONDS,
-        percentile(plans, 95),
+        compute_percentile(plans, 95),
         1.0,
-        f"{len(plans)} deploys; {spread(plans, unit)}",
+        f"{len(plans)} deploys; {format_spread(plans, unit)}",
         _SERVER,
     )
     yield Figure(
         "rollout complete in the API → verdict said, p95",
         Unit.SECONDS,
-        percentile(verdicts, 95),
+        compute_percentile(verdicts, 95),
         None,
-        f"{len(verdicts)} rollouts; {spread(verdicts, unit)}",
+        f"{len(verdicts)} rollouts; {format_spread(verdicts, unit)}",
         _SERVER,
     )

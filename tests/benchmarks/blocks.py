@@ -5,7 +5,7 @@ from collections.abc import AsyncIterator
 from itertools import cycle, islice
 from typing import Final
 
-from benchmarks.figures import Figure, Unit, percentile, spread
+from benchmarks.figures import Figure, Unit, compute_percentile, format_spread
 from rigs.slack.samples import SAMPLES
 
 from bot.core.listing import ROWS
@@ -29,4 +29,6 @@ async def measure() -> AsyncIterator[Figure]:
         taken.append(time.thread_time() - began)
     unit = Unit.MILLISECONDS
     note = "In processor time; a table of fifty rows and a log that does not fit (its file included) are among them."
-    yield Figure("reply → blocks for Slack, p99", unit, percentile(taken, 99), 0.003, spread(taken, unit), note)
+    yield Figure(
+        "reply → blocks for Slack, p99", unit, compute_percentile(taken, 99), 0.003, format_spread(taken, unit), note
+    )

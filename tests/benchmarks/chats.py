@@ -10,7 +10,7 @@ from tempfile import TemporaryDirectory
 from unittest.mock import patch
 
 from rigs.bots.chat import as_text
-from rigs.pipelines import open_pipeline
+from rigs.bots.pipelines import open_pipeline
 
 from bot.cli.chat import open_local_store
 from bot.core.inbox import Request
@@ -24,7 +24,7 @@ from bot.kube.transport import Transport
 
 
 @dataclass(slots=True)
-class Heard:
+class TimedReplies:
     """The answers to one line, each with the second (of `time.perf_counter`) at which it came."""
 
     began: float
@@ -48,17 +48,17 @@ class Heard:
         return self.messages[-1][1]
 
 
-class Typist:
+class TimedUser:
     """alice, who types and looks at the clock."""
 
     def __init__(self, pipeline: Pipeline) -> None:
         self._pipeline = pipeline
         self._numbers = count(1)
 
-    async def types(self, line: str) -> Heard:
+    async def send_line(self, line: str) -> TimedReplies:
         """Raises AssertionError for an answer that is a failure: its time would say nothing."""
         key = f"r{next(self._numbers)}"
-        heard = Heard(time.perf_counter())
+        heard = TimedReplies(time.perf_counter())
         await self._pipeline.handle(Request(key, "alice", CHANNEL, line), heard)
         await self._pipeline.wait_until_settled(key)
         if heard.reply.tone is Tone.BAD:
@@ -67,7 +67,7 @@ class Typist:
 
 
 @asynccontextmanager
-async def connected(kubeconfig: Path, *clusters: str) -> AsyncIterator[Typist]:
+async def connect_user(kubeconfig: Path, *clusters: str) -> AsyncIterator[TimedUser]:
     """The bot on some contexts of a kubeconfig, which is the bot's own: it speaks for alice."""
     policy = build_demo_policy()
     sources = {name: Kubeconfig(str(kubeconfig), name) for name in clusters}
@@ -76,21 +76,21 @@ async def connected(kubeconfig: Path, *clusters: str) -> AsyncIterator[Typist]:
             open_local_store(Path(folder) / "bench.db") as store,
             open_pipeline(sources, PolicyDirectory(policy), store.services) as pipeline,
         ):
-            yield Typist(pipeline)
+            yield TimedUser(pipeline)
 
 
 @contextmanager
-def traffic() -> Iterator[list[int]]:
+def record_response_sizes() -> Iterator[list[int]]:
     """Collect the size of each answer that a cluster sends, in bytes and uncompressed. Watches are left out."""
     sizes: list[int] = []
     send = Transport.send
 
-    async def counted(transport, request, identity):
+    async def send_and_record(transport, request, identity):
         at = len(sizes)
         sizes.append(0)  # a refused request counts too
         response = await send(transport, request, identity)
         sizes[at] = len(response.body)
         return response
 
-    with patch.object(Transport, "send", counted):
+    with patch.object(Transport, "send", send_and_record):
         yield sizes

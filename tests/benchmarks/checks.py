@@ -10,9 +10,9 @@ from pathlib import Path
 from typing import Final
 
 import psutil
-from benchmarks.chats import connected
+from benchmarks.chats import connect_user
 from benchmarks.figures import Figure, Unit
-from benchmarks.server import APPS, ROOT, environment, serving
+from benchmarks.server import APPS, ROOT, make_child_environment, run_server
 
 from bot.runtime.wiring import run_in_background
 
@@ -20,14 +20,14 @@ ROUNDS: Final = 5
 
 
 async def measure() -> AsyncIterator[Figure]:
-    async with serving("apps", "1") as folder:
+    async with run_server("apps", "1") as folder:
         child = await asyncio.create_subprocess_exec(
             sys.executable,
             "-m",
             "benchmarks.checks",
             folder / "bot",
             cwd=ROOT,
-            env=environment(),
+            env=make_child_environment(),
             stdout=asyncio.subprocess.PIPE,
         )
         seconds, processor, megabytes = json.loads((await child.communicate())[0])
@@ -36,7 +36,7 @@ async def measure() -> AsyncIterator[Figure]:
     yield Figure(f"{what}: more memory", Unit.MEGABYTES, megabytes, 50, f"the peak of {ROUNDS} checks")
 
 
-async def _checked(kubeconfig: Path) -> tuple[float, float, float]:
+async def _measure_check(kubeconfig: Path) -> tuple[float, float, float]:
     sizes, walls = [], []
 
     async def weigh() -> None:
@@ -44,16 +44,16 @@ async def _checked(kubeconfig: Path) -> tuple[float, float, float]:
             sizes.append(psutil.Process().memory_info().rss)
             await asyncio.sleep(0.02)
 
-    async with connected(kubeconfig, "dev") as alice:
-        await alice.types("apps")
+    async with connect_user(kubeconfig, "dev") as alice:
+        await alice.send_line("apps")
         began = time.process_time()
         async with run_in_background(weigh):
             for _ in range(ROUNDS):
-                heard = await alice.types("check in crowd-00")
+                heard = await alice.send_line("check in crowd-00")
                 walls.append(heard.last)
     assert f"({APPS} objects)" in str(heard.reply), heard.reply
     return statistics.median(walls), (time.process_time() - began) / ROUNDS, (max(sizes) - sizes[0]) / 2**20
 
 
 if __name__ == "__main__":
-    print(json.dumps(asyncio.run(_checked(Path(sys.argv[1])))))  # noqa: T201 - its answer
+    print(json.dumps(asyncio.run(_measure_check(Path(sys.argv[1])))))  # noqa: T201 - its answer

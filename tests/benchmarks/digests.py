@@ -9,9 +9,9 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Final
 
-from benchmarks.chats import connected, traffic
+from benchmarks.chats import connect_user, record_response_sizes
 from benchmarks.figures import Figure, Unit
-from benchmarks.server import APPS, serving
+from benchmarks.server import APPS, run_server
 from rigs.clusters.health import build_snapshot
 from rigs.samples.digests import build_large_report
 
@@ -26,20 +26,20 @@ _SERVER: Final = "The server is the embedded one, in Python and in a process of 
 
 
 async def measure() -> AsyncIterator[Figure]:
-    for figure in await _digest():
+    for figure in await _measure_digest():
         yield figure
-    yield await _day_of_samples()
+    yield await _measure_day_of_samples()
 
 
-async def _day_of_samples() -> Figure:
+async def _measure_day_of_samples() -> Figure:
     """Sample a cluster with 500 workloads, 20 of them broken, every five minutes of a day."""
     cluster = build_large_report()
-    seen = build_snapshot(cluster.objects)
+    snapshot = build_snapshot(cluster.objects)
     hour: SampledHour | None = None
     with TemporaryDirectory() as folder:
         file = Path(folder) / "steersman.db"
 
-        async def kept(hours: Iterable[SampledHour]) -> int:
+        async def measure_stored_size(hours: Iterable[SampledHour]) -> int:
             async with open_store(
                 f"sqlite:///{file}", owner="bench", lease=HOUR, outbox=False, clock=SystemClock()
             ) as store:
@@ -47,10 +47,10 @@ async def _day_of_samples() -> Figure:
                     await store.samples.save_hour(hour)
             return file.stat().st_size
 
-        empty = await kept(())
+        empty = await measure_stored_size(())
         day: dict[datetime, SampledHour] = {}
         for number in range(DAY // SAMPLE_INTERVAL):
-            if hour := add_sample(hour, seen, cluster.now + number * SAMPLE_INTERVAL):
+            if hour := add_sample(hour, snapshot, cluster.now + number * SAMPLE_INTERVAL):
                 day[hour.hour] = hour
         # Only the newest hour keeps what the next sample is compared with.
         past = [
@@ -58,18 +58,18 @@ async def _day_of_samples() -> Figure:
             for sampled_hour in day.values()
             if sampled_hour is not hour
         ]
-        size = await kept([*past, *([hour] if hour else [])]) - empty
+        size = await measure_stored_size([*past, *([hour] if hour else [])]) - empty
     detail = f"{len(day)} rows, kept for {SAMPLE_RETENTION.days} days"
     return Figure("a day of samples of 500 workloads in the database", Unit.KILOBYTES, size / 1024, None, detail)
 
 
-async def _digest() -> list[Figure]:
+async def _measure_digest() -> list[Figure]:
     walls, own, counts = [], [], []
-    async with serving("apps", str(NAMESPACES)) as folder, connected(folder / "bot", "dev") as alice:
+    async with run_server("apps", str(NAMESPACES)) as folder, connect_user(folder / "bot", "dev") as alice:
         for _ in range(ROUNDS + 1):
             processor = time.process_time()
-            with traffic() as sizes:
-                heard = await alice.types("digest -A")
+            with record_response_sizes() as sizes:
+                heard = await alice.send_line("digest -A")
             walls.append(heard.last)
             own.append(time.process_time() - processor)
             counts.append(len(sizes))

@@ -50,29 +50,29 @@ class Figure:
         return self.what, budget, measured, self.verdict, self.detail
 
 
-def percentile(values: Sequence[float], percent: int) -> float:
+def compute_percentile(values: Sequence[float], percent: int) -> float:
     """The smallest value that is not exceeded by `percent` of them (nearest rank)."""
     ordered = sorted(values)
     return ordered[min(len(ordered) - 1, -(-len(ordered) * percent // 100) - 1)]
 
 
-def spread(values: Sequence[float], unit: Unit) -> str:
+def format_spread(values: Sequence[float], unit: Unit) -> str:
     """Median and worst, for the detail column."""
     return f"median {unit.show(statistics.median(values))}, worst {unit.show(max(values))}"
 
 
-def progress(line: str) -> None:
+def print_progress(line: str) -> None:
     print(line, file=sys.stderr, flush=True)  # noqa: T201 - a program that prints
 
 
-def markdown(head: Sequence[str], rows: Iterable[Sequence[str]]) -> str:
+def format_markdown_table(head: Sequence[str], rows: Iterable[Sequence[str]]) -> str:
     return "\n".join(f"| {' | '.join(row)} |" for row in (head, ["---"] * len(head), *rows))
 
 
-def report(figures: Sequence[Figure]) -> str:
+def format_report(figures: Sequence[Figure]) -> str:
     """Return the table, then the notes that it refers to."""
     notes = list(dict.fromkeys(figure.note for figure in figures if figure.note))
     marks = {note: f" ({number})" for number, note in enumerate(notes, 1)}
     rows = [(figure.what + marks.get(figure.note, ""), *figure.cells[1:]) for figure in figures]
     below = "\n".join(f"{number}. {note}" for number, note in enumerate(notes, 1))
-    return f"{markdown(('what', 'budget', 'measured', '', 'detail'), rows)}\n\n{below}".rstrip()
+    return f"{format_markdown_table(('what', 'budget', 'measured', '', 'detail'), rows)}\n\n{below}".rstrip()

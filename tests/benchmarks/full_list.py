@@ -26,7 +26,7 @@ AT_ONCE: Final = 4
 _TICK: Final = 0.002
 
 
-class Ticks:
+class LoopMonitor:
     """A task that wants to run every two milliseconds, and sees what kept it from that and how large the process is.
 
     `blocked` is processor time of this thread: on a machine that others use too, the clock on the wall (`late`) also
@@ -48,15 +48,17 @@ class Ticks:
             self.most = max(self.most, self._process.memory_info().rss)
 
 
-async def _all_pods(reader: Reader) -> list[Pod]:
+async def _list_all_pods(reader: Reader) -> list[Pod]:
     seats = asyncio.Semaphore(AT_ONCE)
 
-    async def one(namespace: str) -> tuple[Pod, ...]:
+    async def list_namespace_pods(namespace: str) -> tuple[Pod, ...]:
         async with seats:
             return await reader.pods.list(namespace)
 
-    found = await asyncio.gather(*(one(namespace) for namespace in await reader.list_namespaces()))
-    return [pod for some in found for pod in some]
+    pods_by_namespace = await asyncio.gather(
+        *(list_namespace_pods(namespace) for namespace in await reader.list_namespaces())
+    )
+    return [pod for some in pods_by_namespace for pod in some]
 
 
 async def _measure(kubeconfig: str) -> None:
@@ -65,10 +67,10 @@ async def _measure(kubeconfig: str) -> None:
     reader = clusters.get_reader("dev", Impersonated("alice", alice.groups["dev"]), NamespaceScope(("*",)))
     await reader.pods.list("shop")
     gc.collect()
-    ticks = Ticks()
+    ticks = LoopMonitor()
     ticking = asyncio.create_task(ticks.run())
     began = time.perf_counter()
-    pods = await _all_pods(reader)
+    pods = await _list_all_pods(reader)
     took = time.perf_counter() - began
     ticking.cancel()
     await clusters.close()

@@ -6,9 +6,18 @@ from collections.abc import Mapping, Sequence
 from itertools import pairwise
 from typing import Final
 
-from benchmarks.chats import Typist, connected, traffic
-from benchmarks.figures import markdown, progress
-from benchmarks.real_cluster import CLUSTER, NAMESPACE, calm, crowd, logins, make_apps, make_events, real_cluster
+from benchmarks.chats import TimedUser, connect_user, record_response_sizes
+from benchmarks.figures import format_markdown_table, print_progress
+from benchmarks.real_cluster import (
+    CLUSTER,
+    NAMESPACE,
+    create_running_pods,
+    make_apps,
+    make_events,
+    run_real_cluster,
+    wait_until_idle,
+    write_kubeconfigs,
+)
 from rigs.controlplane.programs import find_binaries
 
 ROUNDS: Final = 5
@@ -32,35 +41,37 @@ async def measure() -> str:
     if find_binaries() is None:
         return "Growth is not measured: the real control plane is not built (make controlplane)."
     events, pods = {}, {}
-    async with real_cluster() as cluster:
+    async with run_real_cluster() as cluster:
         await cluster.seed_myapp()
         await make_apps(cluster.api, (NAMESPACE,), APPS, revisions=10)
-        async with connected(logins(cluster.at, cluster.folder / "logins") / "bot", CLUSTER) as alice:
+        async with connect_user(write_kubeconfigs(cluster.at, cluster.folder / "logins") / "bot", CLUSTER) as alice:
             for there, wanted in pairwise((0, *EVENTS)):
                 await make_events(cluster.api, there, wanted - there)
-                events[f"{wanted:,} events"] = await _column(alice, AMONG_EVENTS)
+                events[f"{wanted:,} events"] = await _measure_column(alice, AMONG_EVENTS)
             for there, wanted in pairwise((0, *PODS)):
-                await crowd(cluster.api, (NAMESPACE,), there, wanted - there)
-                pods[f"{wanted:,} pods"] = await _column(alice, AMONG_PODS)
-    return f"{_table(AMONG_EVENTS, events)}\n\n{_table(AMONG_PODS, pods)}"
+                await create_running_pods(cluster.api, (NAMESPACE,), there, wanted - there)
+                pods[f"{wanted:,} pods"] = await _measure_column(alice, AMONG_PODS)
+    return f"{_format_table(AMONG_EVENTS, events)}\n\n{_format_table(AMONG_PODS, pods)}"
 
 
-async def _column(alice: Typist, lines: Sequence[str]) -> list[str]:
-    await calm()
-    return [await _cost(alice, line) for line in lines]
+async def _measure_column(alice: TimedUser, lines: Sequence[str]) -> list[str]:
+    await wait_until_idle()
+    return [await _measure_cost(alice, line) for line in lines]
 
 
-async def _cost(alice: Typist, line: str) -> str:
+async def _measure_cost(alice: TimedUser, line: str) -> str:
     """Return the time to the answer, the bot's own processor time, and what it read."""
-    await alice.types(line)
-    with traffic() as sizes:
+    await alice.send_line(line)
+    with record_response_sizes() as sizes:
         before = time.process_time()
-        wall = statistics.median([(await alice.types(line)).last for _ in range(ROUNDS)])
+        wall = statistics.median([(await alice.send_line(line)).last for _ in range(ROUNDS)])
         own = (time.process_time() - before) / ROUNDS
     cost = f"{wall * 1000:,.0f} ({own * 1000:,.0f}) ms, {sum(sizes) / ROUNDS / 1024:,.0f} kB in {len(sizes) // ROUNDS}"
-    progress(f"growth: `{line}` {cost}")
+    print_progress(f"growth: `{line}` {cost}")
     return cost
 
 
-def _table(lines: Sequence[str], columns: Mapping[str, Sequence[str]]) -> str:
-    return markdown(("command", *columns), zip((f"`{line}`" for line in lines), *columns.values(), strict=True))
+def _format_table(lines: Sequence[str], columns: Mapping[str, Sequence[str]]) -> str:
+    return format_markdown_table(
+        ("command", *columns), zip((f"`{line}`" for line in lines), *columns.values(), strict=True)
+    )

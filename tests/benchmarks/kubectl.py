@@ -13,7 +13,7 @@ _WITHIN = 120.0
 
 
 @dataclass(frozen=True, slots=True)
-class Took:
+class RunTime:
     """Seconds of one run: by the clock on the wall, and of processors (user and system)."""
 
     wall: float
@@ -24,12 +24,12 @@ class Kubectl:
     """One login, with caches of its own in `home`, so that discovery is warm after the first run."""
 
     def __init__(self, kubeconfig: Path, home: Path, binary: str = "") -> None:
-        self.binary = binary or _binary()
+        self.binary = binary or _find_binary()
         self._env = {"PATH": os.environ.get("PATH", ""), "HOME": str(home), "KUBECONFIG": str(kubeconfig)}
 
-    def takes(self, *lines: str) -> Took:
+    def time_command(self, *lines: str) -> RunTime:
         """Run lines one after the other. Raises CalledProcessError where one fails. Blocks: nothing else runs."""
-        before = _children()
+        before = _read_child_cpu_time()
         began = time.perf_counter()
         for line in lines:
             subprocess.run(
@@ -40,27 +40,27 @@ class Kubectl:
                 timeout=_WITHIN,
                 check=True,
             )
-        return Took(time.perf_counter() - began, _children() - before)
+        return RunTime(time.perf_counter() - began, _read_child_cpu_time() - before)
 
     @property
     def version(self) -> str:
-        said = subprocess.run(
+        completed = subprocess.run(
             [self.binary, "version", "--client"], env=self._env, capture_output=True, text=True, timeout=10, check=True
         ).stdout
-        return said.splitlines()[0].removeprefix("Client Version: ")
+        return completed.splitlines()[0].removeprefix("Client Version: ")
 
 
-def here() -> bool:
+def is_installed() -> bool:
     return shutil.which("kubectl") is not None
 
 
-def _binary() -> str:
+def _find_binary() -> str:
     """The machine's kubectl; where that only dispatches to others beside it, the newest of those, which is quicker."""
-    found = Path(shutil.which("kubectl") or "kubectl").resolve()
-    others = {int(path.name.rpartition(".")[2]): path for path in found.parent.glob("kubectl.1.[0-9]*")}
-    return str(others[max(others)] if others else found)
+    executable = Path(shutil.which("kubectl") or "kubectl").resolve()
+    others = {int(path.name.rpartition(".")[2]): path for path in executable.parent.glob("kubectl.1.[0-9]*")}
+    return str(others[max(others)] if others else executable)
 
 
-def _children() -> float:
+def _read_child_cpu_time() -> float:
     used = resource.getrusage(resource.RUSAGE_CHILDREN)
     return used.ru_utime + used.ru_stime

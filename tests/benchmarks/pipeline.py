@@ -6,7 +6,7 @@ from collections.abc import AsyncIterator, Callable
 from itertools import cycle, islice
 from typing import Final
 
-from benchmarks.figures import Figure, Unit, percentile, spread
+from benchmarks.figures import Figure, Unit, compute_percentile, format_spread
 from rich.console import Console
 from rigs.fakes.reading import FakeCluster, make_app_workload, make_event, make_pod, make_reading_bot
 
@@ -28,7 +28,7 @@ LINES: Final = (
 )  # fmt: skip
 
 
-class _Screen:
+class _RenderingConversation:
     """A conversation that draws each reply. `drawing` are the seconds that it has taken."""
 
     def __init__(self, draw: Callable[[Reply], str]) -> None:
@@ -43,7 +43,7 @@ class _Screen:
             raise AssertionError(f"{message.key} was answered with nothing")
 
 
-def _terminal() -> Callable[[Reply], str]:
+def _make_terminal_renderer() -> Callable[[Reply], str]:
     console = Console(file=io.StringIO(), width=100)
 
     def draw(reply: Reply) -> str:
@@ -54,11 +54,11 @@ def _terminal() -> Callable[[Reply], str]:
     return draw
 
 
-def _slack(reply: Reply) -> str:
+def _render_for_slack(reply: Reply) -> str:
     return str(render(reply).to_payload()["text"])
 
 
-def _shelf() -> FakeCluster:
+def _make_cluster() -> FakeCluster:
     apps = [make_app_workload(name) for name in ("myapp", "cart-web", "cart-worker", "search", "mailer", "storefront")]
     pods = [make_pod(f"myapp-fcdc67657-{number:05}") for number in range(3)]
     rows = [(f"myapp-fcdc67657-{number:05}", "1/1", "Running", "0", "3d6h") for number in range(12)]
@@ -79,26 +79,32 @@ def _shelf() -> FakeCluster:
 async def measure() -> AsyncIterator[Figure]:
     what = "text → parsed → authorised → {}, without I/O, p99"
     unit = Unit.MILLISECONDS
-    slack, answered, _ = await _run(_slack)
-    drawn, _, slowest = await _run(_terminal())
+    slack, answered, _ = await _time_lines(_render_for_slack)
+    drawn, _, slowest = await _time_lines(_make_terminal_renderer())
     yield Figure(
-        what.format("answered"), unit, percentile(answered, 99), None, f"{COUNT:,} lines; {spread(answered, unit)}"
+        what.format("answered"),
+        unit,
+        compute_percentile(answered, 99),
+        None,
+        f"{COUNT:,} lines; {format_spread(answered, unit)}",
     )
-    yield Figure(what.format("blocks for Slack"), unit, percentile(slack, 99), 0.003, spread(slack, unit))
+    yield Figure(
+        what.format("blocks for Slack"), unit, compute_percentile(slack, 99), 0.003, format_spread(slack, unit)
+    )
     yield Figure(
         what.format("drawn at a terminal"),
         unit,
-        percentile(drawn, 99),
+        compute_percentile(drawn, 99),
         0.003,
-        f"{spread(drawn, unit)} (`{slowest}`)",
+        f"{format_spread(drawn, unit)} (`{slowest}`)",
         _NOTE,
     )
 
 
-async def _run(draw: Callable[[Reply], str]) -> tuple[list[float], list[float], str]:
+async def _time_lines(draw: Callable[[Reply], str]) -> tuple[list[float], list[float], str]:
     """The seconds of each line with its drawing and without, and the slowest line."""
-    pipeline, screen = make_reading_bot(_shelf()).pipeline, _Screen(draw)
-    whole: list[float] = []
+    pipeline, screen = make_reading_bot(_make_cluster()).pipeline, _RenderingConversation(draw)
+    total_times: list[float] = []
     answered: list[float] = []
     slowest = (0.0, "")
     for number, line in enumerate(islice(cycle(LINES), WARM_UP + COUNT)):
@@ -107,7 +113,7 @@ async def _run(draw: Callable[[Reply], str]) -> tuple[list[float], list[float], 
         await pipeline.handle(Request(f"r{number}", "alice", "shop", line), screen)
         taken = time.thread_time() - began
         if number >= WARM_UP:
-            whole.append(taken)
+            total_times.append(taken)
             answered.append(taken - screen.drawing)
             slowest = max(slowest, (taken, line))
-    return whole, answered, slowest[1]
+    return total_times, answered, slowest[1]

@@ -14,7 +14,7 @@ from contextlib import aclosing
 from typing import Final
 
 import psutil
-from benchmarks.full_list import Ticks
+from benchmarks.full_list import LoopMonitor
 
 from bot.core.cluster import NamespaceScope
 from bot.core.people import KubeconfigUser
@@ -33,12 +33,12 @@ async def _measure(kubeconfig: str) -> None:
     await clusters.get_reader("dev", me, everywhere).pods.list("shop")
     watched = clusters.create_pod_watch("dev", me, everywhere)
     gc.collect()
-    ticks = Ticks()
+    ticks = LoopMonitor()
     ticking = asyncio.create_task(ticks.run())
     began = time.perf_counter()
     async with asyncio.timeout(_WITHIN), aclosing(watched.iter_updates()) as news:
-        async for one in news:
-            if isinstance(one, PodsSynced):
+        async for watch_event in news:
+            if isinstance(watch_event, PodsSynced):
                 break
         took = time.perf_counter() - began
         ticking.cancel()

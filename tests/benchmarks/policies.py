@@ -20,27 +20,27 @@ PEOPLE: Final = 2_400
 
 
 async def measure() -> AsyncIterator[Figure]:
-    few, many = _costs(PEOPLE // 10), _costs(PEOPLE)
+    few, many = _measure_costs(PEOPLE // 10), _measure_costs(PEOPLE)
     for what, seconds in many.items():
         detail = f"{Unit.MILLISECONDS.show(few[what])} with {PEOPLE // 10}"
         yield Figure(f"policy of {PEOPLE:,} people: {what}", Unit.MILLISECONDS, seconds, None, detail)
 
 
-def _costs(people: int) -> dict[str, float]:
+def _measure_costs(people: int) -> dict[str, float]:
     text = make_large_policy(people)
     policy = load_policy(text.encode(), REGISTRY)
     asked = Actor("U0", "person0"), REGISTRY.find("deploy"), Place("dev", "shop"), Risk.CHANGE
     return {
-        "read it": _timed(lambda: load_policy(text.encode(), REGISTRY)),
-        "refuse it, with a misspelt key for each": _timed(
+        "read it": _time_call(lambda: load_policy(text.encode(), REGISTRY)),
+        "refuse it, with a misspelt key for each": _time_call(
             lambda: load_policy(text.replace("user:", "usr:").encode(), REGISTRY)
         ),
-        "refuse a person": _timed(lambda: policy.decide(*asked)),
+        "refuse a person": _time_call(lambda: policy.decide(*asked)),
     }
 
 
-def _timed(work: Callable[[], object]) -> float:
+def _time_call(operation: Callable[[], object]) -> float:
     began = time.thread_time()
     with suppress(BadPolicy):
-        work()
+        operation()
     return time.thread_time() - began

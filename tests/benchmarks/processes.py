@@ -12,8 +12,8 @@ from pathlib import Path
 from typing import Final
 
 import psutil
-from benchmarks.figures import Figure, Unit, spread
-from benchmarks.server import environment, serving
+from benchmarks.figures import Figure, Unit, format_spread
+from benchmarks.server import make_child_environment, run_server
 
 ROUNDS: Final = 3
 STEERSMAN: Final = str(Path(sys.executable).with_name("steersman"))
@@ -27,22 +27,22 @@ class _Process:
     def __init__(self, process: asyncio.subprocess.Process) -> None:
         self._process = process
 
-    async def types(self, line: str) -> None:
+    async def send_line(self, line: str) -> None:
         if self._process.stdin is None:
             raise RuntimeError("the pipe was asked for")
         self._process.stdin.write(f"/k8s {line}\n".encode())
         await self._process.stdin.drain()
 
-    async def answered(self) -> None:
+    async def wait_for_answer(self) -> None:
         """Until the next answer, which begins with its place."""
-        await self._reads(re.compile(rb"dev/"))
+        await self._read_until(re.compile(rb"dev/"))
 
-    async def settled(self) -> None:
+    async def wait_until_settled(self) -> None:
         """Until everything that was typed has ended: a script runs one line after the other."""
-        await self.types("help deploy")
-        await self._reads(re.compile(rb".*/k8s help deploy"))
+        await self.send_line("help deploy")
+        await self._read_until(re.compile(rb".*/k8s help deploy"))
 
-    async def _reads(self, wanted: re.Pattern[bytes]) -> None:
+    async def _read_until(self, wanted: re.Pattern[bytes]) -> None:
         """Until a line that begins like this. Raises AssertionError where the process ends before it comes."""
         if self._process.stdout is None:
             raise RuntimeError("the pipe was asked for")
@@ -53,7 +53,7 @@ class _Process:
         raise AssertionError(f"steersman ended before it said {wanted.pattern!r}")
 
     @property
-    def worked(self) -> float:
+    def cpu_seconds(self) -> float:
         return sum(psutil.Process(self._process.pid).cpu_times()[:2])
 
     @property
@@ -62,11 +62,11 @@ class _Process:
 
 
 @asynccontextmanager
-async def _steersman(home: Path, *arguments: str) -> AsyncIterator[_Process]:
+async def _run_steersman(home: Path, *arguments: str) -> AsyncIterator[_Process]:
     process = await asyncio.create_subprocess_exec(
         STEERSMAN,
         *arguments,
-        env={**environment(), "HOME": str(home)},
+        env={**make_child_environment(), "HOME": str(home)},
         stdin=asyncio.subprocess.PIPE,
         stdout=asyncio.subprocess.PIPE,
     )
@@ -80,48 +80,52 @@ async def _steersman(home: Path, *arguments: str) -> AsyncIterator[_Process]:
 
 
 async def measure() -> AsyncIterator[Figure]:
-    yield _help()
-    async with serving("world") as folder:
+    yield _measure_help()
+    async with run_server("world") as folder:
         console = ("console", "--kubeconfig", str(folder / "alice"), "--context", "dev", "--yes")
-        yield await _start("start to first answer, `steersman console` on one cluster", folder, console, 1.5)
-        yield await _memory("memory of the whole process: `steersman console`", folder, console)
-        yield await _start("start to first answer, `steersman demo` with both clusters", folder, ("demo",), None)
-        yield await _memory("memory of the whole process: `steersman demo` with both clusters", folder, ("demo",))
+        yield await _measure_start("start to first answer, `steersman console` on one cluster", folder, console, 1.5)
+        yield await _measure_memory("memory of the whole process: `steersman console`", folder, console)
+        yield await _measure_start(
+            "start to first answer, `steersman demo` with both clusters", folder, ("demo",), None
+        )
+        yield await _measure_memory(
+            "memory of the whole process: `steersman demo` with both clusters", folder, ("demo",)
+        )
 
 
-def _help() -> Figure:
+def _measure_help() -> Figure:
     taken = []
     for _ in range(ROUNDS + 1):
         began = time.perf_counter()
-        subprocess.run([STEERSMAN, "--help"], env=environment(), capture_output=True, timeout=60, check=True)
+        subprocess.run([STEERSMAN, "--help"], env=make_child_environment(), capture_output=True, timeout=60, check=True)
         taken.append(time.perf_counter() - began)
     # The first run of a new tree writes its bytecode.
     warm = taken[1:]
     what = "`steersman --help`, median"
-    return Figure(what, Unit.SECONDS, statistics.median(warm), 0.2, spread(warm, Unit.MILLISECONDS))
+    return Figure(what, Unit.SECONDS, statistics.median(warm), 0.2, format_spread(warm, Unit.MILLISECONDS))
 
 
-async def _start(what: str, home: Path, arguments: tuple[str, ...], budget: float | None) -> Figure:
+async def _measure_start(what: str, home: Path, arguments: tuple[str, ...], budget: float | None) -> Figure:
     taken = []
     for _ in range(ROUNDS + 1):
         began = time.perf_counter()
-        async with _steersman(home, *arguments) as process:
-            await process.types("pods")
-            await process.answered()
+        async with _run_steersman(home, *arguments) as process:
+            await process.send_line("pods")
+            await process.wait_for_answer()
             taken.append(time.perf_counter() - began)
-            worked = process.worked
+            worked = process.cpu_seconds
     detail = f"{worked:.2f} s of processor time; the very first start, without a database: {taken[0]:.2f} s"
     return Figure(f"{what}, median", Unit.SECONDS, statistics.median(taken[1:]), budget, detail)
 
 
-async def _memory(what: str, home: Path, arguments: tuple[str, ...]) -> Figure:
-    async with _steersman(home, *arguments) as process:
-        await process.types("pods")
-        await process.answered()
+async def _measure_memory(what: str, home: Path, arguments: tuple[str, ...]) -> Figure:
+    async with _run_steersman(home, *arguments) as process:
+        await process.send_line("pods")
+        await process.wait_for_answer()
         fresh = process.megabytes
         for line in _AFTER:
-            await process.types(line)
-        await process.settled()
+            await process.send_line(line)
+        await process.wait_until_settled()
         used = process.megabytes
     detail = f"{fresh:.0f} MB after the first answer, {used:.0f} MB after {len(_AFTER)} more commands"
     return Figure(what, Unit.MEGABYTES, used, 150, detail)

@@ -7,9 +7,9 @@ from tempfile import TemporaryDirectory
 from typing import Final
 
 from benchmarks import kubectl
-from benchmarks.chats import connected
+from benchmarks.chats import connect_user
 from benchmarks.figures import Figure, Unit
-from benchmarks.server import serving
+from benchmarks.server import run_server
 
 ROUNDS: Final = 9
 BUDGET: Final = 0.25
@@ -28,16 +28,16 @@ PAIRS: Final = (
 
 
 async def measure() -> AsyncIterator[Figure]:
-    if not kubectl.here():
+    if not kubectl.is_installed():
         what = "a read command end to end, against kubectl"
         yield Figure(what, Unit.RATIO, None, BUDGET, "there is no kubectl on this machine to compare with")
         return
-    async with serving("world") as folder:
-        async for figure in compared(folder, ("dev", "prod")):
+    async with run_server("world") as folder:
+        async for figure in compare_with_kubectl(folder, ("dev", "prod")):
             yield figure
 
 
-async def compared(
+async def compare_with_kubectl(
     folder: Path,
     clusters: tuple[str, ...],
     binary: str = "",
@@ -47,18 +47,18 @@ async def compared(
     budget: float | None = BUDGET,
 ) -> AsyncIterator[Figure]:
     """The bot and kubectl at the kubeconfigs `bot` and `alice` of a folder; `on` names the cluster in the table."""
-    async with connected(folder / "bot", *clusters) as alice:
+    async with connect_user(folder / "bot", *clusters) as alice:
         with TemporaryDirectory(prefix="steersman-bench-") as home:
             other = kubectl.Kubectl(folder / "alice", Path(home), binary)
             note = f"The bot is connected, kubectl ({other.version}) starts anew. Medians of {ROUNDS}."
-            for line, same in pairs:
-                ours, theirs = [], []
+            for line, kubectl_line in pairs:
+                bot_times, kubectl_times = [], []
                 for _ in range(ROUNDS + 1):
-                    ours.append((await alice.types(line)).last)
-                    theirs.append(other.takes(same).wall)
+                    bot_times.append((await alice.send_line(line)).last)
+                    kubectl_times.append(other.time_command(kubectl_line).wall)
                 # The first round only warms up: connections and decoded workloads here, discovery there.
-                mine, its = statistics.median(ours[1:]), statistics.median(theirs[1:])
+                mine, its = statistics.median(bot_times[1:]), statistics.median(kubectl_times[1:])
                 detail = f"{Unit.MILLISECONDS.show(mine)} against {Unit.MILLISECONDS.show(its)}"
-                detail += f"; the first time {Unit.MILLISECONDS.show(ours[0])}"
-                what = f"{on}`{line}` / `kubectl {same}`"
+                detail += f"; the first time {Unit.MILLISECONDS.show(bot_times[0])}"
+                what = f"{on}`{line}` / `kubectl {kubectl_line}`"
                 yield Figure(what, Unit.RATIO, mine / its, budget, detail, note)

@@ -11,19 +11,19 @@ from tempfile import TemporaryDirectory
 from typing import Final
 
 from benchmarks import kubectl, listing, reads
-from benchmarks.answers import complete
-from benchmarks.chats import Typist, connected
+from benchmarks.answers import is_rollout_complete
+from benchmarks.chats import TimedUser, connect_user
 from benchmarks.figures import Figure, Unit
 from benchmarks.real_cluster import (
     CLUSTER,
-    calm,
-    crowd,
-    logins,
+    create_running_pods,
     make_apps,
     make_events,
     make_namespaces,
-    real_cluster,
-    weighed,
+    run_counting_proxy,
+    run_real_cluster,
+    wait_until_idle,
+    write_kubeconfigs,
 )
 from benchmarks.server import PODS
 from rigs.clusters.real import RealCluster
@@ -61,49 +61,49 @@ async def measure() -> AsyncIterator[Figure]:
         yield Figure("all of this on the real control plane", Unit.RATIO, None, None, why)
         return
     binary = str(built / "kubectl")
-    async with real_cluster() as cluster:
+    async with run_real_cluster() as cluster:
         await cluster.seed_myapp()
-        await calm()
-        folder = logins(cluster.at, cluster.folder / "logins")
-        for stage in (_quiet, _among_events, _among_pods):
+        await wait_until_idle()
+        folder = write_kubeconfigs(cluster.at, cluster.folder / "logins")
+        for stage in (_measure_quiet_cluster, _measure_among_events, _measure_among_pods):
             async for figure in stage(cluster, folder, binary):
                 yield figure
 
 
-async def _quiet(cluster: RealCluster, folder: Path, binary: str) -> AsyncIterator[Figure]:
-    async for figure in reads.compared(folder, (CLUSTER,), binary, on=ON):
+async def _measure_quiet_cluster(cluster: RealCluster, folder: Path, binary: str) -> AsyncIterator[Figure]:
+    async for figure in reads.compare_with_kubectl(folder, (CLUSTER,), binary, on=ON):
         yield figure
-    async for figure in _rollouts(cluster, folder, binary, ON, 1.1):
+    async for figure in _measure_rollouts(cluster, folder, binary, ON, 1.1):
         yield figure
 
 
-async def _among_events(cluster: RealCluster, folder: Path, binary: str) -> AsyncIterator[Figure]:
+async def _measure_among_events(cluster: RealCluster, folder: Path, binary: str) -> AsyncIterator[Figure]:
     await make_events(cluster.api, 0, EVENTS)
-    await calm()
+    await wait_until_idle()
     on = f"{ON}{EVENTS:,} events: "
     card = [("myapp", "describe deployment/myapp -n shop")]
-    async for figure in reads.compared(folder, (CLUSTER,), binary, on=on, pairs=card, budget=0.5):
+    async for figure in reads.compare_with_kubectl(folder, (CLUSTER,), binary, on=on, pairs=card, budget=0.5):
         yield figure
-    async for figure in _rollouts(cluster, folder, binary, on, 1.05):
+    async for figure in _measure_rollouts(cluster, folder, binary, on, 1.05):
         yield figure
 
 
-async def _among_pods(cluster: RealCluster, folder: Path, binary: str) -> AsyncIterator[Figure]:
+async def _measure_among_pods(cluster: RealCluster, folder: Path, binary: str) -> AsyncIterator[Figure]:
     namespaces = [f"crowd-{number:02}" for number in range(listing.NAMESPACES)]
     await make_namespaces(cluster.api, namespaces)
     await make_apps(cluster.api, namespaces, APPS, revisions=3)
-    await crowd(cluster.api, namespaces, 0, PODS)
-    await calm()
+    await create_running_pods(cluster.api, namespaces, 0, PODS)
+    await wait_until_idle()
     on, apps = f"{ON}{APPS} apps, {PODS:,} pods: ", [("apps -A", "get deploy,sts,ds -A")]
-    async for figure in reads.compared(folder, (CLUSTER,), binary, on=on, pairs=apps):
+    async for figure in reads.compare_with_kubectl(folder, (CLUSTER,), binary, on=on, pairs=apps):
         yield figure
-    for figure in await listing.tables(folder, binary, on=ON):
+    for figure in await listing.measure_tables(folder, binary, on=ON):
         yield figure
-    for figure in await listing.objects(folder, f"{listing.NAMESPACES} namespaces", on=ON):
+    for figure in await listing.measure_objects(folder, f"{listing.NAMESPACES} namespaces", on=ON):
         yield figure
-    yield await _bytes(cluster, binary)
-    await crowd(cluster.api, namespaces, PODS, WATCHED - PODS)
-    for figure in await _watched(folder):
+    yield await _measure_bytes(cluster, binary)
+    await create_running_pods(cluster.api, namespaces, PODS, WATCHED - PODS)
+    for figure in await _measure_pod_watch(folder):
         yield figure
 
 
@@ -116,11 +116,11 @@ class _Completions:
         self.at: dict[int, float] = {}
 
     async def watch(self) -> None:
-        async for change, found in self._api.watch("deployments.apps"):
-            if change != "BOOKMARK" and found["metadata"]["name"] == "myapp":
-                self._last = max(self._last, found["metadata"]["generation"])
-                if complete(found):
-                    self.at.setdefault(found["metadata"]["generation"], time.perf_counter())
+        async for change, deployment in self._api.watch("deployments.apps"):
+            if change != "BOOKMARK" and deployment["metadata"]["name"] == "myapp":
+                self._last = max(self._last, deployment["metadata"]["generation"])
+                if is_rollout_complete(deployment):
+                    self.at.setdefault(deployment["metadata"]["generation"], time.perf_counter())
 
     async def newest(self) -> float:
         """The second (of `time.perf_counter`) at which the newest rollout was complete."""
@@ -131,7 +131,7 @@ class _Completions:
 
 
 @dataclass(frozen=True, slots=True)
-class _Rollouts:
+class _RolloutTimes:
     """Seconds of each rollout: from Enter to the verdict, and of these how many after the API had it complete."""
 
     taken: list[float] = field(default_factory=list)
@@ -142,76 +142,90 @@ class _Rollouts:
         self.late.append(ended - await completions.newest())
 
 
-async def _rollouts(cluster: RealCluster, folder: Path, binary: str, on: str, most: float) -> AsyncIterator[Figure]:
+async def _measure_rollouts(
+    cluster: RealCluster, folder: Path, binary: str, on: str, most: float
+) -> AsyncIterator[Figure]:
     completions = _Completions(cluster.api)
     watching = asyncio.create_task(completions.watch())
     try:
-        async with connected(folder / "bot", CLUSTER) as alice:
+        async with connect_user(folder / "bot", CLUSTER) as alice:
             with TemporaryDirectory(prefix="steersman-bench-") as home:
                 other = kubectl.Kubectl(folder / "alice", Path(home), binary)
-                await _by_turns(alice, other, completions, "v-warm", 1)
-                slow = await _by_turns(alice, other, completions, "v-slow", SLOW_ROUNDS)
-                quick = await _by_turns(alice, other, completions, "v", ROUNDS)
+                await _time_alternating_rollouts(alice, other, completions, "v-warm", 1)
+                slow = await _time_alternating_rollouts(alice, other, completions, "v-slow", SLOW_ROUNDS)
+                quick = await _time_alternating_rollouts(alice, other, completions, "v", ROUNDS)
     finally:
         watching.cancel()
         await asyncio.gather(watching, return_exceptions=True)
     what = "`deploy` to its verdict / `kubectl set image && kubectl rollout status`"
-    for pods, budget, note, (ours, theirs) in ((_SLOW, most, "", slow), (_QUICK, None, _NOISE, quick)):
-        mine, its = statistics.median(ours.taken), statistics.median(theirs.taken)
-        said, seen = (Unit.MILLISECONDS.show(statistics.median(rollouts.late)) for rollouts in (ours, theirs))
+    for pods, budget, note, (bot_rollouts, kubectl_rollouts) in (
+        (_SLOW, most, "", slow),
+        (_QUICK, None, _NOISE, quick),
+    ):
+        mine, its = statistics.median(bot_rollouts.taken), statistics.median(kubectl_rollouts.taken)
+        bot_delay, kubectl_delay = (
+            Unit.MILLISECONDS.show(statistics.median(rollouts.late)) for rollouts in (bot_rollouts, kubectl_rollouts)
+        )
         detail = (
-            f"{mine:.2f} s, the preview included, against {its:.2f} s, medians of {len(ours.taken)}; "
-            f"said {said} after the API had it complete, by kubectl {seen}"
+            f"{mine:.2f} s, the preview included, against {its:.2f} s, medians of {len(bot_rollouts.taken)}; "
+            f"said {bot_delay} after the API had it complete, by kubectl {kubectl_delay}"
         )
         yield Figure(f"{on}{what}, {pods}", Unit.RATIO, mine / its, budget, detail, note)
 
 
-async def _by_turns(
-    alice: Typist, other: kubectl.Kubectl, completions: _Completions, tag: str, rounds: int
-) -> tuple[_Rollouts, _Rollouts]:
+async def _time_alternating_rollouts(
+    alice: TimedUser, other: kubectl.Kubectl, completions: _Completions, tag: str, rounds: int
+) -> tuple[_RolloutTimes, _RolloutTimes]:
     """By turns, so that both meet the same cluster; each version is new to it."""
-    ours, theirs = _Rollouts(), _Rollouts()
+    bot_rollouts, kubectl_rollouts = _RolloutTimes(), _RolloutTimes()
     for _ in range(rounds):
-        heard = await alice.types(f"deploy myapp {tag}{next(_VERSIONS)}")
+        heard = await alice.send_line(f"deploy myapp {tag}{next(_VERSIONS)}")
         if heard.reply.tone is not Tone.GOOD:
             raise AssertionError(f"the deploy ended with: {heard.reply.headline}")
-        await ours.add(heard.began, heard.messages[-1][0], completions)
+        await bot_rollouts.add(heard.began, heard.messages[-1][0], completions)
         change = f"set image deployment/myapp myapp=myapp:{tag}{next(_VERSIONS)} -n shop"
         began = time.perf_counter()
-        await asyncio.to_thread(other.takes, change, "rollout status deployment/myapp -n shop")
-        await theirs.add(began, time.perf_counter(), completions)
-    return ours, theirs
+        await asyncio.to_thread(other.time_command, change, "rollout status deployment/myapp -n shop")
+        await kubectl_rollouts.add(began, time.perf_counter(), completions)
+    return bot_rollouts, kubectl_rollouts
 
 
-async def _bytes(cluster: RealCluster, binary: str) -> Figure:
+async def _measure_bytes(cluster: RealCluster, binary: str) -> Figure:
     """What both read over the wire for the same table, the connection and kubectl's discovery included."""
-    async with weighed(cluster) as (folder, line):
-        async with connected(folder / "bot", CLUSTER) as alice:
-            await alice.types("pods -A")
+    async with run_counting_proxy(cluster) as (folder, line):
+        async with connect_user(folder / "bot", CLUSTER) as alice:
+            await alice.send_line("pods -A")
             own = line.bytes_received
         with TemporaryDirectory(prefix="steersman-bench-") as home:
             other = kubectl.Kubectl(folder / "alice", Path(home), binary)
-            await asyncio.to_thread(other.takes, "get nodes")
+            await asyncio.to_thread(other.time_command, "get nodes")
             before = line.bytes_received
-            await asyncio.to_thread(other.takes, "get pods -A")
+            await asyncio.to_thread(other.time_command, "get pods -A")
             its = line.bytes_received - before
     detail = f"{own / 2**20:.2f} MB against {its / 2**20:.2f} MB"
     what = f"{ON}bytes read for `pods -A` / `kubectl get pods -A`"
     return Figure(what, Unit.RATIO, own / its, None, detail, _COMPRESSED)
 
 
-async def _watched(folder: Path) -> list[Figure]:
+async def _measure_pod_watch(folder: Path) -> list[Figure]:
     watch = ("benchmarks.pod_watch", str(folder / "admin"))
-    streamed = await listing.answer_of(*watch, pods=WATCHED)
-    paged = await listing.answer_of(*watch, "pages", pods=WATCHED)
+    streamed = await listing.run_benchmark_module(*watch, pods=WATCHED)
+    paged = await listing.run_benchmark_module(*watch, "pages", pods=WATCHED)
     what = f"{ON}{WATCHED:,} watched pods"
     return [
-        Figure(f"{what}: extra memory", Unit.MEGABYTES, streamed["megabytes"], 25, _told(streamed)),
+        Figure(f"{what}: extra memory", Unit.MEGABYTES, streamed["megabytes"], 25, _describe_run(streamed)),
         Figure(f"{what}: loop blocked at a stretch", Unit.MILLISECONDS, streamed["blocked"], 0.05, "processor time"),
-        Figure(f"{what}, read in pages: extra memory", Unit.MEGABYTES, paged["megabytes"], 25, _told(paged), _IN_PAGES),
+        Figure(
+            f"{what}, read in pages: extra memory",
+            Unit.MEGABYTES,
+            paged["megabytes"],
+            25,
+            _describe_run(paged),
+            _IN_PAGES,
+        ),
     ]
 
 
-def _told(run: dict[str, float]) -> str:
+def _describe_run(run: dict[str, float]) -> str:
     most = Unit.MEGABYTES.show(run["most"])
     return f"at the most {most} while they came; all {run['pods']:,.0f} known after {run['seconds']:.2f} s"

@@ -10,7 +10,7 @@ from tempfile import TemporaryDirectory
 from typing import Final
 
 import psutil
-from benchmarks.server import POD_BYTES, ROOT, environment
+from benchmarks.server import POD_BYTES, ROOT, make_child_environment
 from rigs.clusters.real import RealCluster, eventually, write_login
 from rigs.controlplane.api import MERGE, Json, RealApiClient, login
 from rigs.controlplane.credentials import ADMIN
@@ -33,21 +33,21 @@ _STORY: Final = (
     ("Normal", "Killing", "Stopping container worker"),
 )
 _AT_ONCE: Final = 20
-_CALM: Final = 0.15  # seconds of processors in one second; a cluster with nothing to do takes 0.03
+_IDLE_CPU_SECONDS: Final = 0.15  # seconds of processors in one second; a cluster with nothing to do takes 0.03
 _LONGEST_WAIT: Final = 30
 # What the server writes into a new pod by itself weighs about this much.
 _SERVER_BYTES: Final = 2_300
 
 
 @asynccontextmanager
-async def real_cluster() -> AsyncIterator[RealCluster]:
+async def run_real_cluster() -> AsyncIterator[RealCluster]:
     """A fresh cluster `dev`; raises RigFailed where it does not start."""
     with TemporaryDirectory(prefix="steersman-bench-") as folder:
         socket = str(Path(folder) / "socket")
         rig = await asyncio.create_subprocess_exec(
             *(sys.executable, "-m", "rigs.controlplane", socket),
             cwd=ROOT,
-            env=environment(),
+            env=make_child_environment(),
             stdin=asyncio.subprocess.PIPE,
         )
         if rig.stdin is None:
@@ -61,7 +61,7 @@ async def real_cluster() -> AsyncIterator[RealCluster]:
             await rig.wait()
 
 
-def logins(at: Location, folder: Path) -> Path:
+def write_kubeconfigs(at: Location, folder: Path) -> Path:
     """Write the kubeconfigs `bot`, `alice` and `admin` into a folder; returns it."""
     folder.mkdir(exist_ok=True)
     for file, user in (("bot", BOT), ("alice", "alice"), ("admin", ADMIN)):
@@ -70,43 +70,43 @@ def logins(at: Location, folder: Path) -> Path:
 
 
 @asynccontextmanager
-async def weighed(cluster: RealCluster) -> AsyncIterator[tuple[Path, TcpProxy]]:
+async def run_counting_proxy(cluster: RealCluster) -> AsyncIterator[tuple[Path, TcpProxy]]:
     """Kubeconfigs whose way is a line that counts what the cluster says: bytes of TLS, compressed as they come."""
     async with TcpProxy(cluster.at.url).listen() as line:
-        yield logins(cluster.over(line).at, cluster.folder / "weighed"), line
+        yield write_kubeconfigs(cluster.over(line).at, cluster.folder / "weighed"), line
 
 
-async def crowd(api: RealApiClient, namespaces: Iterable[str], first: int, count: int) -> None:
+async def create_running_pods(api: RealApiClient, namespaces: Iterable[str], first: int, count: int) -> None:
     """Let pods that run stand there, in turn over the namespaces, each as large as real ones are.
 
     They wait for a scheduler that nobody has, so that the rig's kubelets leave them alone.
     """
     places = tuple(namespaces)
 
-    async def one(number: int) -> None:
+    async def create_numbered(number: int) -> None:
         namespace = places[number % len(places)]
-        await api.create(_pod(namespace, _pod_name(number)))
-        await api.patch("pods", namespace, f"{_pod_name(number)}/status", {"status": _status()}, MERGE)
+        await api.create(_make_pod(namespace, _make_pod_name(number)))
+        await api.patch("pods", namespace, f"{_make_pod_name(number)}/status", {"status": _make_pod_status()}, MERGE)
 
-    await fetch_each(range(first, first + count), one, at_once=_AT_ONCE)
+    await fetch_each(range(first, first + count), create_numbered, at_once=_AT_ONCE)
 
 
 async def make_events(api: RealApiClient, first: int, count: int) -> None:
     """Add the events of another app's pods to the namespace of myapp: seven for each pod, one of them a warning."""
-    await fetch_each(range(first, first + count), lambda number: api.create(_event(number)), at_once=_AT_ONCE)
+    await fetch_each(range(first, first + count), lambda number: api.create(_make_event(number)), at_once=_AT_ONCE)
 
 
 async def make_apps(api: RealApiClient, namespaces: Sequence[str], count: int, *, revisions: int) -> None:
     """Add copies of myapp's Deployment without replicas, each with so many ReplicaSets."""
     pod = (await api.get("deployments.apps", NAMESPACE, "myapp"))["spec"]["template"]["spec"]
 
-    async def one(number: int) -> None:
+    async def create_numbered(number: int) -> None:
         name, namespace = f"{_OTHER}-{number:03}", namespaces[number % len(namespaces)]
         labels = {"app": name}
 
         async def observed() -> bool:
-            found = await api.get("deployments.apps", namespace, name)
-            return found["status"].get("observedGeneration") == found["metadata"]["generation"]
+            deployment = await api.get("deployments.apps", namespace, name)
+            return deployment["status"].get("observedGeneration") == deployment["metadata"]["generation"]
 
         for revision in range(revisions):
             template = {"metadata": {"labels": labels, "annotations": {"build": str(revision)}}, "spec": pod}
@@ -115,21 +115,21 @@ async def make_apps(api: RealApiClient, namespaces: Sequence[str], count: int, *
             await api.ensure({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": meta, "spec": spec})
             await eventually(observed)
 
-    await fetch_each(range(count), one)
+    await fetch_each(range(count), create_numbered)
 
 
-async def calm() -> None:
+async def wait_until_idle() -> None:
     """Wait until the cluster has digested what was done to it, half a minute at most."""
-    before = _worked()
+    before = _read_child_cpu_time()
     for _ in range(_LONGEST_WAIT):
         await asyncio.sleep(1)
-        now = _worked()
-        if now - before < _CALM:
+        now = _read_child_cpu_time()
+        if now - before < _IDLE_CPU_SECONDS:
             return
         before = now
 
 
-def _worked() -> float:
+def _read_child_cpu_time() -> float:
     """Seconds of processors that our children have used, which are the rig and its programs."""
     times = [child.cpu_times() for child in psutil.Process().children(recursive=True)]
     return sum(time.user + time.system for time in times)
@@ -140,13 +140,13 @@ async def make_namespaces(api: RealApiClient, names: Iterable[str]) -> None:
         await api.create({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}})
 
 
-def _pod_name(number: int) -> str:
+def _make_pod_name(number: int) -> str:
     return f"{_OTHER}-fcdc67657-{number:05}"
 
 
-def _event(number: int) -> Json:
+def _make_event(number: int) -> Json:
     of_pod, step = divmod(number, len(_STORY))
-    pod, now = _pod_name(of_pod), f"{datetime.now(UTC):%Y-%m-%dT%H:%M:%SZ}"
+    pod, now = _make_pod_name(of_pod), f"{datetime.now(UTC):%Y-%m-%dT%H:%M:%SZ}"
     kind, reason, message = _STORY[step]
     return {
         "apiVersion": "v1",
@@ -163,7 +163,7 @@ def _event(number: int) -> Json:
     }
 
 
-def _pod(namespace: str, name: str) -> Json:
+def _make_pod(namespace: str, name: str) -> Json:
     # Half of the weight is what the server notes down about each field (managedFields): one entry makes two.
     env = [{"name": f"SETTING_{number:03}", "value": "x" * 64} for number in range((POD_BYTES - _SERVER_BYTES) // 196)]
     container = {"name": "myapp", "image": "myapp:v1", "env": env}
@@ -179,7 +179,7 @@ def _pod(namespace: str, name: str) -> Json:
     }
 
 
-def _status() -> Json:
+def _make_pod_status() -> Json:
     began = "2026-11-23T08:00:00Z"
     kinds = ("Initialized", "Ready", "ContainersReady", "PodScheduled")
     return {

@@ -41,14 +41,14 @@ _READY: Final = b"ready\n"
 _WITHIN: Final = 120.0
 
 
-def environment() -> dict[str, str]:
+def make_child_environment() -> dict[str, str]:
     """What a child gets: nobody's settings and no proxy, bytecode as in an installation, and the way to this folder."""
-    kept = {name: os.environ[name] for name in ("PATH", "HOME", "LANG", "TMPDIR") if name in os.environ}
-    return {**kept, "PYTHONPATH": f"{ROOT / 'tests'}:{ROOT}", "PYTHONUNBUFFERED": "1"}
+    inherited = {name: os.environ[name] for name in ("PATH", "HOME", "LANG", "TMPDIR") if name in os.environ}
+    return {**inherited, "PYTHONPATH": f"{ROOT / 'tests'}:{ROOT}", "PYTHONUNBUFFERED": "1"}
 
 
 @asynccontextmanager
-async def serving(*arguments: str) -> AsyncIterator[Path]:
+async def run_server(*arguments: str) -> AsyncIterator[Path]:
     """Run the server (`world`, or `crowd` and how many namespaces); the folder holds the kubeconfigs."""
     with TemporaryDirectory(prefix="steersman-bench-") as folder:
         process = await asyncio.create_subprocess_exec(
@@ -59,7 +59,7 @@ async def serving(*arguments: str) -> AsyncIterator[Path]:
             folder,
             *arguments[1:],
             cwd=ROOT,
-            env=environment(),
+            env=make_child_environment(),
             stdin=asyncio.subprocess.PIPE,
             stdout=asyncio.subprocess.PIPE,
         )
@@ -80,32 +80,34 @@ async def serving(*arguments: str) -> AsyncIterator[Path]:
                 await process.wait()
 
 
-async def _world(folder: Path) -> None:
-    async with DemoClusters(delays=Delays(), clock=_now, new_uid=_new_uid) as world:
+async def _serve_demo_clusters(folder: Path) -> None:
+    async with DemoClusters(delays=Delays(), clock=_read_clock, new_uid=_make_uid) as world:
         world.write_kubeconfig(folder / "bot")
         world.write_kubeconfig(folder / "alice", "alice")
-        await _until_the_end_of_input()
+        await _wait_for_end_of_input()
 
 
-async def _crowd(folder: Path, namespaces: int, fill: Callable[[ObjectStore, int], None]) -> None:
-    dial = SettableClock(_now)
-    store = ObjectStore(dial, _new_uid)
+async def _serve_large_cluster(folder: Path, namespaces: int, fill: Callable[[ObjectStore, int], None]) -> None:
+    dial = SettableClock(_read_clock)
+    store = ObjectStore(dial, _make_uid)
     seed.replay_releases(store, ControlPlane(store, FAST), "dev", FAST, dial.set_time)
     dial.release()
     fill(store, namespaces)
     logs, metrics = ContainerLogs(dial), Measurements(dial, lambda: store.list("pods"))
-    async with EmbeddedCluster("dev", clock=dial, new_uid=_new_uid, logs=logs, metrics=metrics, store=store) as cluster:
+    async with EmbeddedCluster(
+        "dev", clock=dial, new_uid=_make_uid, logs=logs, metrics=metrics, store=store
+    ) as cluster:
         groups = {BOT: (), **{person.name: person.groups.get("dev", ()) for person in PEOPLE}}
         for file, user in (("bot", BOT), ("alice", "alice")):
             token = cluster.issue_token(user, groups[user])
             entry = KubeconfigEntry("dev", cluster.url, cluster.ca_pem, token, user.rpartition(":")[2], "shop")
             write_kubeconfig(folder / file, [entry])
-        await _until_the_end_of_input()
+        await _wait_for_end_of_input()
 
 
 def _fill_with_pods(store: ObjectStore, namespaces: int, pods: int = PODS) -> None:
     """Put copies of a pod of myapp into the store, past admission and controllers, as large as real ones are."""
-    pattern = _grown(next(pod for pod in store.list("pods", "shop") if pod["metadata"]["name"].startswith("myapp")))
+    pattern = _pad_pod(next(pod for pod in store.list("pods", "shop") if pod["metadata"]["name"].startswith("myapp")))
     _create_namespaces(store, namespaces)
     for number in range(pods):
         pod = deep_copy(pattern)
@@ -118,25 +120,27 @@ def _fill_with_apps(store: ObjectStore, namespaces: int) -> None:
     """Put copies of myapp's Deployment, ReplicaSet and pods into the store, the pods as large as real ones are."""
     _create_namespaces(store, namespaces)
     pattern = {
-        resource: [one for one in store.list(resource, "shop") if one["metadata"]["name"].startswith("myapp")]
+        resource: [
+            manifest for manifest in store.list(resource, "shop") if manifest["metadata"]["name"].startswith("myapp")
+        ]
         for resource in ("deployments.apps", "replicasets.apps", "pods")
     }
-    pattern["pods"] = [_grown(pod) | {"metadata": pod["metadata"]} for pod in pattern["pods"]]
+    pattern["pods"] = [_pad_pod(pod) | {"metadata": pod["metadata"]} for pod in pattern["pods"]]
     for number in range(APPS):
         for resource, objects in pattern.items():
-            for one in objects:
-                made = deep_copy(one)
+            for manifest in objects:
+                made = deep_copy(manifest)
                 meta = made["metadata"]
                 for key in ("uid", "resourceVersion"):
                     meta.pop(key, None)
                 meta["namespace"] = f"crowd-{number % namespaces:02}"
-                meta["name"] = _named(meta["name"], number)
+                meta["name"] = _make_numbered_name(meta["name"], number)
                 for owner in meta.get("ownerReferences", ()):
-                    owner["name"] = _named(owner["name"], number)
+                    owner["name"] = _make_numbered_name(owner["name"], number)
                 store.create(resource, made)
 
 
-def _named(name: str, number: int) -> str:
+def _make_numbered_name(name: str, number: int) -> str:
     return name.replace("myapp", f"app{number:03}", 1)
 
 
@@ -145,7 +149,7 @@ def _create_namespaces(store: ObjectStore, namespaces: int) -> None:
         store.create("namespaces", {"metadata": {"name": f"crowd-{number:02}"}, "status": {"phase": "Active"}})
 
 
-def _grown(pod: Json) -> Json:
+def _pad_pod(pod: Json) -> Json:
     """The pod without its identity, with ownership of fields and environment variables until it weighs enough."""
     new: Json = deep_copy(pod)
     meta = new["metadata"]
@@ -162,29 +166,29 @@ def _grown(pod: Json) -> Json:
     return new
 
 
-async def _until_the_end_of_input() -> None:
+async def _wait_for_end_of_input() -> None:
     sys.stdout.buffer.write(_READY)
     sys.stdout.flush()
     await asyncio.to_thread(sys.stdin.buffer.read)
 
 
-def _now() -> datetime:
+def _read_clock() -> datetime:
     return datetime.now(UTC)
 
 
-def _new_uid() -> str:
+def _make_uid() -> str:
     return str(uuid.uuid4())
 
 
 if __name__ == "__main__":
     match sys.argv[1:]:
         case ["world", folder]:
-            asyncio.run(_world(Path(folder)))
+            asyncio.run(_serve_demo_clusters(Path(folder)))
         case ["crowd", folder, namespaces]:
-            asyncio.run(_crowd(Path(folder), int(namespaces), _fill_with_pods))
+            asyncio.run(_serve_large_cluster(Path(folder), int(namespaces), _fill_with_pods))
         case ["crowd", folder, namespaces, pods]:
-            asyncio.run(_crowd(Path(folder), int(namespaces), partial(_fill_with_pods, pods=int(pods))))
+            asyncio.run(_serve_large_cluster(Path(folder), int(namespaces), partial(_fill_with_pods, pods=int(pods))))
         case ["apps", folder, namespaces]:
-            asyncio.run(_crowd(Path(folder), int(namespaces), _fill_with_apps))
+            asyncio.run(_serve_large_cluster(Path(folder), int(namespaces), _fill_with_apps))
         case _:
             sys.exit(__doc__)

@@ -12,8 +12,8 @@ from pathlib import Path
 from typing import Final
 
 import psutil
-from benchmarks.figures import Figure, Unit, percentile, progress
-from benchmarks.server import serving
+from benchmarks.figures import Figure, Unit, compute_percentile, print_progress
+from benchmarks.server import run_server
 from rigs.replicas.main import ReplicaConfig
 from rigs.replicas.process import Replica, run_fork_server
 from rigs.slack.receiver_rig import make_command_envelope
@@ -30,25 +30,25 @@ WARM: Final = 1_000
 
 
 async def measure() -> AsyncIterator[Figure]:
-    async with _unlimited() as (slack, _):
-        yield await _paced(slack)
-    async with _unlimited() as (slack, _), _busy():
-        yield await _paced(slack, ", while other programs keep every core busy")
-    async with run_slack_rig() as slack, serving("world") as folder:
+    async with _run_unlimited_bot() as (slack, _):
+        yield await _measure_steady_load(slack)
+    async with _run_unlimited_bot() as (slack, _), _load_all_cores():
+        yield await _measure_steady_load(slack, ", while other programs keep every core busy")
+    async with run_slack_rig() as slack, run_server("world") as folder:
         (folder / "policy.yaml").write_text(POLICY)
-        yield await _whole(slack, folder)
+        yield await _measure_process_memory(slack, folder)
 
 
-async def memory() -> AsyncIterator[Figure]:
-    async with _unlimited() as (slack, bot):
-        yield await _memory(slack, bot)
+async def measure_memory() -> AsyncIterator[Figure]:
+    async with _run_unlimited_bot() as (slack, bot):
+        yield await _measure_memory_growth(slack, bot)
 
 
 @asynccontextmanager
-async def _unlimited() -> AsyncIterator[tuple[SlackRig, Replica]]:
+async def _run_unlimited_bot() -> AsyncIterator[tuple[SlackRig, Replica]]:
     """Run a bot that ignores Slack's rate limits. It is killed at the end, whatever it has still to answer."""
     with run_fork_server() as nursery:
-        async with run_slack_rig() as slack, serving("world") as folder:
+        async with run_slack_rig() as slack, run_server("world") as folder:
             (folder / "policy.yaml").write_text(POLICY)
             config = ReplicaConfig(
                 database=f"sqlite:///{folder}/steersman.db",
@@ -71,7 +71,7 @@ async def _unlimited() -> AsyncIterator[tuple[SlackRig, Replica]]:
 
 
 @asynccontextmanager
-async def _busy() -> AsyncIterator[None]:
+async def _load_all_cores() -> AsyncIterator[None]:
     """Run one computing process for each core, a minute at most."""
     spin = "import signal\nsignal.alarm(60)\nwhile True: pass"
     others = [await asyncio.create_subprocess_exec(sys.executable, "-c", spin) for _ in range(os.cpu_count() or 1)]
@@ -84,7 +84,7 @@ async def _busy() -> AsyncIterator[None]:
             await other.wait()
 
 
-async def _paced(slack: SlackRig, when: str = "") -> Figure:
+async def _measure_steady_load(slack: SlackRig, when: str = "") -> Figure:
     """Commands at a steady rate, whether the ones before them are answered or not."""
     loop = asyncio.get_running_loop()
     began, sent = loop.time(), []
@@ -93,34 +93,34 @@ async def _paced(slack: SlackRig, when: str = "") -> Figure:
         sent.append(asyncio.create_task(slack.deliveries.send(make_command_envelope("pods"))))
     deliveries = await asyncio.gather(*sent)
     took = [delivery.ack_ms / 1000 for delivery in deliveries if delivery.acked]
-    lost = len(deliveries) - len(took)
-    detail = f"{len(took):,} commands, worst {Unit.MILLISECONDS.show(max(took))}, {lost} not within 3 s"
+    lost_count = len(deliveries) - len(took)
+    detail = f"{len(took):,} commands, worst {Unit.MILLISECONDS.show(max(took))}, {lost_count} not within 3 s"
     return Figure(
-        f"acknowledgement at {RATE} commands/s{when}, p99", Unit.MILLISECONDS, percentile(took, 99), 0.5, detail
+        f"acknowledgement at {RATE} commands/s{when}, p99", Unit.MILLISECONDS, compute_percentile(took, 99), 0.5, detail
     )
 
 
-async def _memory(slack: SlackRig, bot: Replica) -> Figure:
+async def _measure_memory_growth(slack: SlackRig, bot: Replica) -> Figure:
     """What the process holds after many commands more than after a few."""
     for _ in range(WARM // AT_ONCE):
-        await _some(slack)
-    before = _megabytes(bot.pid)
+        await _send_batch(slack)
+    before = _read_rss_megabytes(bot.pid)
     for _ in range(MANY // AT_ONCE):
-        await _some(slack)
-    after = _megabytes(bot.pid)
+        await _send_batch(slack)
+    after = _read_rss_megabytes(bot.pid)
     detail = f"{before:.0f} MB before them, {after:.0f} MB after"
     return Figure(f"memory: growth over {MANY:,} commands", Unit.MEGABYTES, after - before, 10, detail)
 
 
-async def _whole(slack: SlackRig, folder: Path) -> Figure:
+async def _measure_process_memory(slack: SlackRig, folder: Path) -> Figure:
     """What `steersman run` itself holds, at the pace that Slack allows to a bot."""
     bot = await start_bot_process(make_environment(slack, folder, "bot"), folder, asyncio.subprocess.DEVNULL)
     try:
         await slack.sockets.wait_until_open(2, within=60)
-        began, worked = _megabytes(bot.pid), _worked(bot.pid)
+        began, worked = _read_rss_megabytes(bot.pid), _read_cpu_time(bot.pid)
         for _ in range(FEW // AT_ONCE):
-            await _some(slack)
-        after, worked = _megabytes(bot.pid), _worked(bot.pid) - worked
+            await _send_batch(slack)
+        after, worked = _read_rss_megabytes(bot.pid), _read_cpu_time(bot.pid) - worked
     finally:
         bot.terminate()
         await bot.wait()
@@ -129,18 +129,18 @@ async def _whole(slack: SlackRig, folder: Path) -> Figure:
     return Figure("memory of the whole process: `steersman run`", Unit.MEGABYTES, after, 150, detail)
 
 
-async def _some(slack: SlackRig) -> None:
-    said = len(slack.record.calls)
+async def _send_batch(slack: SlackRig) -> None:
+    calls_before = len(slack.record.calls)
     sent = await asyncio.gather(*(slack.deliveries.send(make_command_envelope("pods")) for _ in range(AT_ONCE)))
     taken = sum(
         delivery.acked and not delivery.payload for delivery in sent
     )  # a refusal comes within the acknowledgement
     if taken < AT_ONCE:
-        progress(f"slack: {AT_ONCE - taken} commands were not taken, so the next figure is too low")
-    await _answered(slack, said, taken)
+        print_progress(f"slack: {AT_ONCE - taken} commands were not taken, so the next figure is too low")
+    await _wait_for_answers(slack, calls_before, taken)
 
 
-async def _answered(slack: SlackRig, since: int, count: int) -> None:
+async def _wait_for_answers(slack: SlackRig, since: int, count: int) -> None:
     """Wait for so many answers among the calls to Slack from the number `since` on."""
     calls = slack.record.calls
     await slack.record.until(
@@ -152,11 +152,11 @@ async def _answered(slack: SlackRig, since: int, count: int) -> None:
     )
 
 
-def _megabytes(pid: int) -> float:
+def _read_rss_megabytes(pid: int) -> float:
     return psutil.Process(pid).memory_info().rss / 2**20
 
 
-def _worked(pid: int) -> float:
+def _read_cpu_time(pid: int) -> float:
     """The processor time of a process so far, in seconds."""
     times = psutil.Process(pid).cpu_times()
     return times.user + times.system

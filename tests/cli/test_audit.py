@@ -22,13 +22,13 @@ from bot.runtime.wiring import SystemClock
 from bot.store.engine import Store, open_store
 
 
-def steersman(database: Path | str, *words: str) -> Result:
+def run_audit_cli(database: Path | str, *words: str) -> Result:
     url = database if isinstance(database, str) else f"sqlite:///{database}"
     return CliRunner(env={"STEERSMAN_DATABASE_URL": url}).invoke(cli, ["audit", *words])
 
 
 @asynccontextmanager
-async def at_work(database: Path | str) -> AsyncIterator[Store]:
+async def open_as_bot(database: Path | str) -> AsyncIterator[Store]:
     """A process that has the database, as a bot does."""
     url = database if isinstance(database, str) else f"sqlite:///{database}"
     lease = timedelta(seconds=15)
@@ -36,19 +36,19 @@ async def at_work(database: Path | str) -> AsyncIterator[Store]:
         yield store
 
 
-async def live(database: Path | str, key: Path, log: Path, records: int) -> None:
+async def simulate_bot_run(database: Path | str, key: Path, log: Path, records: int) -> None:
     """A life of the bot: some records, and a checkpoint at its end."""
 
     def emit(line: str) -> None:
         with log.open("a") as out:
             out.write(f"something else\n{line}\n")
 
-    def broke(where: str, error: Exception) -> None:
-        raise AssertionError(where) from error
+    def broke(location: str, error: Exception) -> None:
+        raise AssertionError(location) from error
 
     clock = SystemClock()
     async with (
-        at_work(database) as store,
+        open_as_bot(database) as store,
         Checkpointer(store.audit.read_head, signing.load_signer(key), emit, clock, broke).run_in_background(),
     ):
         for number in range(1, records + 1):
@@ -61,18 +61,18 @@ class AuditFixture:
     def __init__(self, folder: Path) -> None:
         self.database = folder / "state" / "steersman.db"
         self.key, self.public, self.log = folder / "key.pem", folder / "key.pub", folder / "stdout"
-        self.public.write_text(steersman("", "key", "--new", str(self.key)).output)
-        asyncio.run(live(self.database, self.key, self.log, 7))
-        asyncio.run(live(self.database, self.key, self.log, 3))
-        asyncio.run(self.more(3))
+        self.public.write_text(run_audit_cli("", "key", "--new", str(self.key)).output)
+        asyncio.run(simulate_bot_run(self.database, self.key, self.log, 7))
+        asyncio.run(simulate_bot_run(self.database, self.key, self.log, 3))
+        asyncio.run(self.append_records(3))
 
-    async def more(self, count: int) -> None:
-        async with at_work(self.database) as store:
+    async def append_records(self, count: int) -> None:
+        async with open_as_bot(self.database) as store:
             for number in range(count):
                 await store.ledger.append_record(make_record(number))
 
     def verify(self, *words: str) -> Result:
-        return steersman(self.database, "verify", *words)
+        return run_audit_cli(self.database, "verify", *words)
 
     @property
     def sealed(self) -> tuple[str, ...]:
@@ -80,12 +80,12 @@ class AuditFixture:
 
 
 @pytest.fixture
-def desk(tmp_path: Path) -> AuditFixture:
+def audit_fixture(tmp_path: Path) -> AuditFixture:
     return AuditFixture(tmp_path)
 
 
-def test_a_whole_audit_is_proved_up_to_the_last_checkpoint(desk: AuditFixture) -> None:
-    result = desk.verify(*desk.sealed)
+def test_a_whole_audit_is_proved_up_to_the_last_checkpoint(audit_fixture: AuditFixture) -> None:
+    result = audit_fixture.verify(*audit_fixture.sealed)
 
     assert result.exit_code == 0, result.stderr
     assert result.output == (
@@ -95,11 +95,11 @@ def test_a_whole_audit_is_proved_up_to_the_last_checkpoint(desk: AuditFixture) -
     )
 
 
-def test_a_changed_record_ends_with_1_and_says_where_the_proof_ends(desk: AuditFixture) -> None:
-    with closing(sqlite3.connect(desk.database)) as file:
+def test_a_changed_record_ends_with_1_and_says_where_the_proof_ends(audit_fixture: AuditFixture) -> None:
+    with closing(sqlite3.connect(audit_fixture.database)) as file:
         file.executescript("DROP TRIGGER audit_no_update; UPDATE audit SET actor = 'U9' WHERE seq = 9")
 
-    result = desk.verify(*desk.sealed)
+    result = audit_fixture.verify(*audit_fixture.sealed)
 
     assert result.exit_code == 1
     assert result.output == (
@@ -109,30 +109,30 @@ def test_a_changed_record_ends_with_1_and_says_where_the_proof_ends(desk: AuditF
     )
 
 
-def test_verify_warns_when_there_are_no_checkpoints(desk: AuditFixture) -> None:
-    result = desk.verify()
+def test_verify_warns_when_there_are_no_checkpoints(audit_fixture: AuditFixture) -> None:
+    result = audit_fixture.verify()
 
     assert result.exit_code == 0
     assert "No checkpoint was given" in result.output
 
 
-def test_the_wrong_key_is_no_proof_of_tampering(desk: AuditFixture, tmp_path: Path) -> None:
+def test_the_wrong_key_is_no_proof_of_tampering(audit_fixture: AuditFixture, tmp_path: Path) -> None:
     other = tmp_path / "other.pub"
-    other.write_text(steersman("", "key", "--new", str(tmp_path / "other.pem")).output)
+    other.write_text(run_audit_cli("", "key", "--new", str(tmp_path / "other.pem")).output)
 
-    result = desk.verify("--checkpoints", str(desk.log), "--public-key", str(other))
+    result = audit_fixture.verify("--checkpoints", str(audit_fixture.log), "--public-key", str(other))
 
     assert result.exit_code == 2
     assert result.stderr.startswith("None of the 2 checkpoints is signed by this key.\n")
 
 
-def test_forged_checkpoint_is_a_finding(desk: AuditFixture) -> None:
-    first, *_ = parse_checkpoints(desk.log.read_text().splitlines())
+def test_forged_checkpoint_is_a_finding(audit_fixture: AuditFixture) -> None:
+    first, *_ = parse_checkpoints(audit_fixture.log.read_text().splitlines())
     forged = f'{{"checkpoint":{{"seq":13,"hash":"{first.hash}","at":"{first.at.isoformat()}","signature":"00"}}}}\n'
-    with desk.log.open("a") as log:
+    with audit_fixture.log.open("a") as log:
         log.write(forged)
 
-    result = desk.verify(*desk.sealed)
+    result = audit_fixture.verify(*audit_fixture.sealed)
 
     assert result.exit_code == 1
     assert "Checkpoint 3 is not signed by this key, so it proves nothing." in result.output
@@ -147,11 +147,11 @@ def test_forged_checkpoint_is_a_finding(desk: AuditFixture) -> None:
     ],
 )
 def test_invalid_checkpoint_log_gives_a_clear_error(
-    desk: AuditFixture, tmp_path: Path, written: str, said: str
+    audit_fixture: AuditFixture, tmp_path: Path, written: str, said: str
 ) -> None:
     (tmp_path / "log").write_text(written)
 
-    result = desk.verify("--checkpoints", str(tmp_path / "log"))
+    result = audit_fixture.verify("--checkpoints", str(tmp_path / "log"))
 
     assert result.exit_code == 2
     assert said in result.stderr
@@ -159,7 +159,7 @@ def test_invalid_checkpoint_log_gives_a_clear_error(
 
 def test_missing_database_gives_a_clear_error(tmp_path: Path) -> None:
     for words in (("verify",), ("export",)):
-        result = steersman(tmp_path / "none.db", *words)
+        result = run_audit_cli(tmp_path / "none.db", *words)
 
         assert result.exit_code == 2
         assert "There is no database at" in result.stderr
@@ -168,20 +168,20 @@ def test_missing_database_gives_a_clear_error(tmp_path: Path) -> None:
 
 def test_an_empty_audit_says_so(tmp_path: Path) -> None:
     async def start() -> None:
-        async with at_work(tmp_path / "new.db"):
+        async with open_as_bot(tmp_path / "new.db"):
             pass
 
     asyncio.run(start())
 
-    checked, written = steersman(tmp_path / "new.db", "verify"), steersman(tmp_path / "new.db", "export")
+    checked, exported = run_audit_cli(tmp_path / "new.db", "verify"), run_audit_cli(tmp_path / "new.db", "export")
 
     assert (checked.exit_code, checked.output) == (0, "There is no record yet.\n")
-    assert (written.exit_code, written.stdout) == (0, "")
-    assert written.stderr == "There is no record of that time.\n"
+    assert (exported.exit_code, exported.stdout) == (0, "")
+    assert exported.stderr == "There is no record of that time.\n"
 
 
-def test_export_has_one_verifiable_line_per_record(desk: AuditFixture) -> None:
-    result = steersman(desk.database, "export")
+def test_export_has_one_verifiable_line_per_record(audit_fixture: AuditFixture) -> None:
+    result = run_audit_cli(audit_fixture.database, "export")
 
     lines = [json.loads(line) for line in result.stdout.splitlines()]
     assert [line["seq"] for line in lines] == list(range(1, 14))
@@ -191,38 +191,40 @@ def test_export_has_one_verifiable_line_per_record(desk: AuditFixture) -> None:
         assert line["hash"] == previous
 
 
-def test_export_of_a_time_range_has_only_that_range(desk: AuditFixture) -> None:
-    result = steersman(desk.database, "export", "--since", "2026-11-24T10:03Z", "--until", "2026-11-24T10:06Z")
+def test_export_of_a_time_range_has_only_that_range(audit_fixture: AuditFixture) -> None:
+    result = run_audit_cli(
+        audit_fixture.database, "export", "--since", "2026-11-24T10:03Z", "--until", "2026-11-24T10:06Z"
+    )
 
     times = [datetime.fromisoformat(json.loads(line)["record"]["at"]) for line in result.stdout.splitlines()]
     assert {at.minute for at in times} == {3, 4, 5}
     assert all(at.tzinfo == UTC for at in times)
 
 
-def test_invalid_time_gives_a_clear_error(desk: AuditFixture) -> None:
-    result = steersman(desk.database, "export", "--since", "soon")
+def test_invalid_time_gives_a_clear_error(audit_fixture: AuditFixture) -> None:
+    result = run_audit_cli(audit_fixture.database, "export", "--since", "soon")
 
     assert result.exit_code == 2
     assert result.stderr.startswith("--since cannot be `soon`: it must be a time such as 24h")
 
 
-def test_audit_is_readable_while_the_bot_runs(desk: AuditFixture) -> None:
-    async def beside() -> tuple[Result, Result]:
-        async with at_work(desk.database) as store:
+def test_audit_is_readable_while_the_bot_runs(audit_fixture: AuditFixture) -> None:
+    async def run_alongside_bot() -> tuple[Result, Result]:
+        async with open_as_bot(audit_fixture.database) as store:
             await store.ledger.append_record(make_record(99))
             return (
-                await asyncio.to_thread(desk.verify, *desk.sealed),
-                await asyncio.to_thread(steersman, desk.database, "export"),
+                await asyncio.to_thread(audit_fixture.verify, *audit_fixture.sealed),
+                await asyncio.to_thread(run_audit_cli, audit_fixture.database, "export"),
             )
 
-    verified, exported = asyncio.run(beside())
+    verified, exported = asyncio.run(run_alongside_bot())
 
     assert verified.exit_code == 0, verified.output
     assert len(exported.stdout.splitlines()) == 14
 
 
-def test_the_public_half_of_a_key_is_printed_again(desk: AuditFixture) -> None:
-    assert steersman("", "key", str(desk.key)).output == desk.public.read_text()
+def test_the_public_half_of_a_key_is_printed_again(audit_fixture: AuditFixture) -> None:
+    assert run_audit_cli("", "key", str(audit_fixture.key)).output == audit_fixture.public.read_text()
 
 
 @pytest.mark.postgres
@@ -233,16 +235,16 @@ async def test_audit_commands_work_on_postgresql(tmp_path: Path) -> None:
     (tmp_path / "key.pub").write_text(signing.create_key(key))
     server = await get_shared_server()
     async with server.database() as url:
-        await live(url, key, log, 9)
+        await simulate_bot_run(url, key, log, 9)
         sealed = ("--checkpoints", str(log), "--public-key", str(tmp_path / "key.pub"))
-        whole = await asyncio.to_thread(steersman, url, "verify", *sealed)
-        exported = await asyncio.to_thread(steersman, url, "export")
+        intact_result = await asyncio.to_thread(run_audit_cli, url, "verify", *sealed)
+        exported = await asyncio.to_thread(run_audit_cli, url, "export")
         name = url.rpartition("/")[2]
         await server.sql("DROP TRIGGER audit_append_only ON audit", name)
         await server.sql("DELETE FROM audit WHERE seq = 4", name)
-        changed = await asyncio.to_thread(steersman, url, "verify", *sealed)
+        changed = await asyncio.to_thread(run_audit_cli, url, "verify", *sealed)
 
-    assert (whole.exit_code, whole.output.splitlines()[0]) == (0, "9 records, and each fits the chain.")
+    assert (intact_result.exit_code, intact_result.output.splitlines()[0]) == (0, "9 records, and each fits the chain.")
     assert len(exported.stdout.splitlines()) == 9
     assert changed.exit_code == 1
     assert "Record 4 is missing." in changed.output

@@ -77,25 +77,25 @@ class Installation:
 
 
 @pytest.fixture
-def listening() -> Iterator[socket.socket]:
+def listening_socket() -> Iterator[socket.socket]:
     with socket.socket() as made:
         yield made
 
 
 @pytest.fixture
-async def desk(
-    slack: SlackRig, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, listening: socket.socket
+async def installation(
+    slack: SlackRig, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, listening_socket: socket.socket
 ) -> AsyncIterator[Installation]:
     monkeypatch.chdir(tmp_path)
     async with run_small_world() as world:
         prepare_world(world, tmp_path)
         for name, value in make_environment(slack, tmp_path).items():
             monkeypatch.setenv(name, value)
-        yield Installation(slack, world, tmp_path, monkeypatch, ShiftedClock(), listening)
+        yield Installation(slack, world, tmp_path, monkeypatch, ShiftedClock(), listening_socket)
 
 
-async def test_doctor_passes_a_working_installation(desk: Installation) -> None:
-    lines, wrong = await desk.ask()
+async def test_doctor_passes_a_working_installation(installation: Installation) -> None:
+    lines, wrong = await installation.ask()
 
     assert wrong == []
     looked_at = {line.split()[1] for line in lines}
@@ -105,91 +105,105 @@ async def test_doctor_passes_a_working_installation(desk: Installation) -> None:
 class Breakage(NamedTuple):
     """A way to break it, what the doctor says, and the cure that it names, carried out."""
 
-    broken: Callable[[Installation], object]
-    told: str
+    cause_fault: Callable[[Installation], object]
+    diagnosis: str
     cured: Callable[[Installation], object]
 
 
-def setting(name: str, wrong: str, right: str, told: str) -> Breakage:
-    return Breakage(lambda desk: desk.set(name, wrong), told, lambda desk: desk.set(name, right))
+def make_setting_breakage(name: str, wrong: str, right: str, diagnosis: str) -> Breakage:
+    return Breakage(
+        lambda installation: installation.set(name, wrong),
+        diagnosis,
+        lambda installation: installation.set(name, right),
+    )
 
 
-TROUBLES = {
+BREAKAGES = {
     "a misspelt setting": Breakage(
-        lambda desk: desk.set("LOG_LEVL", "info"),
+        lambda installation: installation.set("LOG_LEVL", "info"),
         r"settings .* Did you mean STEERSMAN_LOG_LEVEL\?",
-        lambda desk: desk.patch.delenv("STEERSMAN_LOG_LEVL"),
+        lambda installation: installation.patch.delenv("STEERSMAN_LOG_LEVL"),
     ),
-    "no bot token": setting("SLACK_BOT_TOKEN", "", BOT_TOKEN, "BOT_TOKEN is not set.*OAuth & Permissions"),
-    "a token that Slack does not know": setting("SLACK_APP_TOKEN", "xapp-1", APP_TOKEN, "know the token.*Basic Info"),
+    "no bot token": make_setting_breakage(
+        "SLACK_BOT_TOKEN", "", BOT_TOKEN, "BOT_TOKEN is not set.*OAuth & Permissions"
+    ),
+    "a token that Slack does not know": make_setting_breakage(
+        "SLACK_APP_TOKEN", "xapp-1", APP_TOKEN, "know the token.*Basic Info"
+    ),
     "a missing scope": Breakage(
-        lambda desk: setattr(desk.slack.installation, "scopes", desk.slack.installation.scopes - {"files:write"}),
+        lambda installation: setattr(
+            installation.slack.installation, "scopes", installation.slack.installation.scopes - {"files:write"}
+        ),
         "lacks the scope files:write.*Reinstall to Workspace",
-        lambda desk: setattr(desk.slack.installation, "scopes", desk.slack.installation.scopes | {"files:write"}),
+        lambda installation: setattr(
+            installation.slack.installation, "scopes", installation.slack.installation.scopes | {"files:write"}
+        ),
     ),
     "a channel without the bot": Breakage(
-        lambda desk: desk.slack.installation.change(replace(SHOP, with_app=False)),
+        lambda installation: installation.slack.installation.change(replace(SHOP, with_app=False)),
         "channel .* C01SHOP: I am not in its channel any more. Type `/invite @steersman` there",
-        lambda desk: desk.slack.installation.change(SHOP),
+        lambda installation: installation.slack.installation.change(SHOP),
     ),
     "a person whom Slack does not know": Breakage(
-        lambda desk: desk.write_policy("U02BOB", "U0NOBODY"),
+        lambda installation: installation.write_policy("U02BOB", "U0NOBODY"),
         "people .* bob: .* old member id",
-        lambda desk: desk.write_policy(),
+        lambda installation: installation.write_policy(),
     ),
     "a mistake in the policy": Breakage(
-        lambda desk: desk.write_policy("risk: danger", "risk: dangerous"),
+        lambda installation: installation.write_policy("risk: danger", "risk: dangerous"),
         "policy .* line 1[0-9]: ",
-        lambda desk: desk.write_policy(),
+        lambda installation: installation.write_policy(),
     ),
     "a cluster without a context": Breakage(
-        lambda desk: desk.write_kubeconfig("name: prod", "name: production"),
+        lambda installation: installation.write_kubeconfig("name: prod", "name: production"),
         "prod: the kubeconfig has no context of that name.*rename-context",
-        lambda desk: desk.write_kubeconfig("production", "prod"),
+        lambda installation: installation.write_kubeconfig("production", "prod"),
     ),
     "a cluster that does not answer": Breakage(
-        lambda desk: desk.write_kubeconfig(r"127\.0\.0\.1:\d+", "127.0.0.1:1"),
+        lambda installation: installation.write_kubeconfig(r"127\.0\.0\.1:\d+", "127.0.0.1:1"),
         "dev cannot be reached: .* refuses the connection",
-        lambda desk: desk.write_kubeconfig(),
+        lambda installation: installation.write_kubeconfig(),
     ),
     "a role that may do more by now": Breakage(
-        lambda desk: desk.apply_rights('deployer: {commands: [reads, "*"]}', "deployer: {commands: [reads]}"),
+        lambda installation: installation.apply_rights(
+            'deployer: {commands: [reads, "*"]}', "deployer: {commands: [reads]}"
+        ),
         r"The role deployer lacks rights on dev: .* The cluster refuses .* `steersman rbac .* --cluster dev \| kubectl",
-        lambda desk: desk.apply_rights(),
+        lambda installation: installation.apply_rights(),
     ),
     "a new colleague": Breakage(
-        lambda desk: desk.apply_rights("user: carol", "user: carola"),
+        lambda installation: installation.apply_rights("user: carol", "user: carola"),
         "The bot lacks rights on prod: impersonate users carol. Apply the policy's rights",
-        lambda desk: desk.apply_rights(),
+        lambda installation: installation.apply_rights(),
     ),
     "the database of another program": Breakage(
-        lambda desk: desk.write_database_of_others(),
+        lambda installation: installation.write_database_of_others(),
         "orders.db belongs to another program. Give Steersman a database of its own",
-        lambda desk: desk.set("DATABASE_URL", f"sqlite:///{desk.folder}/steersman.db"),
+        lambda installation: installation.set("DATABASE_URL", f"sqlite:///{installation.folder}/steersman.db"),
     ),
     "a wrong clock": Breakage(
-        lambda desk: setattr(desk.clock, "by", timedelta(minutes=10)),
+        lambda installation: setattr(installation.clock, "by", timedelta(minutes=10)),
         r"clock .* (599|60\d) seconds ahead of Slack's. Synchronise it",
-        lambda desk: setattr(desk.clock, "by", timedelta()),
+        lambda installation: setattr(installation.clock, "by", timedelta()),
     ),
     "a port that another program has": Breakage(
-        lambda desk: desk.take_port(),
+        lambda installation: installation.take_port(),
         "cannot be listened on.*STEERSMAN_HEALTH_PORT to another port",
-        lambda desk: desk.set("HEALTH_PORT", "0"),
+        lambda installation: installation.set("HEALTH_PORT", "0"),
     ),
 }
 
 
-@pytest.mark.parametrize("name", TROUBLES)
-async def test_doctor_finds_each_fault_and_its_fix_works(desk: Installation, name: str) -> None:
-    trouble = TROUBLES[name]
-    trouble.broken(desk)
+@pytest.mark.parametrize("name", BREAKAGES)
+async def test_doctor_finds_each_fault_and_its_fix_works(installation: Installation, name: str) -> None:
+    breakage = BREAKAGES[name]
+    breakage.cause_fault(installation)
 
-    _, wrong = await desk.ask()
-    trouble.cured(desk)
-    _, after = await desk.ask()
+    _, wrong = await installation.ask()
+    breakage.cured(installation)
+    _, after = await installation.ask()
 
-    assert re.search(trouble.told, "\n".join(wrong)), wrong
+    assert re.search(breakage.diagnosis, "\n".join(wrong)), wrong
     assert after == []
 
 

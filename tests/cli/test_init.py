@@ -20,7 +20,7 @@ from bot.runtime.wiring import load_registry, read_policy
 ANSWERS = ["all", "", "", ALICE.id, "alice", BOB.id, "bob", "admin", ""]
 
 
-def init(folder: Path, answers: list[str]) -> Result:
+def run_init(folder: Path, answers: list[str]) -> Result:
     return CliRunner().invoke(cli, ["init", str(folder)], input="\n".join([*answers, ""]))
 
 
@@ -32,7 +32,7 @@ async def test_init_files_and_steps_make_a_bot_that_passes_doctor(
         world.write_kubeconfig(tmp_path / "mine", ADMIN)
         monkeypatch.setenv("KUBECONFIG", str(tmp_path / "mine"))
         folder = tmp_path / "bot"
-        result = init(folder, ANSWERS)
+        result = run_init(folder, ANSWERS)
         assert result.exit_code == 0, result.output
 
         registry, policy = load_registry(), read_policy(folder / "policy.yaml", load_registry())
@@ -72,7 +72,7 @@ contexts: [{name: eks/test-1, context: {cluster: a, user: me}}]
 
 
 def test_answers_that_cannot_be_right_are_asked_again(kubeconfig: Path, tmp_path: Path) -> None:
-    result = init(
+    result = run_init(
         tmp_path / "bot", ["tets-1", "eks/test-1", "fun", "", "alice", "U01", "a b", "", "U01ALICE", "alice", ""]
     )
 
@@ -91,7 +91,7 @@ def test_answers_that_cannot_be_right_are_asked_again(kubeconfig: Path, tmp_path
 def test_init_overwrites_no_file(kubeconfig: Path, tmp_path: Path) -> None:
     (tmp_path / "policy.yaml").write_text("mine")
 
-    result = init(tmp_path, [])
+    result = run_init(tmp_path, [])
 
     assert result.exit_code == 2
     assert "has `policy.yaml` already, and nothing is overwritten." in result.output

@@ -20,19 +20,19 @@ Run = Callable[..., Result]
 def app(monkeypatch: pytest.MonkeyPatch) -> ModuleType:
     """A composition root that only notes what it was asked for."""
     stand_in = ModuleType("bot.cli.chat")
-    ends(stand_in, AssertionError("the demo was not to start"))
+    make_demo_raise(stand_in, AssertionError("the demo was not to start"))
     monkeypatch.setitem(sys.modules, "bot.cli.chat", stand_in)
     return stand_in
 
 
-def ends(app: ModuleType, error: BaseException) -> None:
+def make_demo_raise(app: ModuleType, error: BaseException) -> None:
     def run_demo(*_: object) -> int:
         raise error
 
     app.__dict__["run_demo"] = run_demo
 
 
-def echo(*words: object) -> int:
+def echo_words(*words: object) -> int:
     click.echo(" ".join(map(str, words)))
     return 0
 
@@ -82,7 +82,7 @@ def test_a_misspelt_command_is_answered_with_the_nearest() -> None:
 
 
 def test_lines_on_standard_input_reach_the_demo_as_its_script(app: ModuleType) -> None:
-    app.__dict__["run_demo"] = lambda settings, script, _: echo(settings.command, script.read())
+    app.__dict__["run_demo"] = lambda settings, script, _: echo_words(settings.command, script.read())
 
     result = CliRunner().invoke(cli, ["demo"], input="/k8s status myapp\n")
 
@@ -98,7 +98,7 @@ def test_the_exit_code_of_the_run_is_that_of_the_process(app: ModuleType) -> Non
 def test_the_console_passes_on_what_was_asked(app: ModuleType, tmp_path_factory: pytest.TempPathFactory) -> None:
     kubeconfig = tmp_path_factory.mktemp("kube") / "config"
     kubeconfig.touch()
-    app.__dict__["run_console"] = lambda settings, *rest: echo(settings.kubeconfig, *rest[:3])
+    app.__dict__["run_console"] = lambda settings, *rest: echo_words(settings.kubeconfig, *rest[:3])
 
     options = ["--context", "dev", "--kubeconfig", str(kubeconfig), "-n", "shop", "--yes"]
     result = CliRunner().invoke(cli, ["console", *options])
@@ -114,7 +114,7 @@ def test_a_kubeconfig_that_is_not_there_is_refused(app: ModuleType) -> None:
 
 
 def test_an_error_for_people_is_its_message_and_its_hint(app: ModuleType) -> None:
-    ends(app, NotFound("There is no context `prd`", hint="Did you mean `prod`?"))
+    make_demo_raise(app, NotFound("There is no context `prd`", hint="Did you mean `prod`?"))
 
     result = CliRunner().invoke(cli, ["demo"])
 
@@ -131,7 +131,7 @@ def test_a_wrong_setting_stops_the_start(app: ModuleType) -> None:
 
 
 def test_an_interrupt_ends_quietly(app: ModuleType) -> None:
-    ends(app, KeyboardInterrupt())
+    make_demo_raise(app, KeyboardInterrupt())
 
     result = CliRunner().invoke(cli, ["demo"])
 
@@ -140,7 +140,7 @@ def test_an_interrupt_ends_quietly(app: ModuleType) -> None:
 
 
 def test_a_bug_shows_its_kind_and_not_its_text(app: ModuleType) -> None:
-    ends(app, ValueError("token abc in /some/path"))
+    make_demo_raise(app, ValueError("token abc in /some/path"))
 
     result = CliRunner().invoke(cli, ["demo"])
 
@@ -150,7 +150,7 @@ def test_a_bug_shows_its_kind_and_not_its_text(app: ModuleType) -> None:
 
 
 def test_debug_shows_where_it_happened(app: ModuleType) -> None:
-    ends(app, NotFound("There is no context `prd`"))
+    make_demo_raise(app, NotFound("There is no context `prd`"))
 
     result = CliRunner().invoke(cli, ["--debug", "demo"])
 

@@ -18,7 +18,7 @@ ROOT = Path(__file__).parents[2]
 RBAC = "rbac.authorization.k8s.io"
 
 
-def explained(person: str, line: str, *more: str) -> Result:
+def run_explain(person: str, line: str, *more: str) -> Result:
     return run_cli("policy", "explain", "--policy", EXAMPLE, "--as", person, line, *more)
 
 
@@ -55,7 +55,7 @@ def test_the_schema_is_the_one_in_docs_and_the_example_names_it() -> None:
 
 
 def test_a_denial_is_explained_with_who_could() -> None:
-    result = explained("carol", "deploy myapp v2 to prod", "--in", "C0SHOPDEV")
+    result = run_explain("carol", "deploy myapp v2 to prod", "--in", "C0SHOPDEV")
 
     assert result.exit_code == 0
     assert "prod/shop  ✗ @carol may not `deploy` in prod/shop." in result.output
@@ -64,7 +64,7 @@ def test_a_denial_is_explained_with_who_could() -> None:
 
 
 def test_a_permission_is_explained_with_its_rule_and_the_identity() -> None:
-    output = explained("U0ALICE01", "deploy db 17 on dev").output
+    output = run_explain("U0ALICE01", "deploy db 17 on dev").output
 
     assert "dev/data  ✓ @alice may `deploy` in dev/data." in output  # its home, by the policy's apps
     assert "Granted by    line 34: the role deployer, on * in shop, data" in output
@@ -75,11 +75,11 @@ def test_a_permission_is_explained_with_its_rule_and_the_identity() -> None:
 
 
 def test_a_second_account_is_the_same_person() -> None:
-    assert explained("U0ALICE99", "deploy db 17 on dev").output == explained("alice", "deploy db 17 on dev").output
+    assert run_explain("U0ALICE99", "deploy db 17 on dev").output == run_explain("alice", "deploy db 17 on dev").output
 
 
 def test_an_approval_is_explained_with_its_line_the_time_and_who_else_could_give_it() -> None:
-    output = join_lines(explained("bob", "rollout undo myapp in prod/shop").output)
+    output = join_lines(run_explain("bob", "rollout undo myapp in prod/shop").output)
 
     assert "@bob may `rollout undo` in prod/shop once another person approves: @dave or @erin, within 30 min." in output
     assert "Held up by line 39: @bob, @dave or @erin approves within 30 min" in output
@@ -89,7 +89,7 @@ def test_an_approval_is_explained_with_its_line_the_time_and_who_else_could_give
 
 
 def test_approval_bypasses_are_explained_to_people_who_have_them() -> None:
-    output = explained("dave", "undo myapp in prod/shop").output
+    output = run_explain("dave", "undo myapp in prod/shop").output
 
     assert "once another person approves: @bob or @erin, within 30" in output
     assert "· At once back to the last good revision." in output
@@ -97,7 +97,7 @@ def test_approval_bypasses_are_explained_to_people_who_have_them() -> None:
 
 
 def test_exemption_is_explained_with_the_gate_that_it_skips() -> None:
-    output = explained("shipit", "deploy myapp v2 in prod/shop").output
+    output = run_explain("shipit", "deploy myapp v2 in prod/shop").output
 
     assert "prod/shop  ✓ @shipit may `deploy` in prod/shop." in output
     assert "Exempt from   line 39: @bob, @dave or @erin approves within 30 min" in output
@@ -139,7 +139,7 @@ def test_approval_without_possible_approvers_is_explained_as_a_refusal(tmp_path:
 
 
 def test_command_open_to_all_is_explained_as_allowed() -> None:
-    assert "@carol may `whoami`" in explained("carol", "whoami").output
+    assert "@carol may `whoami`" in run_explain("carol", "whoami").output
 
 
 @pytest.mark.parametrize(
@@ -156,7 +156,7 @@ def test_command_open_to_all_is_explained_as_allowed() -> None:
 def test_invalid_explain_input_gives_an_error_and_exit_code_2(
     person: str, line: str, more: tuple[str, ...], said: str
 ) -> None:
-    result = explained(person, line, *more)
+    result = run_explain(person, line, *more)
 
     assert result.exit_code == 2
     assert said in result.stderr
@@ -172,11 +172,13 @@ def test_missing_policy_is_reported() -> None:
 
 def test_rights_are_printed_for_one_cluster() -> None:
     several = run_cli("rbac", "--policy", EXAMPLE)
-    one = run_cli("rbac", "--policy", EXAMPLE, "--cluster", "prod", "--mode", "role", "--account", "bots/steer")
+    single_cluster = run_cli(
+        "rbac", "--policy", EXAMPLE, "--cluster", "prod", "--mode", "role", "--account", "bots/steer"
+    )
 
     assert several.exit_code == 2
     assert "`dev` and `prod`" in several.stderr
-    documents = list(yaml.safe_load_all(one.output))
+    documents = list(yaml.safe_load_all(single_cluster.output))
     assert documents[-1]["subjects"] == [{"kind": "ServiceAccount", "name": "steer", "namespace": "bots"}]
     assert documents[-2]["rules"][-1]["resources"] == ["userextras/steersman/person"]
 
@@ -188,7 +190,7 @@ def test_invalid_account_is_refused() -> None:
     assert "`steersman` is not a ServiceAccount." in result.stderr
 
 
-async def told(world: DemoClusters, kubeconfig: Path, user: str, *words: str) -> tuple[int, str]:
+async def run_cli_in_thread(world: DemoClusters, kubeconfig: Path, user: str, *words: str) -> tuple[int, str]:
     """One run of the command line beside the world, on its own thread: it has an event loop of its own."""
     world.write_kubeconfig(kubeconfig, user)
     runner = CliRunner(env={"STEERSMAN_KUBECONFIG": str(kubeconfig)})
@@ -197,7 +199,9 @@ async def told(world: DemoClusters, kubeconfig: Path, user: str, *words: str) ->
 
 
 async def test_the_report_names_who_could_without_the_bot(world: DemoClusters, tmp_path: Path) -> None:
-    clean = await told(world, tmp_path / "k", ADMIN, "rbac", "--report", "--policy", EXAMPLE, "--context", "dev")
+    clean = await run_cli_in_thread(
+        world, tmp_path / "k", ADMIN, "rbac", "--report", "--policy", EXAMPLE, "--context", "dev"
+    )
     rule = {"apiGroups": ["apps"], "resources": ["deployments"], "verbs": ["patch"]}
     subject = {"kind": "User", "name": "alice@example.com", "apiGroup": RBAC}
     ref = {"kind": "Role", "name": "edit", "apiGroup": RBAC}
@@ -208,20 +212,24 @@ async def test_the_report_names_who_could_without_the_bot(world: DemoClusters, t
         f"rolebindings.{RBAC}", {"kind": "RoleBinding", "metadata": meta, "roleRef": ref, "subjects": [subject]}
     )
 
-    found = await told(world, tmp_path / "k", ADMIN, "rbac", "--report", "--policy", EXAMPLE, "--context", "dev")
-    closed = await told(world, tmp_path / "k", BOT, "rbac", "--report", "--policy", EXAMPLE, "--context", "dev")
+    cli_result = await run_cli_in_thread(
+        world, tmp_path / "k", ADMIN, "rbac", "--report", "--policy", EXAMPLE, "--context", "dev"
+    )
+    closed = await run_cli_in_thread(
+        world, tmp_path / "k", BOT, "rbac", "--report", "--policy", EXAMPLE, "--context", "dev"
+    )
 
     assert "Only the bot's groups" in clean[1]
-    assert found[0] == 0
-    assert "1 subject could do it without the bot" in found[1]
-    assert "(@alice)" in found[1]
+    assert cli_result[0] == 0
+    assert "1 subject could do it without the bot" in cli_result[1]
+    assert "(@alice)" in cli_result[1]
     assert closed[0] == 2
     assert "may not list clusterroles" in closed[1]
 
 
 async def test_the_audit_finds_the_bot_harmless_and_an_administrator_not(world: DemoClusters, tmp_path: Path) -> None:
-    bot = await told(world, tmp_path / "k", BOT, "rbac", "--audit", "--context", "dev")
-    admin = await told(world, tmp_path / "k", ADMIN, "rbac", "--audit", "--context", "dev")
+    bot = await run_cli_in_thread(world, tmp_path / "k", BOT, "rbac", "--audit", "--context", "dev")
+    admin = await run_cli_in_thread(world, tmp_path / "k", ADMIN, "rbac", "--audit", "--context", "dev")
 
     assert bot[0] == 0
     assert "has no rights that are unsafe for a bot" in bot[1]

@@ -37,11 +37,11 @@ async def test_a_deploy_typed_in_slack_is_followed_to_its_verdict_in_the_channel
     async with run_bot_in_slack(slack, world, tmp_path):
         await slack.users.mention("deploy myapp v2", ALICE.id, SHOP.id)
         slack_message = await slack.until(lambda: slack.record.find("v2 rolled out", SHOP.id), within=30)
-        opened = await slack.users.open_home(ALICE.id)
+        home_view = await slack.users.open_home(ALICE.id)
         home = await slack.until(lambda: slack.record.homes.get(ALICE.id))
 
     assert len(slack_message.versions) > 1
-    assert opened.acked
+    assert home_view.acked
     assert "What you may change" in str(home["blocks"])
 
 
@@ -50,14 +50,14 @@ async def test_a_mention_in_the_thread_of_a_deploy_means_its_app(
 ) -> None:
     async with run_bot_in_slack(slack, world, tmp_path):
         await slack.users.mention("deploy myapp v2", ALICE.id, SHOP.id)
-        told = await slack.until(lambda: slack.record.find("v2 rolled out", SHOP.id), within=30)
-        await slack.users.mention("status", ALICE.id, SHOP.id, thread_ts=told.ts)
+        rollout_message = await slack.until(lambda: slack.record.find("v2 rolled out", SHOP.id), within=30)
+        await slack.users.mention("status", ALICE.id, SHOP.id, thread_ts=rollout_message.ts)
         answers = await slack.until(
             lambda: (
                 [
                     slack_message
-                    for slack_message in slack.record.thread(SHOP.id, told.ts)
-                    if slack_message.by_bot and slack_message.ts != told.ts
+                    for slack_message in slack.record.thread(SHOP.id, rollout_message.ts)
+                    if slack_message.by_bot and slack_message.ts != rollout_message.ts
                 ]
                 or None
             )

@@ -32,13 +32,13 @@ def environment(slack: SlackRig, world: DemoClusters, tmp_path: Path) -> dict[st
     return make_environment(slack, tmp_path)
 
 
-async def refusal(environment: dict[str, str], folder: Path) -> str:
+async def read_startup_error(environment: dict[str, str], folder: Path) -> str:
     """What it says when it does not start."""
     process = await start_bot_process(environment, folder)
     async with asyncio.timeout(30):
-        _, told = await process.communicate()
-    assert process.returncode == 2, told.decode()
-    return told.decode()
+        _, stderr = await process.communicate()
+    assert process.returncode == 2, stderr.decode()
+    return stderr.decode()
 
 
 @pytest.mark.parametrize(
@@ -60,12 +60,12 @@ async def refusal(environment: dict[str, str], folder: Path) -> str:
 async def test_wrong_setting_gives_one_sentence_with_its_fix(
     environment: dict[str, str], tmp_path: Path, name: str, value: str, told: str, cure: str
 ) -> None:
-    said = await refusal(environment | {f"STEERSMAN_{name}": value}, tmp_path)
+    error_text = await read_startup_error(environment | {f"STEERSMAN_{name}": value}, tmp_path)
 
-    sentence, hint = said.splitlines()[-2:]
+    sentence, hint = error_text.splitlines()[-2:]
     assert told in sentence
     assert cure in hint
-    assert "Traceback" not in said
+    assert "Traceback" not in error_text
 
 
 async def test_a_missing_scope_names_the_reinstall(
@@ -73,10 +73,10 @@ async def test_a_missing_scope_names_the_reinstall(
 ) -> None:
     slack.installation.scopes = slack.installation.scopes - {"files:write", "im:write"}
 
-    said = await refusal(environment, tmp_path)
+    error_text = await read_startup_error(environment, tmp_path)
 
-    assert "lacks the scopes files:write, im:write." in said
-    assert "Reinstall to Workspace" in said
+    assert "lacks the scopes files:write, im:write." in error_text
+    assert "Reinstall to Workspace" in error_text
 
 
 def test_a_token_may_be_in_a_mounted_file(tmp_path: Path) -> None:
@@ -100,21 +100,21 @@ async def test_bot_serves_until_it_is_stopped(slack: SlackRig, environment: dict
         await slack.until(lambda: slack.record.ephemerals(ALICE.id) or None, within=20)
         process.send_signal(signal.SIGTERM)
         async with asyncio.timeout(20):
-            out, told = await process.communicate()
+            out, stderr = await process.communicate()
     finally:
         if process.returncode is None:
             process.kill()
             await process.wait()
 
-    said = told.decode()
-    assert process.returncode == 0, said
-    assert "serves Acme (T01ACME) as @steersman" in said
-    assert "clusters   dev, prod" in said
-    assert f"database   {tmp_path}/steersman.db (new)" in said
-    assert "missing    a checkpoint key" in said
-    assert "Traceback" not in said
-    assert BOT_TOKEN not in said + out.decode()
-    assert APP_TOKEN not in said + out.decode()
+    error_text = stderr.decode()
+    assert process.returncode == 0, error_text
+    assert "serves Acme (T01ACME) as @steersman" in error_text
+    assert "clusters   dev, prod" in error_text
+    assert f"database   {tmp_path}/steersman.db (new)" in error_text
+    assert "missing    a checkpoint key" in error_text
+    assert "Traceback" not in error_text
+    assert BOT_TOKEN not in error_text + out.decode()
+    assert APP_TOKEN not in error_text + out.decode()
 
 
 async def test_the_probes_tell_whether_it_is_ready_and_what_it_counted(
@@ -128,7 +128,7 @@ async def test_the_probes_tell_whether_it_is_ready_and_what_it_counted(
 
         healthy, ready = await probe("/healthz"), await probe("/readyz")
         await slack.users.command("pods", ALICE.id, SHOP.id)
-        _, figures = await probe("/metrics")
+        _, metrics_text = await probe("/metrics")
         slack.sockets.on = False
         slack.fault("apps.connections.open", Fault(status=500), times=99)
         slack.sockets.cut()
@@ -137,7 +137,7 @@ async def test_the_probes_tell_whether_it_is_ready_and_what_it_counted(
 
     assert healthy == (200, "alive\n")
     assert ready == (200, "ready\n")
-    assert 'steersman_slack_received_total{outcome="taken",way="command"} 1.0' in figures
-    assert "steersman_slack_ack_seconds_count 1.0" in figures
-    assert 'steersman_slack_sent_total{event="whispered"}' in figures
+    assert 'steersman_slack_received_total{outcome="taken",way="command"} 1.0' in metrics_text
+    assert "steersman_slack_ack_seconds_count 1.0" in metrics_text
+    assert 'steersman_slack_sent_total{event="whispered"}' in metrics_text
     assert unready == (503, "not ready: Slack\n")

@@ -20,34 +20,34 @@ from bot.core.severity import Severity
 async def chat() -> LockRig:
     """A chat in dev/shop, where an app crashes, and a node is lost that another app ran on."""
     chat = LockRig()
-    lost = make_incident(NODE, "node/worker-1", DEV, affects=(AlertSubject(SHOP, "deploy/cart-web"),))
-    hidden = make_incident("4fa91d", "deploy/salaries", Place("dev", "payroll"))
-    await chat.alerts.save_state(make_alert_state(make_incident(), lost, hidden), [])
+    node_incident = make_incident(NODE, "node/worker-1", DEV, affects=(AlertSubject(SHOP, "deploy/cart-web"),))
+    payroll_incident = make_incident("4fa91d", "deploy/salaries", Place("dev", "payroll"))
+    await chat.alerts.save_state(make_alert_state(make_incident(), node_incident, payroll_incident), [])
     return chat
 
 
 async def test_alerts_lists_problems_of_this_place_only(chat: LockRig) -> None:
-    said = await chat.says("alerts")
+    reply_text = await chat.says("alerts")
 
-    assert "2 open alerts in dev/shop, 2 critical." in said
-    assert f"{CRASHES}  deploy/myapp  crashes on start  12 m  critical" in said
-    assert f"{NODE}  deploy/cart-web" in said
-    assert "salaries" not in said
+    assert "2 open alerts in dev/shop, 2 critical." in reply_text
+    assert f"{CRASHES}  deploy/myapp  crashes on start  12 m  critical" in reply_text
+    assert f"{NODE}  deploy/cart-web" in reply_text
+    assert "salaries" not in reply_text
 
 
 async def test_namespace_reader_sees_no_alerts_of_other_namespaces_or_nodes(chat: LockRig) -> None:
-    said = await chat.says("alerts on dev", by="dave")
+    reply_text = await chat.says("alerts on dev", by="dave")
 
-    assert "deploy/myapp" in said
-    assert "node/worker-1" not in said
-    assert "salaries" not in said
+    assert "deploy/myapp" in reply_text
+    assert "node/worker-1" not in reply_text
+    assert "salaries" not in reply_text
     assert "You may not" in await chat.says(f"why {NODE}", by="dave")
 
 
 async def test_a_cluster_that_cannot_be_read_is_not_called_well(chat: LockRig) -> None:
     finding = AlertFinding(UNREACHABLE, Severity.CRITICAL, "cannot be read", "I cannot read dev.", "nodes", NOW)
-    blind = replace(make_incident("5ca91d", "cluster/dev", DEV), findings=(finding,))
-    await chat.alerts.save_state(replace(make_alert_state(blind), version=1), [])
+    cluster_incident = replace(make_incident("5ca91d", "cluster/dev", DEV), findings=(finding,))
+    await chat.alerts.save_state(replace(make_alert_state(cluster_incident), version=1), [])
 
     answer = await chat.answer("alerts in shop")
 
@@ -60,10 +60,10 @@ async def test_a_cluster_that_was_never_looked_at_is_not_called_well() -> None:
 
 
 async def test_a_channel_gets_alerts_until_they_are_turned_off(chat: LockRig) -> None:
-    said = await chat.says("alerts here critical")
+    reply_text = await chat.says("alerts here critical")
 
-    assert "This channel gets critical alerts of dev/shop" in said
-    assert "2 alerts of it are open now." in said
+    assert "This channel gets critical alerts of dev/shop" in reply_text
+    assert "2 alerts of it are open now." in reply_text
     [route] = await chat.alerts.list_settings()
     assert (route.channel, route.place, route.min_severity, route.owner.name) == (
         "shop",
@@ -139,10 +139,10 @@ async def test_resolved_or_unknown_alert_cannot_be_acknowledged(chat: LockRig) -
     ],
 )
 async def test_silence_accepts_everyday_phrasing(chat: LockRig, line: str, labels: list[str], reason: str) -> None:
-    said = await chat.says(line)
+    reply_text = await chat.says(line)
 
     silences = await chat.alerts.list_settings()
-    assert "until 11:00 UTC" in said
+    assert "until 11:00 UTC" in reply_text
     assert sorted(silence.label for silence in silences) == labels
     assert {(silence.place, silence.until - NOW, silence.reason) for silence in silences} == {
         (SHOP, timedelta(hours=2), reason)
@@ -166,10 +166,10 @@ async def test_a_node_is_silenced_by_its_alert_and_the_silence_ended_from_the_li
 async def test_ending_an_unknown_silence_offers_the_existing_ones(chat: LockRig) -> None:
     await chat.says("silence 1h")
 
-    said = await chat.says("unsilence myapp")
+    reply_text = await chat.says("unsilence myapp")
 
-    assert "This is not silenced." in said
-    assert "[all of dev/shop]" in said
+    assert "This is not silenced." in reply_text
+    assert "[all of dev/shop]" in reply_text
 
 
 @pytest.mark.parametrize("line", ["silence", "silence myapp", "silence 60d", "silence 2h why --reason why"])
@@ -182,12 +182,12 @@ async def test_why_tells_the_rule_its_values_and_why_this_channel_gets_it(chat: 
     assert "This channel does not get it" in await chat.says(f"why {CRASHES}")
     await chat.says("alerts here")
 
-    said = await chat.says(f"why {CRASHES}")
+    reply_text = await chat.says(f"why {CRASHES}")
 
-    assert "Rule: crash-loop, once it lasts 2 m" in said
-    assert "restarts: 17" in said
-    assert "This channel gets alerts of dev/shop: @alice set it up." in said
-    assert "[Acknowledge]" in said
+    assert "Rule: crash-loop, once it lasts 2 m" in reply_text
+    assert "restarts: 17" in reply_text
+    assert "This channel gets alerts of dev/shop: @alice set it up." in reply_text
+    assert "[Acknowledge]" in reply_text
 
 
 async def test_why_still_answers_for_an_app(chat: LockRig) -> None:
@@ -199,7 +199,7 @@ async def test_in_the_thread_of_an_alert_its_app_is_meant(chat: LockRig) -> None
     await chat.alerts.save_state(replace(make_alert_state(make_incident(posts=(post,))), version=1), [])
 
     async def says(line: str) -> str:
-        return (await chat.bot.says(line, about=post.key)).all_text
+        return (await chat.bot.says(line, thread_key=post.key)).all_text
 
     assert "You take care of deploy/myapp" in await says("ack")
     assert "No new alerts of deploy/myapp until" in await says("silence 2h")
@@ -212,4 +212,4 @@ async def test_in_the_thread_of_a_nodes_alert_the_alert_is_meant(chat: LockRig) 
         replace(make_alert_state(make_incident(NODE, "node/worker-1", DEV, posts=(post,))), version=1), []
     )
 
-    assert "You take care of node/worker-1" in (await chat.bot.says("ack", about=post.key)).all_text
+    assert "You take care of node/worker-1" in (await chat.bot.says("ack", thread_key=post.key)).all_text

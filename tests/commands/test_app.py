@@ -26,7 +26,7 @@ async def test_workloads_of_one_label_are_one_app() -> None:
     answer = await bot.says("apps")
 
     assert answer.reply.headline == "shop is fine: 2 apps up."
-    assert [row[:4] for row in _table(answer.reply.parts).rows] == [
+    assert [row[:4] for row in _find_table(answer.reply.parts).rows] == [
         ("cart", "v1", "6/6", "up"),
         ("myapp", "v1", "3/3", "up"),
     ]
@@ -56,9 +56,9 @@ async def test_a_rollout_that_cannot_succeed_is_called_stuck_at_once() -> None:
     shelf = FakeCluster(all_workloads=[stuck], history=[make_revision(stuck, 2, "myapp:v1")], all_pods=[broken])
     bot = make_reading_bot(shelf)
 
-    listed, card = await bot.says("apps"), await bot.says("myapp")
+    list_answer, card = await bot.says("apps"), await bot.says("myapp")
 
-    assert "stuck" in listed.text
+    assert "stuck" in list_answer.text
     assert card.reply.headline.startswith("myapp is stuck: v1")
     assert "The registry" in card.text or "pull" in card.text
 
@@ -85,7 +85,7 @@ async def test_a_cluster_without_anything_says_so() -> None:
 async def test_all_namespaces_have_a_column() -> None:
     there = [make_app_workload(), make_workload("db", place=replace(DEV, namespace="data"))]
 
-    table = _table((await make_reading_bot(FakeCluster(all_workloads=there)).says("apps -A")).reply.parts)
+    table = _find_table((await make_reading_bot(FakeCluster(all_workloads=there)).says("apps -A")).reply.parts)
 
     assert table.columns[0] == "Namespace"
     assert [row[:2] for row in table.rows] == [("data", "db"), ("shop", "myapp")]
@@ -194,12 +194,12 @@ async def test_an_app_of_several_workloads_has_a_row_for_each() -> None:
 
     assert answer.reply.headline == "cart (deploy/cart-worker) is down: v1, 0/3 ready."
     assert apps.reply.headline == "shop: 1 of 1 app in trouble: `cart (deploy/cart-worker)`."
-    assert _table(answer.reply.parts).rows == (
+    assert _find_table(answer.reply.parts).rows == (
         ("deploy/cart-web", "v1", "3/3", "up"),
         ("deploy/cart-worker", "v1", "0/3", "down"),
     )
 
 
-def _table(parts: object) -> Table:
+def _find_table(parts: object) -> Table:
     assert isinstance(parts, tuple)
     return next(part for part in parts if isinstance(part, Table))

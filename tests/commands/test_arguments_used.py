@@ -13,7 +13,7 @@ from bot.core.parsing.command_parser import CommandParser
 from bot.core.parsing.usage import Parameter, list_parameters, list_place_parameters
 
 REGISTRY = CommandRegistry.of(commands)
-GRAMMAR = CommandParser(REGISTRY)
+PARSER = CommandParser(REGISTRY)
 ROOT = Path(__file__).parents[2]
 ALWAYS_ON = {"server_side", "ignore_daemonsets"}
 """Switches of kubectl for what the command does anyway."""
@@ -45,7 +45,7 @@ def test_arguments_that_are_given_twice_are_refused(command: Command) -> None:
     for option in (*list_parameters(command.args), *list_place_parameters(command.args)):
         if not option.positional and not option.repeated:
             with pytest.raises(UsageError, match=f"`{option.name}` is given twice"):
-                GRAMMAR.parse_as(command, GRAMMAR.split_words(f"{type_parameter(option)} {type_parameter(option)}"))
+                PARSER.parse_as(command, PARSER.split_words(f"{type_parameter(option)} {type_parameter(option)}"))
 
 
 @COMMANDS
@@ -53,7 +53,7 @@ def test_arguments_that_are_given_twice_are_refused(command: Command) -> None:
 def test_arguments_in_surplus_are_refused_or_reach_the_command(command: Command, surplus: str) -> None:
     for example in command.examples:
         try:
-            line = GRAMMAR.parse(f"{example} {surplus}").line
+            line = PARSER.parse(f"{example} {surplus}").line
         except UsageError:
             continue
         assert surplus in line, example
@@ -72,7 +72,7 @@ def test_arguments_that_exclude_each_other_are_refused(command: Command, option:
     [excluded] = [parameter for parameter in list_parameters(command.args) if parameter.field == other]
 
     with pytest.raises(UsageError, match="cannot be combined with"):
-        GRAMMAR.parse(f"{type_required(command)} {type_parameter(excluded)} {type_parameter(option)}")
+        PARSER.parse(f"{type_required(command)} {type_parameter(excluded)} {type_parameter(option)}")
 
 
 @pytest.mark.parametrize(

@@ -21,72 +21,77 @@ from bot.core.reply import Code, Table
 ALICE, BOB = Actor("alice", "alice"), Actor("U2", "bob")
 
 
-def started(
+def make_started_record(
     action: str, line: str, *, by: Actor = ALICE, minutes: float = 10, place: Place | None = None
 ) -> AuditRecord:
-    where = place or Place("dev", "shop")
-    full = f"{line} --cluster {where.cluster} -n {where.namespace}"
+    record_place = place or Place("dev", "shop")
+    full = f"{line} --cluster {record_place.cluster} -n {record_place.namespace}"
     at = NOW - timedelta(minutes=minutes)
-    first = make_record(1, at=at, kind="STARTED", action=action, actor=by, line=full, place=where, detail="")
+    first = make_record(1, at=at, kind="STARTED", action=action, actor=by, line=full, place=record_place, detail="")
     return first if "myapp" in line else replace(first, diff=())
 
 
-def ended(of: AuditRecord, kind: str = "DONE", detail: str = "") -> AuditRecord:
+def make_end_record(of: AuditRecord, kind: str = "DONE", detail: str = "") -> AuditRecord:
     return AuditRecord(of.at + timedelta(seconds=5), kind, of.action, of.actor, "", of.line, of.place, detail)
 
 
-def refused(line: str, *, by: Actor = BOB) -> AuditRecord:
+def make_denied_record(line: str, *, by: Actor = BOB) -> AuditRecord:
     words = "You may not `deploy` in prod/shop."
     return AuditRecord(NOW - timedelta(minutes=1), "DENIED", "", by, "", line, Place("prod", "shop"), words)
 
 
-async def asked(
-    line: str, *records: AuditRecord, shelves: Sequence[FakeCluster] = (FakeCluster(), FakeCluster("prod"))
+async def ask_with_records(
+    line: str, *records: AuditRecord, clusters: Sequence[FakeCluster] = (FakeCluster(), FakeCluster("prod"))
 ) -> Answer:
-    return await (await chat(*records, shelves=shelves)).says(line)
+    return await (await make_bot(*records, clusters=clusters)).says(line)
 
 
-async def chat(*records: AuditRecord, shelves: Sequence[FakeCluster] = (FakeCluster(), FakeCluster("prod"))) -> Bot:
+async def make_bot(
+    *records: AuditRecord, clusters: Sequence[FakeCluster] = (FakeCluster(), FakeCluster("prod"))
+) -> Bot:
     ledger = ProcessLedger()
     for record in records:
         await ledger.append_record(record)
-    return make_reading_bot(*shelves, ledger=ledger)
+    return make_reading_bot(*clusters, ledger=ledger)
 
 
-def rows(answer: Answer) -> list[tuple[str, ...]]:
+def list_rows(answer: Answer) -> list[tuple[str, ...]]:
     return [row for part in answer.reply.parts if isinstance(part, Table) for row in part.rows]
 
 
-def sheet(answer: Answer) -> list[list[str]]:
+def parse_csv(answer: Answer) -> list[list[str]]:
     [code] = [part for part in answer.reply.parts if isinstance(part, Code)]
     assert code.title == "audit.csv"
     return list(csv.reader(io.StringIO(code.text)))
 
 
 async def test_an_action_is_one_row_from_its_start_to_its_ending_and_the_newest_comes_first() -> None:
-    first, second = started("a1", "deploy myapp v2"), started("a2", "scale myapp 0", by=BOB, minutes=5)
+    first, second = (
+        make_started_record("a1", "deploy myapp v2"),
+        make_started_record("a2", "scale myapp 0", by=BOB, minutes=5),
+    )
 
-    answer = await asked("audit", first, ended(first, detail="myapp v2 rolled out"), second)
+    answer = await ask_with_records("audit", first, make_end_record(first, detail="myapp v2 rolled out"), second)
 
     assert answer.reply.headline == "2 actions since 2026-11-22 09:00 UTC."
     assert answer.reply.place == "dev, prod"
-    assert rows(answer) == [
+    assert list_rows(answer) == [
         ("2026-11-23 08:55:00", "@bob", "scale myapp 0", "dev/shop", "under way"),
         ("2026-11-23 08:50:00", "@alice", "deploy myapp v2", "dev/shop", "done: myapp v2 rolled out"),
     ]
 
 
 async def test_refusals_are_listed_too() -> None:
-    answer = await asked("audit", refused("deploy myapp v2 to prod"))
+    answer = await ask_with_records("audit", make_denied_record("deploy myapp v2 to prod"))
 
     assert answer.reply.headline == "1 refusal since 2026-11-22 09:00 UTC."
-    assert rows(answer)[0][1:] == (
+    assert list_rows(answer)[0][1:] == (
         "@bob", "deploy myapp v2 to prod", "prod/shop", "refused: You may not `deploy` in prod/shop."
     )  # fmt: skip
 
 
 async def test_empty_audit_suggests_a_next_step() -> None:
-    bot = await chat(started("a1", "deploy myapp v2", minutes=3000))
+    bot = await make_bot(make_started_record("a1", "deploy myapp v2", minutes=3000))
 
     nothing = await bot.says("audit")
     week = await bot.clicks("The last 7 days")
@@ -94,7 +99,7 @@ async def test_empty_audit_suggests_a_next_step() -> None:
     assert nothing.reply.headline == (
         "Nothing was changed or refused since 2026-11-22 09:00 UTC, as far as you may see."
     )
-    assert len(rows(week)) == 1
+    assert len(list_rows(week)) == 1
 
 
 @pytest.mark.parametrize(
@@ -120,16 +125,16 @@ async def test_empty_audit_suggests_a_next_step() -> None:
 )
 async def test_filters_are_accepted_in_any_order(line: str, expected: list[str]) -> None:
     records = [
-        started("a0", "deploy myapp v1", minutes=60 * 24 * 3),
-        started("a1", "deploy myapp v2", minutes=60),
-        started("a2", "restart sts/db", by=BOB, minutes=50, place=Place("dev", "data")),
-        started("a3", "scale deploy/myapp 4", minutes=40, place=Place("prod", "shop")),
+        make_started_record("a0", "deploy myapp v1", minutes=60 * 24 * 3),
+        make_started_record("a1", "deploy myapp v2", minutes=60),
+        make_started_record("a2", "restart sts/db", by=BOB, minutes=50, place=Place("dev", "data")),
+        make_started_record("a3", "scale deploy/myapp 4", minutes=40, place=Place("prod", "shop")),
     ]
 
-    answer = await asked(line, *records)
+    answer = await ask_with_records(line, *records)
 
     of = {record.line.partition(" --cluster")[0]: record.action for record in records}
-    assert [of[row[2]] for row in rows(answer)] == expected
+    assert [of[row[2]] for row in list_rows(answer)] == expected
 
 
 @pytest.mark.parametrize(
@@ -145,15 +150,17 @@ async def test_filters_are_accepted_in_any_order(line: str, expected: list[str])
     ],
 )
 async def test_invalid_filter_is_explained(line: str, said: str) -> None:
-    assert said in (await asked(line)).text
+    assert said in (await ask_with_records(line)).text
 
 
 async def test_csv_export_has_every_record_in_full() -> None:
-    audit_record = started("a1", "deploy myapp v2")
+    audit_record = make_started_record("a1", "deploy myapp v2")
 
-    answer = await asked("audit --csv", audit_record, ended(audit_record, detail='say "hi", then\ngo'))
+    answer = await ask_with_records(
+        "audit --csv", audit_record, make_end_record(audit_record, detail='say "hi", then\ngo')
+    )
 
-    header, first, last = sheet(answer)
+    header, first, last = parse_csv(answer)
     assert dict(zip(header, first, strict=True)) == {
         "when": "2026-11-23T08:50:00+00:00",
         "who": "alice",
@@ -188,51 +195,55 @@ async def test_csv_export_has_no_formula_cell(formula: str) -> None:
         place=Place("dev", "shop"),
     )
 
-    answer = await asked("audit --csv", audit_record)
+    answer = await ask_with_records("audit --csv", audit_record)
 
-    assert not [cell for row in sheet(answer) for cell in row if cell.lstrip().startswith(("=", "+", "-", "@"))]
-    assert len(sheet(answer)) == 2
+    assert not [cell for row in parse_csv(answer) for cell in row if cell.lstrip().startswith(("=", "+", "-", "@"))]
+    assert len(parse_csv(answer)) == 2
 
 
 async def test_long_result_is_counted_and_can_be_narrowed() -> None:
-    answer = await asked("audit", *(started(f"a{at}", "deploy myapp v2") for at in range(60)))
+    answer = await ask_with_records("audit", *(make_started_record(f"a{at}", "deploy myapp v2") for at in range(60)))
 
-    assert len(rows(answer)) == 50
+    assert len(list_rows(answer)) == 50
     assert "The first 50 of 60." in answer.text
 
 
 async def test_older_actions_come_by_a_button_and_all_of_them_as_a_file() -> None:
-    some = [started(f"a{at}", f"deploy myapp v{at}", by=BOB, minutes=10 + at) for at in range(120)]
-    bot = await chat(*some, *(ended(audit_record) for audit_record in some), started("b1", "deploy myapp v0"))
+    some = [make_started_record(f"a{at}", f"deploy myapp v{at}", by=BOB, minutes=10 + at) for at in range(120)]
+    bot = await make_bot(
+        *some, *(make_end_record(audit_record) for audit_record in some), make_started_record("b1", "deploy myapp v0")
+    )
 
     pages = [await bot.says("audit 30d @bob myapp")]
     while "Older" in get_labels(pages[-1].reply.buttons()):
         pages.append(await bot.clicks("Older"))
-    shown = [row[2] for page in pages for row in rows(page)]
+    listed_cells = [row[2] for page in pages for row in list_rows(page)]
     bot.recorder.replies.append(pages[0].reply)
     file = await bot.clicks("All as a file")
 
-    assert [len(rows(page)) for page in pages] == [50, 50, 20]
-    assert shown == [f"deploy myapp v{at}" for at in range(120)]
-    assert len(sheet(file)) == 1 + 240
+    assert [len(list_rows(page)) for page in pages] == [50, 50, 20]
+    assert listed_cells == [f"deploy myapp v{at}" for at in range(120)]
+    assert len(parse_csv(file)) == 1 + 240
 
 
 async def test_an_action_that_ended_after_the_time_has_its_outcome() -> None:
-    audit_record = started("a1", "deploy myapp v2", minutes=24 * 60)  # ends five seconds into the next day
+    audit_record = make_started_record("a1", "deploy myapp v2", minutes=24 * 60)  # ends five seconds into the next day
 
-    answer = await asked(
-        "audit 2026-11-20..2026-11-22T09:00:03Z", audit_record, ended(audit_record, detail="myapp v2 rolled out")
+    answer = await ask_with_records(
+        "audit 2026-11-20..2026-11-22T09:00:03Z",
+        audit_record,
+        make_end_record(audit_record, detail="myapp v2 rolled out"),
     )
 
-    assert [row[4] for row in rows(answer)] == ["done: myapp v2 rolled out"]
+    assert [row[4] for row in list_rows(answer)] == ["done: myapp v2 rolled out"]
 
 
 async def test_audit_of_an_app_works_without_a_reachable_cluster() -> None:
     """The audit is the bot's own: a cluster that is down keeps nobody from reading it."""
-    audit_record = started("a1", "deploy myapp v2")
+    audit_record = make_started_record("a1", "deploy myapp v2")
 
-    answer = await asked(
-        "audit myapp", audit_record, shelves=[FakeCluster(all_workloads=[make_app_workload()], slow=True)]
+    answer = await ask_with_records(
+        "audit myapp", audit_record, clusters=[FakeCluster(all_workloads=[make_app_workload()], slow=True)]
     )
 
-    assert len(rows(answer)) == 1
+    assert len(list_rows(answer)) == 1

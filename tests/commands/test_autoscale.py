@@ -7,18 +7,18 @@ from bot.demo import admission
 SCALERS = "horizontalpodautoscalers.autoscaling"
 
 
-def spec(world, name: str, namespace: str = "shop"):
-    found = world.clusters["dev"].store.find(SCALERS, namespace, name)
-    return None if found is None else found["spec"]
+def find_autoscaler_spec(world, name: str, namespace: str = "shop"):
+    autoscaler = world.clusters["dev"].store.find(SCALERS, namespace, name)
+    return None if autoscaler is None else autoscaler["spec"]
 
 
 async def test_only_given_options_change_and_undo_restores_them(demo) -> None:
     bot, world = demo
-    before = spec(world, "myapp")
+    before = find_autoscaler_spec(world, "myapp")
 
     changed = await bot.says("autoscale myapp --max 12 --cpu 70 --down-after 10m --down-by 1/m --up-by 50%/30s")
 
-    now = spec(world, "myapp")
+    now = find_autoscaler_spec(world, "myapp")
     assert "myapp scales by its load: 3 to 12 replicas, cpu 70%, memory 80%" in changed.text
     assert now["behavior"]["scaleDown"] == {
         "stabilizationWindowSeconds": 600,
@@ -30,21 +30,21 @@ async def test_only_given_options_change_and_undo_restores_them(demo) -> None:
 
     await bot.clicks("Undo")
 
-    assert spec(world, "myapp") == before
+    assert find_autoscaler_spec(world, "myapp") == before
 
 
 async def test_new_autoscaler_is_deleted_by_undo_and_restored_by_the_next_undo(demo) -> None:
     bot, world = demo
     await bot.says("autoscale mailer --max 3")
-    made = spec(world, "mailer")
+    made = find_autoscaler_spec(world, "mailer")
     assert made["metrics"][0]["resource"]["target"]["averageUtilization"] == 80
 
     undone = await bot.says("undo mailer")
     assert "mailer has no autoscaler again" in undone.text
-    assert spec(world, "mailer") is None
+    assert find_autoscaler_spec(world, "mailer") is None
 
     await bot.clicks("Undo")
-    assert spec(world, "mailer") == made
+    assert find_autoscaler_spec(world, "mailer") == made
 
 
 async def test_undo_refuses_an_autoscaler_that_changed_again(demo) -> None:
@@ -56,7 +56,7 @@ async def test_undo_refuses_an_autoscaler_that_changed_again(demo) -> None:
     refused = await bot.presses(old.id)
 
     assert "was changed again since" in refused.text
-    assert spec(world, "myapp")["maxReplicas"] == 14
+    assert find_autoscaler_spec(world, "myapp")["maxReplicas"] == 14
 
 
 async def test_autoscale_appears_in_the_app_history(bot) -> None:
@@ -102,8 +102,8 @@ async def test_scaling_down_can_be_switched_off_and_a_measure_left_out(demo) -> 
 
     await bot.says("autoscale myapp --memory off --down-by never --up-after 0s")
 
-    now = spec(world, "myapp")
-    assert [one["resource"]["name"] for one in now["metrics"]] == ["cpu"]
+    now = find_autoscaler_spec(world, "myapp")
+    assert [metric["resource"]["name"] for metric in now["metrics"]] == ["cpu"]
     assert now["behavior"]["scaleDown"]["selectPolicy"] == "Disabled"
 
 
@@ -116,10 +116,10 @@ async def test_autoscaler_conflicts_are_named(demo) -> None:
     await bot.says("scale mailer 0")
     await bot.clicks("Confirm")
 
-    shown = (await bot.says("autoscale mailer --min 2 --max 4")).all_text
+    reply_text = (await bot.says("autoscale mailer --min 2 --max 4")).all_text
 
-    assert "is scaled to 0, where an autoscaler does nothing. Start it with `/k8s scale deploy/mailer 2`" in shown
-    assert "The vertical autoscaler `mailer-vpa` changes the cpu requests of deploy/mailer" in shown
+    assert "is scaled to 0, where an autoscaler does nothing. Start it with `/k8s scale deploy/mailer 2`" in reply_text
+    assert "The vertical autoscaler `mailer-vpa` changes the cpu requests of deploy/mailer" in reply_text
 
 
 @pytest.mark.forbidden("* horizontalpodautoscalers")

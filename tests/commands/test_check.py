@@ -18,7 +18,7 @@ async def test_suggested_fix_names_its_workload(bot) -> None:
 async def test_unreadable_objects_are_not_assessed(bot, world) -> None:
     store, roles = world.clusters["dev"].store, "clusterroles.rbac.authorization.k8s.io"
     viewer = store.get(roles, "", "steersman:viewer")
-    store.update(roles, {**viewer, "rules": [one for one in viewer["rules"] if one["apiGroups"] != ["policy"]]})
+    store.update(roles, {**viewer, "rules": [rule for rule in viewer["rules"] if rule["apiGroups"] != ["policy"]]})
 
     answer = await bot.says("check myapp --details", by="carol")
 
@@ -66,11 +66,11 @@ async def test_a_namespace_has_a_score_by_category_and_buttons_to_each_finding(d
     bot, _ = demo
 
     answer = await bot.says("check")
-    one = await bot.clicks("Show run-as-root")
+    finding_answer = await bot.clicks("Show run-as-root")
 
     assert "dev/shop scores" in answer.text
     assert "Availability" in answer.text
-    assert "may run as root" in one.text
+    assert "may run as root" in finding_answer.text
 
 
 async def test_a_fix_raises_the_score_as_promised_and_the_app_still_runs(demo) -> None:

@@ -5,14 +5,14 @@ import re
 from rigs.bots.chat import Bot
 
 LINE = "check exempt myapp shared-volume --until 2999-01-31 --reason 'moves to S3'"
-LISTED = "shared-volume of deploy/myapp until 2999-01-31: moves to S3"
+EXEMPTION_LINE = "shared-volume of deploy/myapp until 2999-01-31: moves to S3"
 
 
-def score(answer) -> int:
+def parse_score(answer) -> int:
     return int(re.search(r"scores (\d+)", answer.text)[1])
 
 
-def annotate(world, **annotations: str) -> None:
+def annotate_myapp(world, **annotations: str) -> None:
     store = world.clusters["dev"].store
     myapp = store.get("deployments.apps", "shop", "myapp")
     merged = {**myapp["metadata"].get("annotations", {}), **annotations}
@@ -26,10 +26,10 @@ async def test_an_exempt_finding_does_not_count_and_every_report_lists_it(bot: B
     after = await bot.says("check myapp --details")
 
     assert answer.text.startswith("[good] dev/shop shared-volume of deploy/myapp does not count until 2999-01-31")
-    assert score(after) > score(before)
+    assert parse_score(after) > parse_score(before)
     assert "which one node can mount" not in after.text
     for line in ("check myapp", "check", "check --only shared-volume"):
-        assert LISTED in (await bot.says(line)).text
+        assert EXEMPTION_LINE in (await bot.says(line)).text
     assert "2999-01-31 moves to S3" in (await bot.says("check --csv")).text
 
 
@@ -48,12 +48,12 @@ async def test_the_undo_of_a_longer_exemption_brings_back_the_shorter_one(bot: B
 
     await bot.clicks("Undo")
 
-    assert LISTED in (await bot.says("check myapp --details")).text
+    assert EXEMPTION_LINE in (await bot.says("check myapp --details")).text
 
 
 async def test_an_exemption_that_is_over_counts_again_and_says_since_when(demo) -> None:
     bot, world = demo
-    annotate(world, **{"exempt.steersman.dev/shared-volume": "2020-01-31 moves to S3"})
+    annotate_myapp(world, **{"exempt.steersman.dev/shared-volume": "2020-01-31 moves to S3"})
 
     answer = await bot.says("check myapp --details")
 
@@ -69,11 +69,11 @@ async def test_an_ingress_of_two_apps_is_exempt_when_both_are(demo) -> None:
     store.update("ingresses.networking.k8s.io", {**ingress, "spec": {**ingress["spec"], "rules": [rule]}})
     await bot.says("check exempt myapp ingress-class --until 2999-01-31 --reason 'new controller'")
 
-    one = await bot.says("check --only ingress-class")
+    single_check = await bot.says("check --only ingress-class")
     await bot.says("check exempt search ingress-class --until 2999-01-31 --reason 'new controller'")
     both = await bot.says("check --only ingress-class")
 
-    assert one.reply.headline == "Ingress with a deprecated annotation: 1 of 1 in dev/shop."
+    assert single_check.reply.headline == "Ingress with a deprecated annotation: 1 of 1 in dev/shop."
     assert both.reply.headline == "All that fails `ingress-class` in dev/shop is exempt."
 
 

@@ -66,13 +66,13 @@ async def test_top_lists_the_highest_usage_first(line: str, first: str) -> None:
     answer = await make_reading_bot(FakeCluster(used=USAGE)).says(line)
 
     assert answer.reply.headline == "2 pods: 75m CPU and 420Mi memory together."
-    assert _table(answer.reply.parts).rows[0][0] == first
+    assert _find_table(answer.reply.parts).rows[0][0] == first
 
 
 async def test_nodes_without_a_percentage_say_unknown() -> None:
     answer = await make_reading_bot(FakeCluster(used=[Usage("n1", "", 100, 900, 12, None)])).says("top nodes")
 
-    assert _table(answer.reply.parts).rows == (("n1", "100m", "12%", "900Mi", "<unknown>"),)
+    assert _find_table(answer.reply.parts).rows == (("n1", "100m", "12%", "900Mi", "<unknown>"),)
 
 
 async def test_missing_metrics_api_is_reported() -> None:
@@ -106,7 +106,7 @@ async def test_images_tell_what_the_pods_really_run() -> None:
     answer = await make_reading_bot(shelf).says("images myapp")
 
     assert answer.reply.headline == "2 images of myapp."
-    assert _table(answer.reply.parts).rows == (
+    assert _find_table(answer.reply.parts).rows == (
         ("deploy/myapp", "myapp", "myapp:v2", "", "1"),
         ("deploy/myapp", "myapp", "myapp:v1", digest[:19], "1"),
     )
@@ -117,7 +117,7 @@ async def test_an_image_that_no_pod_runs_yet_is_listed_with_none() -> None:
 
     answer = await make_reading_bot(shelf).says("images")
 
-    assert _table(answer.reply.parts).rows == (("deploy/myapp", "myapp", "myapp", "", "0"),)
+    assert _find_table(answer.reply.parts).rows == (("deploy/myapp", "myapp", "myapp", "", "0"),)
     assert "Not pinned to a version: myapp." in answer.text
 
 
@@ -125,28 +125,30 @@ async def test_a_namespace_without_apps_has_no_images() -> None:
     assert "No app runs in dev/shop" in (await make_reading_bot(FakeCluster()).says("images")).text
 
 
-def prod(*there: object, **more: object) -> FakeCluster:
-    return FakeCluster("prod", all_workloads=there, **more)
+def make_prod_cluster(*workloads: object, **more: object) -> FakeCluster:
+    return FakeCluster("prod", all_workloads=workloads, **more)
 
 
 async def test_versions_that_differ_between_clusters_come_first() -> None:
     place = Place("prod", "shop")
     dev = FakeCluster(all_workloads=[make_app_workload(), make_workload("web", images={"web": "web:2"})])
-    there = prod(make_workload("myapp", place=place), make_workload("web", images={"web": "web:1"}, place=place))
+    there = make_prod_cluster(
+        make_workload("myapp", place=place), make_workload("web", images={"web": "web:1"}, place=place)
+    )
 
     answer = await make_reading_bot(dev, there).says("versions")
 
     assert answer.reply.headline == "2 apps on 2 clusters; 1 not the same everywhere."
-    assert _table(answer.reply.parts).rows == (("shop/web", "2", "1"), ("shop/myapp", "v1", "v1"))
+    assert _find_table(answer.reply.parts).rows == (("shop/web", "2", "1"), ("shop/myapp", "v1", "v1"))
 
 
 async def test_failing_cluster_is_named_and_does_not_block_the_others() -> None:
     answer = await make_reading_bot(
-        FakeCluster(all_workloads=[make_app_workload()]), prod(fails=Unavailable("connection refused"))
+        FakeCluster(all_workloads=[make_app_workload()]), make_prod_cluster(fails=Unavailable("connection refused"))
     ).says("versions")
 
     assert "prod does not answer: connection refused" in answer.text
-    assert _table(answer.reply.parts).rows == (("shop/myapp", "v1", "?"),)
+    assert _find_table(answer.reply.parts).rows == (("shop/myapp", "v1", "?"),)
     assert answer.reply.headline == "1 app on 1 cluster; the same versions where I could look."
 
 
@@ -158,23 +160,25 @@ def impatient(monkeypatch: pytest.MonkeyPatch) -> None:
 @pytest.mark.usefixtures("impatient")
 async def test_a_cluster_that_is_silent_is_not_waited_for() -> None:
     async with asyncio.timeout(5):
-        answer = await make_reading_bot(FakeCluster(all_workloads=[make_app_workload()]), prod(slow=True)).says(
-            "versions myapp"
-        )
+        answer = await make_reading_bot(
+            FakeCluster(all_workloads=[make_app_workload()]), make_prod_cluster(slow=True)
+        ).says("versions myapp")
 
     assert answer.reply.headline == "myapp runs v1 in dev/shop."
     assert "prod does not answer" in answer.text
 
 
 async def test_an_app_is_in_one_place_only_where_all_were_seen() -> None:
-    answer = await make_reading_bot(FakeCluster(all_workloads=[make_app_workload()]), prod()).says("versions myapp")
+    answer = await make_reading_bot(FakeCluster(all_workloads=[make_app_workload()]), make_prod_cluster()).says(
+        "versions myapp"
+    )
 
     assert answer.reply.headline == "myapp runs v1, in dev/shop only."
 
 
 async def test_one_app_over_all_places() -> None:
     dev = FakeCluster(all_workloads=[make_app_workload(images={"myapp": "myapp:v2"})])
-    there = prod(make_workload("myapp", place=Place("prod", "shop")))
+    there = make_prod_cluster(make_workload("myapp", place=Place("prod", "shop")))
     bot = make_reading_bot(dev, there)
 
     answer = await bot.says("versions myapp")
@@ -188,7 +192,7 @@ async def test_versions_that_one_app_runs_side_by_side_are_counted_once_each() -
         make_app_workload("cart-web", images={"web": "cart:v2"}),
         make_app_workload("cart-worker", images={"worker": "cart:v1"}),
     ]
-    there = prod(make_app_workload("cart-web", images={"web": "cart:v1"}, place=Place("prod", "shop")))
+    there = make_prod_cluster(make_app_workload("cart-web", images={"web": "cart:v1"}, place=Place("prod", "shop")))
 
     answer = await make_reading_bot(FakeCluster(all_workloads=mixed), there).says("versions cart")
 
@@ -216,7 +220,7 @@ async def test_an_unknown_app_is_guessed_at() -> None:
 
 
 async def test_unknown_app_may_be_on_an_unreachable_cluster() -> None:
-    answer = await make_reading_bot(FakeCluster(), prod(fails=Unavailable("down"))).says("versions web")
+    answer = await make_reading_bot(FakeCluster(), make_prod_cluster(fails=Unavailable("down"))).says("versions web")
 
     assert answer.reply.headline == "There is no app `web` on the clusters that answer."
 
@@ -226,7 +230,7 @@ async def test_whoami_tells_user_groups_and_rights_of_each_cluster() -> None:
 
     assert answer.reply.headline == "You are @alice."
     assert "Roles: keeper: everywhere" in answer.text
-    rows = _table(answer.reply.parts).rows
+    rows = _find_table(answer.reply.parts).rows
     assert [row[:3] for row in rows] == [
         ("dev", "alice", "steersman:keeper"),
         ("prod", "alice", "steersman:keeper"),
@@ -234,6 +238,6 @@ async def test_whoami_tells_user_groups_and_rights_of_each_cluster() -> None:
     assert "deploy" in rows[0][3]
 
 
-def _table(parts: object) -> Table:
+def _find_table(parts: object) -> Table:
     assert isinstance(parts, tuple)
     return next(part for part in parts if isinstance(part, Table))

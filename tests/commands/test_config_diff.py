@@ -7,11 +7,11 @@ async def test_the_last_changes_show_only_the_lines_that_they_replaced(bot) -> N
     await bot.says("config set myapp server.port=9090 --no-restart")
     await bot.says("config set myapp feature.beta-api=true --no-restart", by="bob")
 
-    told = (await bot.says("config diff myapp")).text
+    reply_text = (await bot.says("config diff myapp")).text
 
-    assert told.index("@bob") < told.index("@alice")
-    assert "server.port=9090" in told
-    assert "logging.level.root" not in told
+    assert reply_text.index("@bob") < reply_text.index("@alice")
+    assert "server.port=9090" in reply_text
+    assert "logging.level.root" not in reply_text
 
 
 async def test_two_places_are_compared_setting_by_setting_without_secrets(demo) -> None:
@@ -20,16 +20,18 @@ async def test_two_places_are_compared_setting_by_setting_without_secrets(demo) 
         texts = {"app.yaml": f"mode: {mode}\ncolor: blue\n", "DB_PASSWORD": f"hunter2-{mode}"}
         create_config_map(world, "modes", texts, cluster=cluster)
 
-    told = (await bot.says("config diff modes --with prod")).text
+    reply_text = (await bot.says("config diff modes --with prod")).text
 
-    assert "mode  loud  quiet" in told
-    assert "DB_PASSWORD  *** (differs)  *** (differs)" in told
-    assert "color" not in told
-    assert "hunter2" not in told
+    assert "mode  loud  quiet" in reply_text
+    assert "DB_PASSWORD  *** (differs)  *** (differs)" in reply_text
+    assert "color" not in reply_text
+    assert "hunter2" not in reply_text
     assert "There is no cluster `nowhere`" in (await bot.says("config diff modes --with nowhere")).text
 
 
 async def test_help_for_config_names_every_command_of_it(bot) -> None:
-    told = (await bot.says("help config")).text
+    reply_text = (await bot.says("help config")).text
 
-    assert all(name in told for name in ("config get", "config set", "config unset", "config undo", "config diff"))
+    assert all(
+        name in reply_text for name in ("config get", "config set", "config unset", "config undo", "config diff")
+    )

@@ -8,7 +8,7 @@ FLAGS = "feature.new-ui=true\nfeature.beta-api=true"
 SECRETS = "\ufeffmode=on\r\ndb.password=hunter2\r\nurl=postgres://me:hunter2@db/x\r\n"  # pragma: allowlist secret
 
 
-async def form(bot: Bot, line: str, label: str) -> str:
+async def open_form(bot: Bot, line: str, label: str) -> str:
     """Ask for a form; what it shows."""
     await bot.says(line)
     draft = bot.button(label).draft
@@ -20,10 +20,10 @@ async def test_an_edited_file_is_saved_restarts_what_reads_it_and_can_be_undone(
     bot, world = demo
     before = read_data(world)
 
-    shown = await form(bot, "config edit myapp", "Edit feature-flags.properties")
+    form_text = await open_form(bot, "config edit myapp", "Edit feature-flags.properties")
     saved = await bot.clicks("Edit feature-flags.properties", filled=FLAGS)
 
-    assert shown == "feature.new-ui=true\nfeature.beta-api=false"
+    assert form_text == "feature.new-ui=true\nfeature.beta-api=false"
     assert "- feature.beta-api=false\n+ feature.beta-api=true" in saved.all_text
     assert "myapp restarted with the edited feature-flags.properties" in saved.text
     assert read_data(world) == {**before, "feature-flags.properties": f"{FLAGS}\n"}
@@ -42,10 +42,10 @@ async def test_secrets_are_not_shown_and_stay_as_they_are(demo) -> None:
     bot, world = demo
     create_config_map(world, "old", {"app.properties": SECRETS})
 
-    shown = await form(bot, "config edit old", "Edit app.properties")
-    saved = await bot.clicks("Edit app.properties", filled=shown.replace("mode=on", "mode=off"))
+    form_text = await open_form(bot, "config edit old", "Edit app.properties")
+    saved = await bot.clicks("Edit app.properties", filled=form_text.replace("mode=on", "mode=off"))
 
-    assert shown == "mode=on\ndb.password=***1\nurl=postgres://me:***2@db/x"
+    assert form_text == "mode=on\ndb.password=***1\nurl=postgres://me:***2@db/x"
     assert "hunter2" not in saved.all_text
     assert read_data(world, "old") == {"app.properties": SECRETS.replace("mode=on", "mode=off")}
 

@@ -46,7 +46,7 @@ async def test_secret_like_values_are_hidden(demo) -> None:
     create_config_map(world, "old", {**texts, "app.yaml": "credentials:\n  db: hunter2-yaml\n"})
 
     lines = ("", " DB_PASSWORD", " app.properties", " db.password", " app.yaml", " credentials.db")
-    shown = [(await bot.says(f"config get old{name}")).text for name in lines]
+    reply_texts = [(await bot.says(f"config get old{name}")).text for name in lines]
 
-    assert "db.password=***" in shown[2]
-    assert "hunter2" not in "".join(shown)
+    assert "db.password=***" in reply_texts[2]
+    assert "hunter2" not in "".join(reply_texts)

@@ -136,9 +136,9 @@ async def test_a_removed_secret_is_neither_shown_nor_stored_and_has_no_undo(demo
         },
     )
 
-    said = [await bot.says(f"config unset old {name}") for name in ("db.password", "DB_PASSWORD")]
+    answers = [await bot.says(f"config unset old {name}") for name in ("db.password", "DB_PASSWORD")]
 
-    for answer in said:
+    for answer in answers:
         assert "There will be no undo" in answer.all_text
         assert "Undo" not in get_labels(answer.reply.buttons())
         assert "hunter2" not in answer.all_text

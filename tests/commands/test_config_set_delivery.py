@@ -10,11 +10,11 @@ MOUNT = {"name": "files", "mountPath": "/etc/app"}
 OVERRIDDEN = {"envFrom": [SETTINGS], "env": make_env("LEVEL=warn")}
 
 
-def volumes(**source):
+def make_volumes(**source):
     return {"volumes": [{"name": "files", "configMap": {"name": "settings", **source}}]}
 
 
-def from_key(config_map, key, **more):
+def make_key_variable(config_map, key, **more):
     return {"name": "LEVEL", "valueFrom": {"configMapKeyRef": {"name": config_map, "key": key, **more}}}
 
 
@@ -30,22 +30,30 @@ MISSES = {
         {},
         "deploy/orders sets `LEVEL=warn` in its own `env`, which overrides ConfigMap settings.",
     ),
-    "own env from elsewhere": ({"envFrom": [SETTINGS], "env": [from_key("later", "LEVEL")]}, {}, "in its own `env`"),
-    "later entry": ({"env": [from_key("settings", "LEVEL"), *make_env("LEVEL=warn")]}, {}, "sets `LEVEL=warn`"),
+    "own env from elsewhere": (
+        {"envFrom": [SETTINGS], "env": [make_key_variable("later", "LEVEL")]},
+        {},
+        "in its own `env`",
+    ),
+    "later entry": (
+        {"env": [make_key_variable("settings", "LEVEL"), *make_env("LEVEL=warn")]},
+        {},
+        "sets `LEVEL=warn`",
+    ),
     "later envFrom": ({"envFrom": [SETTINGS, LATER]}, {}, "gets `LEVEL` from ConfigMap later, which comes later"),
     "prefix": ({"envFrom": [{**SETTINGS, "prefix": "A_"}], "env": make_env("A_LEVEL=x")}, {}, "sets `A_LEVEL=x`"),
-    "another key": ({"env": [from_key("settings", "MODE")]}, {}, "it reads only `MODE` of settings"),
-    "items": ({"volumeMounts": [MOUNT]}, volumes(items=[{"key": "MODE", "path": "m"}]), "it reads only `MODE`"),
-    "subPath": ({"volumeMounts": [{**MOUNT, "subPath": "MODE"}]}, volumes(), "it reads only `MODE`"),
+    "another key": ({"env": [make_key_variable("settings", "MODE")]}, {}, "it reads only `MODE` of settings"),
+    "items": ({"volumeMounts": [MOUNT]}, make_volumes(items=[{"key": "MODE", "path": "m"}]), "it reads only `MODE`"),
+    "subPath": ({"volumeMounts": [{**MOUNT, "subPath": "MODE"}]}, make_volumes(), "it reads only `MODE`"),
     "subPath of items": (
         {"volumeMounts": [{**MOUNT, "subPath": "LEVEL"}]},
-        volumes(items=[{"key": "MODE", "path": "LEVEL"}, {"key": "LEVEL", "path": "other"}]),
+        make_volumes(items=[{"key": "MODE", "path": "LEVEL"}, {"key": "LEVEL", "path": "other"}]),
         "it reads only `MODE`",
     ),
-    "not mounted": ({}, volumes(), "no container mounts a file of settings"),
+    "not mounted": ({}, make_volumes(), "no container mounts a file of settings"),
     "covered": (
         {"volumeMounts": [MOUNT, {"name": "later", "mountPath": "/etc/app/LEVEL", "subPath": "LEVEL"}]},
-        {"volumes": [*volumes()["volumes"], {"name": "later", "configMap": {"name": "later"}}]},
+        {"volumes": [*make_volumes()["volumes"], {"name": "later", "configMap": {"name": "later"}}]},
         "another mount covers that file",
     ),
 }
@@ -70,8 +78,12 @@ ARRIVALS = {
     "later envFrom with a prefix": ({"envFrom": [SETTINGS, {**LATER, "prefix": "B_"}]}, {}, "is restarted"),
     "prefix": ({**OVERRIDDEN, "envFrom": [{**SETTINGS, "prefix": "A_"}]}, {}, "reads `LEVEL` into `A_LEVEL`"),
     "passed on": ({"envFrom": [SETTINGS], "env": make_env("LEVEL=$(LEVEL),x")}, {}, "is restarted"),
-    "optional key": ({"envFrom": [SETTINGS], "env": [from_key("later", "NO", optional=True)]}, {}, "is restarted"),
-    "init container": ({}, {**volumes(), "initContainers": [SETUP]}, "files (in an init container)"),
+    "optional key": (
+        {"envFrom": [SETTINGS], "env": [make_key_variable("later", "NO", optional=True)]},
+        {},
+        "is restarted",
+    ),
+    "init container": ({}, {**make_volumes(), "initContainers": [SETUP]}, "files (in an init container)"),
     "later Secret": (
         {"envFrom": [SETTINGS, {"secretRef": {"name": "myapp-secrets"}}]},
         {},
@@ -94,7 +106,7 @@ async def test_a_setting_that_arrives_restarts_its_reader(bot, world, way):
 
 async def test_a_setting_in_a_mounted_folder_needs_no_restart_because_of_another_files_subpath(bot, world):
     create_consumer(
-        world, "orders", {"volumeMounts": [MOUNT, {**MOUNT, "mountPath": "/m", "subPath": "MODE"}]}, **volumes()
+        world, "orders", {"volumeMounts": [MOUNT, {**MOUNT, "mountPath": "/m", "subPath": "MODE"}]}, **make_volumes()
     )
 
     answer = await bot.says("config set orders LEVEL=debug")
@@ -106,7 +118,7 @@ async def test_a_setting_in_a_mounted_folder_needs_no_restart_because_of_another
 async def test_a_setting_restarts_only_the_readers_that_get_it(bot, world):
     create_consumer(world, "orders", OVERRIDDEN)
     create_consumer(world, "billing", {"envFrom": [SETTINGS]})
-    create_consumer(world, "other", {"env": [from_key("settings", "MODE")]})
+    create_consumer(world, "other", {"env": [make_key_variable("settings", "MODE")]})
 
     answer = await bot.says("config set settings LEVEL=debug")
 
@@ -144,7 +156,7 @@ async def test_a_removed_setting_names_the_source_that_takes_its_place(bot, worl
 
 
 async def test_a_removed_file_that_is_mounted_alone_is_asked_about(bot, world):
-    create_consumer(world, "orders", {"volumeMounts": [{**MOUNT, "subPath": "MODE"}]}, **volumes())
+    create_consumer(world, "orders", {"volumeMounts": [{**MOUNT, "subPath": "MODE"}]}, **make_volumes())
 
     answer = await bot.says("config unset orders MODE")
 
@@ -156,8 +168,8 @@ async def test_a_removed_file_that_is_mounted_alone_is_asked_about(bot, world):
 async def test_overridden_existing_setting_offers_a_working_fix(bot, world, line):
     create_consumer(world, "orders", OVERRIDDEN)
 
-    cure = (await bot.says(line)).text.partition("To remove it: `/k8s ")[2].partition("`")[0]
-    cured = await bot.says(cure)
+    remedy_line = (await bot.says(line)).text.partition("To remove it: `/k8s ")[2].partition("`")[0]
+    cured = await bot.says(remedy_line)
 
     assert "The container still gets `LEVEL`, now through `envFrom`: ConfigMap settings has it." in cured.text
     assert "runs without" not in cured.text
@@ -186,7 +198,7 @@ async def test_a_setting_of_a_file_in_an_unknown_format_asks_and_offers_the_form
 
 
 async def test_a_new_key_that_the_app_would_not_read_is_asked_about(bot, world):
-    create_consumer(world, "orders", {"env": [from_key("settings", "MODE")]})
+    create_consumer(world, "orders", {"env": [make_key_variable("settings", "MODE")]})
 
     asked = await bot.says("config set orders COLOR=blue")
     assert "`deploy/orders` would not read a new key." in asked.text
@@ -205,10 +217,10 @@ async def test_new_key_is_added_at_once_if_the_config_map_has_plain_keys(bot, wo
 
 async def test_settings_in_quick_succession_each_restart_their_reader(bot, world):
     create_consumer(world, "orders", {"envFrom": [SETTINGS]})
-    stamps = set()
+    restart_times = set()
 
     for level in ("a", "b", "c"):
         await bot.says(f"config set orders LEVEL={level}")
-        stamps.add(read_restart_time(world, "orders"))
+        restart_times.add(read_restart_time(world, "orders"))
 
-    assert len(stamps) == 3
+    assert len(restart_times) == 3

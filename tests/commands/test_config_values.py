@@ -20,10 +20,10 @@ FLUENT_BIT = "[OUTPUT]\n    Name         es\n    Host         ${SEARCH_HOST}\n  
 async def test_a_placeholder_hides_no_property(bot, world, text, name):
     create_config_map(world, "shipper", {"output.conf": text})
 
-    shown = await bot.says(f"config get shipper {name}")
+    answer = await bot.says(f"config get shipper {name}")
     await bot.says(f"config set shipper {name}=7")
 
-    assert f"`{name}` is `5`" in shown.text
+    assert f"`{name}` is `5`" in answer.text
     assert read_data(world, "shipper") == {"output.conf": text.replace("5", "7")}
 
 

@@ -38,13 +38,13 @@ async def test_a_variable_is_set_and_its_undo_takes_back_exactly_that(bot) -> No
 )
 async def test_invalid_change_is_refused_and_changes_nothing(demo, line: str, says: str) -> None:
     bot, world = demo
-    before = [one["spec"] for one in world.clusters["dev"].store.list("deployments.apps")]
+    before = [deployment["spec"] for deployment in world.clusters["dev"].store.list("deployments.apps")]
 
     answer = await bot.says(line)
 
     assert says in answer.text
     assert "hunter2" not in answer.text
-    assert [one["spec"] for one in world.clusters["dev"].store.list("deployments.apps")] == before
+    assert [deployment["spec"] for deployment in world.clusters["dev"].store.list("deployments.apps")] == before
 
 
 async def test_resources_are_shown_changed_and_undone(bot) -> None:

@@ -5,7 +5,7 @@ import pytest
 NODE = "dev-worker-1"
 
 
-def unschedulable(world) -> object:
+def read_unschedulable(world) -> object:
     return world.clusters["dev"].store.get("nodes", "", NODE)["spec"].get("unschedulable")
 
 
@@ -16,7 +16,7 @@ async def test_a_cordoned_node_keeps_its_pods_and_takes_no_new_ones(demo) -> Non
 
     assert answer.text.startswith(f"[good] dev {NODE} takes no new pods")
     assert "on it keep running." in answer.all_text
-    assert unschedulable(world) is True
+    assert read_unschedulable(world) is True
     assert "is cordoned already" in (await bot.says(f"cordon {NODE}", by="bob")).text
 
 
@@ -27,7 +27,7 @@ async def test_undo_of_a_cordon_lets_the_node_take_pods_again(demo) -> None:
     answer = await bot.clicks("Undo", by="bob")
 
     assert f"{NODE} takes new pods again" in answer.text
-    assert unschedulable(world) is None
+    assert read_unschedulable(world) is None
 
 
 async def test_cordon_warns_about_the_last_schedulable_node(demo) -> None:

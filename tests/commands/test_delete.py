@@ -9,13 +9,13 @@ from rigs.clusters.apiserver import eventually
 from bot.demo import admission
 
 
-def names(world, resource: str) -> set[str]:
-    return {one["metadata"]["name"] for one in world.clusters["dev"].store.list(resource, "shop")}
+def list_names(world, resource: str) -> set[str]:
+    return {manifest["metadata"]["name"] for manifest in world.clusters["dev"].store.list(resource, "shop")}
 
 
 async def test_a_deleted_pod_is_replaced_by_its_controller(demo) -> None:
     bot, world = demo
-    pod = min(name for name in names(world, "pods") if name.startswith("myapp-"))
+    pod = min(name for name in list_names(world, "pods") if name.startswith("myapp-"))
 
     answer = await bot.says(f"delete pod/{pod}")
 
@@ -27,13 +27,13 @@ async def test_a_service_is_deleted_only_after_a_confirmation(demo) -> None:
     bot, world = demo
 
     asked = await bot.says("delete svc/myapp")
-    there = "myapp" in names(world, "services")
+    there = "myapp" in list_names(world, "services")
     answer = await bot.clicks("Confirm")
 
     assert "There is no undo." in asked.text
     assert there
     assert "service/myapp is deleted" in answer.text
-    assert "myapp" not in names(world, "services")
+    assert "myapp" not in list_names(world, "services")
 
 
 async def test_dependents_are_named_before_the_deletion(demo) -> None:
@@ -53,7 +53,7 @@ async def test_an_app_alone_is_no_object(demo) -> None:
 
     assert "Which object of myapp?" in answer.text
     assert "deploy/myapp" in answer.text
-    assert "myapp" in names(world, "deployments.apps")
+    assert "myapp" in list_names(world, "deployments.apps")
 
 
 @pytest.mark.parametrize("line", ["delete secret/myapp-secrets", "delete node/dev-worker-1", "delete ns/shop"])
@@ -64,16 +64,16 @@ async def test_secrets_and_what_belongs_to_the_cluster_are_not_deleted(demo, lin
 
 
 async def test_deletion_blocked_long_by_a_finalizer_notifies_the_requester() -> None:
-    async with run_small_world() as world, run_whole_bot(world) as whole:
+    async with run_small_world() as world, run_whole_bot(world) as whole_bot:
         held = make_config_map("held")
         held["metadata"]["finalizers"] = ["example.com/hold"]
         admission.create(world.clusters["dev"].store, "configmaps", held)
-        await whole.bot.says("delete cm held")
-        answer = await whole.bot.clicks("Confirm", settle=False)
+        await whole_bot.bot.says("delete cm held")
+        answer = await whole_bot.bot.clicks("Confirm", settle=False)
         await eventually(lambda: "example.com/hold" in answer.text)
 
-        whole.clock.by = timedelta(hours=3)
+        whole_bot.clock.by = timedelta(hours=3)
 
-        await eventually(lambda: whole.bot.recorder.notices)
-        assert "is not deleted yet" in whole.bot.recorder.notices[0].reply.headline
+        await eventually(lambda: whole_bot.bot.recorder.notices)
+        assert "is not deleted yet" in whole_bot.bot.recorder.notices[0].reply.headline
         assert "[good]" not in answer.all_text

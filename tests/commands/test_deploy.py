@@ -22,7 +22,7 @@ from bot.core.workload import Strategy, Workload, WorkloadKind
 AT = "--cluster dev -n shop"
 
 
-def images(plan: Plan) -> dict[str, object]:
+def collect_patched_specs(plan: Plan) -> dict[str, object]:
     """What each step patches: the `spec` of the pod template by workload."""
     return {str(step.target): step.body["spec"]["template"]["spec"] for step in plan.steps}
 
@@ -75,7 +75,9 @@ async def test_a_container_that_one_would_not_expect_is_named_with_its_version()
 async def test_every_kind_takes_the_same_patch(kind: WorkloadKind) -> None:
     plan = await make_planner(make_workload(kind=kind)).plans("ship myapp v2")
 
-    assert images(plan) == {f"{kind.kind.lower()}/myapp": {"containers": [{"name": "myapp", "image": "myapp:v2"}]}}
+    assert collect_patched_specs(plan) == {
+        f"{kind.kind.lower()}/myapp": {"containers": [{"name": "myapp", "image": "myapp:v2"}]}
+    }
 
 
 async def test_all_workloads_that_run_the_image_change_in_one_plan_and_the_others_are_named() -> None:
@@ -160,7 +162,7 @@ async def test_in_a_second_workload_the_container_of_the_same_image_is_meant() -
 
     plan = await make_planner(web, worker).plans("deploy cart v2", app="cart")
 
-    assert images(plan)["deployment/worker"] == {"containers": [{"name": "queue", "image": "cart:v2"}]}
+    assert collect_patched_specs(plan)["deployment/worker"] == {"containers": [{"name": "queue", "image": "cart:v2"}]}
 
 
 async def test_two_containers_of_the_same_image_in_a_second_workload_are_asked_about() -> None:
@@ -178,8 +180,10 @@ async def test_a_named_container_is_taken_also_among_the_init_containers() -> No
     proxy = await there.plans("deploy myapp 4 --container proxy")
     migrate = await there.plans("deploy myapp v2 -c migrate")
 
-    assert images(proxy) == {"deployment/myapp": {"containers": [{"name": "proxy", "image": "envoy:4"}]}}
-    assert images(migrate) == {"deployment/myapp": {"initContainers": [{"name": "migrate", "image": "myapp:v2"}]}}
+    assert collect_patched_specs(proxy) == {"deployment/myapp": {"containers": [{"name": "proxy", "image": "envoy:4"}]}}
+    assert collect_patched_specs(migrate) == {
+        "deployment/myapp": {"initContainers": [{"name": "migrate", "image": "myapp:v2"}]}
+    }
     assert isinstance(migrate.steps[0].expects, type(expect_unchanged("", {}, "")))
     assert migrate.steps[0].expects.fields == ("spec.template.spec.initContainers[name=migrate].image",)
 
@@ -292,7 +296,7 @@ async def test_a_known_image_that_its_tag_would_not_name_is_offered_in_full() ->
         f"deploy myapp {pinned} {AT}",
     ]
     plan = await there.plans(reply.buttons()[1].line)
-    assert images(plan)["deployment/myapp"] == {"containers": [{"name": "myapp", "image": pinned}]}
+    assert collect_patched_specs(plan)["deployment/myapp"] == {"containers": [{"name": "myapp", "image": pinned}]}
 
 
 async def test_deploy_explains_how_to_name_a_version_if_no_other_is_known() -> None:
@@ -339,12 +343,12 @@ async def test_the_default_container_of_kubectl_takes_the_version() -> None:
 
 
 async def test_the_short_digest_that_is_shown_is_understood() -> None:
-    whole = f"myapp@sha256:{'a1' * 32}"
+    full_reference = f"myapp@sha256:{'a1' * 32}"
     there = make_planner(now := make_workload())
-    there.reader.history["myapp"] = [make_revision(now, 1, whole), make_revision(now, 2, "myapp:v1")]
+    there.reader.history["myapp"] = [make_revision(now, 1, full_reference), make_revision(now, 2, "myapp:v1")]
 
     plan = await there.plans("deploy myapp sha256:a1a1a1a1a1a1")
 
-    assert whole in str(plan.steps[0].body)
+    assert full_reference in str(plan.steps[0].body)
     with pytest.raises(UsageError, match="No known image has a digest that begins with `sha256:b2b2b2b2`"):
         await there.plans("deploy myapp sha256:b2b2b2b2")

@@ -8,19 +8,23 @@ from bot.demo.controllers.volume_growth import VolumeGrowthController
 CLAIMS = "persistentvolumeclaims"
 
 
-def claim(world, name: str = "myapp-data", namespace: str = "shop"):
+def read_claim(world, name: str = "myapp-data", namespace: str = "shop"):
     return world.clusters["dev"].store.get(CLAIMS, namespace, name)
 
 
 @pytest.fixture
-def driver(world, monkeypatch):
+def stopped_driver(world, monkeypatch):
     """Stop the demo's storage driver; the test writes the claim's status in its place."""
     monkeypatch.setattr(VolumeGrowthController, "reconcile", lambda *_: None)
 
     def report(stage: str, condition: str, **more) -> None:
         conditions = [{"type": condition, "status": "True", "message": "no room"}]
-        status = {**claim(world)["status"], "conditions": conditions, "allocatedResourceStatuses": {"storage": stage}}
-        world.clusters["dev"].store.update(CLAIMS, {**claim(world), "status": status | more}, subresource="status")
+        status = {
+            **read_claim(world)["status"],
+            "conditions": conditions,
+            "allocatedResourceStatuses": {"storage": stage},
+        }
+        world.clusters["dev"].store.update(CLAIMS, {**read_claim(world), "status": status | more}, subresource="status")
 
     return report
 
@@ -32,7 +36,7 @@ async def test_a_volume_grows_while_its_pods_run_and_is_followed_to_its_size(dem
 
     assert "The storage class gp2 lets volumes grow. The pods that use the volume keep running." in answer.all_text
     assert answer.text.startswith("[good] dev/shop myapp-data has 20Gi")
-    assert claim(world)["status"]["capacity"] == {"storage": "20Gi"}
+    assert read_claim(world)["status"]["capacity"] == {"storage": "20Gi"}
 
 
 async def test_expand_without_a_pod_says_what_is_missing(demo) -> None:
@@ -60,7 +64,7 @@ async def test_impossible_expansion_is_refused_with_the_reason(demo, line: str, 
     bot, world = demo
 
     assert says in (await bot.says(line)).text
-    assert claim(world)["spec"]["resources"]["requests"] == {"storage": "10Gi"}
+    assert read_claim(world)["spec"]["resources"]["requests"] == {"storage": "10Gi"}
 
 
 async def test_a_storage_class_that_does_not_allow_it_is_named(demo) -> None:
@@ -86,32 +90,32 @@ async def test_a_storage_class_that_does_not_allow_it_is_named(demo) -> None:
     ],
 )
 async def test_an_error_of_the_driver_is_final_only_if_the_size_is_infeasible(
-    demo, driver, condition, stage, tone, says
+    demo, stopped_driver, condition, stage, tone, says
 ) -> None:
     bot, _ = demo
     answer = await bot.says("expand myapp-data 20Gi", settle=False)
 
-    driver(stage, condition)
+    stopped_driver(stage, condition)
     await eventually(lambda: says in answer.text)
 
     assert answer.text.startswith(f"[{tone}]")
     assert "already asks for 20Gi, but it still has 10Gi" in (await bot.says("expand myapp-data 20Gi")).text
 
 
-async def test_an_expansion_that_succeeds_after_an_error_ends_well(demo, driver) -> None:
+async def test_an_expansion_that_succeeds_after_an_error_ends_well(demo, stopped_driver) -> None:
     bot, _ = demo
     answer = await bot.says("expand myapp-data 20Gi", settle=False)
-    driver("NodeResizeInProgress", "NodeResizeError")
+    stopped_driver("NodeResizeInProgress", "NodeResizeError")
     await eventually(lambda: "tries again" in answer.text)
 
-    driver("", "", capacity={"storage": "20Gi"})
+    stopped_driver("", "", capacity={"storage": "20Gi"})
 
     await eventually(lambda: answer.text.startswith("[good] dev/shop myapp-data has 20Gi"))
 
 
-async def test_the_refusal_of_an_earlier_size_does_not_fail_a_smaller_one(demo, driver) -> None:
+async def test_the_refusal_of_an_earlier_size_does_not_fail_a_smaller_one(demo, stopped_driver) -> None:
     bot, _ = demo
-    driver("ControllerResizeInfeasible", "ControllerResizeError", allocatedResources={"storage": "90Ti"})
+    stopped_driver("ControllerResizeInfeasible", "ControllerResizeError", allocatedResources={"storage": "90Ti"})
 
     answer = await bot.says("expand myapp-data 20Gi", settle=False)
 

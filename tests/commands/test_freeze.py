@@ -12,31 +12,31 @@ def chat() -> LockRig:
     return LockRig()
 
 
-def utc(text: str) -> datetime:
+def parse_utc(text: str) -> datetime:
     return datetime.fromisoformat(text).replace(tzinfo=UTC)
 
 
 async def test_freeze_begins_at_once_and_is_confirmed_in_full(chat: LockRig) -> None:
-    said = await chat.says("freeze --until 'fri 16:00' --zone Europe/Berlin --reason 'the sale'")
+    reply_text = await chat.says("freeze --until 'fri 16:00' --zone Europe/Berlin --reason 'the sale'")
 
     assert (
         "dev/shop is frozen until Fri 2026-11-27 16:00 Europe/Berlin (15:00 UTC): it cannot be changed through me"
-        in said
+        in reply_text
     )
     change_lock = await chat.only()
-    assert (change_lock.since, change_lock.until) == (chat.clock.now(), utc("2026-11-27 15:00"))
+    assert (change_lock.since, change_lock.until) == (chat.clock.now(), parse_utc("2026-11-27 15:00"))
 
 
 async def test_a_freeze_may_begin_later(chat: LockRig) -> None:
-    said = await chat.says(
+    reply_text = await chat.says(
         "freeze in data --from '2026-12-24 12:00' --until 2026-12-27T08:00 --zone Europe/Berlin --reason holidays"
     )
 
     assert (
         "dev/data is frozen from Thu 2026-12-24 12:00 Europe/Berlin (11:00 UTC) "
         "until Sun 2026-12-27 08:00 Europe/Berlin (07:00 UTC)"
-    ) in said
-    assert (await chat.only()).since == utc("2026-12-24 11:00")
+    ) in reply_text
+    assert (await chat.only()).since == parse_utc("2026-12-24 11:00")
 
 
 async def test_freeze_without_a_zone_uses_utc_and_says_so(chat: LockRig) -> None:
@@ -47,18 +47,18 @@ async def test_the_end_is_after_the_beginning_whatever_today_is(chat: LockRig) -
     await chat.says("freeze --from 'fri 16:00' --until 'mon 08:00' --reason weekend")
 
     change_lock = await chat.only()
-    assert (change_lock.since, change_lock.until) == (utc("2026-11-27 16:00"), utc("2026-11-30 08:00"))
+    assert (change_lock.since, change_lock.until) == (parse_utc("2026-11-27 16:00"), parse_utc("2026-11-30 08:00"))
 
 
 async def test_a_weekly_freeze_comes_again_at_the_same_local_hours(chat: LockRig) -> None:
-    said = await chat.says(
+    reply_text = await chat.says(
         "freeze --from 'fri 16:00' --until 'mon 08:00' --weekly --zone Europe/Berlin --reason weekend"
     )
 
-    assert "dev/shop is frozen every week from Fri 16:00 to Mon 08:00 Europe/Berlin" in said
-    chat.clock.at = utc("2027-07-03 12:00")  # a Saturday in summer
+    assert "dev/shop is frozen every week from Fri 16:00 to Mon 08:00 Europe/Berlin" in reply_text
+    chat.clock.at = parse_utc("2027-07-03 12:00")  # a Saturday in summer
     change_lock = await chat.only()
-    assert (change_lock.since, change_lock.until) == (utc("2027-07-02 14:00"), utc("2027-07-05 06:00"))
+    assert (change_lock.since, change_lock.until) == (parse_utc("2027-07-02 14:00"), parse_utc("2027-07-05 06:00"))
 
 
 @pytest.mark.parametrize(
@@ -91,10 +91,10 @@ async def test_freeze_asks_for_a_missing_reason(chat: LockRig) -> None:
 
 async def test_cluster_freeze_needs_a_cluster_wide_role(chat: LockRig) -> None:
     refused = await chat.says("freeze -A --until 18:00 --reason x", "dave")
-    said = await chat.says("freeze -A --until 18:00 --reason sale")
+    reply_text = await chat.says("freeze -A --until 18:00 --reason sale")
 
     assert "You may not `freeze` all of dev, but only where your role is." in refused
-    assert "dev is frozen until Mon 2026-11-23 18:00 UTC" in said
+    assert "dev is frozen until Mon 2026-11-23 18:00 UTC" in reply_text
     change_lock = await chat.only()
     assert str(change_lock.place) == "dev"
     assert "You may not `unfreeze` all of dev" in await chat.says(f"unfreeze {change_lock.id} on dev -A", "dave")
@@ -103,9 +103,9 @@ async def test_cluster_freeze_needs_a_cluster_wide_role(chat: LockRig) -> None:
 
 
 async def test_a_cluster_that_is_named_alone_is_frozen_as_a_whole(chat: LockRig) -> None:
-    said = await chat.says("freeze on dev --until 18:00 --reason sale")
+    reply_text = await chat.says("freeze on dev --until 18:00 --reason sale")
 
-    assert "dev is frozen until Mon 2026-11-23 18:00 UTC" in said
+    assert "dev is frozen until Mon 2026-11-23 18:00 UTC" in reply_text
     assert str((await chat.only()).place) == "dev"
 
 
@@ -127,9 +127,9 @@ async def test_lifting_another_users_freeze_is_dangerous_and_names_the_owner(cha
     await chat.says("freeze --until 18:00 --reason sale", "carol")
     change_lock = await chat.only()
 
-    said = await chat.says(f"unfreeze {change_lock.id}", "bob")
+    reply_text = await chat.says(f"unfreeze {change_lock.id}", "bob")
 
-    assert "This is not yours: dev/shop is frozen by @carol until 18:00 UTC: sale." in said
+    assert "This is not yours: dev/shop is frozen by @carol until 18:00 UTC: sale." in reply_text
     assert await chat.locks.list_active() == (change_lock,)
     await chat.clicks("Confirm", "bob")
     assert await chat.locks.list_active() == ()
@@ -139,9 +139,9 @@ async def test_a_freeze_is_lifted_where_it_is(chat: LockRig) -> None:
     await chat.says("freeze in data --until 18:00 --reason sale")
     change_lock = await chat.only()
 
-    said = await chat.says(f"unfreeze {change_lock.id}")  # the channel speaks of dev/shop
+    reply_text = await chat.says(f"unfreeze {change_lock.id}")  # the channel speaks of dev/shop
 
-    assert f"There is no freeze `{change_lock.id}` in dev/shop." in said
+    assert f"There is no freeze `{change_lock.id}` in dev/shop." in reply_text
     assert await chat.locks.list_active() == (change_lock,)
     assert "dev/data is no longer frozen" in await chat.clicks("dev/data")
 
@@ -161,25 +161,27 @@ async def test_locks_shows_active_locks_their_queues_and_who_can_lift_them(chat:
     await chat.says("freeze in data --until 18:00 --reason elsewhere", "carol")
     freeze = next(change_lock for change_lock in await chat.locks.list_active() if not change_lock.place.namespace)
 
-    said = await chat.says("locks", "bob")
+    reply_text = await chat.says("locks", "bob")
 
-    assert "dev/shop has 1 lock and 1 freeze." in said
-    assert "myapp in dev/shop  @carol  10:00 UTC  migration  @alice" in said
-    assert f"dev (freeze {freeze.id})  @carol  from Fri 2026-11-27 16:00 UTC until Mon 2026-11-30 08:00 UTC" in said
-    assert "myapp in dev/shop: @carol, @alice, @bob or @dave can lift it." in said
-    assert f"dev (freeze {freeze.id}): @carol, @alice or @bob can lift it." in said
-    assert f"[Unfreeze: {freeze.id}] [Queue behind it: myapp in dev/shop] [Unlock: myapp in dev/shop]" in said
-    assert "elsewhere" not in said
+    assert "dev/shop has 1 lock and 1 freeze." in reply_text
+    assert "myapp in dev/shop  @carol  10:00 UTC  migration  @alice" in reply_text
+    assert (
+        f"dev (freeze {freeze.id})  @carol  from Fri 2026-11-27 16:00 UTC until Mon 2026-11-30 08:00 UTC" in reply_text
+    )
+    assert "myapp in dev/shop: @carol, @alice, @bob or @dave can lift it." in reply_text
+    assert f"dev (freeze {freeze.id}): @carol, @alice or @bob can lift it." in reply_text
+    assert f"[Unfreeze: {freeze.id}] [Queue behind it: myapp in dev/shop] [Unlock: myapp in dev/shop]" in reply_text
+    assert "elsewhere" not in reply_text
     assert "elsewhere" in await chat.says("locks -A", "bob")
 
 
 async def test_viewer_sees_locks_without_buttons(chat: LockRig) -> None:
     await chat.says("lock myapp --reason migration", "carol")
 
-    said = await chat.says("locks", "eve")
+    reply_text = await chat.says("locks", "eve")
 
-    assert "migration" in said
-    assert "Unlock" not in said
+    assert "migration" in reply_text
+    assert "Unlock" not in reply_text
 
 
 async def test_weekly_freeze_applies_at_once_inside_its_window(chat: LockRig) -> None:

@@ -9,7 +9,7 @@ from bot.core.autoscaling.reasons import explain_replicas
 NOW = datetime(2026, 11, 23, 9, tzinfo=UTC)
 
 
-def scaler(*conditions, cpu: int = 80):
+def make_autoscaler(*conditions, cpu: int = 80):
     """An autoscaler of 3 to 10 replicas at its maximum; each condition is (type, status, reason, message)."""
     resource = {"name": "cpu", "target": {"type": "Utilization", "averageUtilization": 80}}
     current = {"name": "cpu", "current": {"averageUtilization": cpu}}
@@ -50,11 +50,11 @@ ABLE = ("AbleToScale", "True", "ReadyForNewScale", "")
     ],
 )
 def test_strongest_limit_is_explained(conditions, says: str) -> None:
-    assert says in explain_replicas(scaler(*conditions, cpu=200), 10, NOW).sentence
+    assert says in explain_replicas(make_autoscaler(*conditions, cpu=200), 10, NOW).sentence
 
 
 def test_replicas_that_were_just_set_by_hand_are_not_put_down_to_the_load() -> None:
-    manifest = scaler(ABLE)
+    manifest = make_autoscaler(ABLE)
     manifest["status"]["desiredReplicas"] = 10
 
     assert "last asked for 10, and has not reacted" in explain_replicas(manifest, 20, NOW).sentence

@@ -12,17 +12,17 @@ def chat() -> LockRig:
     return LockRig()
 
 
-async def locked(chat: LockRig, by: str = "alice", what: str = "myapp", more: str = "") -> None:
+async def take_lock(chat: LockRig, by: str = "alice", what: str = "myapp", more: str = "") -> None:
     assert "✗" not in await chat.says(f"lock {what} --reason 'database migration' {more}", by)
     assert (await chat.only()).owner.name == by
 
 
 async def test_a_lock_says_until_when_and_how_to_end_it(chat: LockRig) -> None:
-    said = await chat.says("lock myapp --reason 'database migration' --for 2h")
+    reply_text = await chat.says("lock myapp --reason 'database migration' --for 2h")
 
-    assert "myapp in dev/shop is yours until 11:00 UTC: others cannot change it through me" in said
-    assert '+ owner: "@alice"' in said
-    assert "+ reason: database migration" in said
+    assert "myapp in dev/shop is yours until 11:00 UTC: others cannot change it through me" in reply_text
+    assert '+ owner: "@alice"' in reply_text
+    assert "+ reason: database migration" in reply_text
     await chat.clicks("Undo")
     assert await chat.locks.list_active() == ()
 
@@ -37,7 +37,7 @@ async def test_lock_asks_for_a_missing_reason_and_is_taken_with_the_answer(chat:
 
 
 async def test_lock_lasts_an_hour_by_default_and_a_week_at_most(chat: LockRig) -> None:
-    await locked(chat)
+    await take_lock(chat)
 
     assert (await chat.only()).until == chat.clock.now().replace(hour=10)
     assert "A lock lasts 7d at most" in await chat.says("lock myapp --for 7d1s --reason x")
@@ -45,26 +45,26 @@ async def test_lock_lasts_an_hour_by_default_and_a_week_at_most(chat: LockRig) -
 
 
 async def test_second_user_sees_the_lock_owner_end_reason_and_who_can_lift_it(chat: LockRig) -> None:
-    await locked(chat, "carol")
+    await take_lock(chat, "carol")
 
-    said = await chat.says("lock myapp --reason x", "bob")
+    reply_text = await chat.says("lock myapp --reason x", "bob")
 
-    assert "myapp in dev/shop is locked by @carol until 10:00 UTC: database migration." in said
-    assert "Nothing was changed. @carol, @alice, @bob or @dave can lift it." in said
-    assert "[Queue behind it] [Unlock]" in said
+    assert "myapp in dev/shop is locked by @carol until 10:00 UTC: database migration." in reply_text
+    assert "Nothing was changed. @carol, @alice, @bob or @dave can lift it." in reply_text
+    assert "[Queue behind it] [Unlock]" in reply_text
     assert (await chat.only()).owner.name == "carol"
 
 
 async def test_owner_extends_a_lock_by_locking_again_and_sees_the_queue(chat: LockRig) -> None:
-    await locked(chat)
+    await take_lock(chat)
     await chat.says("lock myapp --queue --reason hotfix", "bob")
     chat.clock.advance(minutes=30)
 
-    said = await chat.says("lock myapp --for 3h")
+    reply_text = await chat.says("lock myapp --for 3h")
 
-    assert "myapp in dev/shop is yours until 12:30 UTC" in said
-    assert "@bob waits for it." in said
-    assert "@bob your turn moves: @alice keeps myapp in dev/shop until 12:30 UTC." in said
+    assert "myapp in dev/shop is yours until 12:30 UTC" in reply_text
+    assert "@bob waits for it." in reply_text
+    assert "@bob your turn moves: @alice keeps myapp in dev/shop until 12:30 UTC." in reply_text
     change_lock = await chat.only()
     assert (change_lock.reason, [queue_entry.actor.name for queue_entry in change_lock.queue]) == (
         "database migration",
@@ -73,21 +73,21 @@ async def test_owner_extends_a_lock_by_locking_again_and_sees_the_queue(chat: Lo
 
 
 async def test_waiting_user_gets_the_lock_on_unlock_and_is_notified(chat: LockRig) -> None:
-    await locked(chat)
+    await take_lock(chat)
     queued = await chat.says("lock myapp --queue --for 90m --reason hotfix", "bob")
 
-    said = await chat.says("unlock myapp")
+    reply_text = await chat.says("unlock myapp")
 
     assert "You are in the queue: myapp in dev/shop is yours for 1 h 30 m, from 10:00 UTC unless it is" in queued
     assert "at the latest" not in queued
-    assert "myapp in dev/shop is @bob's now, for 1 h 30 m" in said
-    assert "@bob you are next: myapp in dev/shop is yours for 1 h 30 m." in said
+    assert "myapp in dev/shop is @bob's now, for 1 h 30 m" in reply_text
+    assert "@bob you are next: myapp in dev/shop is yours for 1 h 30 m." in reply_text
     change_lock = await chat.only()
     assert (change_lock.owner.name, change_lock.reason, change_lock.queue) == ("bob", "hotfix", ())
 
 
 async def test_waiting_user_gets_the_lock_when_it_expires(chat: LockRig) -> None:
-    await locked(chat)
+    await take_lock(chat)
     await chat.says("lock myapp --queue --reason hotfix", "bob")
     await chat.says("lock myapp --queue --reason later", "carol")
     chat.clock.advance(minutes=61)
@@ -100,7 +100,7 @@ async def test_waiting_user_gets_the_lock_when_it_expires(chat: LockRig) -> None
 
 
 async def test_the_button_queues_and_asks_why(chat: LockRig) -> None:
-    await locked(chat)
+    await take_lock(chat)
     await chat.says("lock myapp", "bob")
 
     assert "Why?" in await chat.clicks("Queue behind it", "bob")
@@ -113,7 +113,7 @@ async def test_the_button_queues_and_asks_why(chat: LockRig) -> None:
 
 
 async def test_waiting_user_can_leave_the_queue(chat: LockRig) -> None:
-    await locked(chat)
+    await take_lock(chat)
     await chat.says("lock myapp --queue --reason hotfix", "bob")
 
     assert "You no longer wait for myapp" in await chat.says("unlock myapp --queue", "bob")
@@ -123,11 +123,11 @@ async def test_waiting_user_can_leave_the_queue(chat: LockRig) -> None:
 
 
 async def test_lifting_another_users_lock_is_dangerous_and_names_the_owner(chat: LockRig) -> None:
-    await locked(chat, "carol")
+    await take_lock(chat, "carol")
 
-    said = await chat.says("unlock myapp", "bob")
+    reply_text = await chat.says("unlock myapp", "bob")
 
-    assert "This is not yours: myapp in dev/shop is locked by @carol until 10:00 UTC: database migration." in said
+    assert "This is not yours: myapp in dev/shop is locked by @carol until 10:00 UTC: database migration." in reply_text
     assert (await chat.only()).owner.name == "carol"
     assert "myapp in dev/shop is free" in await chat.clicks("Confirm", "bob")
     assert await chat.locks.list_active() == ()
@@ -135,24 +135,24 @@ async def test_lifting_another_users_lock_is_dangerous_and_names_the_owner(chat:
 
 
 async def test_lock_that_changed_owner_before_the_confirmation_is_not_lifted(chat: LockRig) -> None:
-    await locked(chat, "carol")
+    await take_lock(chat, "carol")
     await chat.says("unlock myapp", "bob")
     await chat.says("unlock myapp --to alice", "carol")
 
-    said = await chat.clicks("Confirm", "bob")
+    reply_text = await chat.clicks("Confirm", "bob")
 
-    assert "no longer" in said
+    assert "no longer" in reply_text
     assert (await chat.only()).owner.name == "alice"
 
 
 async def test_own_lock_can_be_handed_to_a_user_who_may_lock(chat: LockRig) -> None:
-    await locked(chat)
+    await take_lock(chat)
     await chat.says("lock myapp --queue --reason hotfix", "bob")
 
-    said = await chat.says("unlock myapp --to @Bob")
+    reply_text = await chat.says("unlock myapp --to @Bob")
 
-    assert "myapp in dev/shop is @bob's now, until 10:00 UTC" in said
-    assert "@bob myapp in dev/shop is yours now" in said
+    assert "myapp in dev/shop is @bob's now, until 10:00 UTC" in reply_text
+    assert "@bob myapp in dev/shop is yours now" in reply_text
     change_lock = await chat.only()
     assert (change_lock.owner.name, change_lock.queue) == ("bob", ())
     assert "No person called `eve` may lock in dev/shop." in await chat.says("unlock myapp --to eve", "bob")
@@ -162,28 +162,28 @@ async def test_own_lock_can_be_handed_to_a_user_who_may_lock(chat: LockRig) -> N
 
 async def test_unlock_of_an_unlocked_app_says_where_it_is_locked(chat: LockRig) -> None:
     assert "myapp in dev/shop is not locked" in await chat.says("unlock myapp")
-    await locked(chat, what="myapp", more="on prod")
+    await take_lock(chat, what="myapp", more="on prod")
 
-    said = await chat.says("unlock myapp")
+    reply_text = await chat.says("unlock myapp")
 
-    assert "It is elsewhere: which one do you mean?" in said
+    assert "It is elsewhere: which one do you mean?" in reply_text
     assert "prod/shop" not in await chat.says("unlock myapp", "dave")  # who may do nothing there
     assert "myapp in prod/shop is free" in await chat.clicks("prod/shop")
 
 
 async def test_an_app_that_is_gone_can_still_be_unlocked(chat: LockRig) -> None:
-    await locked(chat)
+    await take_lock(chat)
     chat.dev.all_workloads = []
 
     assert "myapp in dev/shop is free" in await chat.says("unlock myapp")
 
 
 async def test_a_whole_namespace_is_locked_where_no_app_is_named(chat: LockRig) -> None:
-    await locked(chat)
+    await take_lock(chat)
 
-    said = await chat.says("lock in shop --reason 'moving house'")
+    reply_text = await chat.says("lock in shop --reason 'moving house'")
 
-    assert "Lock dev/shop for 1 h" in said
+    assert "Lock dev/shop for 1 h" in reply_text
     assert {(change_lock.name, change_lock.owner.name) for change_lock in await chat.locks.list_active()} == {
         ("", "alice"),
         ("myapp", "alice"),
@@ -193,14 +193,14 @@ async def test_a_whole_namespace_is_locked_where_no_app_is_named(chat: LockRig) 
 
 
 async def test_the_lock_of_an_app_is_about_all_of_its_workloads(chat: LockRig) -> None:
-    await locked(chat, what="cart")
+    await take_lock(chat, what="cart")
 
     assert (await chat.only()).workloads == ("cart-web", "cart-worker")
     assert "cart in dev/shop is locked by @alice" in await chat.says("lock deploy/cart-web --reason x", "bob")
 
 
 async def test_user_without_the_role_cannot_lock_or_unlock(chat: LockRig) -> None:
-    await locked(chat)
+    await take_lock(chat)
 
     assert "role" in await chat.says("lock cart --reason x", "eve")
     assert "role" in await chat.says("unlock myapp", "eve")
@@ -235,10 +235,10 @@ async def test_a_long_lock_of_a_namespace_asks_for_no_less_than_a_short_one() ->
 async def test_lock_inside_another_users_lock_is_refused(chat: LockRig) -> None:
     await chat.says("lock in shop --reason 'moving house'", by="bob")
 
-    said = await chat.says("lock myapp --reason mine")
+    reply_text = await chat.says("lock myapp --reason mine")
 
-    assert "dev/shop is locked by @bob" in said
-    assert "[Queue behind it]" in said
+    assert "dev/shop is locked by @bob" in reply_text
+    assert "[Queue behind it]" in reply_text
     assert (await chat.only()).owner.id == "bob"
 
 

@@ -17,13 +17,13 @@ def chat() -> LockRig:
 async def test_lock_that_overlaps_anothers_is_refused_with_its_queue(chat, first, second, queue) -> None:
     await chat.says(f"lock {first} --reason migration")
 
-    said = await chat.says(f"lock {second} {queue} --reason hotfix", "bob")
+    reply_text = await chat.says(f"lock {second} {queue} --reason hotfix", "bob")
     await chat.clicks("Queue behind it", "bob")
 
-    assert "is locked by @alice until 10:00 UTC: migration. Nothing was changed." in " ".join(said.split())
-    assert ("`--queue` waits only" in said) == bool(queue)
-    hold = await chat.only()
-    assert (hold.owner.name, [waiter.actor.name for waiter in hold.queue]) == ("alice", ["bob"])
+    assert "is locked by @alice until 10:00 UTC: migration. Nothing was changed." in " ".join(reply_text.split())
+    assert ("`--queue` waits only" in reply_text) == bool(queue)
+    lock = await chat.only()
+    assert (lock.owner.name, [waiter.actor.name for waiter in lock.queue]) == ("alice", ["bob"])
 
 
 async def test_locks_of_two_workloads_of_one_app_do_not_overlap(chat) -> None:
@@ -39,7 +39,7 @@ async def test_lock_is_not_handed_over_into_an_overlap(chat, first, second) -> N
     await chat.says(f"lock {second} --reason migration")
 
     assert "Nothing was changed." in await chat.says(f"unlock {second} --to bob")
-    assert [hold.owner.name for hold in await chat.locks.list_active()] == ["alice", "alice"]
+    assert [lock.owner.name for lock in await chat.locks.list_active()] == ["alice", "alice"]
 
 
 @pytest.mark.parametrize(("first", "second"), OVERLAPS)
@@ -53,7 +53,9 @@ async def test_unlock_names_the_lock_that_still_applies(chat, first, second) -> 
     what = (await chat.only()).subject
     assert f"is released, but {what} is locked" in released
     assert f"has no lock of its own, but {what} is locked" in again
-    assert all(f"{what} is locked by @alice until 10:00 UTC: migration." in said for said in (released, again))
+    assert all(
+        f"{what} is locked by @alice until 10:00 UTC: migration." in reply_text for reply_text in (released, again)
+    )
 
 
 async def test_unlock_names_a_freeze_only_once_it_has_begun(chat) -> None:
@@ -78,8 +80,8 @@ async def test_lock_returns_to_its_former_end_and_reason_by_undo(chat, what, cha
 
     assert "is not yours" in await chat.says(undo, "bob")
     assert "is yours until 11:00 UTC" in await chat.says(undo)
-    hold = await chat.only()
-    assert (hold.owner.name, hold.reason, hold.until.hour, len(hold.queue)) == ("alice", "bob's migration", 11, 1)
+    lock = await chat.only()
+    assert (lock.owner.name, lock.reason, lock.until.hour, len(lock.queue)) == ("alice", "bob's migration", 11, 1)
 
 
 @pytest.mark.parametrize(
@@ -109,10 +111,10 @@ async def test_lock_gets_shorter_only_with_for(chat) -> None:
     await chat.says("lock myapp --for 5h --reason migration")
     await chat.says("lock myapp --queue --reason hotfix", "bob")
 
-    said = await chat.says("lock myapp --reason 'still migrating'")
+    reply_text = await chat.says("lock myapp --reason 'still migrating'")
 
-    assert "is yours until 14:00 UTC" in said
-    assert "your turn moves" not in said
+    assert "is yours until 14:00 UTC" in reply_text
+    assert "your turn moves" not in reply_text
     assert (await chat.only()).reason == "still migrating"
     assert "is yours until 14:00 UTC already" in await chat.says("lock myapp")
     assert "is yours until 10:00 UTC" in await chat.says("lock myapp --for 1h")

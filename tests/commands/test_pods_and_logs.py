@@ -15,13 +15,13 @@ ROWS = [
 ]
 
 
-def shop(*pods: object, **more: object) -> FakeCluster:
+def make_shop_cluster(*pods: object, **more: object) -> FakeCluster:
     return FakeCluster(all_workloads=[make_app_workload()], all_pods=pods, columns=COLUMNS, **more)
 
 
 async def test_failing_pods_come_first_with_a_logs_button() -> None:
     bot = make_reading_bot(
-        shop(
+        make_shop_cluster(
             tables={("pods", "shop"): ROWS},
             log="boom\n",
         )
@@ -46,7 +46,7 @@ async def test_pods_of_several_workloads_are_listed_once() -> None:
 
 
 async def test_all_pods_and_one_app_do_not_go_together() -> None:
-    assert "Leave one of the two out." in (await make_reading_bot(shop()).says("pods myapp -A")).text
+    assert "Leave one of the two out." in (await make_reading_bot(make_shop_cluster()).says("pods myapp -A")).text
 
 
 async def test_no_pods_of_an_app_at_zero_says_why() -> None:
@@ -58,7 +58,7 @@ async def test_no_pods_of_an_app_at_zero_says_why() -> None:
 
 
 async def test_logs_take_the_newest_pod_that_is_not_ready() -> None:
-    shelf = shop(
+    shelf = make_shop_cluster(
         make_pod("old-bad", ready=False, minutes=90),
         make_pod("new-bad", ready=False, minutes=5),
         make_pod("newest-good", minutes=1),
@@ -78,7 +78,7 @@ async def test_logs_take_the_newest_pod_that_is_not_ready() -> None:
 
 async def test_an_evicted_pod_comes_after_those_that_have_a_log() -> None:
     evicted = {"ready": False, "phase": "Failed", "reason": "Evicted"}
-    shelf = shop(
+    shelf = make_shop_cluster(
         make_pod("gone", minutes=1, **evicted), make_pod("older", minutes=9), make_pod("newer", minutes=5), log="x"
     )
 
@@ -89,7 +89,7 @@ async def test_an_evicted_pod_comes_after_those_that_have_a_log() -> None:
 
 async def test_an_evicted_pod_that_is_asked_for_says_why_its_log_is_gone() -> None:
     evicted = make_pod("gone", ready=False, phase="Failed", reason="Evicted")
-    shelf = shop(evicted, log_error=NotFound("The log of myapp in gone is gone."))
+    shelf = make_shop_cluster(evicted, log_error=NotFound("The log of myapp in gone is gone."))
 
     answer = await make_reading_bot(shelf).says("logs pod/gone")
 
@@ -99,7 +99,7 @@ async def test_an_evicted_pod_that_is_asked_for_says_why_its_log_is_gone() -> No
 async def test_the_failing_init_container_goes_before_a_healthy_sidecar() -> None:
     waiting = make_container(waiting="PodInitializing")
     proxy, broken = make_container("proxy", sidecar=True), make_container("migrate", init=True, restarts=2, ready=False)
-    shelf = shop(make_pod("p", waiting, proxy, broken, ready=False), log="x")
+    shelf = make_shop_cluster(make_pod("p", waiting, proxy, broken, ready=False), log="x")
 
     await make_reading_bot(shelf).says("logs myapp")
 
@@ -107,7 +107,7 @@ async def test_the_failing_init_container_goes_before_a_healthy_sidecar() -> Non
 
 
 async def test_logs_take_the_newest_pod_if_all_are_ready() -> None:
-    shelf = shop(make_pod("older", minutes=9), make_pod("newer", minutes=1), log="x")
+    shelf = make_shop_cluster(make_pod("older", minutes=9), make_pod("newer", minutes=1), log="x")
 
     await make_reading_bot(shelf).says("logs myapp")
 
@@ -115,7 +115,7 @@ async def test_logs_take_the_newest_pod_if_all_are_ready() -> None:
 
 
 async def test_refresh_asks_the_same_again() -> None:
-    shelf = shop(make_pod(), log="x")
+    shelf = make_shop_cluster(make_pod(), log="x")
     bot = make_reading_bot(shelf)
 
     await bot.says("logs myapp --since 10m --tail 7")
@@ -137,7 +137,9 @@ async def test_refresh_asks_the_same_again() -> None:
     ids=["the only one", "named like the app", "the pod's default", "the default before the name", "a default of old"],
 )
 async def test_the_container_is_the_one_that_is_meant(names: tuple[str, ...], default: str, chosen: str) -> None:
-    shelf = shop(make_pod("myapp-1", *(make_container(name) for name in names), default_container=default), log="x")
+    shelf = make_shop_cluster(
+        make_pod("myapp-1", *(make_container(name) for name in names), default_container=default), log="x"
+    )
 
     await make_reading_bot(shelf).says("logs myapp")
 
@@ -147,13 +149,13 @@ async def test_the_container_is_the_one_that_is_meant(names: tuple[str, ...], de
 async def test_an_init_container_named_like_the_app_is_not_the_app() -> None:
     states = (make_container("web"), make_container("proxy"), make_container("myapp", init=True, exit_code=0))
 
-    answer = await make_reading_bot(shop(make_pod("myapp-1", *states))).says("logs myapp")
+    answer = await make_reading_bot(make_shop_cluster(make_pod("myapp-1", *states))).says("logs myapp")
 
     assert answer.reply.headline == "Pod myapp-1 has several containers: `web` and `proxy`."
 
 
 async def test_unclear_containers_are_asked_about() -> None:
-    shelf = shop(make_pod("myapp-1", make_container("web"), make_container("proxy")), log="x")
+    shelf = make_shop_cluster(make_pod("myapp-1", make_container("web"), make_container("proxy")), log="x")
     bot = make_reading_bot(shelf)
 
     answer = await bot.says("logs myapp")
@@ -164,7 +166,7 @@ async def test_unclear_containers_are_asked_about() -> None:
 
 
 async def test_a_misspelt_container_is_offered_rightly() -> None:
-    answer = await make_reading_bot(shop(make_pod())).says("logs myapp -c myap")
+    answer = await make_reading_bot(make_shop_cluster(make_pod())).says("logs myapp -c myap")
 
     assert answer.reply.headline == "Pod myapp-1 has no container `myap`."
     assert get_labels(answer.reply.buttons()) == ["myapp"]
@@ -172,7 +174,7 @@ async def test_a_misspelt_container_is_offered_rightly() -> None:
 
 async def test_pod_waiting_for_an_init_container_shows_that_log() -> None:
     waiting = make_container(waiting="PodInitializing")
-    shelf = shop(
+    shelf = make_shop_cluster(
         make_pod("p", waiting, make_container("setup", init=True, exit_code=0), make_container("migrate", init=True)),
         log="x",
     )
@@ -183,7 +185,9 @@ async def test_pod_waiting_for_an_init_container_shows_that_log() -> None:
 
 
 async def test_a_container_that_never_started_says_why_there_is_no_log() -> None:
-    shelf = shop(make_pod("p", make_container(waiting="ImagePullBackOff", message="no such image"), ready=False))
+    shelf = make_shop_cluster(
+        make_pod("p", make_container(waiting="ImagePullBackOff", message="no such image"), ready=False)
+    )
 
     answer = await make_reading_bot(shelf).says("logs myapp")
 
@@ -192,19 +196,23 @@ async def test_a_container_that_never_started_says_why_there_is_no_log() -> None
 
 
 async def test_a_pod_without_a_node_says_so() -> None:
-    shelf = shop(make_pod("p", ready=False, unschedulable="0/2 nodes are available"))
+    shelf = make_shop_cluster(make_pod("p", ready=False, unschedulable="0/2 nodes are available"))
 
     assert "Pod p runs nowhere yet: 0/2 nodes are available" in (await make_reading_bot(shelf).says("logs myapp")).text
 
 
 async def test_unscheduled_pod_has_no_log() -> None:
-    answer = await make_reading_bot(shop(make_pod("p", ready=False, phase="Pending", node=""))).says("logs myapp")
+    answer = await make_reading_bot(make_shop_cluster(make_pod("p", ready=False, phase="Pending", node=""))).says(
+        "logs myapp"
+    )
 
     assert answer.reply.headline == "Pod p runs nowhere yet: no node has been chosen"
 
 
 async def test_a_crashed_container_has_a_previous_run_to_press() -> None:
-    shelf = shop(make_pod("p", make_container(waiting="CrashLoopBackOff", restarts=3), ready=False), log="boom")
+    shelf = make_shop_cluster(
+        make_pod("p", make_container(waiting="CrashLoopBackOff", restarts=3), ready=False), log="boom"
+    )
     bot = make_reading_bot(shelf)
 
     answer = await bot.says("logs myapp")
@@ -216,13 +224,13 @@ async def test_a_crashed_container_has_a_previous_run_to_press() -> None:
 
 
 async def test_no_previous_run_is_a_sentence_and_no_error() -> None:
-    answer = await make_reading_bot(shop(make_pod())).says("logs myapp --previous")
+    answer = await make_reading_bot(make_shop_cluster(make_pod())).says("logs myapp --previous")
 
     assert answer.reply.headline == "Pod myapp-1 has not restarted, so there is no previous log."
 
 
 async def test_previous_run_that_vanished_meanwhile_is_reported() -> None:
-    shelf = shop(
+    shelf = make_shop_cluster(
         make_pod("p", make_container(restarts=1)), log_error=NotFound("The container myapp of p has no previous run.")
     )
 
@@ -230,7 +238,7 @@ async def test_previous_run_that_vanished_meanwhile_is_reported() -> None:
 
 
 async def test_empty_log_names_its_time_span() -> None:
-    answer = await make_reading_bot(shop(make_pod())).says("logs myapp --since 5m")
+    answer = await make_reading_bot(make_shop_cluster(make_pod())).says("logs myapp --since 5m")
 
     assert answer.reply.headline == "Pod myapp-1 wrote nothing in the last 5 m."
 
@@ -238,7 +246,7 @@ async def test_empty_log_names_its_time_span() -> None:
 async def test_a_long_log_keeps_its_newest_lines_and_says_so() -> None:
     log = "".join(f"{n:05} {'x' * 200}\n" for n in range(200))
 
-    answer = await make_reading_bot(shop(make_pod(), log=log)).says("logs myapp --tail 200")
+    answer = await make_reading_bot(make_shop_cluster(make_pod(), log=log)).says("logs myapp --tail 200")
 
     assert "00199 x" in answer.text
     assert "00000 x" not in answer.text
@@ -248,14 +256,14 @@ async def test_a_long_log_keeps_its_newest_lines_and_says_so() -> None:
 async def test_a_very_long_line_does_not_push_out_the_others() -> None:
     log = f"first\n{'x' * 20_000}\nERROR out of disk\n"
 
-    answer = await make_reading_bot(shop(make_pod(), log=log)).says("logs myapp")
+    answer = await make_reading_bot(make_shop_cluster(make_pod(), log=log)).says("logs myapp")
 
     assert "first\nxxx" in answer.text
     assert "x… (20,000 characters)\nERROR out of disk" in answer.text
 
 
 async def test_secrets_in_a_log_are_hidden() -> None:
-    answer = await make_reading_bot(shop(make_pod(), log="start\npassword=hunter2\n")).says("logs myapp")
+    answer = await make_reading_bot(make_shop_cluster(make_pod(), log="start\npassword=hunter2\n")).says("logs myapp")
 
     assert "password=***" in answer.text
     assert "hunter2" not in answer.text
@@ -263,7 +271,7 @@ async def test_secrets_in_a_log_are_hidden() -> None:
 
 
 async def test_one_pod_by_its_name() -> None:
-    shelf = shop(make_pod("loner", app="other"), log="x")
+    shelf = make_shop_cluster(make_pod("loner", app="other"), log="x")
 
     await make_reading_bot(shelf).says("logs pod/loner")
 
@@ -271,4 +279,4 @@ async def test_one_pod_by_its_name() -> None:
 
 
 async def test_an_app_without_pods_has_no_log() -> None:
-    assert "`myapp` has no pods" in (await make_reading_bot(shop()).says("logs myapp")).text
+    assert "`myapp` has no pods" in (await make_reading_bot(make_shop_cluster()).says("logs myapp")).text

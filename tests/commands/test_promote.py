@@ -3,7 +3,7 @@
 import pytest
 
 
-def image(world, cluster: str, app: str = "myapp") -> str:
+def read_image(world, cluster: str, app: str = "myapp") -> str:
     workload = world.clusters[cluster].store.get("deployments.apps", "shop", app)
     return workload["spec"]["template"]["spec"]["containers"][0]["image"]
 
@@ -12,28 +12,28 @@ def image(world, cluster: str, app: str = "myapp") -> str:
 async def test_the_same_digest_comes_to_production_once_it_is_approved(demo, line: str) -> None:
     bot, world = demo
     await bot.says("deploy myapp v2")
-    before = image(world, "prod")
+    before = read_image(world, "prod")
 
     asked = await bot.says(line)
-    waiting = image(world, "prod")
+    waiting = read_image(world, "prod")
     answer = await bot.clicks("Approve", by="bob")
 
     assert "Promote myapp v2 from dev/shop to prod/shop" in asked.text
-    assert f"dev/shop runs {image(world, 'dev')}, prod/shop runs {before}." in asked.text
+    assert f"dev/shop runs {read_image(world, 'dev')}, prod/shop runs {before}." in asked.text
     assert waiting == before
     assert "v2" in answer.text
-    assert image(world, "prod").startswith(f"{image(world, 'dev')}@sha256:")
+    assert read_image(world, "prod").startswith(f"{read_image(world, 'dev')}@sha256:")
 
 
 async def test_unhealthy_version_is_not_promoted(demo) -> None:
     bot, world = demo
     await bot.says("deploy myapp v-bad")
-    before = image(world, "prod")
+    before = read_image(world, "prod")
 
     answer = await bot.says("promote myapp --from dev --to prod")
 
     assert "only what runs well is promoted" in answer.text
-    assert image(world, "prod") == before
+    assert read_image(world, "prod") == before
 
 
 @pytest.mark.parametrize(

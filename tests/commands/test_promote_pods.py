@@ -13,7 +13,7 @@ from bot.kube.pods import ClusterPods
 OTHER_DIGEST = f"sha256:{'0' * 64}"
 
 
-async def install(world, cluster: str, manifest) -> None:
+async def install_workload(world, cluster: str, manifest) -> None:
     store = world.clusters[cluster].store
     resource = f"{manifest['kind'].lower()}s.apps"
     admission.create(store, resource, {**manifest, "metadata": {**manifest["metadata"], "namespace": "shop"}})
@@ -22,10 +22,10 @@ async def install(world, cluster: str, manifest) -> None:
             await asyncio.sleep(0.01)
 
 
-def is_ready(found) -> bool:
-    status = found.get("status", {})
+def is_ready(workload) -> bool:
+    status = workload.get("status", {})
     ready = status.get("availableReplicas", status.get("numberAvailable", 0))
-    return "observedGeneration" in status and ready == found["spec"].get(
+    return "observedGeneration" in status and ready == workload["spec"].get(
         "replicas", status.get("desiredNumberScheduled")
     )
 
@@ -126,7 +126,9 @@ async def test_promote_refuses_an_unclear_digest(bot, world, monkeypatch, change
     ],
 )
 async def test_promote_changes_one_container_and_names_those_that_still_differ(bot, world, kind, name) -> None:
-    await asyncio.gather(install(world, "prod", build_web(kind, "v2")), install(world, "dev", build_web(kind, "v1")))
+    await asyncio.gather(
+        install_workload(world, "prod", build_web(kind, "v2")), install_workload(world, "dev", build_web(kind, "v1"))
+    )
     resource = f"{build_web(kind, 'v1')['kind'].lower()}s.apps"
     before = read_images(world, "dev", "web", resource)
 
@@ -142,7 +144,8 @@ async def test_promote_changes_one_container_and_names_those_that_still_differ(b
 
 async def test_promote_names_a_container_that_the_source_lacks(bot, world) -> None:
     await asyncio.gather(
-        install(world, "prod", make_workload("deploy")), install(world, "dev", build_web("deploy", "v1"))
+        install_workload(world, "prod", make_workload("deploy")),
+        install_workload(world, "dev", build_web("deploy", "v1")),
     )
 
     answer = await bot.says("promote web --from prod --to dev -c proxy")
@@ -176,7 +179,7 @@ async def test_promote_takes_along_a_worker_that_is_stopped_in_the_source(bot, w
         for name in ("api", "worker"):
             replicas = int((cluster, name) != ("prod", "worker"))
             app = {"app.kubernetes.io/part-of": "bank"}
-            await install(
+            await install_workload(
                 world,
                 cluster,
                 make_workload("deploy", make_container(f"bank:{tag}", name), name=name, labels=app, replicas=replicas),

@@ -98,10 +98,10 @@ class TestRestart:
 
         plan = await make_planner(myapp).plans("restart myapp")
 
-        stamp = {"spec": {"template": {"metadata": {"annotations": {RESTARTED_AT: "2026-11-23T09:00:00Z"}}}}}
+        restart_patch = {"spec": {"template": {"metadata": {"annotations": {RESTARTED_AT: "2026-11-23T09:00:00Z"}}}}}
         path = f'spec.template.metadata.annotations."{RESTARTED_AT}"'
         expects = expect_unchanged(myapp.uid, myapp.manifest, "spec.paused", path)
-        assert plan.steps == (ClusterWrite(myapp.ref, Verb.PATCH, stamp, PatchType.STRATEGIC, expects),)
+        assert plan.steps == (ClusterWrite(myapp.ref, Verb.PATCH, restart_patch, PatchType.STRATEGIC, expects),)
         assert plan.follow == (FollowTarget(myapp.ref),)
 
     async def test_every_workload_of_the_app_restarts(self) -> None:

@@ -3,10 +3,10 @@
 import pytest
 
 
-def changed(world, resource: str, name: str, **spec) -> None:
+def update_spec(world, resource: str, name: str, **spec) -> None:
     store = world.clusters["dev"].store
-    found = store.get(resource, "shop", name)
-    store.update(resource, {**found, "spec": {**found["spec"], **spec}})
+    manifest = store.get(resource, "shop", name)
+    store.update(resource, {**manifest, "spec": {**manifest["spec"], **spec}})
 
 
 async def test_a_service_that_selects_no_pod_tells_which_label_misses(demo) -> None:
@@ -25,10 +25,10 @@ async def test_an_ingress_tells_which_backend_is_missing(demo) -> None:
     ingresses = "ingresses.networking.k8s.io"
     assert "It sends" not in (await bot.says("show ing/myapp")).text
 
-    changed(world, ingresses, "myapp", defaultBackend={"service": {"name": "nope", "port": {"number": 80}}})
+    update_spec(world, ingresses, "myapp", defaultBackend={"service": {"name": "nope", "port": {"number": 80}}})
     assert "service/nope, which does not exist" in (await bot.says("show ing/myapp")).text
 
-    changed(world, ingresses, "myapp", defaultBackend={"service": {"name": "myapp", "port": {"number": 81}}})
+    update_spec(world, ingresses, "myapp", defaultBackend={"service": {"name": "myapp", "port": {"number": 81}}})
     assert "port 81 of service/myapp, which has no such port" in (await bot.says("show ing/myapp")).text
 
 

@@ -65,43 +65,48 @@ def send_mention(line: str) -> str:
 
 
 @pytest.fixture
-async def whole() -> AsyncIterator[WholeBot]:
+async def whole_bot() -> AsyncIterator[WholeBot]:
     async with run_small_world("myapp", replicas=1) as world, run_whole_bot(world) as made:
         create_config_map(world, "texts", {"TEXT": "before"})
         yield made
 
 
-def read_variables(whole: WholeBot, cluster: str = "dev") -> dict[str, str]:
-    deployment = whole.world.clusters[cluster].store.get("deployments.apps", "shop", "myapp")
+def read_variables(whole_bot: WholeBot, cluster: str = "dev") -> dict[str, str]:
+    deployment = whole_bot.world.clusters[cluster].store.get("deployments.apps", "shop", "myapp")
     [container] = deployment["spec"]["template"]["spec"]["containers"]
     return {variable["name"]: variable.get("value", "") for variable in container.get("env", ())}
 
 
 @pytest.mark.timeout(3600)
 @pytest.mark.parametrize("send", [send_command, send_mention, encode_text])
-async def test_values_of_any_text_are_written_exactly_or_refused(whole: WholeBot, send: Callable[[str], str]) -> None:
+async def test_values_of_any_text_are_written_exactly_or_refused(
+    whole_bot: WholeBot, send: Callable[[str], str]
+) -> None:
     chance = random.Random(send.__name__)  # noqa: S311 - examples, not secrets
     for _ in range(EXAMPLES):
         pieces = chance.choices(VISIBLE, k=chance.randint(0, 9))
-        hidden = chance.random() < 0.15
-        pieces.insert(chance.randint(0, len(pieces)), chance.choice(INVISIBLE) if hidden else "")
-        value, before = "".join(pieces), read_data(whole.world, "texts")
+        is_secret = chance.random() < 0.15
+        pieces.insert(chance.randint(0, len(pieces)), chance.choice(INVISIBLE) if is_secret else "")
+        value, before = "".join(pieces), read_data(whole_bot.world, "texts")
 
-        answer = await whole.bot.says(send(f"config set texts TEXT={type_value(value)}"))
+        answer = await whole_bot.bot.says(send(f"config set texts TEXT={type_value(value)}"))
 
-        assert read_data(whole.world, "texts") == (before if hidden else {"TEXT": value}), answer.text
-        assert ("in the value of `TEXT`" in answer.text) is hidden
+        assert read_data(whole_bot.world, "texts") == (before if is_secret else {"TEXT": value}), answer.text
+        assert ("in the value of `TEXT`" in answer.text) is is_secret
 
 
-async def test_values_without_quotes_are_written_exactly_or_refused(whole: WholeBot) -> None:
+async def test_values_without_quotes_are_written_exactly_or_refused(whole_bot: WholeBot) -> None:
     chance = random.Random(26)  # noqa: S311 - examples, not secrets
     solid = [piece for piece in (*VISIBLE, *INVISIBLE) if piece.split() == [piece]]
     for _ in range(EXAMPLES):
-        value, before = "x" + "".join(chance.choices(solid, k=chance.randint(1, 4))), read_data(whole.world, "texts")
+        value, before = (
+            "x" + "".join(chance.choices(solid, k=chance.randint(1, 4))),
+            read_data(whole_bot.world, "texts"),
+        )
 
-        await whole.bot.says(send_mention(f"config set texts TEXT={value}"))
+        await whole_bot.bot.says(send_mention(f"config set texts TEXT={value}"))
 
-        assert read_data(whole.world, "texts") in (before, {"TEXT": value})
+        assert read_data(whole_bot.world, "texts") in (before, {"TEXT": value})
 
 
 @pytest.mark.parametrize(
@@ -114,10 +119,10 @@ async def test_values_without_quotes_are_written_exactly_or_refused(whole: Whole
         ("kubectl set env deploy/myapp TEXT='a\u00a0b --wait'", "a\u00a0b --wait"),
     ],
 )
-async def test_values_in_sentences_and_kubectl_lines_are_kept(whole: WholeBot, line: str, value: str) -> None:
-    answer = await whole.bot.says(line)
+async def test_values_in_sentences_and_kubectl_lines_are_kept(whole_bot: WholeBot, line: str, value: str) -> None:
+    answer = await whole_bot.bot.says(line)
 
-    assert read_variables(whole) == {"TEXT": value}, answer.text
+    assert read_variables(whole_bot) == {"TEXT": value}, answer.text
 
 
 @pytest.mark.parametrize("value", ["2g", "9am", "maximum", "ten"])
@@ -127,43 +132,43 @@ async def test_values_in_a_suggested_line_are_kept(bot: Bot, value: str) -> None
     assert f"HEAP={value} " in answer.reply.buttons()[0].line + " "
 
 
-async def test_values_before_a_comma_and_a_polite_word_are_not_written(whole: WholeBot) -> None:
-    await whole.bot.says("please env set myapp TEXT=debug, thanks")
+async def test_values_before_a_comma_and_a_polite_word_are_not_written(whole_bot: WholeBot) -> None:
+    await whole_bot.bot.says("please env set myapp TEXT=debug, thanks")
 
-    assert read_variables(whole) == {}
+    assert read_variables(whole_bot) == {}
 
 
-async def test_values_survive_a_button(whole: WholeBot) -> None:
+async def test_values_survive_a_button(whole_bot: WholeBot) -> None:
     value = 'a "b" `c` {} &lt; \u201cd\u201d\u202f\U0001f469\u200d\U0001f4bb.'
-    await whole.bot.says(send_command(f"config set textz TEXT={type_value(value)}"))
+    await whole_bot.bot.says(send_command(f"config set textz TEXT={type_value(value)}"))
 
-    await whole.bot.clicks("texts")
+    await whole_bot.bot.clicks("texts")
 
-    assert read_data(whole.world, "texts") == {"TEXT": value}
+    assert read_data(whole_bot.world, "texts") == {"TEXT": value}
 
 
-async def test_values_and_reasons_survive_an_approval(whole: WholeBot) -> None:
+async def test_values_and_reasons_survive_an_approval(whole_bot: WholeBot) -> None:
     value = 'me@prod "b" `c` &lt; <a:b> \u2019.'
-    await whole.bot.says(send_command(f"env set myapp A={type_value(value)} on prod --reason {type_value(value)}"))
+    await whole_bot.bot.says(send_command(f"env set myapp A={type_value(value)} on prod --reason {type_value(value)}"))
 
-    await whole.bot.clicks("Approve", by="bob")
+    await whole_bot.bot.clicks("Approve", by="bob")
 
-    assert read_variables(whole, "prod") == {"A": value}
-    assert whole.ledger.actions[0].reason == value
-
-
-async def test_values_from_a_form_are_kept_as_one_line(whole: WholeBot) -> None:
-    await whole.bot.says("env set myapp A=1 on prod --reason test")
-
-    await whole.bot.clicks("Deny", by="bob", filled='Use `B`, not "A".\n&lt; 5!')
-
-    assert 'Use `B`, not "A". &lt; 5!' in str(whole.ledger.actions[0])
+    assert read_variables(whole_bot, "prod") == {"A": value}
+    assert whole_bot.ledger.actions[0].reason == value
 
 
-async def test_values_with_the_name_of_the_bot_are_refused(whole: WholeBot) -> None:
+async def test_values_from_a_form_are_kept_as_one_line(whole_bot: WholeBot) -> None:
+    await whole_bot.bot.says("env set myapp A=1 on prod --reason test")
+
+    await whole_bot.bot.clicks("Deny", by="bob", filled='Use `B`, not "A".\n&lt; 5!')
+
+    assert 'Use `B`, not "A". &lt; 5!' in str(whole_bot.ledger.actions[0])
+
+
+async def test_values_with_the_name_of_the_bot_are_refused(whole_bot: WholeBot) -> None:
     event = {"type": "app_mention", "user": "U1", "text": '<@UBOT> config set texts TEXT="ask <@UBOT> first"'}
 
-    answer = await whole.bot.says(payloads.parse_event({"event_id": "1", "event": event}, "UBOT").event.text)
+    answer = await whole_bot.bot.says(payloads.parse_event({"event_id": "1", "event": event}, "UBOT").event.text)
 
     assert "Slack replaced a name in the value of `TEXT`" in answer.text
-    assert read_data(whole.world, "texts") == {"TEXT": "before"}
+    assert read_data(whole_bot.world, "texts") == {"TEXT": "before"}

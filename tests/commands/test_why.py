@@ -22,16 +22,18 @@ IMAGE: Json = {"f:spec": {"f:template": {"f:spec": {"f:containers": {'k:{"name":
 REPLICAS: Json = {"f:spec": {"f:replicas": {}}}
 
 
-def edit(manager: str, minutes: float, fields: Json = IMAGE, *, sub: str = "", operation: str = "Update") -> Json:
+def make_managed_fields_entry(
+    manager: str, minutes: float, fields: Json = IMAGE, *, sub: str = "", operation: str = "Update"
+) -> Json:
     time = (NOW - timedelta(minutes=minutes)).isoformat().replace("+00:00", "Z")
     return {"manager": manager, "operation": operation, "time": time, "subresource": sub, "fieldsV1": fields}
 
 
-def managed(workload: Workload, *entries: JsonValue) -> Workload:
+def with_managed_fields(workload: Workload, *entries: JsonValue) -> Workload:
     return replace(workload, manifest={**workload.manifest, "metadata": {"managedFields": entries}})
 
 
-async def remember(
+async def record_action(
     ledger: ProcessLedger, workload: Workload, minutes: float, *others: Workload, state: ActionState = ActionState.DONE
 ) -> None:
     """An action of alice's on a workload, and on others with it, with its audit record."""
@@ -48,23 +50,25 @@ async def remember(
     await ledger.add_action(replace(done, targets=(workload.ref, *(other.ref for other in others))))
 
 
-def chat(*workloads: Workload, ledger: ProcessLedger | None = None, **more: object) -> Bot:
+def make_bot(*workloads: Workload, ledger: ProcessLedger | None = None, **more: object) -> Bot:
     return make_reading_bot(FakeCluster(all_workloads=workloads, **more), ledger=ledger)
 
 
-def rows(answer: Answer) -> Sequence[tuple[str, ...]]:
+def list_rows(answer: Answer) -> Sequence[tuple[str, ...]]:
     return [row for part in answer.reply.parts if isinstance(part, Table) for row in part.rows]
 
 
 async def test_change_through_the_bot_shows_its_author_and_diff() -> None:
     ledger, app = ProcessLedger(), make_app_workload()
-    await remember(ledger, app, 4)
+    await record_action(ledger, app, 4)
 
-    answer = await chat(managed(app, edit("steersman", 4)), ledger=ledger).says("why myapp")
+    answer = await make_bot(with_managed_fields(app, make_managed_fields_entry("steersman", 4)), ledger=ledger).says(
+        "why myapp"
+    )
 
     assert answer.reply.headline == "@alice changed deploy/myapp last, 4 m ago: Deploy myapp v2."
     assert answer.reply.tone is Tone.PLAIN
-    assert rows(answer) == [("4 m", "@alice", "/k8s deploy myapp v2", "myapp v2 rolled out (9 s)")]
+    assert list_rows(answer) == [("4 m", "@alice", "/k8s deploy myapp v2", "myapp v2 rolled out (9 s)")]
     assert [part for part in answer.reply.parts if isinstance(part, Diff)] == [
         Diff(
             "deployment/myapp",
@@ -80,31 +84,33 @@ async def test_change_through_the_bot_shows_its_author_and_diff() -> None:
 
 async def test_external_edit_shows_its_tool_and_fields() -> None:
     ledger, app = ProcessLedger(), make_app_workload()
-    await remember(ledger, app, 60)
+    await record_action(ledger, app, 60)
 
-    app = managed(app, edit("kubectl-edit", 3), edit("steersman", 60))
-    answer = await chat(app, ledger=ledger).says("why myapp")
+    app = with_managed_fields(
+        app, make_managed_fields_entry("kubectl-edit", 3), make_managed_fields_entry("steersman", 60)
+    )
+    answer = await make_bot(app, ledger=ledger).says("why myapp")
 
     assert answer.reply.headline == "kubectl edit changed deploy/myapp last, 3 m ago, not through me."
-    assert rows(answer)[0] == ("3 m", "kubectl edit", "update", "image of myapp")
-    assert rows(answer)[1][1] == "@alice"
+    assert list_rows(answer)[0] == ("3 m", "kubectl edit", "update", "image of myapp")
+    assert list_rows(answer)[1][1] == "@alice"
     assert "audit log names the person" in answer.text
     assert not [part for part in answer.reply.parts if isinstance(part, Diff)]
 
 
 async def test_autoscaling_and_scaling_are_distinguished_and_are_not_the_last_change() -> None:
-    app = managed(
+    app = with_managed_fields(
         make_app_workload(),
-        edit("kube-controller-manager", 1, REPLICAS, sub="scale"),
-        edit("kube-controller-manager", 1, {"f:status": {}}, sub="status"),
-        edit("kubectl", 7, REPLICAS, sub="scale"),
-        edit("argocd-controller", 80, operation="Apply"),
+        make_managed_fields_entry("kube-controller-manager", 1, REPLICAS, sub="scale"),
+        make_managed_fields_entry("kube-controller-manager", 1, {"f:status": {}}, sub="status"),
+        make_managed_fields_entry("kubectl", 7, REPLICAS, sub="scale"),
+        make_managed_fields_entry("argocd-controller", 80, operation="Apply"),
     )
 
-    answer = await chat(app).says("why deploy/myapp")
+    answer = await make_bot(app).says("why deploy/myapp")
 
     assert answer.reply.headline == "kubectl scale changed deploy/myapp last, 7 m ago, not through me."
-    assert rows(answer) == [
+    assert list_rows(answer) == [
         ("60 s", "an autoscaler", "update of scale", "replicas"),
         ("7 m", "kubectl scale", "update of scale", "replicas"),
         ("80 m", "Argo CD", "server-side apply", "image of myapp"),
@@ -112,7 +118,9 @@ async def test_autoscaling_and_scaling_are_distinguished_and_are_not_the_last_ch
 
 
 async def test_bot_write_missing_from_the_ledger_is_still_reported() -> None:
-    answer = await chat(managed(make_app_workload(), edit("steersman", 4))).says("why myapp")
+    answer = await make_bot(with_managed_fields(make_app_workload(), make_managed_fields_entry("steersman", 4))).says(
+        "why myapp"
+    )
 
     assert answer.reply.headline.startswith("steersman changed deploy/myapp last, 4 m ago")
 
@@ -122,9 +130,9 @@ async def test_action_that_never_ran_is_not_a_change() -> None:
     for minutes, state in enumerate(
         (ActionState.WAITING, ActionState.CANCELLED, ActionState.REFUSED, ActionState.STALE), start=1
     ):
-        await remember(ledger, app, minutes, state=state)
+        await record_action(ledger, app, minutes, state=state)
 
-    answer = await chat(app, ledger=ledger).says("why myapp")
+    answer = await make_bot(app, ledger=ledger).says("why myapp")
 
     assert answer.reply.headline.startswith("I cannot tell who changed myapp")
 
@@ -132,12 +140,14 @@ async def test_action_that_never_ran_is_not_a_change() -> None:
 async def test_newest_change_of_several_workloads_comes_first() -> None:
     ledger = ProcessLedger()
     web, worker = make_app_workload("cart-web"), make_app_workload("cart-worker")
-    await remember(ledger, web, 30)
+    await record_action(ledger, web, 30)
 
-    answer = await chat(web, managed(worker, edit("helm", 5)), ledger=ledger).says("why cart")
+    answer = await make_bot(web, with_managed_fields(worker, make_managed_fields_entry("helm", 5)), ledger=ledger).says(
+        "why cart"
+    )
 
     assert answer.reply.headline == "Helm changed deploy/cart-worker last, 5 m ago, not through me."
-    assert [row[:3] for row in rows(answer)] == [
+    assert [row[:3] for row in list_rows(answer)] == [
         ("5 m", "deploy/cart-worker", "Helm"),
         ("30 m", "deploy/cart-web", "@alice"),
     ]
@@ -146,23 +156,23 @@ async def test_newest_change_of_several_workloads_comes_first() -> None:
 async def test_change_of_several_workloads_is_listed_once() -> None:
     ledger = ProcessLedger()
     web, worker = make_app_workload("cart-web"), make_app_workload("cart-worker")
-    await remember(ledger, web, 30, worker)
+    await record_action(ledger, web, 30, worker)
 
-    answer = await chat(web, worker, ledger=ledger).says("why cart")
+    answer = await make_bot(web, worker, ledger=ledger).says("why cart")
 
     assert answer.reply.headline.startswith("@alice changed 2 workloads last, 30 m ago")
-    assert [row[:3] for row in rows(answer)] == [("30 m", "deploy/cart-web, deploy/cart-worker", "@alice")]
+    assert [row[:3] for row in list_rows(answer)] == [("30 m", "deploy/cart-web, deploy/cart-worker", "@alice")]
 
 
 async def test_a_broken_app_says_its_cause_and_what_to_do_first() -> None:
     ledger = ProcessLedger()
     app = make_app_workload(status=WorkloadStatus(4, 4, 1, 3, 3))
-    await remember(ledger, app, 4)
+    await record_action(ledger, app, 4)
     broken = replace(
         make_pod("new", make_container(waiting="ImagePullBackOff", ready=False), ready=False), owner="myapp-2"
     )
     past = [make_revision(app, 1, "myapp:v0", days=9), make_revision(app, 2, "myapp:v1")]
-    bot = chat(app, ledger=ledger, history=past, all_pods=[broken])
+    bot = make_bot(app, ledger=ledger, history=past, all_pods=[broken])
 
     answer = await bot.says("why myapp")
 
@@ -175,10 +185,10 @@ async def test_a_broken_app_says_its_cause_and_what_to_do_first() -> None:
 async def test_author_is_shown_without_pod_access() -> None:
     ledger = ProcessLedger()
     app = make_app_workload(status=WorkloadStatus(4, 4, 1, 3, 3))
-    await remember(ledger, app, 4)
+    await record_action(ledger, app, 4)
     no = Forbidden("no pods", refused_by=RefusedBy.CLUSTER)
 
-    answer = await chat(app, ledger=ledger, history=[make_revision(app, 2, "myapp:v1")], denied={"pods": no}).says(
+    answer = await make_bot(app, ledger=ledger, history=[make_revision(app, 2, "myapp:v1")], denied={"pods": no}).says(
         "why myapp"
     )
 
@@ -186,7 +196,7 @@ async def test_author_is_shown_without_pod_access() -> None:
 
 
 async def test_an_owner_that_puts_things_back_is_named() -> None:
-    answer = await chat(make_app_workload(owner=Owner("Argo CD", "shop", RevertTrigger.SYNC))).says("why myapp")
+    answer = await make_bot(make_app_workload(owner=Owner("Argo CD", "shop", RevertTrigger.SYNC))).says("why myapp")
 
     assert "Argo CD (`shop`) owns deploy/myapp and will restore what is in Git." in answer.text
 
@@ -194,11 +204,11 @@ async def test_an_owner_that_puts_things_back_is_named() -> None:
 async def test_long_history_is_cut() -> None:
     ledger, app = ProcessLedger(), make_app_workload()
     for minutes in range(1, 13):
-        await remember(ledger, app, minutes)
+        await record_action(ledger, app, minutes)
 
-    answer = await chat(app, ledger=ledger).says("why myapp")
+    answer = await make_bot(app, ledger=ledger).says("why myapp")
 
-    assert len(rows(answer)) == 8
+    assert len(list_rows(answer)) == 8
     assert "Older changes are left out: `/k8s audit 365d myapp`." in answer.text
 
 

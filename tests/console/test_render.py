@@ -48,7 +48,7 @@ ROLES = Table(
 LONG = "The autoscaler `myapp` owns the replicas of deploy/myapp (3 to 10): it may change this again as the load asks."
 
 
-def a_reply(*parts: Part) -> Reply:
+def make_reply(*parts: Part) -> Reply:
     return Reply("Deploy myapp v2", Tone.PLAIN, parts, "dev/shop")
 
 
@@ -71,7 +71,7 @@ async def test_headline_without_a_place_has_no_prefix() -> None:
 
 
 async def test_texts_and_notes_wide() -> None:
-    assert await print_to_text(a_reply(Text("One.\nTwo."), Note(LONG, Tone.WARN), Note("By the way."))) == snapshot("""\
+    assert await print_to_text(make_reply(Text("One.\nTwo."), Note(LONG, Tone.WARN), Note("By the way."))) == snapshot("""\
 dev/shop  Deploy myapp v2
   One.
   Two.
@@ -82,7 +82,7 @@ dev/shop  Deploy myapp v2
 
 
 async def test_texts_and_notes_narrow_hang_below_themselves() -> None:
-    assert await print_to_text(a_reply(Text(LONG), Note(LONG, Tone.WARN)), 60) == snapshot("""\
+    assert await print_to_text(make_reply(Text(LONG), Note(LONG, Tone.WARN)), 60) == snapshot("""\
 dev/shop  Deploy myapp v2
   The autoscaler `myapp` owns the replicas of deploy/myapp
   (3 to 10): it may change this again as the load asks.
@@ -93,7 +93,7 @@ dev/shop  Deploy myapp v2
 
 async def test_fields_wide() -> None:
     assert await print_to_text(
-        a_reply(Fields((("Pod", "myapp-1"), ("Container", "myapp"), ("Says", LONG))))
+        make_reply(Fields((("Pod", "myapp-1"), ("Container", "myapp"), ("Says", LONG))))
     ) == snapshot("""\
 dev/shop  Deploy myapp v2
   Pod        myapp-1
@@ -104,7 +104,7 @@ dev/shop  Deploy myapp v2
 
 
 async def test_fields_narrow_go_on_below_their_own_value() -> None:
-    assert await print_to_text(a_reply(Fields((("Pod", "myapp-1"), ("Says", LONG)))), 60) == snapshot("""\
+    assert await print_to_text(make_reply(Fields((("Pod", "myapp-1"), ("Says", LONG)))), 60) == snapshot("""\
 dev/shop  Deploy myapp v2
   Pod   myapp-1
   Says  The autoscaler `myapp` owns the replicas of
@@ -114,7 +114,7 @@ dev/shop  Deploy myapp v2
 
 
 async def test_a_table_wide() -> None:
-    assert await print_to_text(a_reply(PODS)) == snapshot("""\
+    assert await print_to_text(make_reply(PODS)) == snapshot("""\
 dev/shop  Deploy myapp v2
   Name                          Ready  Status            Restarts  Age
   cart-worker-6d9b564965-drfcm  1/1    Running           0         12d
@@ -124,7 +124,7 @@ dev/shop  Deploy myapp v2
 
 
 async def test_a_table_narrow_moves_closer() -> None:
-    assert await print_to_text(a_reply(PODS), 66) == snapshot("""\
+    assert await print_to_text(make_reply(PODS), 66) == snapshot("""\
 dev/shop  Deploy myapp v2
   Name                         Ready Status           Restarts Age
   cart-worker-6d9b564965-drfcm 1/1   Running          0        12d
@@ -134,7 +134,7 @@ dev/shop  Deploy myapp v2
 
 
 async def test_a_table_of_words_goes_on_below() -> None:
-    assert await print_to_text(a_reply(ROLES), 60) == snapshot("""\
+    assert await print_to_text(make_reply(ROLES), 60) == snapshot("""\
 dev/shop  Deploy myapp v2
   Cluster  You may change
   dev      deploy, rollout pause, rollout restart, rollout
@@ -144,7 +144,7 @@ dev/shop  Deploy myapp v2
 
 
 async def test_a_table_of_names_that_cannot_fit_is_a_list() -> None:
-    assert await print_to_text(a_reply(IMAGES), 60) == snapshot("""\
+    assert await print_to_text(make_reply(IMAGES), 60) == snapshot("""\
 dev/shop  Deploy myapp v2
   deploy/storefront
     Container  migrate (init)
@@ -160,7 +160,7 @@ dev/shop  Deploy myapp v2
 async def test_two_tables_are_separated() -> None:
     table = Table(("A",), (("1",),))
 
-    assert await print_to_text(a_reply(table, table)) == snapshot("""\
+    assert await print_to_text(make_reply(table, table)) == snapshot("""\
 dev/shop  Deploy myapp v2
   A
   1
@@ -173,14 +173,14 @@ dev/shop  Deploy myapp v2
 async def test_code_wide_and_narrow() -> None:
     code = Code("INFO  [http-5] GET /api/orders 200 16 ms\n\tat a.b.C", "last lines of myapp", "The last 2 lines.")
 
-    assert await print_to_text(a_reply(code)) == snapshot("""\
+    assert await print_to_text(make_reply(code)) == snapshot("""\
 dev/shop  Deploy myapp v2
   last lines of myapp
     INFO  [http-5] GET /api/orders 200 16 ms
         at a.b.C
   The last 2 lines.
 """)
-    assert await print_to_text(a_reply(code), 40) == snapshot("""\
+    assert await print_to_text(make_reply(code), 40) == snapshot("""\
 dev/shop  Deploy myapp v2
   last lines of myapp
     INFO  [http-5] GET /api/orders 200
@@ -199,7 +199,7 @@ async def test_a_diff_wide_and_narrow() -> None:
     )
     diff = Diff("deployment/myapp", lines)
 
-    assert await print_to_text(a_reply(diff)) == snapshot("""\
+    assert await print_to_text(make_reply(diff)) == snapshot("""\
 dev/shop  Deploy myapp v2
   deployment/myapp
   @ spec
@@ -207,7 +207,7 @@ dev/shop  Deploy myapp v2
   + image: registry.example.com/shop/storefront:2.8.1
     x: 1
 """)
-    assert await print_to_text(a_reply(diff), 40) == snapshot("""\
+    assert await print_to_text(make_reply(diff), 40) == snapshot("""\
 dev/shop  Deploy myapp v2
   deployment/myapp
   @ spec
@@ -230,7 +230,7 @@ dev/shop  Deploy myapp v2
     ],
 )
 async def test_progress_is_a_bar_and_its_sentence(done: int, total: int, bar: str) -> None:
-    assert await print_to_text(a_reply(Progress(done, total, "some ready · 4 s"))) == (
+    assert await print_to_text(make_reply(Progress(done, total, "some ready · 4 s"))) == (
         f"dev/shop  Deploy myapp v2\n  {bar} some ready · 4 s\n"
     )
 
@@ -238,13 +238,13 @@ async def test_progress_is_a_bar_and_its_sentence(done: int, total: int, bar: st
 async def test_buttons_have_numbers() -> None:
     buttons = Buttons((Button("Undo", "undo myapp", id="1"), Button("Logs", "logs myapp", id="2")))
 
-    assert await print_to_text(a_reply(buttons)) == "dev/shop  Deploy myapp v2\n  [1] Undo  [2] Logs\n"
+    assert await print_to_text(make_reply(buttons)) == "dev/shop  Deploy myapp v2\n  [1] Undo  [2] Logs\n"
 
 
 async def test_many_buttons_form_columns_and_keep_number_and_label_together() -> None:
     buttons = Buttons(tuple(Button(f"storefront-v{n}", "x", id=str(n)) for n in range(1, 8)))
 
-    assert await print_to_text(a_reply(buttons), 60) == snapshot("""\
+    assert await print_to_text(make_reply(buttons), 60) == snapshot("""\
 dev/shop  Deploy myapp v2
   [1] storefront-v1  [2] storefront-v2  [3] storefront-v3
   [4] storefront-v4  [5] storefront-v5  [6] storefront-v6
@@ -267,26 +267,26 @@ PARTS = st.one_of(
 )
 
 
-def drawn(reply: Reply, width: int) -> str:
-    paper = CapturedOutput(width)
-    paper.output.open_message("r1", reply.headline)
+def render_at_width(reply: Reply, width: int) -> str:
+    captured = CapturedOutput(width)
+    captured.output.open_message("r1", reply.headline)
     try:
-        paper.output.show_reply("r1", reply).send(None)  # it waits for nothing
+        captured.output.show_reply("r1", reply).send(None)  # it waits for nothing
     except StopIteration:
-        return paper.text
+        return captured.text
     raise AssertionError("a board has nothing to wait for")
 
 
 @given(ANYTHING, st.lists(PARTS, max_size=4).map(tuple), st.sampled_from([20, 60, 100]))
 def test_no_escape_control_or_bidi_character_is_ever_printed(text: str, parts: tuple[Part, ...], width: int) -> None:
-    printed = drawn(Reply(text, Tone.BAD, parts, text), width)
+    printed = render_at_width(Reply(text, Tone.BAD, parts, text), width)
 
     assert not [c for c in printed if not (c == "\n" or c == "\u00a0" or c.isprintable())]
 
 
 @given(PARTS, st.sampled_from([20, 60, 100]))
 def test_no_line_is_wider_than_the_terminal_or_ends_in_blanks(part: Part, width: int) -> None:
-    printed = drawn(a_reply(part), width)
+    printed = render_at_width(make_reply(part), width)
 
     for line in printed.splitlines():
         assert line == line.rstrip()
@@ -310,11 +310,11 @@ def test_no_line_is_wider_than_the_terminal_or_ends_in_blanks(part: Part, width:
     ids=lambda part: type(part).__name__,
 )
 async def test_no_markup_is_honoured(part: Part) -> None:
-    assert "[red]x[/red] :smile:" in await print_to_text(a_reply(part))
+    assert "[red]x[/red] :smile:" in await print_to_text(make_reply(part))
 
 
 @given(st.text(min_size=1, max_size=200))
 def test_no_word_of_a_cell_is_lost_however_narrow_it_is(text: str) -> None:
-    printed = drawn(Reply("", parts=(Table(("A",), ((text,),)),)), 20)
+    printed = render_at_width(Reply("", parts=(Table(("A",), ((text,),)),)), 20)
 
     assert "".join(printed.split()).removeprefix("A") == "".join(sanitize(text).split())

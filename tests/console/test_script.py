@@ -19,44 +19,44 @@ ENV = {name: value for name, value in os.environ.items() if name != "COLUMNS"}
 
 
 @pytest.fixture
-def paper() -> CapturedOutput:
+def captured() -> CapturedOutput:
     return CapturedOutput()
 
 
-async def test_each_line_is_repeated_and_answered_with_its_verdict(bot: Bot, paper: CapturedOutput) -> None:
-    await play_script(make_session(bot.pipeline, paper), "/k8s deploy myapp v2\ndeploy myapp v-bad\n")
+async def test_each_line_is_repeated_and_answered_with_its_verdict(bot: Bot, captured: CapturedOutput) -> None:
+    await play_script(make_session(bot.pipeline, captured), "/k8s deploy myapp v2\ndeploy myapp v-bad\n")
 
-    first, second = paper.text.split("alice ▸ ")[1:]
+    first, second = captured.text.split("alice ▸ ")[1:]
     assert first.startswith("/k8s deploy myapp v2\n")
     assert "rolled out" in first
     assert second.startswith("/k8s deploy myapp v-bad\n")
     assert "is stuck: image cannot be pulled" in second
 
 
-async def test_the_diff_of_a_change_is_printed_once(bot: Bot, paper: CapturedOutput) -> None:
-    await play_script(make_session(bot.pipeline, paper), "deploy myapp v2\n")
+async def test_the_diff_of_a_change_is_printed_once(bot: Bot, captured: CapturedOutput) -> None:
+    await play_script(make_session(bot.pipeline, captured), "deploy myapp v2\n")
 
-    assert paper.text.count("+ image: myapp:v2") == 1
-
-
-async def test_a_button_is_pressed_by_label_and_by_number(bot: Bot, paper: CapturedOutput) -> None:
-    await play_script(make_session(bot.pipeline, paper), "deploy myapp v2\nclick Undo\nscale myapp 0\nclick 1\n")
-
-    assert "runs v1 again" in paper.text
-    assert "myapp has 0 replicas" in paper.text
+    assert captured.text.count("+ image: myapp:v2") == 1
 
 
-async def test_a_rollout_that_is_superseded_later_says_which_it_was(bot: Bot, paper: CapturedOutput) -> None:
-    await play_script(make_session(bot.pipeline, paper), "deploy myapp v-bad\nundo myapp\n")
+async def test_a_button_is_pressed_by_label_and_by_number(bot: Bot, captured: CapturedOutput) -> None:
+    await play_script(make_session(bot.pipeline, captured), "deploy myapp v2\nclick Undo\nscale myapp 0\nclick 1\n")
 
-    await eventually(lambda: "was rolled back" in paper.text)
-    assert "↑ deploy myapp v-bad\ndev/shop  ✗ myapp v-bad failed and was rolled back" in paper.text
+    assert "runs v1 again" in captured.text
+    assert "myapp has 0 replicas" in captured.text
 
 
-async def test_speaker_changes_for_one_line_or_for_all_following(bot: Bot, paper: CapturedOutput) -> None:
-    await play_script(make_session(bot.pipeline, paper), "@bob whoami\nwhoami\n@bob\nwhoami\n@mallory whoami\n")
+async def test_a_rollout_that_is_superseded_later_says_which_it_was(bot: Bot, captured: CapturedOutput) -> None:
+    await play_script(make_session(bot.pipeline, captured), "deploy myapp v-bad\nundo myapp\n")
 
-    assert [line for line in paper.text.splitlines() if "You are" in line or "▸" in line] == [
+    await eventually(lambda: "was rolled back" in captured.text)
+    assert "↑ deploy myapp v-bad\ndev/shop  ✗ myapp v-bad failed and was rolled back" in captured.text
+
+
+async def test_speaker_changes_for_one_line_or_for_all_following(bot: Bot, captured: CapturedOutput) -> None:
+    await play_script(make_session(bot.pipeline, captured), "@bob whoami\nwhoami\n@bob\nwhoami\n@mallory whoami\n")
+
+    assert [line for line in captured.text.splitlines() if "You are" in line or "▸" in line] == [
         "bob ▸ /k8s whoami",
         "dev, prod  You are @bob.",
         "alice ▸ /k8s whoami",
@@ -67,31 +67,31 @@ async def test_speaker_changes_for_one_line_or_for_all_following(bot: Bot, paper
     ]
 
 
-async def test_comments_and_empty_lines_are_passed_over_and_quit_ends_it(bot: Bot, paper: CapturedOutput) -> None:
-    await play_script(make_session(bot.pipeline, paper), "# a comment\n\n  \t\r\n  # another\nquit\nwhoami\n")
+async def test_comments_and_empty_lines_are_passed_over_and_quit_ends_it(bot: Bot, captured: CapturedOutput) -> None:
+    await play_script(make_session(bot.pipeline, captured), "# a comment\n\n  \t\r\n  # another\nquit\nwhoami\n")
 
-    assert paper.text == ""
-
-
-async def test_line_ends_of_windows_and_a_last_line_without_one_are_fine(bot: Bot, paper: CapturedOutput) -> None:
-    await play_script(make_session(bot.pipeline, paper), "\ufeffwhoami\r\nwhoami")
-
-    assert paper.text.count("You are @alice.") == 2
+    assert captured.text == ""
 
 
-async def test_script_confirms_nothing_unless_it_says_so(bot: Bot, paper: CapturedOutput) -> None:
-    await play_script(make_session(bot.pipeline, paper), "scale myapp 0\nmyapp\n", confirms=True)
+async def test_line_ends_of_windows_and_a_last_line_without_one_are_fine(bot: Bot, captured: CapturedOutput) -> None:
+    await play_script(make_session(bot.pipeline, captured), "\ufeffwhoami\r\nwhoami")
 
-    assert "Not applied: a script confirms nothing by itself. Run it with --yes." in paper.text
-    assert "3/3 ready" in paper.text
+    assert captured.text.count("You are @alice.") == 2
 
 
-async def test_a_long_line_with_escapes_is_repeated_short_and_harmless(bot: Bot, paper: CapturedOutput) -> None:
-    await play_script(make_session(bot.pipeline, paper), "\x1b[31m\u202e" + "x" * 5000)
+async def test_script_confirms_nothing_unless_it_says_so(bot: Bot, captured: CapturedOutput) -> None:
+    await play_script(make_session(bot.pipeline, captured), "scale myapp 0\nmyapp\n", confirms=True)
 
-    assert "\x1b" not in paper.text
-    assert "\u202e" not in paper.text
-    assert len(paper.text) < 1000
+    assert "Not applied: a script confirms nothing by itself. Run it with --yes." in captured.text
+    assert "3/3 ready" in captured.text
+
+
+async def test_a_long_line_with_escapes_is_repeated_short_and_harmless(bot: Bot, captured: CapturedOutput) -> None:
+    await play_script(make_session(bot.pipeline, captured), "\x1b[31m\u202e" + "x" * 5000)
+
+    assert "\x1b" not in captured.text
+    assert "\u202e" not in captured.text
+    assert len(captured.text) < 1000
 
 
 def test_the_script_of_the_readme_ends_well_and_shows_the_main_job() -> None:
@@ -163,7 +163,7 @@ def test_no_input_at_all_is_an_empty_script(how: str) -> None:
 
 
 async def test_manifests_come_from_the_lines_that_follow_or_from_a_file(
-    bot: Bot, paper: CapturedOutput, tmp_path
+    bot: Bot, captured: CapturedOutput, tmp_path
 ) -> None:
     (tmp_path / "my app.yaml").write_text(as_yaml(make_config_map("second")))
     (tmp_path / "wide.yaml").write_text(as_yaml(make_config_map("third")), encoding="utf-16")
@@ -173,17 +173,18 @@ async def test_manifests_come_from_the_lines_that_follow_or_from_a_file(
     )
 
     await play_script(
-        make_session(bot.pipeline, paper), f"apply -f - <<EOF\n{as_yaml(make_config_map('first'))}EOF\n{files}"
+        make_session(bot.pipeline, captured), f"apply -f - <<EOF\n{as_yaml(make_config_map('first'))}EOF\n{files}"
     )
 
     for words in ("first applied", "second applied", "third applied", "is not UTF-8 text", "No such file"):
-        assert words in " ".join(paper.text.split())
+        assert words in " ".join(captured.text.split())
 
 
-async def test_the_value_of_a_secret_is_not_repeated(bot: Bot, paper: CapturedOutput) -> None:
+async def test_the_value_of_a_secret_is_not_repeated(bot: Bot, captured: CapturedOutput) -> None:
     await play_script(
-        make_session(bot.pipeline, paper), "@bob\nsecret set x K=hunter2\nsecret set x K\nclick Enter value: hunter2\n"
+        make_session(bot.pipeline, captured),
+        "@bob\nsecret set x K=hunter2\nsecret set x K\nclick Enter value: hunter2\n",
     )
 
-    assert "K is set in secret/x" in paper.text
-    assert "hunter2" not in paper.text
+    assert "K is set in secret/x" in captured.text
+    assert "hunter2" not in captured.text

@@ -9,7 +9,7 @@ from bot.core.outbox import Message
 from bot.core.reply import Button, Buttons, Reply
 
 
-class Road:
+class RecordingPipeline:
     """A pipeline that notes what it is asked."""
 
     def __init__(self) -> None:
@@ -26,12 +26,12 @@ class Road:
 
 
 @pytest.fixture
-def road() -> Road:
-    return Road()
+def pipeline() -> RecordingPipeline:
+    return RecordingPipeline()
 
 
 @pytest.fixture
-def paper() -> CapturedOutput:
+def captured() -> CapturedOutput:
     return CapturedOutput()
 
 
@@ -74,63 +74,73 @@ def paper() -> CapturedOutput:
         ("/k8s q", TypedCommand("alice", "q")),
     ],
 )
-def test_typed_line_is_interpreted(line: str, wish: ConsoleInput, road: Road, paper: CapturedOutput) -> None:
-    assert make_session(road, paper).parse_line(line) == wish
+def test_typed_line_is_interpreted(
+    line: str, wish: ConsoleInput, pipeline: RecordingPipeline, captured: CapturedOutput
+) -> None:
+    assert make_session(pipeline, captured).parse_line(line) == wish
 
 
-def test_speaker_cannot_change_in_a_single_user_session(road: Road, paper: CapturedOutput) -> None:
-    assert make_session(road, paper, "root").parse_line("@bob pods") == TypedCommand("root", "@bob pods")
+def test_speaker_cannot_change_in_a_single_user_session(pipeline: RecordingPipeline, captured: CapturedOutput) -> None:
+    assert make_session(pipeline, captured, "root").parse_line("@bob pods") == TypedCommand("root", "@bob pods")
 
 
-def test_next_line_comes_from_the_current_speaker(road: Road, paper: CapturedOutput) -> None:
-    chat = make_session(road, paper)
-    chat.speaker = "bob"
+def test_next_line_comes_from_the_current_speaker(pipeline: RecordingPipeline, captured: CapturedOutput) -> None:
+    chat = make_session(pipeline, captured)
+    chat.current_person = "bob"
 
     assert chat.parse_line("pods") == TypedCommand("bob", "pods")
 
 
-async def test_a_line_goes_to_the_pipeline_as_its_speaker(road: Road, paper: CapturedOutput) -> None:
-    reply = await make_session(road, paper).send(TypedCommand("bob", "pods"), "r1")
+async def test_a_line_goes_to_the_pipeline_as_its_speaker(
+    pipeline: RecordingPipeline, captured: CapturedOutput
+) -> None:
+    reply = await make_session(pipeline, captured).send(TypedCommand("bob", "pods"), "r1")
 
-    assert road.requests == [Request("r1", "bob", "shop", "pods")]
+    assert pipeline.requests == [Request("r1", "bob", "shop", "pods")]
     assert reply == Reply("Heard.")
 
 
-async def test_a_press_goes_to_the_pipeline_as_the_buttons_id(road: Road, paper: CapturedOutput) -> None:
-    await paper.output.show_reply("a", Reply("Done.", parts=(Buttons((Button("Undo", "undo myapp", id="a.1"),)),)))
+async def test_a_press_goes_to_the_pipeline_as_the_buttons_id(
+    pipeline: RecordingPipeline, captured: CapturedOutput
+) -> None:
+    await captured.output.show_reply("a", Reply("Done.", parts=(Buttons((Button("Undo", "undo myapp", id="a.1"),)),)))
 
-    await make_session(road, paper).send(ButtonPress("bob", "1"), "r1")
+    await make_session(pipeline, captured).send(ButtonPress("bob", "1"), "r1")
 
-    assert road.requests == [Request("r1", "bob", "shop", button="a.1")]
-    assert paper.output.get_request_line("r1") == "undo myapp"
+    assert pipeline.requests == [Request("r1", "bob", "shop", button="a.1")]
+    assert captured.output.get_request_line("r1") == "undo myapp"
 
 
-async def test_a_confirmation_is_about_the_line_that_it_confirms(road: Road, paper: CapturedOutput) -> None:
-    paper.output.open_message("a", "scale myapp 0")
-    await paper.output.show_reply(
+async def test_a_confirmation_is_about_the_line_that_it_confirms(
+    pipeline: RecordingPipeline, captured: CapturedOutput
+) -> None:
+    captured.output.open_message("a", "scale myapp 0")
+    await captured.output.show_reply(
         "a", Reply("Sure?", parts=(Buttons((Button("Confirm", "confirm 7k2m4q", id="a.1"),)),))
     )
 
-    await make_session(road, paper).send(ButtonPress("alice", "Confirm"), "r1")
+    await make_session(pipeline, captured).send(ButtonPress("alice", "Confirm"), "r1")
 
-    assert paper.output.get_request_line("r1") == "scale myapp 0"
-
-
-async def test_a_button_that_is_not_there_is_answered_with_those_that_are(road: Road, paper: CapturedOutput) -> None:
-    await paper.output.show_reply("a", Reply("Done.", parts=(Buttons((Button("Undo", "undo myapp", id="a.1"),)),)))
-    paper.take_text()
-
-    await make_session(road, paper).send(ButtonPress("alice", "Frob"), "r1")
-
-    assert paper.text == "! There is no button `Frob` to press.\n  There are: [1] Undo\n"
-    assert road.requests == []
+    assert captured.output.get_request_line("r1") == "scale myapp 0"
 
 
-async def test_press_without_any_buttons_is_explained(road: Road, paper: CapturedOutput) -> None:
-    await make_session(road, paper).send(ButtonPress("alice", "1"), "r1")
+async def test_a_button_that_is_not_there_is_answered_with_those_that_are(
+    pipeline: RecordingPipeline, captured: CapturedOutput
+) -> None:
+    await captured.output.show_reply("a", Reply("Done.", parts=(Buttons((Button("Undo", "undo myapp", id="a.1"),)),)))
+    captured.take_text()
 
-    assert paper.text == "! There is no button `1` to press.\n  The newest message has no buttons.\n"
+    await make_session(pipeline, captured).send(ButtonPress("alice", "Frob"), "r1")
+
+    assert captured.text == "! There is no button `Frob` to press.\n  There are: [1] Undo\n"
+    assert pipeline.requests == []
 
 
-async def test_completion_depends_on_the_speaker(road: Road, paper: CapturedOutput) -> None:
-    assert await make_session(road, paper).complete("bob", "de") == ("bob", "shop", "de")
+async def test_press_without_any_buttons_is_explained(pipeline: RecordingPipeline, captured: CapturedOutput) -> None:
+    await make_session(pipeline, captured).send(ButtonPress("alice", "1"), "r1")
+
+    assert captured.text == "! There is no button `1` to press.\n  The newest message has no buttons.\n"
+
+
+async def test_completion_depends_on_the_speaker(pipeline: RecordingPipeline, captured: CapturedOutput) -> None:
+    assert await make_session(pipeline, captured).complete("bob", "de") == ("bob", "shop", "de")

@@ -13,7 +13,7 @@ ENTER, TAB, CTRL_C, CTRL_D, CTRL_U = "\r", "\t", "\x03", "\x04", "\x15"
 
 
 @pytest.fixture
-def person(steersman) -> Iterator[Terminal]:
+def demo_terminal(steersman) -> Iterator[Terminal]:
     """Somebody who sees the first step of the tour."""
     with open_terminal([*steersman, "demo"], {}) as screen:
         screen.sees("Press Enter to run ▸ /k8s")
@@ -45,89 +45,89 @@ def test_enter_alone_goes_through_the_whole_tour() -> None:
             assert words in screen.text
 
 
-def test_only_the_steps_own_line_advances_the_tour(person: Terminal) -> None:
-    person.types("whoami" + ENTER)
-    person.sees("You are @alice.")
-    person.sees("Press Enter to run ▸ /k8s")
+def test_only_the_steps_own_line_advances_the_tour(demo_terminal: Terminal) -> None:
+    demo_terminal.types("whoami" + ENTER)
+    demo_terminal.sees("You are @alice.")
+    demo_terminal.sees("Press Enter to run ▸ /k8s")
 
-    person.types("/k8s" + ENTER)
-    person.sees("6 apps")
-    person.sees(f"Press Enter to run ▸ {TOUR[1].line}")
+    demo_terminal.types("/k8s" + ENTER)
+    demo_terminal.sees("6 apps")
+    demo_terminal.sees(f"Press Enter to run ▸ {TOUR[1].line}")
 
 
-def test_tab_on_an_empty_line_changes_who_speaks_and_enter_still_runs_the_step(person: Terminal) -> None:
-    person.types(TAB)
+def test_tab_on_an_empty_line_changes_who_speaks_and_enter_still_runs_the_step(demo_terminal: Terminal) -> None:
+    demo_terminal.types(TAB)
     # The prompt is redrawn by its differences: what both names begin with may not be written again.
-    person.sees("Enter, as @alice: /k8s")
-    person.types("whoami" + ENTER)
-    person.sees("You are @bob.")
+    demo_terminal.sees("Enter, as @alice: /k8s")
+    demo_terminal.types("whoami" + ENTER)
+    demo_terminal.sees("You are @bob.")
 
-    person.types(ENTER)
-    person.sees("@alice ▸ /k8s")
-    person.sees("6 apps")
+    demo_terminal.types(ENTER)
+    demo_terminal.sees("@alice ▸ /k8s")
+    demo_terminal.sees("6 apps")
 
 
-def test_tab_completes_commands_apps_and_people(person: Terminal) -> None:
+def test_tab_completes_commands_apps_and_people(demo_terminal: Terminal) -> None:
     # What was typed is on the screen already; the rest is what completion adds.
-    person.types("/k8s vers" + TAB)
-    person.sees("ions")
-    person.types(" mya" + TAB)
-    person.sees("pp")
-    person.types(ENTER)
-    person.sees("myapp runs v1 everywhere.")
+    demo_terminal.types("/k8s vers" + TAB)
+    demo_terminal.sees("ions")
+    demo_terminal.types(" mya" + TAB)
+    demo_terminal.sees("pp")
+    demo_terminal.types(ENTER)
+    demo_terminal.sees("myapp runs v1 everywhere.")
 
-    person.types("@car" + TAB)
-    person.sees("ol")
-    person.types("whoami" + ENTER)
-    person.sees("You are @carol.")
-
-
-def test_ctrl_c_stops_watching_a_rollout_and_its_result_is_printed_once(person: Terminal) -> None:
-    person.types("deploy myapp v2" + ENTER)
-    person.sees("0/3 ready")
-    person.types(CTRL_C)
-    person.sees("It continues in the background; the result will appear here.")
-    person.types("whoami" + ENTER)
-    person.sees("You are @alice.")
-
-    person.sees("↑ deploy myapp v2")
-    person.sees("rolled out")
-    person.types("myapp" + ENTER)
-    person.sees("v2, 3/3 ready")
-    person.types("quit" + ENTER)
-
-    assert person.ends() == 0, person.text[-3000:]
-    assert person.text.count("rolled out (") == 1
+    demo_terminal.types("@car" + TAB)
+    demo_terminal.sees("ol")
+    demo_terminal.types("whoami" + ENTER)
+    demo_terminal.sees("You are @carol.")
 
 
-def test_ctrl_c_at_the_prompt_drops_the_line_and_says_how_to_leave(person: Terminal) -> None:
-    person.types("scale myapp 0" + CTRL_C)
-    person.sees("`quit` or Ctrl-D leaves.")
-    person.sees("Press Enter to run")
-    person.types(CTRL_D)
+def test_ctrl_c_stops_watching_a_rollout_and_its_result_is_printed_once(demo_terminal: Terminal) -> None:
+    demo_terminal.types("deploy myapp v2" + ENTER)
+    demo_terminal.sees("0/3 ready")
+    demo_terminal.types(CTRL_C)
+    demo_terminal.sees("It continues in the background; the result will appear here.")
+    demo_terminal.types("whoami" + ENTER)
+    demo_terminal.sees("You are @alice.")
 
-    assert person.ends() == 0, person.text[-3000:]
-    assert "Confirm" not in person.text
+    demo_terminal.sees("↑ deploy myapp v2")
+    demo_terminal.sees("rolled out")
+    demo_terminal.types("myapp" + ENTER)
+    demo_terminal.sees("v2, 3/3 ready")
+    demo_terminal.types("quit" + ENTER)
+
+    assert demo_terminal.ends() == 0, demo_terminal.text[-3000:]
+    assert demo_terminal.text.count("rolled out (") == 1
 
 
-def test_a_paste_of_several_lines_is_so_many_commands_without_its_escapes(person: Terminal) -> None:
-    person.types("\x1b[200~who\u202eami\x07\r\nversions myapp\n\x1b[201~")
-    person.types(ENTER)
+def test_ctrl_c_at_the_prompt_drops_the_line_and_says_how_to_leave(demo_terminal: Terminal) -> None:
+    demo_terminal.types("scale myapp 0" + CTRL_C)
+    demo_terminal.sees("`quit` or Ctrl-D leaves.")
+    demo_terminal.sees("Press Enter to run")
+    demo_terminal.types(CTRL_D)
 
-    person.sees("You are @alice.")
-    person.sees("myapp runs v1 everywhere.")
-    assert "\u202e" not in person.text
+    assert demo_terminal.ends() == 0, demo_terminal.text[-3000:]
+    assert "Confirm" not in demo_terminal.text
 
 
-def test_leaving_names_what_is_not_followed_any_further(person: Terminal) -> None:
-    person.types("deploy myapp v-slow" + ENTER)
-    person.sees("0/3 ready")
-    person.types(CTRL_C)
-    person.sees("It continues in the background")
-    person.types("quit" + ENTER)
+def test_a_paste_of_several_lines_is_so_many_commands_without_its_escapes(demo_terminal: Terminal) -> None:
+    demo_terminal.types("\x1b[200~who\u202eami\x07\r\nversions myapp\n\x1b[201~")
+    demo_terminal.types(ENTER)
 
-    assert person.ends() == 0, person.text[-3000:]
-    assert "Not followed any further: deploy myapp v-slow" in person.text
+    demo_terminal.sees("You are @alice.")
+    demo_terminal.sees("myapp runs v1 everywhere.")
+    assert "\u202e" not in demo_terminal.text
+
+
+def test_leaving_names_what_is_not_followed_any_further(demo_terminal: Terminal) -> None:
+    demo_terminal.types("deploy myapp v-slow" + ENTER)
+    demo_terminal.sees("0/3 ready")
+    demo_terminal.types(CTRL_C)
+    demo_terminal.sees("It continues in the background")
+    demo_terminal.types("quit" + ENTER)
+
+    assert demo_terminal.ends() == 0, demo_terminal.text[-3000:]
+    assert "Not followed any further: deploy myapp v-slow" in demo_terminal.text
 
 
 def test_dumb_terminal_gets_plain_lines(steersman) -> None:

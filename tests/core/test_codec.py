@@ -57,9 +57,9 @@ st.register_type_strategy(
 )
 
 steps = st.lists(st.from_type(ClusterWrite) | st.from_type(StateWrite), max_size=2).map(tuple)
-former = st.lists(st.from_type(ObjectChange), max_size=1).map(tuple)
+previous_values = st.lists(st.from_type(ObjectChange), max_size=1).map(tuple)
 st.register_type_strategy(
-    Plan, st.builds(Plan, steps=steps, previous_values=former, undoes=st.from_type(UndoInfo | None))
+    Plan, st.builds(Plan, steps=steps, previous_values=previous_values, undoes=st.from_type(UndoInfo | None))
 )
 
 cells = st.lists(st.text(), max_size=3).map(tuple)
@@ -67,7 +67,7 @@ st.register_type_strategy(Table, st.builds(Table, cells, st.lists(cells, max_siz
 preface = st.lists(st.from_type(Table) | st.from_type(Text), max_size=2).map(tuple)
 st.register_type_strategy(Proposal, st.builds(Proposal, preface=preface))
 
-KEPT = [
+STORED_TYPES = [
     ResumeState,
     Reply,
     Plan,
@@ -93,7 +93,7 @@ class Holder:
     groups: MappingProxyType[str, tuple[str, ...]] | None = None
 
 
-@pytest.mark.parametrize("kind", KEPT, ids=lambda kind: kind.__name__)
+@pytest.mark.parametrize("kind", STORED_TYPES, ids=lambda kind: kind.__name__)
 @settings(suppress_health_check=[HealthCheck.too_slow])  # a busy machine draws large values slowly
 @given(data=st.data())
 def test_every_stored_value_survives_a_round_trip(kind: type, data: st.DataObject) -> None:

@@ -10,11 +10,11 @@ from bot.core.fan_out import query_clusters
 
 
 @pytest.fixture
-def hurried(monkeypatch: pytest.MonkeyPatch) -> None:
+def short_timeout(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(fan_out, "_TIMEOUT_SECONDS", 0.02)
 
 
-async def look(cluster: str) -> str:
+async def query_cluster(cluster: str) -> str:
     match cluster:
         case "slow":
             await asyncio.sleep(0.2)
@@ -27,9 +27,9 @@ async def look(cluster: str) -> str:
 
 @pytest.mark.usefixtures("hurried")
 async def test_one_cluster_answers_though_others_do_not() -> None:
-    found, failed = await query_clusters(["dev", "slow", "down"], look)
+    results, failed = await query_clusters(["dev", "slow", "down"], query_cluster)
 
-    assert found == {"dev": "DEV"}
+    assert results == {"dev": "DEV"}
     assert [(type(error), error.message) for error in failed] == [
         (TimedOut, "slow does not answer."),
         (Unavailable, "down is away."),
@@ -38,9 +38,9 @@ async def test_one_cluster_answers_though_others_do_not() -> None:
 
 @pytest.mark.usefixtures("hurried")
 async def test_single_cluster_is_waited_for() -> None:
-    assert await query_clusters(["slow"], look) == ({"slow": "SLOW"}, [])
+    assert await query_clusters(["slow"], query_cluster) == ({"slow": "SLOW"}, [])
 
 
 async def test_bug_is_not_treated_as_a_cluster_outage() -> None:
     with pytest.raises(ZeroDivisionError):
-        await query_clusters(["dev", "odd"], look)
+        await query_clusters(["dev", "odd"], query_cluster)

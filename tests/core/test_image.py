@@ -110,12 +110,12 @@ def test_any_text_is_a_reference_that_reads_back_or_a_sentence(text: str) -> Non
     try:
         image = Image.parse(text)
     except ValueError as error:
-        said = str(error)
+        result_text = str(error)
     else:
-        said = str(image)
-        assert said == text
+        result_text = str(image)
+        assert result_text == text
 
-    assert said
+    assert result_text
 
 
 @pytest.mark.parametrize(

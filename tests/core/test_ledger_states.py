@@ -24,19 +24,19 @@ def test_every_state_is_reached_and_has_a_way_to_an_ending() -> None:
 
 
 def test_final_state_has_no_transition_and_no_owner() -> None:
-    endings = [state for state in ActionState if state.is_final]
+    final_states = [state for state in ActionState if state.is_final]
 
-    assert len(endings) == 8
-    assert not any(can_transition(end, to) for end in endings for to in ActionState)
-    assert not any(end.is_running for end in endings)
+    assert len(final_states) == 8
+    assert not any(can_transition(end, to) for end in final_states for to in ActionState)
+    assert not any(end.is_running for end in final_states)
 
 
 def test_waiting_action_starts_or_ends_without_a_write_and_only_a_started_one_completes() -> None:
-    written = {ActionState.FOLLOWING, ActionState.DONE, ActionState.FAILED, ActionState.UNKNOWN}
+    states_after_write = {ActionState.FOLLOWING, ActionState.DONE, ActionState.FAILED, ActionState.UNKNOWN}
 
     assert {state for state in ActionState if state.is_undecided} == {ActionState.WAITING, ActionState.PENDING}
     for waiting in (ActionState.WAITING, ActionState.PENDING):
-        assert not any(can_transition(waiting, to) for to in written)
+        assert not any(can_transition(waiting, to) for to in states_after_write)
     assert {here for here in ActionState if can_transition(here, ActionState.DONE)} == {
         ActionState.EXECUTING,
         ActionState.FOLLOWING,
@@ -67,7 +67,7 @@ async def test_transition_from_an_outdated_state_fails() -> None:
     assert await ledger.get_action("a1") == replace(executing, state=ActionState.FOLLOWING)
 
 
-class FullDisk(ProcessLedger):
+class FullDiskLedger(ProcessLedger):
     """Its records cannot be written."""
 
     async def append_record(self, record: AuditRecord, request: str = "", messages: Sequence[Message] = ()) -> None:
@@ -75,7 +75,7 @@ class FullDisk(ProcessLedger):
 
 
 async def test_without_its_record_an_action_neither_begins_nor_moves() -> None:
-    ledger = FullDisk()
+    ledger = FullDiskLedger()
     waiting = await ledger.add_action(action(state=ActionState.WAITING))
 
     with pytest.raises(Unavailable):

@@ -23,24 +23,24 @@ PARTS = st.one_of(
 REPLIES = st.builds(Reply, TEXT, parts=st.lists(PARTS, max_size=3).map(tuple), place=TEXT)
 
 
-def texts(value: object) -> list[str]:
+def list_texts(value: object) -> list[str]:
     """All strings in a reply, however deep."""
     if isinstance(value, Enum):
         return []
     if isinstance(value, str):
         return [value]
     if isinstance(value, tuple):
-        return [text for item in value for text in texts(item)]
+        return [text for item in value for text in list_texts(item)]
     if is_dataclass(value):
-        return [text for each in fields(value) for text in texts(getattr(value, each.name))]
+        return [text for each in fields(value) for text in list_texts(getattr(value, each.name))]
     return []
 
 
 @given(REPLIES)
 def test_every_text_of_a_reply_is_sanitized(reply: Reply) -> None:
-    shown = "".join(texts(sanitize_reply(reply)))
+    sanitized_text = "".join(list_texts(sanitize_reply(reply)))
 
-    assert [char for char in shown if not (char.isprintable() or char in "\n\t\u00a0")] == []
+    assert [char for char in sanitized_text if not (char.isprintable() or char in "\n\t\u00a0")] == []
 
 
 @given(REPLIES)

@@ -22,7 +22,7 @@ def is_written(file: Path) -> bool:
 
 
 @asynccontextmanager
-async def demo(steersman: list[str], file: Path, *more: str) -> AsyncIterator[asyncio.subprocess.Process]:
+async def run_demo(steersman: list[str], file: Path, *more: str) -> AsyncIterator[asyncio.subprocess.Process]:
     """Run the demo with its input held open; inside, the login is there."""
     command = [*steersman, "demo", "--kubeconfig", str(file), *more]
     process = await asyncio.create_subprocess_exec(
@@ -43,7 +43,7 @@ async def demo(steersman: list[str], file: Path, *more: str) -> AsyncIterator[as
 async def test_login_file_is_private_and_removed_with_the_demo(steersman, tmp_path: Path) -> None:
     file = tmp_path / "login"
 
-    async with demo(steersman, file) as process:
+    async with run_demo(steersman, file) as process:
         mode = stat.S_IMODE(file.stat().st_mode)
         contexts = [context["name"] for context in yaml.safe_load(file.read_text())["contexts"]]
         await process.communicate(b"")
@@ -60,7 +60,7 @@ async def test_login_file_is_removed_when_the_demo_is_terminated(
 ) -> None:
     file = tmp_path / "login"
 
-    async with demo(steersman, file) as process:
+    async with run_demo(steersman, file) as process:
         process.send_signal(end)
         await process.wait()
 
@@ -75,14 +75,14 @@ async def test_kubectl_may_do_everything_and_the_chat_sees_it(
 ) -> None:
     file = tmp_path / "login"
 
-    async with demo(steersman, file, *options) as process:
+    async with run_demo(steersman, file, *options) as process:
         kubectl = Kubectl(file, tmp_path, "prod")
         allowed = await kubectl.run("auth can-i '*' '*' --all-namespaces")
         await kubectl.run("scale deployment/cart-web --replicas=7")
-        said, _ = await process.communicate(b"@alice status cart in prod/shop\n")
+        output, _ = await process.communicate(b"@alice status cart in prod/shop\n")
 
     assert allowed.out == "yes\n"
-    assert "/7" in said.decode()
+    assert "/7" in output.decode()
 
 
 @pytest.mark.parametrize("options", [(), ("--policy", POLICY)], ids=["the demo's policy", "a policy of one's own"])

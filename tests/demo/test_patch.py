@@ -16,16 +16,16 @@ from bot.demo.selectors import LabelSelector
 from bot.demo.status import BadRequest, Invalid
 
 
-def _pod_spec(**spec: Any) -> Json:
+def _wrap_pod_spec(**spec: Any) -> Json:
     return {"spec": {"template": {"spec": spec}}}
 
 
-def _spec(obj: Json) -> Json:
+def _get_pod_spec(obj: Json) -> Json:
     inner: Json = obj["spec"]["template"]["spec"]
     return inner
 
 
-BASE = _pod_spec(
+BASE = _wrap_pod_spec(
     containers=[
         {"name": "a", "image": "a:1", "env": [{"name": "X", "value": "1"}, {"name": "Y", "value": "2"}]},
         {"name": "b", "image": "b:1", "args": ["one", "two"]},
@@ -35,35 +35,37 @@ BASE = _pod_spec(
 
 
 def test_lists_with_a_key_merge_and_others_are_replaced() -> None:
-    patched = _spec(
+    patched = _get_pod_spec(
         apply_strategic_patch(
             "Deployment",
             BASE,
-            _pod_spec(containers=[{"name": "b", "args": ["three"]}, {"name": "c", "image": "c:1"}], tolerations=[]),
+            _wrap_pod_spec(
+                containers=[{"name": "b", "args": ["three"]}, {"name": "c", "image": "c:1"}], tolerations=[]
+            ),
         )
     )
-    assert [one["name"] for one in patched["containers"]] == ["a", "b", "c"]
+    assert [entry["name"] for entry in patched["containers"]] == ["a", "b", "c"]
     assert patched["containers"][1] == {"name": "b", "image": "b:1", "args": ["three"]}
     assert patched["tolerations"] == []
 
 
 def test_an_item_goes_by_its_directive_and_the_order_is_the_patchs() -> None:
-    patch = _pod_spec(
+    patch = _wrap_pod_spec(
         **{
             "$setElementOrder/containers": [{"name": "b"}, {"name": "a"}],
             "containers": [{"name": "a", "env": [{"name": "X", "$patch": "delete"}, {"name": "Z", "value": "3"}]}],
         }
     )
-    patched = _spec(apply_strategic_patch("Deployment", BASE, patch))
-    assert [one["name"] for one in patched["containers"]] == ["b", "a"]
-    assert [one["name"] for one in patched["containers"][1]["env"]] == ["Z", "Y"]
+    patched = _get_pod_spec(apply_strategic_patch("Deployment", BASE, patch))
+    assert [entry["name"] for entry in patched["containers"]] == ["b", "a"]
+    assert [entry["name"] for entry in patched["containers"][1]["env"]] == ["Z", "Y"]
 
 
 def test_new_patch_items_go_before_existing_ones() -> None:
-    patched = _spec(
-        apply_strategic_patch("Deployment", BASE, _pod_spec(containers=[{"name": "new", "image": "new:1"}]))
+    patched = _get_pod_spec(
+        apply_strategic_patch("Deployment", BASE, _wrap_pod_spec(containers=[{"name": "new", "image": "new:1"}]))
     )
-    assert [one["name"] for one in patched["containers"]] == ["new", "a", "b"]
+    assert [entry["name"] for entry in patched["containers"]] == ["new", "a", "b"]
 
 
 def test_replace_takes_a_structure_whole_as_controller_revisions_need_it() -> None:
@@ -87,13 +89,13 @@ def test_values_go_from_a_primitive_list() -> None:
 
 def test_an_item_without_its_key_is_refused() -> None:
     with pytest.raises(BadRequest, match="does not contain declared merge key: name"):
-        apply_strategic_patch("Deployment", BASE, _pod_spec(containers=[{"image": "x"}]))
+        apply_strategic_patch("Deployment", BASE, _wrap_pod_spec(containers=[{"image": "x"}]))
 
 
 def test_patches_leave_their_arguments_alone() -> None:
     before = repr(BASE)
     apply_strategic_patch(
-        "Deployment", BASE, _pod_spec(containers=[{"name": "a", "env": [{"name": "X", "value": "9"}]}])
+        "Deployment", BASE, _wrap_pod_spec(containers=[{"name": "a", "env": [{"name": "X", "value": "9"}]}])
     )
     apply_merge_patch(BASE, {"spec": {"template": {"spec": {"containers": None}}}})
     apply_json_patch(BASE, [{"op": "remove", "path": "/spec/template"}])
@@ -165,20 +167,25 @@ def test_a_zero_that_go_would_not_write_is_not_kept_and_a_pointers_is() -> None:
     assert conform_to_schema("Deployment", body).obj == {"spec": {"replicas": 0, "selector": {}}}
 
 
-def _named(shape: Shape) -> set[str]:
+def _collect_struct_names(shape: Shape) -> set[str]:
     match shape:
         case Struct():
             return {shape.name}
         case MapOf():
-            return _named(shape.value)
+            return _collect_struct_names(shape.value)
         case ListOf():
-            return _named(shape.item)
+            return _collect_struct_names(shape.item)
         case Scalar():
             return set()
 
 
 def test_every_type_that_a_field_names_is_in_the_table() -> None:
-    named = {name for known in load_types().values() for shape in known.fields.values() for name in _named(shape)}
+    named = {
+        name
+        for known in load_types().values()
+        for shape in known.fields.values()
+        for name in _collect_struct_names(shape)
+    }
     assert named <= set(load_types())
     assert {kind.kind for kind in list_stored_kinds()} <= set(load_types())
 

@@ -19,17 +19,17 @@ from bot.demo.status import Forbidden
 from bot.demo.store import ObjectStore
 
 
-def world() -> DemoClusters:
+def make_world() -> DemoClusters:
     return DemoClusters(delays=FAST, clock=lambda: datetime.now(UTC), new_uid=lambda: str(uuid.uuid4()))
 
 
 @pytest.fixture(scope="module")
 def stores() -> dict[str, ObjectStore]:
     """Return both clusters' objects as a visitor finds them."""
-    return {name: lived(name) for name in CLUSTERS}
+    return {name: build_seeded_store(name) for name in CLUSTERS}
 
 
-def lived(cluster: str, now: datetime | None = None) -> ObjectStore:
+def build_seeded_store(cluster: str, now: datetime | None = None) -> ObjectStore:
     dial = SettableClock(lambda: now or datetime.now(UTC))
     store = ObjectStore(dial, lambda: str(uuid.uuid4()))
     plane = ControlPlane(store, FAST)
@@ -38,13 +38,13 @@ def lived(cluster: str, now: datetime | None = None) -> ObjectStore:
     return store
 
 
-def workloads(store: ObjectStore) -> list[Json]:
+def list_workloads(store: ObjectStore) -> list[Json]:
     return [obj for resource in (DEPLOYMENTS, STATEFUL, DAEMONS) for obj in store.list(resource)]
 
 
 @pytest.mark.parametrize("cluster", CLUSTERS)
 def test_everything_is_rolled_out(stores: dict[str, ObjectStore], cluster: str) -> None:
-    for obj in workloads(stores[cluster]):
+    for obj in list_workloads(stores[cluster]):
         status = obj["status"]
         assert status["observedGeneration"] == obj["metadata"]["generation"]
         ready = status.get("readyReplicas", status.get("numberReady"))
@@ -69,9 +69,9 @@ def test_myapp_runs_as_v1_for_three_days_with_all_that_belongs_to_it(stores: dic
 def test_some_apps_have_older_revisions_and_all_pods_are_older_than_an_hour(stores: dict[str, ObjectStore]) -> None:
     store = stores["prod"]
     revisions = {
-        get_annotations(one)["deployment.kubernetes.io/revision"]
-        for one in store.list(SETS, "payments")
-        if get_labels(one).get("app") == "payments"
+        get_annotations(replica_set)["deployment.kubernetes.io/revision"]
+        for replica_set in store.list(SETS, "payments")
+        if get_labels(replica_set).get("app") == "payments"
     }
     assert revisions == {"1", "2", "3"}
     assert len(store.list("controllerrevisions.apps", "data")) == 2
@@ -96,7 +96,7 @@ def test_one_app_is_in_dev_only_and_others_carry_owner_marks(stores: dict[str, O
 def test_releases_have_the_same_age_whenever_the_demo_starts(start: str) -> None:
     now = datetime.fromisoformat(start)
 
-    store = lived("dev", now)
+    store = build_seeded_store("dev", now)
 
     created = {get_name(app): parse_time(app["metadata"]["creationTimestamp"]) for app in store.list(DEPLOYMENTS)}
     assert now - created["myapp"] == timedelta(days=3, minutes=48)
@@ -164,11 +164,11 @@ def test_the_bot_itself_may_do_nothing(stores: dict[str, ObjectStore]) -> None:
 
 async def test_the_kubeconfig_has_a_context_for_each_cluster_and_is_private(tmp_path: Path) -> None:
     path = tmp_path / "config"
-    async with world() as clusters:
+    async with make_world() as clusters:
         clusters.write_kubeconfig(path)
-    written = yaml.safe_load(path.read_text())
-    assert [context["name"] for context in written["contexts"]] == ["dev", "prod"]
-    assert written["current-context"] == "dev"
+    written_config = yaml.safe_load(path.read_text())
+    assert [context["name"] for context in written_config["contexts"]] == ["dev", "prod"]
+    assert written_config["current-context"] == "dev"
     assert path.stat().st_mode & 0o077 == 0
 
 

@@ -27,7 +27,7 @@ _RIGHT: dict[str, list[Any]] = {
 }
 
 
-def _made(shape: Shape, dice: random.Random, depth: int) -> Any:
+def _generate_value(shape: Shape, dice: random.Random, depth: int) -> Any:
     if dice.random() < 0.15:
         return dice.choice(_WRONG)
     match shape:
@@ -35,20 +35,20 @@ def _made(shape: Shape, dice: random.Random, depth: int) -> Any:
             likely = 0.5 if depth < 2 else 0.25
             fields = load_types()[shape.name].fields if depth < 9 else {}
             return {
-                key: _made(inner, dice, depth + 1)
+                key: _generate_value(inner, dice, depth + 1)
                 for key, inner in fields.items()
                 if key not in {"apiVersion", "kind"} and dice.random() < likely
             }
         case MapOf():
-            return {dice.choice("abc"): _made(shape.value, dice, depth + 1)}
+            return {dice.choice("abc"): _generate_value(shape.value, dice, depth + 1)}
         case ListOf():
-            return [_made(shape.item, dice, depth + 1) for _ in range(dice.randint(0, 2))]
+            return [_generate_value(shape.item, dice, depth + 1) for _ in range(dice.randint(0, 2))]
         case Scalar():
             return dice.choice(_RIGHT[shape.kind])
 
 
-def _body(kind: ServedKind, dice: random.Random) -> Any:
-    body = _made(Struct(kind.kind), dice, 0)
+def _generate_body(kind: ServedKind, dice: random.Random) -> Any:
+    body = _generate_value(Struct(kind.kind), dice, 0)
     if isinstance(body, dict) and dice.random() < 0.9:
         body["metadata"] = {"name": dice.choice("ab"), "labels": {"app": "web"}}
     return body
@@ -61,7 +61,7 @@ async def test_no_body_makes_the_server_fail(api: ApiClient, seed: int) -> None:
     for _ in range(250):
         kind = dice.choice(kinds)
         path = f"{kind.base_path}{'/namespaces/shop' if kind.namespaced else ''}/{kind.plural}"
-        body = _body(kind, dice)
+        body = _generate_body(kind, dice)
         patch = dice.choice([MERGE, STRATEGIC, APPLY, JSON_PATCH])
         replies = [
             await api.post(path, body),

@@ -52,43 +52,43 @@ def kubectl(api: ApiClient, kubeconfig: Callable[[str], Path], tmp_path: Path) -
     return Kubectl(kubeconfig(api.cluster.issue_token("admin", ("system:masters",))), tmp_path)
 
 
-def _manifest(image: str = "web:v1", **spec: object) -> str:
+def _make_manifest(image: str = "web:v1", **spec: object) -> str:
     obj = make_deployment(image=image)
     obj["spec"].update(spec)
     return yaml.safe_dump(obj)
 
 
 async def test_apply_diff_and_apply_again(kubectl: Kubectl) -> None:
-    assert await kubectl.ok("apply -f -", stdin=_manifest()) == "deployment.apps/web created\n"
-    assert await kubectl.ok("apply -f -", stdin=_manifest()) == "deployment.apps/web unchanged\n"
-    same = await kubectl("diff -f -", stdin=_manifest())
-    assert (same.code, same.out) == (0, "")
-    other = await kubectl("diff -f -", stdin=_manifest("web:v2"))
+    assert await kubectl.ok("apply -f -", stdin=_make_manifest()) == "deployment.apps/web created\n"
+    assert await kubectl.ok("apply -f -", stdin=_make_manifest()) == "deployment.apps/web unchanged\n"
+    empty_diff = await kubectl("diff -f -", stdin=_make_manifest())
+    assert (empty_diff.code, empty_diff.out) == (0, "")
+    other = await kubectl("diff -f -", stdin=_make_manifest("web:v2"))
     assert other.code == 1
     assert "-      - image: web:v1" in other.out
     assert "+      - image: web:v2" in other.out
-    assert await kubectl.ok("apply -f -", stdin=_manifest("web:v2")) == "deployment.apps/web configured\n"
+    assert await kubectl.ok("apply -f -", stdin=_make_manifest("web:v2")) == "deployment.apps/web configured\n"
     assert await kubectl.ok("get deploy web -o jsonpath={..image}") == "web:v2 side:1"
 
 
 async def test_apply_refuses_a_misspelt_field(kubectl: Kubectl) -> None:
-    kubectl_result = await kubectl("apply -f -", stdin=_manifest(replcas=3))
+    kubectl_result = await kubectl("apply -f -", stdin=_make_manifest(replcas=3))
     assert kubectl_result.code == 1
     assert 'strict decoding error: unknown field "spec.replcas"' in kubectl_result.err
 
 
 async def test_server_side_apply_and_its_conflict(kubectl: Kubectl) -> None:
-    assert "serverside-applied" in await kubectl.ok("apply --server-side -f -", stdin=_manifest())
+    assert "serverside-applied" in await kubectl.ok("apply --server-side -f -", stdin=_make_manifest())
     await kubectl.ok("scale deploy/web --replicas=5")
-    kubectl_result = await kubectl("apply --server-side -f -", stdin=_manifest())
+    kubectl_result = await kubectl("apply --server-side -f -", stdin=_make_manifest())
     assert "Apply failed with 1 conflict: conflict with" in kubectl_result.err
     assert ".spec.replicas" in kubectl_result.err
-    await kubectl.ok("apply --server-side --force-conflicts -f -", stdin=_manifest())
+    await kubectl.ok("apply --server-side --force-conflicts -f -", stdin=_make_manifest())
     assert await kubectl.ok("get deploy web -o jsonpath={.spec.replicas}") == "2"
 
 
 async def test_the_imperative_commands_change_what_they_say(kubectl: Kubectl) -> None:
-    await kubectl.ok("apply -f -", stdin=_manifest())
+    await kubectl.ok("apply -f -", stdin=_make_manifest())
     await kubectl.ok("set image deploy/web main=web:v7")
     await kubectl.ok("set env deploy/web -c main COLOUR=blue")
     await kubectl.ok("set resources deploy/web -c main --limits=cpu=200m,memory=64Mi")
@@ -110,7 +110,7 @@ async def test_the_imperative_commands_change_what_they_say(kubectl: Kubectl) ->
 
 
 async def test_scale_checks_its_precondition(kubectl: Kubectl) -> None:
-    await kubectl.ok("apply -f -", stdin=_manifest())
+    await kubectl.ok("apply -f -", stdin=_make_manifest())
     await kubectl.ok("scale deploy/web --current-replicas=2 --replicas=3")
     kubectl_result = await kubectl("scale deploy/web --current-replicas=2 --replicas=4")
     assert "Expected replicas to be 2, was 3" in kubectl_result.err
@@ -118,9 +118,9 @@ async def test_scale_checks_its_precondition(kubectl: Kubectl) -> None:
 
 
 async def test_a_server_dry_run_stores_nothing(kubectl: Kubectl) -> None:
-    await kubectl.ok("apply -f -", stdin=_manifest())
-    shown = await kubectl.ok("set image deploy/web main=web:v9 --dry-run=server -o yaml")
-    assert "image: web:v9" in shown
+    await kubectl.ok("apply -f -", stdin=_make_manifest())
+    output = await kubectl.ok("set image deploy/web main=web:v9 --dry-run=server -o yaml")
+    assert "image: web:v9" in output
     assert "created (server dry run)" in await kubectl.ok("create cm c --from-literal=a=b --dry-run=server")
     assert await kubectl.ok("get deploy web -o jsonpath={..image}") == "web:v1 side:1"
     assert (await kubectl("get cm c")).code == 1
@@ -157,8 +157,8 @@ async def test_rights_are_asked_and_refused(kubectl: Kubectl) -> None:
 
 async def test_read_commands_work(api: ApiClient, kubectl: Kubectl, sources: ScriptedSources) -> None:
     sources.log = [LogLine(datetime.now(UTC), "hello from the pod")]
-    one = make_pod("a", node="n1", labels={"app": "web"})
-    one["status"] = {
+    pod = make_pod("a", node="n1", labels={"app": "web"})
+    pod["status"] = {
         "phase": "Running",
         "conditions": [{"type": "Ready", "status": "True"}],
         "containerStatuses": [
@@ -173,7 +173,7 @@ async def test_read_commands_work(api: ApiClient, kubectl: Kubectl, sources: Scr
         ],
     }
     store = api.cluster.store
-    stored = store.create("pods", one)
+    stored = store.create("pods", pod)
     capacity = {"cpu": "4", "memory": "8Gi", "pods": "110"}
     ready = [{"type": "Ready", "status": "True"}]
     status = {"capacity": capacity, "allocatable": capacity, "conditions": ready}
@@ -201,7 +201,7 @@ async def test_read_commands_work(api: ApiClient, kubectl: Kubectl, sources: Scr
 
 
 async def test_delete_waits_until_it_is_gone(kubectl: Kubectl) -> None:
-    await kubectl.ok("apply -f -", stdin=_manifest())
+    await kubectl.ok("apply -f -", stdin=_make_manifest())
     assert (await kubectl.ok("delete deploy web --timeout=10s")).startswith('deployment.apps "web" deleted')
     await kubectl.ok("create namespace extra")
     await kubectl.ok("delete namespace extra --timeout=10s")

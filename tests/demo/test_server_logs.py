@@ -15,12 +15,12 @@ LOG = "/api/v1/namespaces/shop/pods/a/log"
 def _store_pod(
     api: ApiClient, state: dict[str, Any], last: dict[str, Any] | None = None, *, side: bool = False
 ) -> None:
-    one = make_pod("a", node="n1")
+    pod = make_pod("a", node="n1")
     if side:
-        one["spec"]["containers"].append({"name": "side", "image": "side:1"})
-    seen = {"name": "main", "restartCount": 0, "state": state, **({"lastState": last} if last else {})}
-    one["status"] = {"phase": "Running", "containerStatuses": [seen]}
-    api.cluster.store.create("pods", one)
+        pod["spec"]["containers"].append({"name": "side", "image": "side:1"})
+    container_status = {"name": "main", "restartCount": 0, "state": state, **({"lastState": last} if last else {})}
+    pod["status"] = {"phase": "Running", "containerStatuses": [container_status]}
+    api.cluster.store.create("pods", pod)
 
 
 RUNNING = {"running": {"startedAt": "2026-01-01T00:00:00Z"}}

@@ -21,14 +21,14 @@ WEB = f"{DEPLOYMENTS}/web"
 PODS = "/api/v1/namespaces/shop/pods"
 
 
-async def _web(api: ApiClient) -> Json:
+async def _create_web(api: ApiClient) -> Json:
     reply = await api.post(DEPLOYMENTS, make_deployment())
     assert reply.code == 201
     body: Json = reply.body
     return body
 
 
-def _main(obj: Json) -> Json:
+def _get_main_container(obj: Json) -> Json:
     container: Json = obj["spec"]["template"]["spec"]["containers"][0]
     return container
 
@@ -43,7 +43,7 @@ async def test_a_created_deployment_comes_back_with_the_servers_defaults(api: Ap
     spec = made["spec"]
     assert (spec["replicas"], spec["revisionHistoryLimit"], spec["progressDeadlineSeconds"]) == (1, 10, 600)
     assert spec["strategy"] == {"type": "RollingUpdate", "rollingUpdate": {"maxUnavailable": "25%", "maxSurge": "25%"}}
-    assert _main(made) == {
+    assert _get_main_container(made) == {
         "name": "main",
         "image": "web:v1",
         "imagePullPolicy": "IfNotPresent",
@@ -54,7 +54,7 @@ async def test_a_created_deployment_comes_back_with_the_servers_defaults(api: Ap
 
 
 async def test_creating_twice_is_a_conflict(api: ApiClient) -> None:
-    await _web(api)
+    await _create_web(api)
     reply = await api.post(DEPLOYMENTS, make_deployment())
     assert (reply.code, reply.body["reason"]) == (409, "AlreadyExists")
     assert reply.body["message"] == 'deployments.apps "web" already exists'
@@ -75,17 +75,22 @@ async def test_a_secrets_plain_strings_become_data(api: ApiClient) -> None:
 
 async def test_quantities_are_written_back_canonically(api: ApiClient) -> None:
     asked = make_deployment()
-    _main(asked)["resources"] = {"limits": {"cpu": "0.5", "memory": "1024Mi"}, "requests": {"cpu": "1000m"}}
+    _get_main_container(asked)["resources"] = {
+        "limits": {"cpu": "0.5", "memory": "1024Mi"},
+        "requests": {"cpu": "1000m"},
+    }
     reply = await api.post(DEPLOYMENTS, asked)
     assert reply.code == 422
-    said = 'spec.template.spec.containers[0].resources.requests: Invalid value: "1": must be less than or equal to cpu'
-    assert said in reply.body["message"]
-    _main(asked)["resources"] = {"limits": {"cpu": "0.5", "memory": "1024Mi"}}
+    message = (
+        'spec.template.spec.containers[0].resources.requests: Invalid value: "1": must be less than or equal to cpu'
+    )
+    assert message in reply.body["message"]
+    _get_main_container(asked)["resources"] = {"limits": {"cpu": "0.5", "memory": "1024Mi"}}
     made = (await api.post(DEPLOYMENTS, asked)).body
-    assert _main(made)["resources"] == {"limits": {"cpu": "500m", "memory": "1Gi"}}
+    assert _get_main_container(made)["resources"] == {"limits": {"cpu": "500m", "memory": "1Gi"}}
 
 
-def _with(change: str) -> Json:
+def _make_changed_deployment(change: str) -> Json:
     obj = make_deployment()
     spec, containers = obj["spec"], obj["spec"]["template"]["spec"]["containers"]
     match change:
@@ -122,7 +127,7 @@ def _with(change: str) -> Json:
     ],
 )
 async def test_validation_error_names_its_field(api: ApiClient, change: str, field: str, said: str) -> None:
-    reply = await api.post(DEPLOYMENTS, _with(change))
+    reply = await api.post(DEPLOYMENTS, _make_changed_deployment(change))
     assert (reply.code, reply.body["reason"]) == (422, "Invalid")
     causes = {cause["field"]: cause["message"] for cause in reply.body["details"]["causes"]}
     assert said in causes[field]
@@ -133,7 +138,7 @@ async def test_validation_error_names_its_field(api: ApiClient, change: str, fie
 async def test_unknown_fields_are_refused_warned_of_or_ignored_as_asked(api: ApiClient) -> None:
     wrong = make_deployment()
     wrong["spec"]["colour"] = "red"
-    _main(wrong)["imgae"] = "x"
+    _get_main_container(wrong)["imgae"] = "x"
     strict = await api.post(f"{DEPLOYMENTS}?fieldValidation=Strict", wrong)
     assert strict.code == 400
     assert strict.body["message"] == (
@@ -173,7 +178,7 @@ async def test_a_body_that_is_no_object_is_a_400(api: ApiClient, body: bytes) ->
 
 
 async def test_an_update_with_an_old_version_is_a_conflict_and_changes_nothing(api: ApiClient) -> None:
-    made = await _web(api)
+    made = await _create_web(api)
     await api.patch(WEB, {"spec": {"replicas": 5}})
     made["spec"]["replicas"] = 9
     reply = await api.put(WEB, made)
@@ -183,7 +188,7 @@ async def test_an_update_with_an_old_version_is_a_conflict_and_changes_nothing(a
 
 
 async def test_a_selector_cannot_be_changed(api: ApiClient) -> None:
-    made = await _web(api)
+    made = await _create_web(api)
     made["spec"]["selector"]["matchLabels"]["tier"] = "x"
     made["spec"]["template"]["metadata"]["labels"]["tier"] = "x"
     reply = await api.put(WEB, made)
@@ -192,25 +197,28 @@ async def test_a_selector_cannot_be_changed(api: ApiClient) -> None:
 
 
 async def test_a_strategic_patch_changes_one_container_and_leaves_the_other(api: ApiClient) -> None:
-    await _web(api)
+    await _create_web(api)
     body = {"spec": {"template": {"spec": {"containers": [{"name": "main", "image": "web:v2"}]}}}}
     patched = (await api.patch(WEB, body)).body
-    assert [one["image"] for one in patched["spec"]["template"]["spec"]["containers"]] == ["web:v2", "side:1"]
+    assert [container["image"] for container in patched["spec"]["template"]["spec"]["containers"]] == [
+        "web:v2",
+        "side:1",
+    ]
     assert patched["metadata"]["generation"] == 2
 
 
 async def test_a_merge_patch_replaces_lists_and_null_deletes(api: ApiClient) -> None:
-    await _web(api)
+    await _create_web(api)
     await api.patch(WEB, {"metadata": {"annotations": {"a": "1", "b": "2"}}}, MERGE)
     patched = (await api.patch(WEB, {"metadata": {"annotations": {"a": None}}}, MERGE)).body
     assert patched["metadata"]["annotations"] == {"b": "2"}
     assert patched["metadata"]["generation"] == 3  # a Deployment counts its annotations
-    lost = await api.patch(WEB, {"spec": {"template": {"spec": {"containers": [{"name": "main"}]}}}}, MERGE)
-    assert lost.code == 422
+    patch_reply = await api.patch(WEB, {"spec": {"template": {"spec": {"containers": [{"name": "main"}]}}}}, MERGE)
+    assert patch_reply.code == 422
 
 
 async def test_a_json_patch_whose_test_fails_is_a_422_and_changes_nothing(api: ApiClient) -> None:
-    made = await _web(api)
+    made = await _create_web(api)
     operations: list[Json] = [
         {"op": "test", "path": "/metadata/resourceVersion", "value": "1"},
         {"op": "replace", "path": "/spec/replicas", "value": 7},
@@ -222,13 +230,13 @@ async def test_a_json_patch_whose_test_fails_is_a_422_and_changes_nothing(api: A
 
 
 async def test_a_patch_that_changes_nothing_keeps_the_version(api: ApiClient) -> None:
-    made = await _web(api)
+    made = await _create_web(api)
     patched = (await api.patch(WEB, {"spec": {"replicas": 2}})).body
     assert patched["metadata"]["resourceVersion"] == made["metadata"]["resourceVersion"]
 
 
 async def test_a_version_inside_a_patch_locks_it(api: ApiClient) -> None:
-    made = await _web(api)
+    made = await _create_web(api)
     stale = {"metadata": {"resourceVersion": made["metadata"]["resourceVersion"]}, "spec": {"replicas": 3}}
     assert (await api.patch(WEB, stale, MERGE)).code == 200
     again = await api.patch(WEB, {**stale, "spec": {"replicas": 4}}, MERGE)
@@ -236,7 +244,7 @@ async def test_a_version_inside_a_patch_locks_it(api: ApiClient) -> None:
 
 
 async def test_a_strict_patch_with_an_unknown_field_is_a_422(api: ApiClient) -> None:
-    await _web(api)
+    await _create_web(api)
     reply = await api.patch(f"{WEB}?fieldValidation=Strict", {"spec": {"colour": "red"}})
     assert reply.code == 422
     assert reply.body["message"] == (
@@ -246,12 +254,12 @@ async def test_a_strict_patch_with_an_unknown_field_is_a_422(api: ApiClient) -> 
 
 
 async def test_an_unknown_patch_type_is_a_415(api: ApiClient) -> None:
-    await _web(api)
+    await _create_web(api)
     assert (await api.patch(WEB, {}, "application/x-patch")).code == 415
 
 
 async def test_a_status_write_leaves_the_spec_and_a_spec_write_leaves_the_status(api: ApiClient) -> None:
-    await _web(api)
+    await _create_web(api)
     both = {"spec": {"replicas": 9}, "status": {"replicas": 4}}
     patched = (await api.patch(f"{WEB}/status", both, MERGE)).body
     assert (patched["spec"]["replicas"], patched["status"]["replicas"]) == (2, 4)
@@ -264,7 +272,7 @@ async def test_a_status_write_leaves_the_spec_and_a_spec_write_leaves_the_status
 
 
 async def test_a_dry_run_answers_like_the_write_and_stores_nothing(api: ApiClient) -> None:
-    made = await _web(api)
+    made = await _create_web(api)
     before = api.cluster.store.resource_version
     body = {"spec": {"replicas": 6}}
     dry = (await api.patch(f"{WEB}?dryRun=All", body)).body
@@ -284,7 +292,7 @@ async def test_a_dry_run_answers_like_the_write_and_stores_nothing(api: ApiClien
 # -- server-side apply -------------------------------------------------------------------------------------------------
 
 
-def _applied(**spec: object) -> Json:
+def _make_apply_body(**spec: object) -> Json:
     return {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "web"}, "spec": spec}
 
 
@@ -299,13 +307,13 @@ async def test_apply_creates_and_records_who_owns_what(api: ApiClient) -> None:
 
 async def test_apply_on_anothers_field_is_a_conflict_unless_forced(api: ApiClient) -> None:
     await api.patch(f"{WEB}?fieldManager=first", make_deployment(), APPLY)
-    reply = await api.patch(f"{WEB}?fieldManager=second", _applied(replicas=5), APPLY)
+    reply = await api.patch(f"{WEB}?fieldManager=second", _make_apply_body(replicas=5), APPLY)
     assert (reply.code, reply.body["reason"]) == (409, "Conflict")
     assert reply.body["message"] == 'Apply failed with 1 conflict: conflict with "first": .spec.replicas'
     (cause,) = reply.body["details"]["causes"]
     assert (cause["reason"], cause["field"]) == ("FieldManagerConflict", ".spec.replicas")
-    assert (await api.patch(f"{WEB}?fieldManager=second", _applied(replicas=2), APPLY)).code == 200
-    forced = await api.patch(f"{WEB}?fieldManager=second&force=true", _applied(replicas=5), APPLY)
+    assert (await api.patch(f"{WEB}?fieldManager=second", _make_apply_body(replicas=2), APPLY)).code == 200
+    forced = await api.patch(f"{WEB}?fieldManager=second&force=true", _make_apply_body(replicas=5), APPLY)
     assert forced.body["spec"]["replicas"] == 5
     again = await api.patch(f"{WEB}?fieldManager=first", make_deployment(), APPLY)
     assert 'conflict with "second": .spec.replicas' in again.body["message"]
@@ -324,12 +332,12 @@ async def test_field_no_longer_applied_is_removed_unless_another_manager_owns_it
     first = make_deployment()
     first["metadata"]["labels"] = {"team": "a", "tier": "web"}
     await api.patch(f"{WEB}?fieldManager=bot", first, APPLY)
-    await api.patch(f"{WEB}?fieldManager=other", {**_applied(), "metadata": {"labels": {"tier": "web"}}}, APPLY)
+    await api.patch(f"{WEB}?fieldManager=other", {**_make_apply_body(), "metadata": {"labels": {"tier": "web"}}}, APPLY)
     second = make_deployment()
     del second["spec"]["template"]["spec"]["containers"][1]
     applied = (await api.patch(f"{WEB}?fieldManager=bot", second, APPLY)).body
     assert applied["metadata"]["labels"] == {"tier": "web"}
-    assert [one["name"] for one in applied["spec"]["template"]["spec"]["containers"]] == ["main"]
+    assert [container["name"] for container in applied["spec"]["template"]["spec"]["containers"]] == ["main"]
 
 
 async def test_apply_twice_changes_nothing(api: ApiClient) -> None:
@@ -340,7 +348,7 @@ async def test_apply_twice_changes_nothing(api: ApiClient) -> None:
 
 async def test_apply_wants_a_manager_and_declared_fields(api: ApiClient) -> None:
     assert "fieldManager: Required value" in (await api.patch(WEB, make_deployment(), APPLY)).body["message"]
-    reply = await api.patch(f"{WEB}?fieldManager=bot", _applied(colour="red"), APPLY)
+    reply = await api.patch(f"{WEB}?fieldManager=bot", _make_apply_body(colour="red"), APPLY)
     assert (reply.code, reply.body["message"]) == (
         500,
         "failed to create typed patch object (shop/web; apps/v1, Kind=Deployment): .spec.colour: field not declared in"
@@ -352,7 +360,7 @@ async def test_apply_wants_a_manager_and_declared_fields(api: ApiClient) -> None
 
 
 async def test_a_scale_carries_the_workloads_version_and_locks_with_it(api: ApiClient) -> None:
-    made = await _web(api)
+    made = await _create_web(api)
     scale = (await api.get(f"{WEB}/scale")).body
     assert scale["metadata"]["resourceVersion"] == made["metadata"]["resourceVersion"]
     assert (scale["spec"], scale["status"]["selector"]) == ({"replicas": 2}, "app=web")
@@ -363,7 +371,7 @@ async def test_a_scale_carries_the_workloads_version_and_locks_with_it(api: ApiC
 
 
 async def test_a_scale_of_zero_is_not_written_and_a_negative_one_refused(api: ApiClient) -> None:
-    await _web(api)
+    await _create_web(api)
     zero = await api.patch(f"{WEB}/scale", {"spec": {"replicas": 0}}, MERGE)
     assert zero.body["spec"] == {}
     assert (await api.get(WEB)).body["spec"]["replicas"] == 0
@@ -415,7 +423,7 @@ async def test_a_quota_refuses_what_exceeds_it_in_the_servers_words(api: ApiClie
 # -- delete ------------------------------------------------------------------------------------------------------------
 
 
-def _owned(name: str, owner: Json, *, blocks: bool = False) -> Json:
+def _make_owned_object(name: str, owner: Json, *, blocks: bool = False) -> Json:
     reference = {
         "apiVersion": "apps/v1",
         "kind": "Deployment",
@@ -428,8 +436,8 @@ def _owned(name: str, owner: Json, *, blocks: bool = False) -> Json:
 
 
 async def test_a_deleted_owner_takes_its_dependents_with_it(api: ApiClient) -> None:
-    owner, store = await _web(api), api.cluster.store
-    store.create("configmaps", _owned("child", owner))
+    owner, store = await _create_web(api), api.cluster.store
+    store.create("configmaps", _make_owned_object("child", owner))
     reply = await api.delete(WEB)
     assert reply.body["status"] == "Success"
     assert reply.body["details"] == {
@@ -442,16 +450,16 @@ async def test_a_deleted_owner_takes_its_dependents_with_it(api: ApiClient) -> N
 
 
 async def test_orphaned_dependents_stay_and_forget_their_owner(api: ApiClient) -> None:
-    owner, store = await _web(api), api.cluster.store
-    store.create("configmaps", _owned("child", owner))
+    owner, store = await _create_web(api), api.cluster.store
+    store.create("configmaps", _make_owned_object("child", owner))
     await api.delete(WEB, {"propagationPolicy": "Orphan"})
     await eventually(lambda: store.find("deployments.apps", "shop", "web") is None)
     assert "ownerReferences" not in store.get("configmaps", "shop", "child")["metadata"]
 
 
 async def test_a_foreground_deletion_waits_for_what_blocks_it(api: ApiClient) -> None:
-    owner, store = await _web(api), api.cluster.store
-    child = _owned("child", owner, blocks=True)
+    owner, store = await _create_web(api), api.cluster.store
+    child = _make_owned_object("child", owner, blocks=True)
     child["metadata"]["finalizers"] = ["example.com/hold"]
     store.create("configmaps", child)
     reply = await api.delete(f"{WEB}?propagationPolicy=Foreground")
@@ -464,12 +472,12 @@ async def test_a_foreground_deletion_waits_for_what_blocks_it(api: ApiClient) ->
 
 async def test_an_object_whose_owner_never_was_is_collected(api: ApiClient) -> None:
     store = api.cluster.store
-    store.create("configmaps", _owned("lost", {"metadata": {"name": "ghost", "uid": "no-such-uid"}}))
+    store.create("configmaps", _make_owned_object("lost", {"metadata": {"name": "ghost", "uid": "no-such-uid"}}))
     await eventually(lambda: store.find("configmaps", "shop", "lost") is None)
 
 
 async def test_a_deletion_with_a_wrong_precondition_deletes_nothing(api: ApiClient) -> None:
-    await _web(api)
+    await _create_web(api)
     reply = await api.delete(WEB, {"preconditions": {"uid": "another"}})
     assert (reply.code, reply.body["reason"]) == (409, "Conflict")
     assert (await api.get(WEB)).code == 200
@@ -489,14 +497,14 @@ async def test_a_collection_is_deleted_by_selector(api: ApiClient) -> None:
     for name in ("a", "b"):
         api.cluster.store.create("pods", make_pod(name, labels={"app": name}))
     assert (await api.delete(f"{PODS}?labelSelector=app%3Da")).body["kind"] == "PodList"
-    assert [one["metadata"]["name"] for one in api.cluster.store.list("pods")] == ["b"]
+    assert [pod["metadata"]["name"] for pod in api.cluster.store.list("pods")] == ["b"]
 
 
 async def test_a_namespace_goes_when_it_is_empty_and_takes_nothing_meanwhile(api: ApiClient) -> None:
     store = api.cluster.store
     held = make_pod("held", node="n1")
     store.create("pods", held)
-    await _web(api)
+    await _create_web(api)
     assert (await api.delete("/api/v1/namespaces/shop")).body["status"]["phase"] == "Terminating"
     await eventually(lambda: store.find("deployments.apps", "shop", "web") is None)
     refused = await api.post(DEPLOYMENTS, make_deployment("late"))

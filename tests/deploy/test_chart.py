@@ -27,8 +27,8 @@ HTTP = ("--set", "slackMode=http")
 EVERYTHING = ("--set", "kubeconfig=true,networkPolicy.enabled=true,serviceMonitor.enabled=true,alerts.enabled=true")
 
 
-def kinds(objects: Any) -> dict[str, Any]:
-    return {one["kind"]: one for one in objects}
+def index_by_kind(objects: Any) -> dict[str, Any]:
+    return {manifest["kind"]: manifest for manifest in objects}
 
 
 def test_helm_finds_no_fault_in_the_chart() -> None:
@@ -38,7 +38,7 @@ def test_helm_finds_no_fault_in_the_chart() -> None:
 
 
 def test_with_sqlite_one_replica_has_a_volume_and_never_meets_its_successor() -> None:
-    made = kinds(render_chart())
+    made = index_by_kind(render_chart())
 
     spec = made["Deployment"]["spec"]
     assert (spec["replicas"], spec["strategy"]) == (1, {"type": "Recreate"})
@@ -47,7 +47,7 @@ def test_with_sqlite_one_replica_has_a_volume_and_never_meets_its_successor() ->
 
 
 def test_with_postgresql_several_replicas_are_spread_and_replaced_one_by_one() -> None:
-    made = kinds(render_chart(*POSTGRESQL, "--set", "replicas=3"))
+    made = index_by_kind(render_chart(*POSTGRESQL, "--set", "replicas=3"))
 
     spec = made["Deployment"]["spec"]
     assert (spec["replicas"], spec["strategy"]["type"]) == (3, "RollingUpdate")
@@ -58,7 +58,7 @@ def test_with_postgresql_several_replicas_are_spread_and_replaced_one_by_one() -
 
 @pytest.mark.parametrize("shape", [(), POSTGRESQL, HTTP, (*POSTGRESQL, *HTTP)])
 def test_every_setting_of_the_pod_exists(shape: tuple[str, ...]) -> None:
-    pod = kinds(render_chart(*shape, *EVERYTHING))["Deployment"]["spec"]["template"]["spec"]
+    pod = index_by_kind(render_chart(*shape, *EVERYTHING))["Deployment"]["spec"]["template"]["spec"]
 
     names = [variable["name"] for variable in pod["containers"][0]["env"]]
 
@@ -67,7 +67,7 @@ def test_every_setting_of_the_pod_exists(shape: tuple[str, ...]) -> None:
 
 
 def test_every_metric_of_the_alerts_exists_and_every_alert_is_explained() -> None:
-    rules = kinds(render_chart(*EVERYTHING))["PrometheusRule"]["spec"]["groups"][0]["rules"]
+    rules = index_by_kind(render_chart(*EVERYTHING))["PrometheusRule"]["spec"]["groups"][0]["rules"]
     registry = CollectorRegistry()
     SlackMetrics(registry)
     registry.register(SendCollector(SendCounters()))
@@ -113,7 +113,7 @@ def test_the_file_for_people_without_helm_is_the_charts() -> None:
 
 @pytest.mark.parametrize("shape", [(), (*POSTGRESQL, *HTTP)])
 async def test_chart_with_its_network_policy_scores_100(shape: tuple[str, ...]) -> None:
-    async with run_small_world() as world, run_whole_bot(world) as whole:
+    async with run_small_world() as world, run_whole_bot(world) as whole_bot:
         dev = world.clusters["dev"]
         async with login(dev.url, dev.ca_pem, dev.issue_token(ADMIN, (MASTERS,))) as api:
             if not dev.store.find("namespaces", "", "steersman"):
@@ -123,7 +123,7 @@ async def test_chart_with_its_network_policy_scores_100(shape: tuple[str, ...]) 
             for manifest in render_chart(*shape, "--set", "networkPolicy.enabled=true,volume.storageClass=disks"):
                 await api.ensure(manifest)
 
-        answer = await whole.bot.says("check steersman in dev/steersman", by="bob")
+        answer = await whole_bot.bot.says("check steersman in dev/steersman", by="bob")
 
     assert "steersman scores 100 of 100" in answer.text
     assert "Not assessed" not in answer.text

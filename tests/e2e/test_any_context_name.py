@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 from rigs.bots.chat import Bot
-from rigs.pipelines import build_services, open_pipeline
+from rigs.bots.pipelines import build_services, open_pipeline
 
 from bot.cli.chat import KubeconfigUserDirectory
 from bot.core.policy.engine import Policy
@@ -34,7 +34,7 @@ async def chat(world: DemoClusters, tmp_path: Path) -> AsyncIterator[Bot]:
         yield Bot(pipeline, "nowhere")
 
 
-def image(world: DemoClusters, cluster: str) -> str:
+def get_image(world: DemoClusters, cluster: str) -> str:
     return str(
         world.clusters[cluster].store.get("deployments.apps", "shop", "myapp")["spec"]["template"]["spec"][
             "containers"
@@ -56,11 +56,11 @@ async def test_a_place_is_understood_as_the_bot_writes_it(chat: Bot, world: Demo
     assert f"{DEV}/shop" in preview.text
 
     await chat.clicks("Confirm")
-    assert (image(world, "dev"), image(world, "prod")) == ("myapp:v2", "myapp:v1")
+    assert (get_image(world, "dev"), get_image(world, "prod")) == ("myapp:v2", "myapp:v1")
 
     await chat.clicks("Undo")
     await chat.clicks("Confirm")
-    assert image(world, "dev") == "myapp:v1"
+    assert get_image(world, "dev") == "myapp:v1"
 
 
 async def test_a_place_is_chosen_by_its_button(chat: Bot, world: DemoClusters) -> None:
@@ -70,7 +70,7 @@ async def test_a_place_is_chosen_by_its_button(chat: Bot, world: DemoClusters) -
     await chat.clicks(f"{PROD}/shop")
     await chat.clicks("Confirm")
 
-    assert (image(world, "dev"), image(world, "prod")) == ("myapp:v1", "myapp:v2")
+    assert (get_image(world, "dev"), get_image(world, "prod")) == ("myapp:v1", "myapp:v2")
 
 
 @pytest.mark.parametrize(

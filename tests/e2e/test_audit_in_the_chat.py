@@ -9,7 +9,7 @@ from bot.core.reply import Code, Table
 from bot.demo.clusters import ADMIN, DemoClusters
 
 
-def rows(answer_parts: object) -> list[tuple[str, ...]]:
+def list_rows(answer_parts: object) -> list[tuple[str, ...]]:
     parts = answer_parts if isinstance(answer_parts, tuple) else ()
     return [row for part in parts if isinstance(part, Table) for row in part.rows]
 
@@ -22,12 +22,12 @@ async def test_audit_shows_actions_and_refusals_to_permitted_readers(bot: Bot) -
     answer = await bot.says("audit", by="carol")
 
     assert answer.reply.headline.startswith("2 actions and 1 refusal since ")
-    told = [row[1:] for row in rows(answer.reply.parts)]
-    assert told[0][:3] == ("@bob", "deploy myapp v2", "prod/shop")
-    assert told[1][:2] == ("@carol", "deploy myapp v2 to prod")
-    assert told[1][3] == "refused: You may not `deploy` in prod/shop."
-    assert told[2][:3] == ("@alice", "deploy myapp v2", "dev/shop")
-    assert told[2][3].startswith("done: myapp v2 rolled out")
+    audit_rows = [row[1:] for row in list_rows(answer.reply.parts)]
+    assert audit_rows[0][:3] == ("@bob", "deploy myapp v2", "prod/shop")
+    assert audit_rows[1][:2] == ("@carol", "deploy myapp v2 to prod")
+    assert audit_rows[1][3] == "refused: You may not `deploy` in prod/shop."
+    assert audit_rows[2][:3] == ("@alice", "deploy myapp v2", "dev/shop")
+    assert audit_rows[2][3].startswith("done: myapp v2 rolled out")
 
 
 async def test_guest_sees_no_audit_and_learns_who_may(bot: Bot) -> None:
@@ -43,9 +43,9 @@ async def test_a_waiting_action_is_in_the_audit_once_it_was_decided(bot: Bot) ->
     await bot.says("scale myapp 0")
     await bot.clicks("Cancel")
 
-    told = rows((await bot.says("audit myapp")).reply.parts)
+    audit_rows = list_rows((await bot.says("audit myapp")).reply.parts)
 
-    assert [(row[2], row[4]) for row in told] == [("scale myapp 0", "cancelled by @alice")]
+    assert [(row[2], row[4]) for row in audit_rows] == [("scale myapp 0", "cancelled by @alice")]
 
 
 async def test_csv_export_has_the_change_and_the_clusters_audit_ids(bot: Bot, world: DemoClusters) -> None:
@@ -95,7 +95,7 @@ async def test_why_shows_changes_made_with_kubectl(bot: Bot, world: DemoClusters
 
     answer = await bot.says("why myapp")
 
-    ways = {row[1]: (row[2], row[3]) for row in rows(answer.reply.parts)}
+    ways = {row[1]: (row[2], row[3]) for row in list_rows(answer.reply.parts)}
     assert ways["kubectl set"] == ("update", "image of myapp")
     assert ways["kubectl scale"] == ("update of scale", "replicas")
     assert "@alice" in ways

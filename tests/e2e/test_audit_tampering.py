@@ -28,48 +28,52 @@ COUNT, SEALED = 24, 20
 Tamper = Callable[[list[AuditEntry], random.Random], list[AuditEntry]]
 
 
-def url(path: Path) -> str:
+def build_database_url(path: Path) -> str:
     return f"sqlite:///{path}"
 
 
-async def _fill(path: Path) -> tuple[AuditEntry, ...]:
+async def _fill_audit(path: Path) -> tuple[AuditEntry, ...]:
     lease = timedelta(seconds=15)
-    async with open_store(url(path), owner="test", lease=lease, outbox=False, clock=SystemClock()) as store:
+    async with open_store(
+        build_database_url(path), owner="test", lease=lease, outbox=False, clock=SystemClock()
+    ) as store:
         for number in range(1, COUNT + 1):
             await store.ledger.append_record(make_record(number))
         return await store.audit.list_entries(0, COUNT)
 
 
 @pytest.fixture(scope="module")
-def original(tmp_path_factory: pytest.TempPathFactory) -> tuple[Path, tuple[AuditEntry, ...]]:
+def original_audit(tmp_path_factory: pytest.TempPathFactory) -> tuple[Path, tuple[AuditEntry, ...]]:
     """An audit that the bot itself wrote, in a file that lies still."""
     path = tmp_path_factory.mktemp("audit") / "steersman.db"
-    return path, asyncio.run(_fill(path))
+    return path, asyncio.run(_fill_audit(path))
 
 
 @pytest.fixture(scope="module")
-def seals(original: tuple[Path, tuple[AuditEntry, ...]], tmp_path_factory: pytest.TempPathFactory) -> Path:
+def checkpoint_log(
+    original_audit: tuple[Path, tuple[AuditEntry, ...]], tmp_path_factory: pytest.TempPathFactory
+) -> Path:
     path = tmp_path_factory.mktemp("log") / "stdout"
-    _, entries = original
+    _, entries = original_audit
     path.write_text("".join(f"{format_checkpoint(make_checkpoint(entries[seq - 1]))}\n" for seq in (7, SEALED)))
     return path
 
 
-def test_stored_chain_matches_the_hash_chain(original: tuple[Path, tuple[AuditEntry, ...]]) -> None:
-    _, entries = original
+def test_stored_chain_matches_the_hash_chain(original_audit: tuple[Path, tuple[AuditEntry, ...]]) -> None:
+    _, entries = original_audit
 
     assert list(entries) == build_chain([make_record(number) for number in range(1, COUNT + 1)])
 
 
-def test_database_refuses_accidental_changes(original: tuple[Path, tuple[AuditEntry, ...]]) -> None:
-    path, _ = original
+def test_database_refuses_accidental_changes(original_audit: tuple[Path, tuple[AuditEntry, ...]]) -> None:
+    path, _ = original_audit
     with closing(sqlite3.connect(path)) as file:
         for mistake in ("DELETE FROM audit", "UPDATE audit SET content = ''"):
             with pytest.raises(sqlite3.IntegrityError, match="append-only"):
                 file.execute(mistake)
 
 
-def _opened(path: Path) -> Iterator[sqlite3.Connection]:
+def _open_without_triggers(path: Path) -> Iterator[sqlite3.Connection]:
     with closing(sqlite3.connect(path)) as file:
         file.executescript("DROP TRIGGER audit_no_update; DROP TRIGGER audit_no_delete;")
         yield file
@@ -78,7 +82,7 @@ def _opened(path: Path) -> Iterator[sqlite3.Connection]:
 
 def write_back(path: Path, entries: Sequence[AuditEntry], *, head: bool) -> None:
     """Put another audit in the place of the one in the file, with the head that fits it or the one of before."""
-    for file in _opened(path):
+    for file in _open_without_triggers(path):
         file.execute("DELETE FROM audit")
         rows = [
             (e.seq, to_micros(e.record.at), e.record.actor.id, e.record.place, dumps(e.record), e.hash) for e in entries
@@ -86,8 +90,8 @@ def write_back(path: Path, entries: Sequence[AuditEntry], *, head: bool) -> None
         file.executemany(
             "INSERT INTO audit (seq, at, actor, cluster, namespace, content, hash) VALUES (?, ?, ?, ?, ?, ?, ?)",
             [
-                (seq, at, actor, place.cluster, place.namespace, said, sealed)
-                for seq, at, actor, place, said, sealed in rows
+                (seq, at, actor, place.cluster, place.namespace, record_text, sealed)
+                for seq, at, actor, place, record_text, sealed in rows
             ],
         )
         if head:
@@ -95,17 +99,17 @@ def write_back(path: Path, entries: Sequence[AuditEntry], *, head: bool) -> None
             file.execute("UPDATE chain_head SET seq = ?, hash = ?", (last.seq, last.hash))
 
 
-def verified(path: Path, seals: Path) -> tuple[int, list[str]]:
-    said: list[str] = []
-    return run_verify(url(path), [seals], [], said.append), said
+def verify_audit(path: Path, seals: Path) -> tuple[int, list[str]]:
+    output_lines: list[str] = []
+    return run_verify(build_database_url(path), [seals], [], output_lines.append), output_lines
 
 
 @pytest.mark.parametrize("tamper", TAMPERINGS)
 def test_every_tampering_up_to_the_last_checkpoint_is_found(
-    tamper: Tamper, original: tuple[Path, tuple[AuditEntry, ...]], seals: Path, tmp_path: Path
+    tamper: Tamper, original_audit: tuple[Path, tuple[AuditEntry, ...]], checkpoint_log: Path, tmp_path: Path
 ) -> None:
-    source, entries = original
-    found = 0
+    source, entries = original_audit
+    detected_count = 0
     for seed in range(ROUNDS // len(TAMPERINGS)):
         luck = make_rng(seed)
         tampered = tamper(list(entries), luck)
@@ -115,16 +119,16 @@ def test_every_tampering_up_to_the_last_checkpoint_is_found(
         shutil.copy(source, path)
         write_back(path, tampered, head=luck.random() < 0.8)
 
-        code, said = verified(path, seals)
+        code, output_lines = verify_audit(path, checkpoint_log)
 
         path.unlink()
         if tampered[:SEALED] != list(entries[:SEALED]):
-            found += 1
-            assert code == 1, (seed, said)
-            assert not any(f"Up to record {SEALED}" in line for line in said), (seed, said)
+            detected_count += 1
+            assert code == 1, (seed, output_lines)
+            assert not any(f"Up to record {SEALED}" in line for line in output_lines), (seed, output_lines)
         else:  # what lies behind the last checkpoint is the chain's and the head's to find
-            assert any(line.startswith(f"Up to record {SEALED}") for line in said), (seed, said)
-    assert found
+            assert any(line.startswith(f"Up to record {SEALED}") for line in output_lines), (seed, output_lines)
+    assert detected_count
 
 
 @pytest.mark.parametrize(
@@ -156,23 +160,23 @@ def test_every_tampering_up_to_the_last_checkpoint_is_found(
     ],
 )
 def test_every_direct_edit_of_the_table_is_found(
-    statement: str, original: tuple[Path, tuple[AuditEntry, ...]], seals: Path, tmp_path: Path
+    statement: str, original_audit: tuple[Path, tuple[AuditEntry, ...]], checkpoint_log: Path, tmp_path: Path
 ) -> None:
     path = tmp_path / "copy.db"
-    shutil.copy(original[0], path)
-    for file in _opened(path):
+    shutil.copy(original_audit[0], path)
+    for file in _open_without_triggers(path):
         file.executescript(statement)
 
-    code, said = verified(path, seals)
+    code, output_lines = verify_audit(path, checkpoint_log)
 
-    assert code == 1, said
-    assert "finding" in said[0]
+    assert code == 1, output_lines
+    assert "finding" in output_lines[0]
 
 
 def test_untouched_audit_is_verified_up_to_the_last_checkpoint(
-    original: tuple[Path, tuple[AuditEntry, ...]], seals: Path
+    original_audit: tuple[Path, tuple[AuditEntry, ...]], checkpoint_log: Path
 ) -> None:
-    assert verified(original[0], seals) == (
+    assert verify_audit(original_audit[0], checkpoint_log) == (
         0,
         [
             "24 records, and each fits the chain.",

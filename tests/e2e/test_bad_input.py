@@ -18,20 +18,20 @@ pytestmark = pytest.mark.asyncio(loop_scope="module")
 
 
 @pytest_asyncio.fixture(loop_scope="module", scope="module")
-async def whole() -> AsyncIterator[WholeBot]:
+async def whole_bot() -> AsyncIterator[WholeBot]:
     """One bot for all of these lines: none of them changes anything."""
     async with (
         DemoClusters(delays=FAST, clock=lambda: datetime.now(UTC), new_uid=new_uid) as world,
-        run_whole_bot(world) as whole,
+        run_whole_bot(world) as whole_bot,
     ):
-        yield whole
+        yield whole_bot
 
 
-def versions(whole: WholeBot) -> dict[tuple[str, str, str], str]:
+def read_resource_versions(whole_bot: WholeBot) -> dict[tuple[str, str, str], str]:
     """The resourceVersion of every workload of both clusters."""
     return {
         (name, resource, workload["metadata"]["uid"]): workload["metadata"]["resourceVersion"]
-        for name, cluster in whole.world.clusters.items()
+        for name, cluster in whole_bot.world.clusters.items()
         for resource in ("deployments.apps", "statefulsets.apps", "daemonsets.apps")
         for workload in cluster.store.list(resource)
     }
@@ -123,10 +123,12 @@ LINES = (
 
 
 @pytest.mark.parametrize("bad", LINES, ids=lambda bad: f"{bad.by}: {bad.line[:60]}")
-async def test_bad_input_gets_a_sentence_and_a_next_step_and_changes_nothing(whole: WholeBot, bad: BadInput) -> None:
-    before, writes = versions(whole), [sky.count(is_mutating) for sky in whole.proxies.values()]
+async def test_bad_input_gets_a_sentence_and_a_next_step_and_changes_nothing(
+    whole_bot: WholeBot, bad: BadInput
+) -> None:
+    before, writes = read_resource_versions(whole_bot), [sky.count(is_mutating) for sky in whole_bot.proxies.values()]
 
-    answer = await whole.bot.says(bad.line, by=bad.by)
+    answer = await whole_bot.bot.says(bad.line, by=bad.by)
 
     assert len(answer.versions) == 1
     assert bad.says in answer.reply.headline
@@ -134,37 +136,37 @@ async def test_bad_input_gets_a_sentence_and_a_next_step_and_changes_nothing(who
     assert len(answer.reply.headline) < 300
     assert bad.next in answer.text.partition("\n")[2]
     assert any(isinstance(part, Text) for part in answer.reply.parts) or answer.reply.buttons()
-    assert versions(whole) == before
-    assert [sky.count(is_mutating) for sky in whole.proxies.values()] == writes
-    assert whole.bugs == []
+    assert read_resource_versions(whole_bot) == before
+    assert [sky.count(is_mutating) for sky in whole_bot.proxies.values()] == writes
+    assert whole_bot.bugs == []
 
 
 @pytest.mark.parametrize("line", ["", "/k8s", "   ", "​ ", "@steersman"])
-async def test_an_empty_line_lists_the_apps(whole: WholeBot, line: str) -> None:
-    answer = await whole.bot.says(line)
+async def test_an_empty_line_lists_the_apps(whole_bot: WholeBot, line: str) -> None:
+    answer = await whole_bot.bot.says(line)
 
     assert "6 apps up" in answer.reply.headline
 
 
 @pytest.mark.parametrize("filler", ["x", "x ", "🚀", '"', "--a ", "‮", "deploy myapp v2 "], ids=repr)
-async def test_ten_thousand_characters_are_answered_with_a_short_sentence(whole: WholeBot, filler: str) -> None:
-    before = versions(whole)
+async def test_ten_thousand_characters_are_answered_with_a_short_sentence(whole_bot: WholeBot, filler: str) -> None:
+    before = read_resource_versions(whole_bot)
 
-    answer = await whole.bot.says(("deploy " + filler * 10_000)[:10_000])
+    answer = await whole_bot.bot.says(("deploy " + filler * 10_000)[:10_000])
 
     assert len(answer.text) < 2_000
-    assert versions(whole) == before
-    assert whole.bugs == []
+    assert read_resource_versions(whole_bot) == before
+    assert whole_bot.bugs == []
 
 
-async def test_the_version_that_runs_is_no_change(whole: WholeBot) -> None:
-    before, actions = versions(whole), len(whole.ledger.actions)
+async def test_the_version_that_runs_is_no_change(whole_bot: WholeBot) -> None:
+    before, actions = read_resource_versions(whole_bot), len(whole_bot.ledger.actions)
 
     for line in ("deploy myapp v1", "deploy myapp :v1", "deploy myapp myapp:v1", "scale myapp 3"):
-        assert "already" in (await whole.bot.says(line)).reply.headline
+        assert "already" in (await whole_bot.bot.says(line)).reply.headline
 
-    assert versions(whole) == before
-    assert len(whole.ledger.actions) == actions
+    assert read_resource_versions(whole_bot) == before
+    assert len(whole_bot.ledger.actions) == actions
 
 
 @pytest.mark.parametrize(
@@ -177,16 +179,16 @@ async def test_the_version_that_runs_is_no_change(whole: WholeBot) -> None:
         ("scale myapp 3 --current 9", "Scale from 3 to 3", "already has 3 replicas"),
     ],
 )
-async def test_the_buttons_of_an_error_work(whole: WholeBot, line: str, label: str, says: str) -> None:
+async def test_the_buttons_of_an_error_work(whole_bot: WholeBot, line: str, label: str, says: str) -> None:
     """Each button is a whole command line, which does what it says."""
-    answer = await whole.bot.says(line, by="bob")
+    answer = await whole_bot.bot.says(line, by="bob")
     assert label in [button.label for button in answer.reply.buttons()]
 
-    assert says in (await whole.bot.clicks(label, by="bob")).reply.headline
+    assert says in (await whole_bot.bot.clicks(label, by="bob")).reply.headline
 
 
-async def test_an_unknown_button_is_answered(whole: WholeBot) -> None:
-    answer = await whole.bot.presses("r999.1")
+async def test_an_unknown_button_is_answered(whole_bot: WholeBot) -> None:
+    answer = await whole_bot.bot.presses("r999.1")
 
     assert answer.reply.headline == "This button is no longer known."
     assert "Type the command instead." in answer.text
@@ -200,9 +202,9 @@ async def test_an_unknown_button_is_answered(whole: WholeBot) -> None:
         ("scale myapp 0", "At 0 replicas deploy/myapp serves nothing."),
     ],
 )
-async def test_owner_and_losses_are_shown_before_the_change(whole: WholeBot, line: str, words: str) -> None:
-    answer = await whole.bot.says(line)
-    await whole.bot.clicks("Cancel")
+async def test_owner_and_losses_are_shown_before_the_change(whole_bot: WholeBot, line: str, words: str) -> None:
+    answer = await whole_bot.bot.says(line)
+    await whole_bot.bot.clicks("Cancel")
 
     assert words in answer.text
-    assert whole.dev.count(is_mutating) == 0
+    assert whole_bot.dev.count(is_mutating) == 0

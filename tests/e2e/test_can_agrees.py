@@ -24,10 +24,13 @@ def make_policy(*gates, alices=("*",)):
 
 
 @asynccontextmanager
-async def chat(policy):
-    async with run_small_world("myapp", "mailer", replicas=1) as world, run_whole_bot(world, policy=policy) as whole:
+async def open_chat(policy):
+    async with (
+        run_small_world("myapp", "mailer", replicas=1) as world,
+        run_whole_bot(world, policy=policy) as whole_bot,
+    ):
         grant_policy_rights(world, policy, CommandRegistry.of(commands))
-        yield whole
+        yield whole_bot
 
 
 def explain_for_alice(policy, line):
@@ -35,33 +38,33 @@ def explain_for_alice(policy, line):
 
 
 async def test_can_answers_for_the_whole_cluster_where_the_command_means_it():
-    async with chat(make_policy()) as whole:
+    async with open_chat(make_policy()) as whole_bot:
         for words in ("freeze on dev", "freeze -A on dev", "silence -A", "cordon on dev"):
-            assert (await whole.bot.says(f"can {words}")).reply.headline.startswith("No: the policy"), words
-            assert (await whole.bot.says(f"can {words}", by="bob")).reply.headline.endswith(" in dev."), words
-            assert (await whole.bot.says(f"who-can {words}")).reply.headline.startswith("@bob may"), words
+            assert (await whole_bot.bot.says(f"can {words}")).reply.headline.startswith("No: the policy"), words
+            assert (await whole_bot.bot.says(f"can {words}", by="bob")).reply.headline.endswith(" in dev."), words
+            assert (await whole_bot.bot.says(f"who-can {words}")).reply.headline.startswith("@bob may"), words
 
-        assert (await whole.bot.says("can freeze in shop")).reply.headline.startswith("Yes")
-        assert "takes a grant for all namespaces. Ask @bob." in (await whole.bot.says("can cordon")).text
+        assert (await whole_bot.bot.says("can freeze in shop")).reply.headline.startswith("Yes")
+        assert "takes a grant for all namespaces. Ask @bob." in (await whole_bot.bot.says("can cordon")).text
 
 
 async def test_can_autoscale_takes_the_role_for_scale():
     policy = make_policy(alices=("autoscale",))
-    async with chat(policy) as whole:
-        assert "You may not `scale`" in (await whole.bot.says("can autoscale")).text
-        assert (await whole.bot.says("who-can autoscale")).reply.headline.startswith("@bob may")
+    async with open_chat(policy) as whole_bot:
+        assert "You may not `scale`" in (await whole_bot.bot.says("can autoscale")).text
+        assert (await whole_bot.bot.says("who-can autoscale")).reply.headline.startswith("@bob may")
     assert "may not" in explain_for_alice(policy, "autoscale myapp --max 2 in dev/shop").headline
 
 
 async def test_can_judges_the_named_app_and_says_that_further_gates_may_apply():
     policy = make_policy(Gate(apps=("mailer",), commands=("scale",), approval_rule=BOB))
-    async with chat(policy) as whole:
+    async with open_chat(policy) as whole_bot:
         for line in ("can delete deploy/mailer", "who-can delete deploy/mailer", "can config set shared"):
-            assert FURTHER in (await whole.bot.says(line)).text, line
+            assert FURTHER in (await whole_bot.bot.says(line)).text, line
 
-        assert "It runs once another person approves" in (await whole.bot.says("can scale mailer")).text
-        assert "mailer" not in (await whole.bot.says("can scale myapp")).text
-        assert (await whole.bot.says("can scale mailer", by="bob")).reply.headline.startswith("No: the policy")
-        assert FURTHER not in (await whole.bot.says("can lock myapp")).text
+        assert "It runs once another person approves" in (await whole_bot.bot.says("can scale mailer")).text
+        assert "mailer" not in (await whole_bot.bot.says("can scale myapp")).text
+        assert (await whole_bot.bot.says("can scale mailer", by="bob")).reply.headline.startswith("No: the policy")
+        assert FURTHER not in (await whole_bot.bot.says("can lock myapp")).text
     parts = explain_for_alice(policy, "config set shared A=3 in dev/shop").parts
     assert any(isinstance(part, Note) and FURTHER in part.text for part in parts)

@@ -32,14 +32,14 @@ PLACES = [Place(cluster, namespace) for cluster in ("dev", "prod") for namespace
 
 
 @asynccontextmanager
-async def chat(mode: Mode) -> AsyncIterator[tuple[Bot, DemoClusters, Policy]]:
+async def open_chat(mode: Mode) -> AsyncIterator[tuple[Bot, DemoClusters, Policy]]:
     policy = replace(VARIED_POLICY, mode=mode)
     async with open_demo_pipeline(Settings.model_construct(), FAST, PolicyDirectory(policy)) as (pipeline, world):
         grant_policy_rights(world, policy, REGISTRY)
         yield Bot(pipeline, channel="nowhere"), world, policy
 
 
-def reviewed(world: DemoClusters, policy: Policy, person: Person, command: Command, place: Place) -> bool:
+def is_allowed_by_rbac(world: DemoClusters, policy: Policy, person: Person, command: Command, place: Place) -> bool:
     """What the cluster's RBAC says to the person's identity: every right that the command needs."""
     granted_roles = {
         grant.role
@@ -63,7 +63,7 @@ def reviewed(world: DemoClusters, policy: Policy, person: Person, command: Comma
     )
 
 
-def allowed(answer: Answer) -> set[str]:
+def list_allowed_commands(answer: Answer) -> set[str]:
     tables = [part for part in answer.reply.parts if isinstance(part, Table)]
     return {name for table in tables for name, policy, cluster in table.rows if policy != "no" and cluster == "yes"}
 
@@ -71,7 +71,7 @@ def allowed(answer: Answer) -> set[str]:
 @pytest.mark.parametrize("mode", list(Mode))
 async def test_can_matches_policy_and_rbac_for_every_person_command_and_place(mode: Mode) -> None:
     decisions = runnable = 0
-    async with chat(mode) as (bot, world, policy):
+    async with open_chat(mode) as (bot, world, policy):
         for person in policy.people:
             for place in PLACES:
                 answer = await bot.says(f"can -n {place.namespace} --cluster {place.cluster}", by=person.id)
@@ -79,9 +79,10 @@ async def test_can_matches_policy_and_rbac_for_every_person_command_and_place(mo
                 both = {
                     command.name
                     for command in ASKED
-                    if is_granted(policy, person.id, command, place) and reviewed(world, policy, person, command, place)
+                    if is_granted(policy, person.id, command, place)
+                    and is_allowed_by_rbac(world, policy, person, command, place)
                 }
-                assert allowed(answer) == both, f"{person.id} in {place}: {answer.text}"
+                assert list_allowed_commands(answer) == both, f"{person.id} in {place}: {answer.text}"
                 decisions, runnable = decisions + len(ASKED), runnable + len(both)
 
     assert decisions >= 1_000  # 2,000 with both modes
@@ -90,19 +91,19 @@ async def test_can_matches_policy_and_rbac_for_every_person_command_and_place(mo
 
 @pytest.mark.parametrize("mode", list(Mode))
 async def test_generated_rights_suffice_for_all_policy_grants(mode: Mode) -> None:
-    async with chat(mode) as (_, world, policy):
+    async with open_chat(mode) as (_, world, policy):
         for person in policy.people:
             for place in PLACES:
                 for command in ASKED:
                     if is_granted(policy, person.id, command, place):
-                        assert reviewed(world, policy, person, command, place), (
+                        assert is_allowed_by_rbac(world, policy, person, command, place), (
                             f"{person.id}: {command.name} in {place}"
                         )
 
 
 async def test_people_act_through_the_bot_in_both_modes_and_the_audit_names_them() -> None:
     for mode, user in ((Mode.PERSON, "ben@example.com"), (Mode.ROLE, "steersman:sre")):
-        async with chat(mode) as (bot, world, _):
+        async with open_chat(mode) as (bot, world, _):
             answer = await bot.says("scale myapp 4 in shop on dev", by="ben")
 
             assert "myapp has 4 replicas" in answer.text
@@ -113,7 +114,7 @@ async def test_people_act_through_the_bot_in_both_modes_and_the_audit_names_them
 
 @pytest.mark.forbidden("patch deployments")
 async def test_refusal_names_the_cluster_when_only_the_policy_grants() -> None:
-    async with chat(Mode.PERSON) as (bot, world, policy):
+    async with open_chat(Mode.PERSON) as (bot, world, policy):
         narrower = replace(policy, roles=(*policy.roles[:2], Role("shipper", ("scale",)), *policy.roles[3:]))
         grant_policy_rights(world, narrower, REGISTRY)
 
@@ -127,7 +128,7 @@ async def test_refusal_names_the_cluster_when_only_the_policy_grants() -> None:
 
 
 async def test_refusal_names_the_policy_when_only_the_cluster_grants() -> None:
-    async with chat(Mode.PERSON) as (bot, world, policy):
+    async with open_chat(Mode.PERSON) as (bot, world, policy):
         wider = replace(policy, roles=(*policy.roles[:1], Role("viewer", ("*",)), *policy.roles[2:]))
         grant_policy_rights(world, wider, REGISTRY)
 

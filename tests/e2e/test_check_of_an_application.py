@@ -33,7 +33,7 @@ MANIFESTS = (
 AT = "in prod/checked"
 POD = "spec.template.spec"
 CONTAINER = f"{POD}.containers[name=myapp]"
-FOUND = {
+EXPECTED_FINDINGS = {
     ("danger", "shared-volume", "deploy/myapp", f"{POD}.volumes"),
     ("danger", "moving-tag", "deploy/myapp", f"{CONTAINER}.image"),
     ("danger", "placeholder", "storageclass/checked", "parameters.kmsKeyId"),
@@ -58,7 +58,7 @@ FOUND = {
 
 
 @pytest.fixture(params=EMBEDDED_AND_REAL)
-async def served(request: pytest.FixtureRequest, tmp_path: Path) -> AsyncIterator[tuple[Bot, RealApiClient]]:
+async def bot_and_api(request: pytest.FixtureRequest, tmp_path: Path) -> AsyncIterator[tuple[Bot, RealApiClient]]:
     namespace = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "checked"}}
     if request.param == "real":
         async with open_real_cluster(PROD, tmp_path) as prod, run_real_bot((prod,), tmp_path) as bot:
@@ -73,20 +73,20 @@ async def served(request: pytest.FixtureRequest, tmp_path: Path) -> AsyncIterato
         admission.create(cluster.store, "namespaces", namespace)
         async with (
             login(cluster.url, cluster.ca_pem, cluster.issue_token(ADMIN, (MASTERS,))) as api,
-            run_whole_bot(world) as whole,
+            run_whole_bot(world) as whole_bot,
         ):
-            yield whole.bot, api
+            yield whole_bot.bot, api
 
 
-async def test_check_finds_faults_and_approved_fixes_raise_the_score(served: tuple[Bot, RealApiClient]) -> None:
-    bot, api = served
+async def test_check_finds_faults_and_approved_fixes_raise_the_score(bot_and_api: tuple[Bot, RealApiClient]) -> None:
+    bot, api = bot_and_api
 
     async def runs() -> bool:
         now = await api.get("deployments.apps", "checked", "myapp")
         counts = {get_path(now, f"status.{count}") for count in ("replicas", "updatedReplicas", "availableReplicas")}
         return counts == {3} and get_path(now, "status.observedGeneration") == get_path(now, "metadata.generation")
 
-    for manifest in sorted(yaml.safe_load_all(MANIFESTS), key=lambda one: one["kind"] == "Deployment"):
+    for manifest in sorted(yaml.safe_load_all(MANIFESTS), key=lambda entry: entry["kind"] == "Deployment"):
         if manifest["kind"] == "HorizontalPodAutoscaler":
             scaler = manifest  # after its workload, and without scaling, which would take `replicas` over
             scaler["spec"]["behavior"]["scaleUp"]["selectPolicy"] = "Disabled"
@@ -101,8 +101,8 @@ async def test_check_finds_faults_and_approved_fixes_raise_the_score(served: tup
     await eventually(runs, within=60)
     after = await bot.says(f"check myapp {AT}")
 
-    found = {(row["severity"], row["check"], row["object"], row["field"]) for row in read_csv_rows(before)}
-    assert {one for one in found if one[0] != "remark"} == FOUND
+    findings = {(row["severity"], row["check"], row["object"], row["field"]) for row in read_csv_rows(before)}
+    assert {entry for entry in findings if entry[0] != "remark"} == EXPECTED_FINDINGS
     was, promised = map(int, re.search(r"rises from (\d+) to (\d+) or more", card.all_text).groups())
     assert read_score(before) == was < promised <= read_score(after)
     assert "myapp passes" in approved.text

@@ -11,16 +11,18 @@ KINDS = ("deployments.apps", "statefulsets.apps", "configmaps", "cronjobs.batch"
 
 def read_objects(world) -> list[object]:
     return [
-        (found["metadata"]["name"], found.get("spec"), found.get("data"))
+        (manifest["metadata"]["name"], manifest.get("spec"), manifest.get("data"))
         for cluster in world.clusters.values()
         for kind in KINDS
-        for found in cluster.store.list(kind)
+        for manifest in cluster.store.list(kind)
     ]
 
 
 def read_deployment(world, name: str):
     return next(
-        found for found in world.clusters["dev"].store.list("deployments.apps") if found["metadata"]["name"] == name
+        manifest
+        for manifest in world.clusters["dev"].store.list("deployments.apps")
+        if manifest["metadata"]["name"] == name
     )
 
 
@@ -260,10 +262,10 @@ async def test_sentence_keeps_a_value_as_it_was_typed(bot: Bot) -> None:
 
 
 async def test_amount_that_kubectl_is_given_twice_is_not_dropped(bot: Bot) -> None:
-    found = await interpret_line(bot, "set resources deploy/search --requests=cpu=1 --requests=cpu=2")
+    interpreted_line = await interpret_line(bot, "set resources deploy/search --requests=cpu=1 --requests=cpu=2")
 
-    assert "cpu=1" in found
-    assert "cpu=2" in found
+    assert "cpu=1" in interpreted_line
+    assert "cpu=2" in interpreted_line
 
 
 @pytest.mark.parametrize(("typed", "relative"), [("scale up search 1", 4), ("scale search down to 5", 0)])
@@ -273,10 +275,10 @@ async def test_scale_against_its_direction_asks(demo, typed: str, relative: int)
 
     asked = await bot.says(typed)
     replicas = read_deployment(world, "search")["spec"]["replicas"]
-    shown = await bot.says(f"{asked.reply.buttons()[0].line} --dry-run")
+    dry_run_answer = await bot.says(f"{asked.reply.buttons()[0].line} --dry-run")
 
     assert replicas == 3
-    assert f"from 3 to {relative}" in shown.text
+    assert f"from 3 to {relative}" in dry_run_answer.text
     assert "search has 4 replicas" in (await bot.says("scale up search to 4")).text
 
 

@@ -17,75 +17,77 @@ from bot.demo.objects import Json, deep_copy
 
 
 @pytest.fixture
-async def whole() -> AsyncIterator[WholeBot]:
-    async with run_small_world("myapp", "search") as world, run_whole_bot(world) as whole:
-        yield whole
-        assert whole.bugs == []
+async def whole_bot() -> AsyncIterator[WholeBot]:
+    async with run_small_world("myapp", "search") as world, run_whole_bot(world) as whole_bot:
+        yield whole_bot
+        assert whole_bot.bugs == []
 
 
-def deployment(whole: WholeBot, name: str = "myapp") -> Json:
-    return whole.world.clusters["dev"].store.get("deployments.apps", "shop", name)
+def get_deployment(whole_bot: WholeBot, name: str = "myapp") -> Json:
+    return whole_bot.world.clusters["dev"].store.get("deployments.apps", "shop", name)
 
 
-def edit(whole: WholeBot, **spec: object) -> None:
+def edit_deployment(whole_bot: WholeBot, **spec: object) -> None:
     """Somebody else's kubectl."""
-    changed = deep_copy(deployment(whole))
+    changed = deep_copy(get_deployment(whole_bot))
     changed["spec"] |= spec
-    admission.update(whole.world.clusters["dev"].store, "deployments.apps", changed)
+    admission.update(whole_bot.world.clusters["dev"].store, "deployments.apps", changed)
 
 
-def replicas(whole: WholeBot) -> int:
-    count: int = deployment(whole)["spec"]["replicas"]
+def get_replicas(whole_bot: WholeBot) -> int:
+    count: int = get_deployment(whole_bot)["spec"]["replicas"]
     return count
 
 
-async def test_confirmation_by_another_person_is_always_refused(whole: WholeBot) -> None:
-    await whole.bot.says("scale myapp 0")
+async def test_confirmation_by_another_person_is_always_refused(whole_bot: WholeBot) -> None:
+    await whole_bot.bot.says("scale myapp 0")
 
-    pressed = await whole.bot.clicks("Confirm", by="bob")
-    typed = await whole.bot.says(f"confirm {whole.ledger.last.id}", by="bob")
-    cancelled = await whole.bot.says(f"cancel {whole.ledger.last.id}", by="bob")
+    pressed = await whole_bot.bot.clicks("Confirm", by="bob")
+    typed = await whole_bot.bot.says(f"confirm {whole_bot.ledger.last.id}", by="bob")
+    cancelled = await whole_bot.bot.says(f"cancel {whole_bot.ledger.last.id}", by="bob")
 
     assert pressed.reply.headline == "This button is for the person who asked."
     assert typed.reply.headline == "Only @alice, who asked for it, can decide on this."
     assert cancelled.reply.headline == typed.reply.headline
-    assert whole.ledger.last.state is ActionState.WAITING
-    assert whole.dev.count(is_mutating) == 0
-    assert [(record.kind, record.actor.id) for record in await whole.ledger.list_records()] == [("DENIED", "bob")] * 3
+    assert whole_bot.ledger.last.state is ActionState.WAITING
+    assert whole_bot.dev.count(is_mutating) == 0
+    assert [(record.kind, record.actor.id) for record in await whole_bot.ledger.list_records()] == [
+        ("DENIED", "bob")
+    ] * 3
 
 
-async def test_a_confirmation_expires(whole: WholeBot) -> None:
-    await whole.bot.says("scale myapp 0")
-    whole.clock.by = CONFIRM_TIMEOUT + timedelta(seconds=1)
+async def test_a_confirmation_expires(whole_bot: WholeBot) -> None:
+    await whole_bot.bot.says("scale myapp 0")
+    whole_bot.clock.by = CONFIRM_TIMEOUT + timedelta(seconds=1)
 
-    late = await whole.bot.clicks("Confirm")
-    again = await whole.bot.clicks("Confirm")
+    late = await whole_bot.bot.clicks("Confirm")
+    again = await whole_bot.bot.clicks("Confirm")
 
     assert "request has expired" in late.reply.headline
     assert "Run it again: scale myapp 0 --cluster dev -n shop" in late.text
     assert "expired already" in again.reply.headline
-    assert whole.ledger.states == [ActionState.EXPIRED]
-    assert whole.dev.count(is_mutating) == 0
+    assert whole_bot.ledger.states == [ActionState.EXPIRED]
+    assert whole_bot.dev.count(is_mutating) == 0
 
 
-async def test_object_changed_since_its_preview_is_not_confirmed(whole: WholeBot) -> None:
-    await whole.bot.says("scale myapp 0")
-    edit(whole, replicas=5)
+async def test_object_changed_since_its_preview_is_not_confirmed(whole_bot: WholeBot) -> None:
+    await whole_bot.bot.says("scale myapp 0")
+    edit_deployment(whole_bot, replicas=5)
 
-    answer = await whole.bot.clicks("Confirm")
+    answer = await whole_bot.bot.clicks("Confirm")
 
     assert answer.reply.headline == ("Scale myapp from 3 to 0: the change is no longer the one that was shown.")
     assert "Nothing was written." in answer.text
     assert "[Ask again]" in answer.text
-    assert whole.ledger.states == [ActionState.STALE]
-    assert replicas(whole) == 5
-    assert whole.dev.count(is_mutating) == 0
+    assert whole_bot.ledger.states == [ActionState.STALE]
+    assert get_replicas(whole_bot) == 5
+    assert whole_bot.dev.count(is_mutating) == 0
 
 
-async def test_confirmation_does_not_apply_to_a_recreated_app(whole: WholeBot) -> None:
-    await whole.bot.says("scale myapp 0")
-    store = whole.world.clusters["dev"].store
-    old = deep_copy(deployment(whole))
+async def test_confirmation_does_not_apply_to_a_recreated_app(whole_bot: WholeBot) -> None:
+    await whole_bot.bot.says("scale myapp 0")
+    store = whole_bot.world.clusters["dev"].store
+    old = deep_copy(get_deployment(whole_bot))
     store.delete("deployments.apps", "shop", "myapp")
     admission.create(
         store,
@@ -96,79 +98,79 @@ async def test_confirmation_does_not_apply_to_a_recreated_app(whole: WholeBot) -
         },
     )
 
-    answer = await whole.bot.clicks("Confirm")
+    answer = await whole_bot.bot.clicks("Confirm")
 
     assert "no longer the one that was shown" in answer.reply.headline
-    assert whole.dev.count(is_mutating) == 0
+    assert whole_bot.dev.count(is_mutating) == 0
 
 
-async def test_object_deleted_since_its_preview_is_reported_gone(whole: WholeBot) -> None:
-    await whole.bot.says("scale myapp 0")
-    whole.world.clusters["dev"].store.delete("deployments.apps", "shop", "myapp")
+async def test_object_deleted_since_its_preview_is_reported_gone(whole_bot: WholeBot) -> None:
+    await whole_bot.bot.says("scale myapp 0")
+    whole_bot.world.clusters["dev"].store.delete("deployments.apps", "shop", "myapp")
 
-    answer = await whole.bot.clicks("Confirm")
+    answer = await whole_bot.bot.clicks("Confirm")
 
     assert answer.reply.headline == "Scale myapp from 3 to 0: There is no app `myapp` in dev/shop."
-    assert whole.dev.count(is_mutating) == 0
+    assert whole_bot.dev.count(is_mutating) == 0
 
 
-async def test_double_click_runs_the_action_once(whole: WholeBot) -> None:
-    await whole.bot.says("scale myapp 0")
+async def test_double_click_runs_the_action_once(whole_bot: WholeBot) -> None:
+    await whole_bot.bot.says("scale myapp 0")
 
-    answers = await asyncio.gather(*(whole.bot.clicks("Confirm") for _ in range(8)))
+    answers = await asyncio.gather(*(whole_bot.bot.clicks("Confirm") for _ in range(8)))
 
     done = [answer for answer in answers if "0 replicas" in answer.reply.headline]
     assert len(done) == 1
     assert all("already" in answer.reply.headline for answer in answers if answer not in done)
-    assert whole.dev.count(is_mutating) == 1
-    assert [record.kind for record in await whole.ledger.list_records()] == ["STARTED", "DONE"]
+    assert whole_bot.dev.count(is_mutating) == 1
+    assert [record.kind for record in await whole_bot.ledger.list_records()] == ["STARTED", "DONE"]
 
 
-async def test_concurrent_confirm_and_cancel_have_one_outcome(whole: WholeBot) -> None:
-    await whole.bot.says("scale myapp 0")
+async def test_concurrent_confirm_and_cancel_have_one_outcome(whole_bot: WholeBot) -> None:
+    await whole_bot.bot.says("scale myapp 0")
 
-    await asyncio.gather(whole.bot.clicks("Confirm"), whole.bot.clicks("Cancel"))
+    await asyncio.gather(whole_bot.bot.clicks("Confirm"), whole_bot.bot.clicks("Cancel"))
 
-    done = whole.ledger.last.state is ActionState.DONE
-    assert whole.ledger.last.state in (ActionState.DONE, ActionState.CANCELLED)
-    assert whole.dev.count(is_mutating) == int(done)
+    done = whole_bot.ledger.last.state is ActionState.DONE
+    assert whole_bot.ledger.last.state in (ActionState.DONE, ActionState.CANCELLED)
+    assert whole_bot.dev.count(is_mutating) == int(done)
 
 
-async def test_the_button_of_an_old_message_still_does_what_it_says(whole: WholeBot) -> None:
-    await whole.bot.says("deploy myapp v2")
-    undo = whole.bot.button("Undo")
-    await whole.bot.says("deploy search v2")
+async def test_the_button_of_an_old_message_still_does_what_it_says(whole_bot: WholeBot) -> None:
+    await whole_bot.bot.says("deploy myapp v2")
+    undo = whole_bot.bot.button("Undo")
+    await whole_bot.bot.says("deploy search v2")
 
-    answer = await whole.bot.presses(undo.id)
+    answer = await whole_bot.bot.presses(undo.id)
 
     assert "runs v1 again" in answer.reply.headline.lower()
 
 
-async def test_overtaking_deploy_is_reported_in_both_messages(whole: WholeBot) -> None:
-    first = asyncio.ensure_future(whole.bot.says("deploy myapp v-slow"))
-    await eventually(lambda: ActionState.FOLLOWING in whole.ledger.states)
+async def test_overtaking_deploy_is_reported_in_both_messages(whole_bot: WholeBot) -> None:
+    first = asyncio.ensure_future(whole_bot.bot.says("deploy myapp v-slow"))
+    await eventually(lambda: ActionState.FOLLOWING in whole_bot.ledger.states)
 
-    second = await whole.bot.says("deploy myapp v3", by="bob")
+    second = await whole_bot.bot.says("deploy myapp v3", by="bob")
     overtaken = (await first).reply
 
     assert "v3 rolled out" in second.reply.headline
     assert "changed again" in overtaken.headline.lower() or "v3" in overtaken.headline
-    assert whole.ledger.states[1] is ActionState.DONE
-    assert all(state.is_final for state in whole.ledger.states)
+    assert whole_bot.ledger.states[1] is ActionState.DONE
+    assert all(state.is_final for state in whole_bot.ledger.states)
 
 
-async def test_a_deploy_to_a_paused_app_says_that_it_waits(whole: WholeBot) -> None:
-    edit(whole, paused=True)
+async def test_a_deploy_to_a_paused_app_says_that_it_waits(whole_bot: WholeBot) -> None:
+    edit_deployment(whole_bot, paused=True)
 
-    answer = await whole.bot.says("deploy myapp v2")
+    answer = await whole_bot.bot.says("deploy myapp v2")
 
     assert "paused" in answer.text
     assert "rollout resume" in answer.text
-    assert whole.ledger.last.state.is_final
+    assert whole_bot.ledger.last.state.is_final
 
 
-async def test_quota_that_stops_a_rollout_is_reported_with_the_servers_message(whole: WholeBot) -> None:
-    store = whole.world.clusters["dev"].store
+async def test_quota_that_stops_a_rollout_is_reported_with_the_servers_message(whole_bot: WholeBot) -> None:
+    store = whole_bot.world.clusters["dev"].store
     admission.create(
         store,
         "resourcequotas",
@@ -179,19 +181,19 @@ async def test_quota_that_stops_a_rollout_is_reported_with_the_servers_message(w
             "spec": {"hard": {"pods": "12"}},
         },
     )
-    answer = await whole.bot.says("scale myapp 30", settle=False)
+    answer = await whole_bot.bot.says("scale myapp 30", settle=False)
     await eventually(lambda: any("exceeded quota" in as_text(reply) for reply in answer.versions), 10)
 
     assert "few-apps" in answer.text
 
 
-async def test_a_cancelled_action_cannot_be_confirmed(whole: WholeBot) -> None:
-    await whole.bot.says("scale myapp 0")
-    confirm = whole.bot.button("Confirm")
-    await whole.bot.clicks("Cancel")
+async def test_a_cancelled_action_cannot_be_confirmed(whole_bot: WholeBot) -> None:
+    await whole_bot.bot.says("scale myapp 0")
+    confirm = whole_bot.bot.button("Confirm")
+    await whole_bot.bot.clicks("Cancel")
 
-    answer = await whole.bot.presses(confirm.id)
+    answer = await whole_bot.bot.presses(confirm.id)
 
     assert "cancelled already" in answer.reply.headline
-    assert whole.ledger.states == [ActionState.CANCELLED]
-    assert whole.dev.count(is_mutating) == 0
+    assert whole_bot.ledger.states == [ActionState.CANCELLED]
+    assert whole_bot.dev.count(is_mutating) == 0

@@ -23,7 +23,7 @@ ROUNDS: Final = range(1, 18 if os.environ.get("STEERSMAN_SOAK") else 2)
 
 
 @asynccontextmanager
-async def database(kind: str, fleets: FleetFactory) -> AsyncIterator[str]:
+async def open_database(kind: str, fleets: FleetFactory) -> AsyncIterator[str]:
     if kind == "sqlite":
         yield fleets.sqlite
         return
@@ -40,13 +40,13 @@ async def database(kind: str, fleets: FleetFactory) -> AsyncIterator[str]:
 )
 async def test_crashes_lose_and_duplicate_no_request(kind: str, replicas: int, seed: int, fleets: FleetFactory) -> None:
     mine = draw_cases(seed, tuple(POINTS), 6, latest=3)[kind == "sqlite"]
-    wish = generate_commands(Random(seed), APPS)  # noqa: S311
-    async with database(kind, fleets) as url, fleets.of(replicas, url, APPS, seed=seed) as fleet:
+    next_command = generate_commands(Random(seed), APPS)  # noqa: S311
+    async with open_database(kind, fleets) as url, fleets.of(replicas, url, APPS, seed=seed) as fleet:
 
         async def die(place: int) -> None:
             async def load(_case: CrashCase) -> None:
                 for _ in range(3):
-                    line, who = next(wish)
+                    line, who = next(next_command)
                     fleet.ask(line, by=who, first=place)
 
             await inject_crashes(fleet, place, mine[place::replicas], load)

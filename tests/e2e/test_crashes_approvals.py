@@ -43,7 +43,7 @@ POINTS: Final = (
 )
 
 
-async def undecided(fleet: Fleet) -> list[ActionRecord]:
+async def list_undecided_actions(fleet: Fleet) -> list[ActionRecord]:
     """What waits for somebody's decision, when all else has its ending."""
     return [action for action in (await wait_until_quiet(fleet, undecided=True)).actions if action.state.is_undecided]
 
@@ -60,7 +60,7 @@ async def test_no_decision_is_lost_doubled_or_unapproved_however_it_crashes(
 ) -> None:
     mine = draw_cases(seed, POINTS, 4)[kind == "sqlite"]
     chance = Random(seed)  # noqa: S311 - the same requests at every run
-    wish = generate_gated_commands(chance, APPS)
+    next_command = generate_gated_commands(chance, APPS)
     async with (
         create_database(kind, tmp_path) as url,
         fleets.of(replicas, url, APPS, seed=seed, policy=POLICY, confirmed=False) as fleet,
@@ -70,15 +70,15 @@ async def test_no_decision_is_lost_doubled_or_unapproved_however_it_crashes(
         async def die(place: int) -> None:
             async def load(case: CrashCase) -> None:
                 for _ in range(2):
-                    line, who = next(wish)
+                    line, who = next(next_command)
                     fleet.ask(line, by=who, first=place)
                 if case.crash and case.crash.point == "ledger.begin waiting":  # seldom by itself
                     for app in UNGATED:
                         fleet.ask(f"scale {app} 3", by="alice", first=place)
                         fleet.ask(f"scale {app} 0", by="alice", first=place)
                 if case.crash and case.crash.point == "ledger.review":  # chance may leave nothing to be reviewed
-                    broken = f"restart {chance.choice(tuple(QUORUM))} --break-glass 'they cannot pay'"
-                    fleet.ask(broken, by="alice", first=place)
+                    break_glass_line = f"restart {chance.choice(tuple(QUORUM))} --break-glass 'they cannot pay'"
+                    fleet.ask(break_glass_line, by="alice", first=place)
                     fleet.ask("approvals --review", by="bob", first=place)
                 for _ in range(3):
                     await hands.decide(case.crash.point if case.crash else "", first=place)
@@ -88,11 +88,11 @@ async def test_no_decision_is_lost_doubled_or_unapproved_however_it_crashes(
         async with asyncio.TaskGroup() as lanes:
             for place in range(replicas):
                 lanes.create_task(die(place))
-        while not await undecided(fleet):
+        while not await list_undecided_actions(fleet):
             fleet.ask(f"restart {chance.choice(tuple(QUORUM))}", by="alice")
         await fleet.replicas[0].kill()
         await fleet.start(0)
-        waiting = await undecided(fleet)
+        waiting = await list_undecided_actions(fleet)
         await hands.decide_all()
 
         records = await wait_until_quiet(fleet)

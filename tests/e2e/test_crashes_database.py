@@ -15,19 +15,19 @@ from rigs.replicas.records import find_inconsistencies, wait_until_quiet
 @pytest.mark.postgres
 @pytest.mark.timeout(240)
 async def test_a_database_that_is_killed_under_load_loses_nothing_that_was_acknowledged(fleets: FleetFactory) -> None:
-    wish = generate_commands(Random(5), APPS)  # noqa: S311 - the same requests at every run
+    next_command = generate_commands(Random(5), APPS)  # noqa: S311 - the same requests at every run
     with run_own_server() as server:
         await migrate(server.url())
         async with fleets.of(2, server.url(), APPS, seed=5) as fleet:
             for _ in range(2):
                 posted = len(fleet.posts)
                 for _ in range(12):
-                    line, who = next(wish)
+                    line, who = next(next_command)
                     fleet.ask(line, by=who)
                 await wait_until(lambda: len(fleet.posts) > posted + 3)  # noqa: B023 - awaited here
                 await asyncio.to_thread(server.kill)
                 for _ in range(6):  # nobody can acknowledge these now: they are delivered again
-                    line, who = next(wish)
+                    line, who = next(next_command)
                     fleet.ask(line, by=who)
                 assert fleet.unacknowledged >= 6
                 await asyncio.to_thread(server.start)

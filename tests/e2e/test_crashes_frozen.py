@@ -23,13 +23,13 @@ POINTS: Final = (
 )
 
 
-async def frozen_over(fleet: Fleet, app: str) -> str:
+async def deploy_until_frozen(fleet: Fleet, app: str) -> str:
     """Ask until the first replica froze over it (the other may be quicker); returns the id of that request."""
     for version in itertools.count(2):
-        wish = fleet.ask(f"deploy {app} v{version}", first=0)
+        request_id = fleet.ask(f"deploy {app} v{version}", first=0)
         with suppress(TimeoutError):
             await wait_until(lambda: fleet.replicas[0].frozen, seconds=2.0)
-            return wish
+            return request_id
     raise AssertionError("it counts without end")
 
 
@@ -45,18 +45,18 @@ async def test_process_frozen_past_its_lease_writes_and_posts_nothing(fleets: Fl
         zombie = fleet.replicas[0]
         for app, strike in zip(apps, POINTS, strict=True):
             await zombie.arm(strike)
-            wish = await frozen_over(fleet, app)
+            request_id = await deploy_until_frozen(fleet, app)
             await wait_until_quiet(fleet)
-            told = [post for post in fleet.posts if post["key"] == wish]
-            assert "rolled out" in told[-1]["headline"], strike
+            posts = [post for post in fleet.posts if post["key"] == request_id]
+            assert "rolled out" in posts[-1]["headline"], strike
 
             zombie.signal(signal.SIGCONT)
             # It is awake when it answers, and through with what it was at when it has answered once more.
             for _ in range(2):
-                look = fleet.ask(f"pods {app}", first=0)
+                query_id = fleet.ask(f"pods {app}", first=0)
                 await wait_until_quiet(fleet)
-                assert any(post["key"] == look for post in fleet.posts)
+                assert any(post["key"] == query_id for post in fleet.posts)
 
-            assert [post for post in fleet.posts if post["key"] == wish] == told, strike
-        assert zombie.alive
+            assert [post for post in fleet.posts if post["key"] == request_id] == posts, strike
+        assert zombie.is_alive
         assert find_inconsistencies(fleet, await wait_until_quiet(fleet)) == []

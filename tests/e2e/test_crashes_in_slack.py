@@ -38,22 +38,22 @@ class Crowd:
         self._version = 100
         self.typed: list[Delivery] = []
 
-    async def works(self) -> None:
+    async def send_commands(self) -> None:
         """A few wishes at once, and a decision on what waits."""
-        wishes = [self._types(line) for line in (self._wish() for _ in range(4))]
-        await asyncio.gather(*wishes, self.decides())
+        commands = [self._type_line(line) for line in (self._generate_command() for _ in range(4))]
+        await asyncio.gather(*commands, self.approve_cards())
 
-    async def decides(self) -> None:
+    async def approve_cards(self) -> None:
         """Press a button on each of the cards that wait."""
-        for card in self.cards():
+        for card in self.list_waiting_cards():
             if "Approve" not in card.words.splitlines():
                 continue  # decided while the one before it was
             self.typed.append(await self._slack.users.click("Approve", BOB.id, card.channel, card.ts))
 
-    def cards(self) -> list[SlackMessage]:
+    def list_waiting_cards(self) -> list[SlackMessage]:
         return [post for post in self._slack.record.posts() if "Approve" in post.words.splitlines()]
 
-    def _wish(self) -> str:
+    def _generate_command(self) -> str:
         self._version += 1
         app = self._chance.choice(APPS)
         return self._chance.choice(
@@ -65,10 +65,10 @@ class Crowd:
             )
         )
 
-    async def _types(self, line: str) -> None:
+    async def _type_line(self, line: str) -> None:
         by, channel = self._chance.choice((ALICE, CAROL)), self._chance.choice((SHOP, OPS))
-        where = line if " to " in line else f"{line} in dev/shop"
-        self.typed.append(await self._slack.users.command(where, by.id, channel.id))
+        full_line = line if " to " in line else f"{line} in dev/shop"
+        self.typed.append(await self._slack.users.command(full_line, by.id, channel.id))
 
 
 @pytest.mark.slow
@@ -96,21 +96,21 @@ async def test_slack_shows_the_true_result_of_every_acknowledged_request_after_a
             slack=slack.api_url,
         )
         for _ in range(KILLS):
-            replica = await started(nursery, config, slack)
-            work = asyncio.create_task(crowd.works())
+            replica = await start_replica(nursery, config, slack)
+            crowd_task = asyncio.create_task(crowd.send_commands())
             await asyncio.sleep(moments.uniform(0.0, 0.8))
             await replica.kill()
-            await work
+            await crowd_task
 
-        last = await started(nursery, config, slack)
+        last = await start_replica(nursery, config, slack)
         while any(action.state.is_undecided for action in (await wait_until_settled(database, undecided=True)).actions):
-            await crowd.decides()
+            await crowd.approve_cards()
         records = await wait_until_settled(database)
         await last.stop()
 
         acknowledged = {get_request_key(delivery) for delivery in crowd.typed if delivery.acked}
         wrong = [
-            *(f"{one} was acknowledged and is lost" for one in acknowledged - set(records.inbox)),
+            *(f"{request_id} was acknowledged and is lost" for request_id in acknowledged - set(records.inbox)),
             *check_endings(records),
             *(line for cluster in world.clusters.values() for line in check_writes(cluster, APPS, records)),
             *find_wrong_messages(slack, records),
@@ -122,7 +122,7 @@ async def test_slack_shows_the_true_result_of_every_acknowledged_request_after_a
         print(f"\n{kind}: killed {KILLS} times; {count[0]} of {count[1]} acknowledged, {count[2]} actions")  # noqa: T201 - figures
 
 
-async def started(nursery: Path, config: ReplicaConfig, slack: SlackRig) -> Replica:
+async def start_replica(nursery: Path, config: ReplicaConfig, slack: SlackRig) -> Replica:
     replica = await Replica.spawn(nursery, config)
     async with asyncio.timeout(20):
         await replica.ready.wait()

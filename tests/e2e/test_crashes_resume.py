@@ -11,24 +11,26 @@ from rigs.replicas.records import find_inconsistencies, wait_until_quiet
 pytestmark = [pytest.mark.slow, pytest.mark.timeout(120)]
 
 
-def told(fleet: Fleet, wish: str) -> list[Post]:
+def list_posts(fleet: Fleet, request_id: str) -> list[Post]:
     """The versions of one message as they were posted."""
-    return [post for post in fleet.posts if post["key"] == wish]
+    return [post for post in fleet.posts if post["key"] == request_id]
 
 
 @pytest.mark.parametrize("how", [signal.SIGTERM, signal.SIGKILL])
 async def test_follow_resumes_in_its_original_message(how: signal.Signals, fleets: FleetFactory) -> None:
     async with fleets.of(1, fleets.sqlite, ["web"]) as fleet:
-        wish = fleet.ask("deploy web v-slow")
-        await wait_until(lambda: any(post["headline"].startswith("Rolling out") for post in told(fleet, wish)))
+        request_id = fleet.ask("deploy web v-slow")
+        await wait_until(
+            lambda: any(post["headline"].startswith("Rolling out") for post in list_posts(fleet, request_id))
+        )
 
         fleet.replicas[0].signal(how)
         await fleet.replicas[0].ends()
-        before = told(fleet, wish)
+        before = list_posts(fleet, request_id)
         await fleet.start(0)
 
         assert find_inconsistencies(fleet, await wait_until_quiet(fleet)) == []
-        after = told(fleet, wish)[len(before) :]
+        after = list_posts(fleet, request_id)[len(before) :]
         assert after[-1]["headline"].startswith("web v-slow rolled out (")
         assert {post["handle"] for post in (*before, *after)} == {before[0]["handle"]}
         assert {post["pid"] for post in after} == {fleet.replicas[0].pid}
@@ -38,10 +40,10 @@ async def test_follow_resumes_in_its_original_message(how: signal.Signals, fleet
 async def test_a_stop_in_the_middle_of_a_write_is_picked_up_where_it_was(after: bool, fleets: FleetFactory) -> None:
     async with fleets.of(1, fleets.sqlite, ["web"]) as fleet:
         await fleet.replicas[0].arm(Crash("writer.send", after=after, signal=signal.SIGTERM))
-        wish = fleet.ask("deploy web v2")
+        request_id = fleet.ask("deploy web v2")
         await fleet.replicas[0].ends()
         await fleet.start(0)
 
         assert find_inconsistencies(fleet, await wait_until_quiet(fleet)) == []
-        assert told(fleet, wish)[-1]["headline"].startswith("web v2 rolled out")
-        assert len({post["handle"] for post in told(fleet, wish)}) == 1
+        assert list_posts(fleet, request_id)[-1]["headline"].startswith("web v2 rolled out")
+        assert len({post["handle"] for post in list_posts(fleet, request_id)}) == 1

@@ -3,7 +3,7 @@
 from datetime import UTC, datetime, timedelta
 
 import pytest
-from rigs.databases.stores import opened
+from rigs.databases.stores import open_test_store
 from rigs.replicas.fleet import Fleet, FleetFactory
 from rigs.replicas.main import Crash
 from rigs.replicas.records import wait_until_quiet
@@ -22,8 +22,8 @@ STRIKES = [
 ]
 
 
-async def standing(fleet: Fleet) -> tuple[ChangeLock, ...]:
-    async with opened(fleet.config.database, "a look", readonly=True) as store:
+async def list_active_locks(fleet: Fleet) -> tuple[ChangeLock, ...]:
+    async with open_test_store(fleet.config.database, "a look", readonly=True) as store:
         return await store.locks.list_active()
 
 
@@ -32,18 +32,18 @@ async def test_a_lock_is_taken_once_wherever_its_process_dies(fleets: FleetFacto
     async with fleets.of(1, fleets.sqlite, apps) as fleet:
         for app, strike in zip(apps, STRIKES, strict=True):
             await fleet.replicas[0].arm(strike)
-            wish = fleet.ask(f"lock {app} --reason migration")
+            request_id = fleet.ask(f"lock {app} --reason migration")
             await fleet.replicas[0].ends()
             await fleet.start(0)
             records = await wait_until_quiet(fleet)
 
             [action] = [action for action in records.actions if f"lock {app} " in action.line]
             assert (action.state, strike) == (ActionState.DONE, strike)
-            assert [change_lock.owner.name for change_lock in await standing(fleet) if change_lock.name == app] == [
-                "alice"
-            ]
-            told = [post for post in fleet.posts if post["key"] == wish]
-            assert told[-1]["headline"].startswith(f"{app} in dev/shop is yours until")
+            assert [
+                change_lock.owner.name for change_lock in await list_active_locks(fleet) if change_lock.name == app
+            ] == ["alice"]
+            posts = [post for post in fleet.posts if post["key"] == request_id]
+            assert posts[-1]["headline"].startswith(f"{app} in dev/shop is yours until")
 
 
 async def test_an_unlock_is_done_once_wherever_its_process_dies(fleets: FleetFactory) -> None:
@@ -66,7 +66,7 @@ async def test_an_unlock_is_done_once_wherever_its_process_dies(fleets: FleetFac
             assert (action.state, strike) == (ActionState.DONE, strike)
             assert [
                 (change_lock.owner.name, change_lock.queue)
-                for change_lock in await standing(fleet)
+                for change_lock in await list_active_locks(fleet)
                 if change_lock.name == app
             ] == [("bob", ())]
 
@@ -74,13 +74,13 @@ async def test_an_unlock_is_done_once_wherever_its_process_dies(fleets: FleetFac
 async def test_change_is_not_resumed_after_a_crash_if_a_freeze_began(fleets: FleetFactory) -> None:
     async with fleets.of(1, fleets.sqlite, ["web"]) as fleet:
         await fleet.replicas[0].arm(Crash("writer.send"))
-        wish = fleet.ask("deploy web v2")
+        request_id = fleet.ask("deploy web v2")
         await fleet.replicas[0].ends()
         now, bob = datetime.now(UTC), Actor("bob", "bob")
         freeze = ChangeLock(
             "f1", LockKind.FREEZE, Place("dev", "shop"), "", bob, "the sale", now, now + timedelta(hours=1)
         )
-        async with opened(fleet.config.database) as store:
+        async with open_test_store(fleet.config.database) as store:
             await store.locks.apply(build_put_write(freeze, Absent()), "somebody's")
 
         await fleet.start(0)
@@ -91,4 +91,4 @@ async def test_change_is_not_resumed_after_a_crash_if_a_freeze_began(fleets: Fle
         assert action.state is not ActionState.DONE
         web = fleet.cluster.store.get("deployments.apps", "shop", "web")
         assert web["spec"]["template"]["spec"]["containers"][0]["image"] == "web:v1"
-        assert "frozen by @bob" in next(post for post in reversed(fleet.posts) if post["key"] == wish)["headline"]
+        assert "frozen by @bob" in next(post for post in reversed(fleet.posts) if post["key"] == request_id)["headline"]

@@ -118,17 +118,17 @@ LINES = (
 )
 
 
-def command_of(line: str):
+def find_command(line: str):
     words = line.split()
     return REGISTRY.find(" ".join(words[:2])) or REGISTRY.find(words[0])
 
 
-QUERIES = [line for line in LINES if isinstance(command_of(line), Query)]
+QUERIES = [line for line in LINES if isinstance(find_command(line), Query)]
 
 
-def undeclared(line: str, world: DemoClusters) -> set:
+def find_undeclared_rights(line: str, world: DemoClusters) -> set:
     """The rights that were used since `forget`, and that the line's command does not declare."""
-    command = command_of(line)
+    command = find_command(line)
     asked = {
         right for cluster in world.clusters.values() for entry in cluster.audit if (right := find_needed_right(entry))
     }
@@ -137,31 +137,31 @@ def undeclared(line: str, world: DemoClusters) -> set:
     return asked - {*command.needs, *list_guard_reads(command)}
 
 
-def forget(world: DemoClusters) -> None:
+def clear_audits(world: DemoClusters) -> None:
     for cluster in world.clusters.values():
         cluster.audit.clear()
 
 
 async def test_query_uses_only_its_declared_rights(bot: Bot, world: DemoClusters) -> None:
     for line in QUERIES:
-        forget(world)
+        clear_audits(world)
 
         await bot.says(line, by="bob")
 
-        assert undeclared(line, world) == set(), line
+        assert find_undeclared_rights(line, world) == set(), line
 
 
 @pytest.mark.parametrize("line", [line for line in LINES if line not in QUERIES])
 async def test_change_uses_only_its_declared_rights(line: str, bot: Bot, world: DemoClusters) -> None:
-    forget(world)
+    clear_audits(world)
 
     await bot.says(line, by="bob")
     await bot.pipeline.close()
 
-    assert undeclared(line, world) == set()
+    assert find_undeclared_rights(line, world) == set()
 
 
 def test_every_command_that_asks_a_cluster_is_tried() -> None:
-    tried = {command_of(line).name for line in LINES}
+    tried = {find_command(line).name for line in LINES}
 
     assert {command.name for command in REGISTRY if isinstance(command, Query) or command.needs} <= tried

@@ -25,13 +25,13 @@ spec:
 """
 
 
-def seed(app: str, version: str, space: str) -> str:
+def render_seed(app: str, version: str, space: str) -> str:
     """A file of the demo's seeds, moved to another namespace."""
     text = (resources.files("bot.demo") / "seeds" / f"{app}.yaml").read_text()
     return Template(text).substitute(version=version).replace("namespace: shop", f"namespace: {space}")
 
 
-async def deployed(newcomer: Newcomer, replicas: int = 2) -> str:
+async def deploy_web(newcomer: Newcomer, replicas: int = 2) -> str:
     """Create the Deployment `web` in a new namespace, which is returned; its pods are ready."""
     space = await newcomer.create_namespace()
     await newcomer.says(f"create deployment web --image=web:v1 --replicas={replicas} -n {space}")
@@ -39,7 +39,7 @@ async def deployed(newcomer: Newcomer, replicas: int = 2) -> str:
     return space
 
 
-async def image(newcomer: Newcomer, space: str) -> str:
+async def get_image(newcomer: Newcomer, space: str) -> str:
     return await newcomer.says(f"get deploy/web -n {space} -o jsonpath={{..image}}")
 
 
@@ -50,7 +50,7 @@ async def test_apply_creates_leaves_alone_and_configures(newcomer: Newcomer) -> 
     assert "created" in await newcomer.says(apply, text=DEPLOYMENT.format(replicas=2, tag="v1"))
     assert "unchanged" in await newcomer.says(apply, text=DEPLOYMENT.format(replicas=2, tag="v1"))
     assert "configured" in await newcomer.says(apply, text=DEPLOYMENT.format(replicas=1, tag="v2"))
-    assert await image(newcomer, space) == "web:v2"
+    assert await get_image(newcomer, space) == "web:v2"
 
 
 async def test_apply_takes_away_what_the_file_no_longer_says(newcomer: Newcomer) -> None:
@@ -95,7 +95,7 @@ async def test_a_server_side_apply_tells_of_conflicts_and_may_force_them(newcome
 @pytest.mark.parametrize("how", ["", "--server-side"], ids=["client-side", "server-side"])
 async def test_the_seed_application_is_applied_twice(newcomer: Newcomer, how: str) -> None:
     space = await newcomer.create_namespace()
-    text = seed("myapp", "v1", space)
+    text = render_seed("myapp", "v1", space)
     await newcomer.says(f"apply {how} -f - --force-conflicts" if how else "apply -f -", text=text)
     again = await newcomer.says(f"apply {how} -f - --force-conflicts" if how else "apply -f -", text=text)
     await newcomer.says(f"rollout status deploy/myapp -n {space} --timeout=20s")
@@ -108,20 +108,20 @@ async def test_a_diff_shows_what_an_apply_would_change_and_changes_nothing(newco
     space = await newcomer.create_namespace()
     await newcomer.says(f"apply -n {space} -f -", text=DEPLOYMENT.format(replicas=2, tag="v1"))
 
-    same = await newcomer.says(f"diff -n {space} -f -", text=DEPLOYMENT.format(replicas=2, tag="v1"))
+    diff_output = await newcomer.says(f"diff -n {space} -f -", text=DEPLOYMENT.format(replicas=2, tag="v1"))
     other = await newcomer.says(f"diff -n {space} -f -", text=DEPLOYMENT.format(replicas=2, tag="v2"), code=1)
     served = await newcomer.says(
         f"diff --server-side --force-conflicts -n {space} -f -", text=DEPLOYMENT.format(replicas=5, tag="v1"), code=1
     )
 
-    assert same == ""
+    assert diff_output == ""
     assert "+      - image: web:v2" in other
     assert "+  replicas: 5" in served
-    assert await image(newcomer, space) == "web:v1"
+    assert await get_image(newcomer, space) == "web:v1"
 
 
 async def test_set_changes_images_environment_and_resources(newcomer: Newcomer) -> None:
-    space = await deployed(newcomer)
+    space = await deploy_web(newcomer)
 
     await newcomer.says(f"set image deploy/web '*=web:v2' -n {space}")
     await newcomer.says(f"set env deploy/web MODE=dark COLOR=red -n {space}")
@@ -142,7 +142,7 @@ async def test_set_changes_images_environment_and_resources(newcomer: Newcomer) 
 
 
 async def test_scale_keeps_its_preconditions(newcomer: Newcomer) -> None:
-    space = await deployed(newcomer)
+    space = await deploy_web(newcomer)
 
     await newcomer.says(f"scale deploy/web --replicas=3 --current-replicas=2 -n {space}")
     refusal = await newcomer.refused(f"scale deploy/web --replicas=9 --current-replicas=2 -n {space}")
@@ -163,7 +163,7 @@ async def test_rollouts_of_the_seed_are_followed_listed_undone_and_restarted(
 ) -> None:
     before = await newcomer.says(f"get {target} -n {space} -o jsonpath={{..image}}")
     await newcomer.says(f"set image {target} {container}=other:v9 -n {space}")
-    followed = await newcomer.says(f"rollout status {target} -n {space} --timeout=30s")
+    status_output = await newcomer.says(f"rollout status {target} -n {space} --timeout=30s")
     history = await newcomer.says(f"rollout history {target} -n {space}")
     detail = await newcomer.says(f"rollout history {target} --revision=3 -n {space}")
     await newcomer.says(f"rollout undo {target} -n {space}")
@@ -171,7 +171,7 @@ async def test_rollouts_of_the_seed_are_followed_listed_undone_and_restarted(
     await newcomer.says(f"rollout restart {target} -n {space}")
     await newcomer.says(f"rollout status {target} -n {space} --timeout=30s")
 
-    assert "successfully rolled out" in followed or "roll out complete" in followed
+    assert "successfully rolled out" in status_output or "roll out complete" in status_output
     assert [line.split()[0] for line in history.splitlines() if line[:1].isdigit()] == ["1", "2", "3"]
     assert "other:v9" in detail
     assert await newcomer.says(f"get {target} -n {space} -o jsonpath={{..image}}") == before
@@ -179,7 +179,7 @@ async def test_rollouts_of_the_seed_are_followed_listed_undone_and_restarted(
 
 
 async def test_a_paused_deployment_waits_until_it_is_resumed(newcomer: Newcomer) -> None:
-    space = await deployed(newcomer)
+    space = await deploy_web(newcomer)
     await newcomer.says(f"set image deploy/web web=web:v2 -n {space}")
     await newcomer.says(f"rollout status deploy/web -n {space} --timeout=20s")
     await newcomer.says(f"rollout pause deploy/web -n {space}")
@@ -195,7 +195,7 @@ async def test_a_paused_deployment_waits_until_it_is_resumed(newcomer: Newcomer)
 
 
 async def test_wait_waits_for_conditions_fields_and_deletion(newcomer: Newcomer) -> None:
-    space = await deployed(newcomer)
+    space = await deploy_web(newcomer)
 
     assert "condition met" in await newcomer.says(f"wait deploy/web --for=condition=Available -n {space} --timeout=20s")
     assert "condition met" in await newcomer.says(
@@ -212,7 +212,7 @@ async def test_wait_waits_for_conditions_fields_and_deletion(newcomer: Newcomer)
 
 
 async def test_delete_takes_what_is_owned_or_leaves_it(newcomer: Newcomer) -> None:
-    space = await deployed(newcomer)
+    space = await deploy_web(newcomer)
     await newcomer.says(f"delete deploy/web --cascade=orphan -n {space}")
     orphans = await newcomer.says(f"get rs,pods -n {space} -o name")
 
@@ -225,7 +225,7 @@ async def test_delete_takes_what_is_owned_or_leaves_it(newcomer: Newcomer) -> No
 
 
 async def test_a_deleted_pod_comes_back_as_another(newcomer: Newcomer) -> None:
-    space = await deployed(newcomer, replicas=1)
+    space = await deploy_web(newcomer, replicas=1)
     pod = (await newcomer.says(f"get pods -n {space} -o name")).strip()
     await newcomer.says(f"delete {pod} -n {space}")
     await newcomer.says(f"rollout status deploy/web -n {space} --timeout=20s")
@@ -234,7 +234,7 @@ async def test_a_deleted_pod_comes_back_as_another(newcomer: Newcomer) -> None:
 
 
 async def test_a_deleted_namespace_takes_everything_with_it(newcomer: Newcomer) -> None:
-    space = await deployed(newcomer)
+    space = await deploy_web(newcomer)
     await newcomer.says(f"delete namespace {space}")
 
     assert "not found" in await newcomer.refused(f"get namespace {space}")
@@ -242,7 +242,7 @@ async def test_a_deleted_namespace_takes_everything_with_it(newcomer: Newcomer) 
 
 
 async def test_an_exposed_deployment_has_endpoints(newcomer: Newcomer) -> None:
-    space = await deployed(newcomer)
+    space = await deploy_web(newcomer)
     await newcomer.says(f"expose deploy/web --port=80 --target-port=8080 -n {space}")
 
     assert "8080" in await newcomer.until(f"get endpointslices -n {space}", "10.244.")
@@ -250,7 +250,7 @@ async def test_an_exposed_deployment_has_endpoints(newcomer: Newcomer) -> None:
 
 
 async def test_labels_and_annotations_are_set_guarded_and_removed(newcomer: Newcomer) -> None:
-    space = await deployed(newcomer)
+    space = await deploy_web(newcomer)
     await newcomer.says(f"label deploy/web tier=front -n {space}")
 
     assert "--overwrite is false" in await newcomer.refused(f"label deploy/web tier=back -n {space}")
@@ -263,7 +263,7 @@ async def test_labels_and_annotations_are_set_guarded_and_removed(newcomer: Newc
 
 
 async def test_the_three_patch_types(newcomer: Newcomer) -> None:
-    space = await deployed(newcomer)
+    space = await deploy_web(newcomer)
     sidecar = '{"spec":{"template":{"spec":{"containers":[{"name":"sidecar","image":"proxy:1"}]}}}}'
     await newcomer.says(f"patch deploy/web -n {space} -p '{sidecar}'")
     await newcomer.says(f"""patch deploy/web -n {space} --type=merge -p '{{"metadata":{{"labels":{{"x":"y"}}}}}}'""")
@@ -275,7 +275,7 @@ async def test_the_three_patch_types(newcomer: Newcomer) -> None:
     )
     unknown = await newcomer.says(f"""patch deploy/web -n {space} -p '{{"spec":{{"replcas":1}}}}'""")
 
-    assert (await image(newcomer, space)).split() == ["proxy:1", "web:v1"]
+    assert (await get_image(newcomer, space)).split() == ["proxy:1", "web:v1"]
     assert (
         await newcomer.says(f"get deploy/web -n {space} -o jsonpath={{.spec.replicas}}{{.metadata.labels.x}}") == "3y"
     )
@@ -284,7 +284,7 @@ async def test_the_three_patch_types(newcomer: Newcomer) -> None:
 
 
 async def test_a_dry_run_changes_nothing(newcomer: Newcomer) -> None:
-    space = await deployed(newcomer)
+    space = await deploy_web(newcomer)
     for line in ("scale deploy/web --replicas=9", "set image deploy/web web=web:v2", "delete deploy/web"):
         assert "(server dry run)" in await newcomer.says(f"{line} --dry-run=server -n {space}")
 
@@ -305,7 +305,7 @@ async def test_invalid_objects_are_refused_with_their_fields(newcomer: Newcomer)
 
 async def test_unsupported_features_of_the_embedded_cluster_are_reported(newcomer: Newcomer) -> None:
     """`docs/embedded-cluster.md` lists these."""
-    space = await deployed(newcomer, replicas=1)
+    space = await deploy_web(newcomer, replicas=1)
 
     assert "could not find the requested resource" in await newcomer.refused(f"exec deploy/web -n {space} -- ls")
     assert "not found in OpenAPI schema" in await newcomer.refused("explain deployment.spec")

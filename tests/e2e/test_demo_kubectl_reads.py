@@ -28,11 +28,11 @@ DESCRIBED = [
 
 
 async def test_get_lists_what_the_seed_has_and_where(newcomer: Newcomer) -> None:
-    listed = await newcomer.says(f"get {SEED} -A")
+    output = await newcomer.says(f"get {SEED} -A")
     wide = await newcomer.says("get pods -A -o wide --show-labels")
 
     for name in ("deployment.apps/myapp", "statefulset.apps/db", "daemonset.apps/agent", "storage.k8s.io/gp2"):
-        assert name in listed
+        assert name in output
     assert "dev-worker-" in wide
     assert "app.kubernetes.io/part-of=cart" in wide
 
@@ -59,10 +59,10 @@ async def test_get_prints_an_object_whole(newcomer: Newcomer, form: str) -> None
 
 
 async def test_get_pages_through_a_long_list(newcomer: Newcomer) -> None:
-    whole = await newcomer.says("get pods -A -o name")
+    all_pods_output = await newcomer.says("get pods -A -o name")
     paged = await newcomer.says("get pods -A -o name --chunk-size=3")
 
-    assert paged == whole
+    assert paged == all_pods_output
 
 
 async def test_get_says_what_is_not_there(newcomer: Newcomer) -> None:

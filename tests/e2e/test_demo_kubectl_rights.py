@@ -45,10 +45,10 @@ async def test_can_i_answers_for_oneself_and_for_others(newcomer: Newcomer) -> N
 
 
 async def test_can_i_lists_the_rules(newcomer: Newcomer) -> None:
-    listed = await newcomer.says(f"auth can-i --list {VIEWER}")
+    output = await newcomer.says(f"auth can-i --list {VIEWER}")
 
-    assert "pods/log" in listed
-    assert "patch" not in listed
+    assert "pods/log" in output
+    assert "patch" not in output
 
 
 async def test_logged_in_person_has_their_own_identity(newcomer: Newcomer) -> None:

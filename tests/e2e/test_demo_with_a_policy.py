@@ -82,11 +82,11 @@ def test_a_policy_of_other_clusters_is_refused_by_the_demo(tmp_path: Path) -> No
     assert "The demo has the clusters `dev` and `prod`, and the policy only `eu` and `us`." in result.stderr
 
 
-class Script:
+class ScriptedInput:
     """Carol asks, the policy's owner makes her a developer, and she asks again once that counts."""
 
     def __init__(self, file: Path, capsys: pytest.CaptureFixture[str]) -> None:
-        self.said = ""
+        self.output = ""
         self._file = file
         self._capsys = capsys
         self._lines = 0
@@ -96,23 +96,23 @@ class Script:
         if self._lines == 2:
             self._file.write_text(self._file.read_text().replace("developers: [", "developers: [U0CAROL03, "))
             deadline = time.monotonic() + 60
-            while "policy changed" not in self._heard() and time.monotonic() < deadline:
+            while "policy changed" not in self._read_captured() and time.monotonic() < deadline:
                 time.sleep(0.05)
         return "@carol can deploy\n" if self._lines < 3 else ""
 
-    def _heard(self) -> str:
+    def _read_captured(self) -> str:
         heard = self._capsys.readouterr()
-        self.said += heard.out
+        self.output += heard.out
         return heard.err
 
 
 def test_a_change_of_the_file_counts_while_the_demo_runs(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     file = tmp_path / "p.yaml"
     file.write_text(Path(EXAMPLE).read_text())
-    script = Script(file, capsys)
+    script = ScriptedInput(file, capsys)
 
     code = run_trial(Settings.model_construct(), file, cast("TextIO", script))
 
-    said = script.said + capsys.readouterr().out
+    output = script.output + capsys.readouterr().out
     assert code == 0
-    assert said.index("the policy does not let you `deploy`") < said.index("Yes, you may `deploy` in dev/shop.")
+    assert output.index("the policy does not let you `deploy`") < output.index("Yes, you may `deploy` in dev/shop.")

@@ -24,7 +24,7 @@ async def bot(request: pytest.FixtureRequest, tmp_path: Path) -> AsyncIterator[B
         return
     async with open_real_cluster(DEV, tmp_path) as dev, open_real_cluster(PROD, tmp_path) as prod:
         for cluster in (dev, prod):
-            await cluster.seed_myapp(anew=True)
+            await cluster.seed_myapp(recreate=True)
         async with run_real_bot((dev, prod), tmp_path) as chat:
             yield chat
 

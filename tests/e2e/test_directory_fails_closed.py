@@ -23,14 +23,14 @@ class FlakyDirectory(PolicyDirectory):
         self.asked = 0
 
     async def get_person(self, actor_id: str, *, fresh: bool = False) -> Actor:
-        await self._feel()
+        await self._simulate_fault()
         return await super().get_person(actor_id)
 
     async def get_identity(self, actor: Actor, cluster: str) -> Identity:
-        await self._feel()
+        await self._simulate_fault()
         return await super().get_identity(actor, cluster)
 
-    async def _feel(self) -> None:
+    async def _simulate_fault(self) -> None:
         self.asked += 1
         if self.mood == "fails":
             raise Unavailable("The directory does not answer.", hint="Try again in a moment.")
@@ -40,59 +40,59 @@ class FlakyDirectory(PolicyDirectory):
 
 async def test_no_query_or_action_reaches_a_cluster_while_the_directory_fails() -> None:
     directory = FlakyDirectory()
-    async with run_small_world("myapp") as world, run_whole_bot(world, directory=directory) as whole:
+    async with run_small_world("myapp") as world, run_whole_bot(world, directory=directory) as whole_bot:
         directory.mood = "fails"
         for line in ("pods", "deploy myapp v2", "can deploy", "whoami", "help"):
-            answer = await whole.bot.says(line)
+            answer = await whole_bot.bot.says(line)
             assert answer.reply.headline == "The directory does not answer.", line
             assert "Try again in a moment." in answer.text
 
-        assert whole.dev.calls == []
-        assert whole.ledger.actions == ()
+        assert whole_bot.dev.calls == []
+        assert whole_bot.ledger.actions == ()
 
 
 async def test_a_confirmation_is_refused_while_the_directory_fails_and_counts_afterwards() -> None:
     directory = FlakyDirectory()
-    async with run_small_world("myapp") as world, run_whole_bot(world, directory=directory) as whole:
-        await whole.bot.says("scale myapp 0")
+    async with run_small_world("myapp") as world, run_whole_bot(world, directory=directory) as whole_bot:
+        await whole_bot.bot.says("scale myapp 0")
         directory.mood = "fails"
-        refused = await whole.bot.clicks("Confirm")
+        refused = await whole_bot.bot.clicks("Confirm")
 
         assert refused.reply.headline == "The directory does not answer."
-        assert whole.dev.count(is_mutating) == 0
-        assert whole.ledger.states == [ActionState.WAITING]
+        assert whole_bot.dev.count(is_mutating) == 0
+        assert whole_bot.ledger.states == [ActionState.WAITING]
 
         directory.mood = "fine"
-        done = await whole.bot.clicks("Confirm")
+        done = await whole_bot.bot.clicks("Confirm")
         assert "0" in done.reply.headline
-        assert whole.ledger.states == [ActionState.DONE]
+        assert whole_bot.ledger.states == [ActionState.DONE]
 
 
 async def test_directory_timeout_ends_in_a_refusal() -> None:
     directory = FlakyDirectory()
     async with (
         run_small_world("myapp") as world,
-        run_whole_bot(world, directory=directory, answer=timedelta(seconds=0.3)) as whole,
+        run_whole_bot(world, directory=directory, answer=timedelta(seconds=0.3)) as whole_bot,
     ):
         directory.mood = "silent"
         async with asyncio.timeout(5):
             for line in ("pods", "deploy myapp v2"):
-                answer = await whole.bot.says(line)
+                answer = await whole_bot.bot.says(line)
                 assert answer.reply.headline == "I cannot find out now who you are: the directory does not answer."
 
-        assert whole.dev.calls == []
+        assert whole_bot.dev.calls == []
 
 
 async def test_directory_is_asked_for_every_request_and_decision() -> None:
     directory = FlakyDirectory()
-    async with run_small_world("myapp") as world, run_whole_bot(world, directory=directory) as whole:
+    async with run_small_world("myapp") as world, run_whole_bot(world, directory=directory) as whole_bot:
         counts = []
         for line in ("pods", "pods", "scale myapp 0"):
             before = directory.asked
-            await whole.bot.says(line)
+            await whole_bot.bot.says(line)
             counts.append(directory.asked - before)
         before = directory.asked
-        await whole.bot.clicks("Confirm")
+        await whole_bot.bot.clicks("Confirm")
 
         assert all(counts)
         assert directory.asked > before
@@ -100,12 +100,12 @@ async def test_directory_is_asked_for_every_request_and_decision() -> None:
 
 async def test_person_removed_from_the_policy_cannot_confirm_their_request() -> None:
     directory = FlakyDirectory()
-    async with run_small_world("myapp") as world, run_whole_bot(world, directory=directory) as whole:
-        await whole.bot.says("scale myapp 0")
+    async with run_small_world("myapp") as world, run_whole_bot(world, directory=directory) as whole_bot:
+        await whole_bot.bot.says("scale myapp 0")
         base = build_demo_policy()
         narrower = replace(base, people=tuple(person for person in base.people if person.id != "alice"))
         directory.set_policy(narrower)
-        refused = await whole.bot.clicks("Confirm")
+        refused = await whole_bot.bot.clicks("Confirm")
 
         assert "@alice is not in the policy" in refused.reply.headline
-        assert whole.dev.count(is_mutating) == 0
+        assert whole_bot.dev.count(is_mutating) == 0

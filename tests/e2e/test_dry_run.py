@@ -26,7 +26,7 @@ def test_dry_run_is_an_option_of_every_action() -> None:
 async def test_dry_run_shows_the_change_and_writes_nothing(demo) -> None:
     bot, world = demo
     before = read_written(world)
-    shown = {
+    expected_words = {
         "deploy myapp v2": "myapp:v2",
         "scale search 4": "+ replicas: 4",
         "env set myapp COLOR=blue": "blue",
@@ -37,9 +37,9 @@ async def test_dry_run_shows_the_change_and_writes_nothing(demo) -> None:
         "lock myapp --for 1h --reason migration": "Lock myapp",
     }
 
-    answers = {line: await bot.says(f"{line} --dry-run") for line in shown}
+    answers = {line: await bot.says(f"{line} --dry-run") for line in expected_words}
 
-    for line, words in shown.items():
+    for line, words in expected_words.items():
         assert answers[line].reply.headline.startswith("Dry run: "), answers[line].text
         assert words in answers[line].text
     assert read_written(world) == before

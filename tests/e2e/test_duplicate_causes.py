@@ -16,7 +16,7 @@ FULL = "The namespace's quota allows no more pods"
 
 
 @pytest.fixture
-async def full(demo: tuple[Bot, DemoClusters]) -> Bot:
+async def bot_with_full_quota(demo: tuple[Bot, DemoClusters]) -> Bot:
     """A quota that is full while both workloads of `cart` want new pods."""
     bot, world = demo
     admission.create(world.clusters["dev"].store, "resourcequotas", QUOTA)
@@ -25,13 +25,13 @@ async def full(demo: tuple[Bot, DemoClusters]) -> Bot:
 
 
 @pytest.mark.parametrize("line", ["cart", "status cart", "why cart"])
-async def test_a_full_quota_is_explained_once(full: Bot, line: str) -> None:
-    answer = await full.says(line)
+async def test_a_full_quota_is_explained_once(bot_with_full_quota: Bot, line: str) -> None:
+    answer = await bot_with_full_quota.says(line)
 
     assert answer.text.count(FULL) == 1
 
 
-async def test_a_full_quota_is_one_event_of_each_workload(full: Bot) -> None:
-    answer = await full.says("events cart --warnings")
+async def test_a_full_quota_is_one_event_of_each_workload(bot_with_full_quota: Bot) -> None:
+    answer = await bot_with_full_quota.says("events cart --warnings")
 
     assert 1 <= answer.text.count("FailedCreate") <= 2

@@ -43,14 +43,14 @@ def list_pods(store):
 
 def read_app(world):
     """Return all that myapp uses on both clusters, without what controllers report."""
-    found = {}
+    snapshot = {}
     for name, cluster in world.clusters.items():
         objects = [cluster.store.get(resource, "shop", used) for resource, used in USED.items()]
         for manifest in (*objects, *list_pods(cluster.store)):
             metadata = manifest["metadata"]
-            said = [metadata.get(key) for key in ("labels", "annotations", "deletionTimestamp")]
-            found[name, metadata["uid"]] = repr((said, manifest.get("spec"), manifest.get("data")))
-    return found
+            metadata_values = [metadata.get(key) for key in ("labels", "annotations", "deletionTimestamp")]
+            snapshot[name, metadata["uid"]] = repr((metadata_values, manifest.get("spec"), manifest.get("data")))
+    return snapshot
 
 
 def list_lines(action, pod):
@@ -65,11 +65,11 @@ def list_lines(action, pod):
 @pytest.mark.parametrize("guard", ["gate", "lock"])
 async def test_no_object_of_an_app_changes_past_its_gate_or_lock(guard, world):
     gates = (Gate(apps=("myapp",), approval_rule=ApprovalRule(("alice",))),) if guard == "gate" else ()
-    async with run_whole_bot(world, policy=POLICY) as whole:
-        await whole.bot.says("env set myapp LOG_LEVEL=warn")  # something to unset and to undo
-        whole.people.set_policy(replace(POLICY, gates=gates))
+    async with run_whole_bot(world, policy=POLICY) as whole_bot:
+        await whole_bot.bot.says("env set myapp LOG_LEVEL=warn")  # something to unset and to undo
+        whole_bot.people.set_policy(replace(POLICY, gates=gates))
         for cluster in world.clusters if guard == "lock" else ():
-            await whole.bot.says(f"lock myapp in {cluster}/shop --reason migration")
+            await whole_bot.bot.says(f"lock myapp in {cluster}/shop --reason migration")
         before, pod = read_app(world), list_pods(world.clusters["dev"].store)[0]
 
         for action in ACTIONS:
@@ -77,20 +77,24 @@ async def test_no_object_of_an_app_changes_past_its_gate_or_lock(guard, world):
                 continue
             for line in list_lines(action, pod):
                 if action.name == "apply":
-                    await whole.bot.applies(make_config_map("myapp-config", NEW="1"), line=line, by="bob", settle=False)
+                    await whole_bot.bot.applies(
+                        make_config_map("myapp-config", NEW="1"), line=line, by="bob", settle=False
+                    )
                 else:
-                    await whole.bot.says(line, by="bob", settle=False)
+                    await whole_bot.bot.says(line, by="bob", settle=False)
                 assert read_app(world) == before, line
-                if whole.ledger.last.state is ActionState.PENDING:  # or an equal change would only be shown its card
-                    await whole.bot.says(f"cancel {whole.ledger.last.id}", by="bob")
+                if (
+                    whole_bot.ledger.last.state is ActionState.PENDING
+                ):  # or an equal change would only be shown its card
+                    await whole_bot.bot.says(f"cancel {whole_bot.ledger.last.id}", by="bob")
                 if line.startswith("cordon") and "prod" not in line:
-                    await whole.bot.says(f"un{line}", by="bob")
+                    await whole_bot.bot.says(f"un{line}", by="bob")
 
     stopped = [
-        record for record in whole.ledger.actions if record.state in (ActionState.CANCELLED, ActionState.REFUSED)
+        record for record in whole_bot.ledger.actions if record.state in (ActionState.CANCELLED, ActionState.REFUSED)
     ]
     assert {action.name for action in ACTIONS if writes_to_cluster(action)} - IDLE <= {r.command for r in stopped}
-    assert whole.bugs == []
+    assert whole_bot.bugs == []
     for record in stopped:
         made = {record.equivalent_command, *(name for effect in record.effects for name in effect.also_gated_as)}
         assert set(ALWAYS_GATED_AS.get(record.command, ())) <= made, record.line
@@ -100,7 +104,7 @@ def list_wide_lines(action):
     """Return the examples of an action that are about a whole cluster, or can be made so with `-A`."""
     if not issubclass(action.args, PlaceArgs):
         return [line for line in action.examples if "prod" not in line]
-    found = []
+    command_lines = []
     for line in action.examples if issubclass(action.args, WidePlaceArgs) else ():
         wide = line if " -A" in line else f"{line} -A"
         try:
@@ -108,20 +112,20 @@ def list_wide_lines(action):
         except UsageError:
             continue
         if not getattr(parsed.args, "app", None) and not parsed.where.words and "3fa91c " not in wide:
-            found.append(wide)
-    return found or ([f"{action.name} -A"] if issubclass(action.args, WidePlaceArgs) else [])
+            command_lines.append(wide)
+    return command_lines or ([f"{action.name} -A"] if issubclass(action.args, WidePlaceArgs) else [])
 
 
 async def test_a_role_of_one_namespace_changes_nothing_of_a_whole_cluster(world):
     policy = replace(POLICY, grants=(Grant(("bob",), "sre", ("dev",), ("shop",)),))
     lines = [line for action in ACTIONS for line in list_wide_lines(action)]
 
-    async with run_whole_bot(world, policy=policy) as whole:
-        answers = {line: (await whole.bot.says(line, by="bob")).reply.headline for line in lines}
+    async with run_whole_bot(world, policy=policy) as whole_bot:
+        answers = {line: (await whole_bot.bot.says(line, by="bob")).reply.headline for line in lines}
 
     assert {"silence 2h -A", "alerts off -A", "digest stop -A", "drain worker-1"} <= set(lines)
-    assert {line: said for line, said in answers.items() if not said.startswith("You may not")} == {}
-    assert whole.ledger.actions == ()
+    assert {line: reply_text for line, reply_text in answers.items() if not reply_text.startswith("You may not")} == {}
+    assert whole_bot.ledger.actions == ()
 
 
 def test_the_usual_effects_name_only_actions():

@@ -14,7 +14,7 @@ JSON_LOG = "STEERSMAN_LOG_FORMAT=json\n"
 CRASH = "import bot.cli.run as run; run.asyncio = None; import bot.__main__; bot.__main__.main()"
 
 
-def start(folder: Path, *words: str, **settings: str) -> subprocess.CompletedProcess[str]:
+def run_steersman(folder: Path, *words: str, **settings: str) -> subprocess.CompletedProcess[str]:
     """Run Steersman in a folder with these settings and no others."""
     inherited = {name: value for name, value in os.environ.items() if not name.startswith("STEERSMAN_")}
     given = {f"STEERSMAN_{name}": value for name, value in settings.items()}
@@ -29,7 +29,7 @@ def start(folder: Path, *words: str, **settings: str) -> subprocess.CompletedPro
     )
 
 
-def only_line(ended: subprocess.CompletedProcess[str]) -> Json:
+def parse_only_log_line(ended: subprocess.CompletedProcess[str]) -> Json:
     (line,) = ended.stderr.splitlines()
     assert ended.stdout == ""
     return dict(json.loads(line))
@@ -51,9 +51,9 @@ def test_a_wrong_setting_is_one_line_of_json(
     (tmp_path / "policy.yaml").write_text("version: 1\n")
     (tmp_path / ".env").write_bytes(env_file.encode(errors="surrogateescape"))
 
-    ended = start(tmp_path, "-m", "bot", "run", **settings)
+    ended = run_steersman(tmp_path, "-m", "bot", "run", **settings)
 
-    line = only_line(ended)
+    line = parse_only_log_line(ended)
     assert ended.returncode == 2
     assert line["event"].startswith(event)
     assert cure in line["cure"]
@@ -61,27 +61,27 @@ def test_a_wrong_setting_is_one_line_of_json(
 
 
 def test_a_wrong_option_is_one_line_of_json(tmp_path: Path) -> None:
-    ended = start(tmp_path, "-m", "bot", "run", "--polcy", "policy.yaml", LOG_FORMAT="json")
+    ended = run_steersman(tmp_path, "-m", "bot", "run", "--polcy", "policy.yaml", LOG_FORMAT="json")
 
     assert ended.returncode == 2
-    assert "--polcy" in only_line(ended)["event"]
+    assert "--polcy" in parse_only_log_line(ended)["event"]
 
 
 def test_a_crash_is_one_line_of_json_and_shows_where_with_debug(tmp_path: Path) -> None:
     (tmp_path / "policy.yaml").touch()
 
-    short = start(tmp_path, "-c", CRASH, "run", LOG_FORMAT="json")
-    long = start(tmp_path, "-c", CRASH, "--debug", "run", LOG_FORMAT="json")
+    short = run_steersman(tmp_path, "-c", CRASH, "run", LOG_FORMAT="json")
+    long = run_steersman(tmp_path, "-c", CRASH, "--debug", "run", LOG_FORMAT="json")
 
     assert short.returncode == long.returncode == 1
-    assert only_line(short)["event"].startswith("This is a bug in Steersman (AttributeError)")
-    assert "exception" not in only_line(short)
-    assert "run_bot" in only_line(long)["exception"]
+    assert parse_only_log_line(short)["event"].startswith("This is a bug in Steersman (AttributeError)")
+    assert "exception" not in parse_only_log_line(short)
+    assert "run_bot" in parse_only_log_line(long)["exception"]
 
 
 def test_the_environment_counts_before_the_file(tmp_path: Path) -> None:
     (tmp_path / ".env").write_text(JSON_LOG)
 
-    ended = start(tmp_path, "-m", "bot", "run", LOG_FORMAT="text", HTTP_PORT="many")
+    ended = run_steersman(tmp_path, "-m", "bot", "run", LOG_FORMAT="text", HTTP_PORT="many")
 
     assert ended.stderr.startswith("STEERSMAN_HTTP_PORT is 'many' in the environment: ")

@@ -18,7 +18,7 @@ POLICIES = 50_000 if os.environ.get("STEERSMAN_SOAK") else 1_000
 STRICTNESS = (Allow, Confirm, NeedsApproval, Deny)
 
 
-def gate(chance: Random) -> Gate:
+def generate_gate(chance: Random) -> Gate:
     def any_of(*patterns):
         return (chance.choice(("*", *patterns)),)
 
@@ -35,7 +35,7 @@ def gate(chance: Random) -> Gate:
     )
 
 
-def web(app="store", **pod):
+def make_web_deployment(app="store", **pod):
     made = make_deployment("web", 1)
     made["metadata"]["labels"] = {"app": app}
     made["spec"]["template"]["spec"].update(pod)
@@ -44,34 +44,37 @@ def web(app="store", **pod):
 
 async def test_no_command_bypasses_a_gate_on_deploy():
     v2 = [{"name": "web", "image": "web:v2"}]
-    async with run_small_world() as world, run_whole_bot(world, policy=replace(build_demo_policy(), gates=())) as whole:
-        await whole.bot.applies(web(containers=v2), line="apply on prod")
-        await whole.bot.applies(web(containers=v2))
-        await whole.bot.applies(web())
-        undo = whole.bot.button("Undo").line
-        whole.people.set_policy(replace(build_demo_policy(), gates=(Gate(),)))
+    async with (
+        run_small_world() as world,
+        run_whole_bot(world, policy=replace(build_demo_policy(), gates=())) as whole_bot,
+    ):
+        await whole_bot.bot.applies(make_web_deployment(containers=v2), line="apply on prod")
+        await whole_bot.bot.applies(make_web_deployment(containers=v2))
+        await whole_bot.bot.applies(make_web_deployment())
+        undo = whole_bot.bot.button("Undo").line
+        whole_bot.people.set_policy(replace(build_demo_policy(), gates=(Gate(),)))
         for line in ("deploy store v2", "promote store --from prod --to dev", "image pin store", undo):
-            await whole.bot.says(line)
+            await whole_bot.bot.says(line)
         for manifest in (
-            web(containers=v2),
-            web("other", containers=v2),
-            web("other"),
-            web(containers=[{"name": "renamed", "image": "web:v2"}]),
-            web(initContainers=[{"name": "first", "image": "web:v2"}]),
+            make_web_deployment(containers=v2),
+            make_web_deployment("other", containers=v2),
+            make_web_deployment("other"),
+            make_web_deployment(containers=[{"name": "renamed", "image": "web:v2"}]),
+            make_web_deployment(initContainers=[{"name": "first", "image": "web:v2"}]),
         ):
-            await whole.bot.applies(manifest, line="apply -n data")
-        deploy, *others = [action for action in whole.ledger.actions if action.state.is_undecided]
+            await whole_bot.bot.applies(manifest, line="apply -n data")
+        deploy, *others = [action for action in whole_bot.ledger.actions if action.state.is_undecided]
     assert len(others) == 8
-    chance, registry, seen = Random(19), CommandRegistry.of(commands), set()  # noqa: S311 - the same at every run
+    chance, registry, decision_types = Random(19), CommandRegistry.of(commands), set()  # noqa: S311 - the same at every run
 
     for _ in range(POLICIES):
-        policy = replace(build_demo_policy(), gates=tuple(gate(chance) for _ in range(chance.randint(1, 6))))
+        policy = replace(build_demo_policy(), gates=tuple(generate_gate(chance) for _ in range(chance.randint(1, 6))))
         least = evaluate_policy(deploy, registry.find("deploy"), policy)
-        seen.add(type(least))
+        decision_types.add(type(least))
         for other in others:
-            found = evaluate_policy(other, registry.find(other.command), policy)
-            assert STRICTNESS.index(type(found)) >= STRICTNESS.index(type(least)), (other.line, policy.gates)
-            if isinstance(least, NeedsApproval) and isinstance(found, NeedsApproval):
-                assert set(least.approval_rules) <= set(found.approval_rules)
+            policy_decision = evaluate_policy(other, registry.find(other.command), policy)
+            assert STRICTNESS.index(type(policy_decision)) >= STRICTNESS.index(type(least)), (other.line, policy.gates)
+            if isinstance(least, NeedsApproval) and isinstance(policy_decision, NeedsApproval):
+                assert set(least.approval_rules) <= set(policy_decision.approval_rules)
 
-    assert seen == set(STRICTNESS)
+    assert decision_types == set(STRICTNESS)

@@ -34,7 +34,7 @@ from bot.core.ledger import ActionState, AuditRecord
 from bot.demo import admission
 from bot.demo.audit import AuditEntry
 
-ENDINGS = {state.value.upper() for state in ActionState if state.is_final} | {"DENIED"}
+FINAL_KINDS = {state.value.upper() for state in ActionState if state.is_final} | {"DENIED"}
 PEOPLE = st.sampled_from(["alice", "alice", "bob", "carol", "eve", "mallory"])
 LINES = st.sampled_from(
     [
@@ -115,83 +115,83 @@ STEPS = st.one_of(
 def test_every_request_has_one_result_and_every_write_an_audit_record(
     steps: list[TypeLine | PressButton | InjectFault | AdvanceTime],
 ) -> None:
-    asyncio.run(_lived(steps))
+    asyncio.run(_run_steps(steps))
 
 
-async def _lived(steps: list[TypeLine | PressButton | InjectFault | AdvanceTime]) -> None:
+async def _run_steps(steps: list[TypeLine | PressButton | InjectFault | AdvanceTime]) -> None:
     async with (
         run_small_world("myapp") as world,
-        run_whole_bot(world, deadline=0.5, answer=timedelta(seconds=5)) as whole,
+        run_whole_bot(world, deadline=0.5, answer=timedelta(seconds=5)) as whole_bot,
     ):
         asked: list[asyncio.Task[Answer]] = []
         for step in steps:
-            await _take(whole, step, asked)
+            await _run_step(whole_bot, step, asked)
         await asyncio.gather(*asked)
-        for sky in whole.proxies.values():
+        for sky in whole_bot.proxies.values():
             sky.clear()
-        whole.clock.by += CONFIRM_TIMEOUT + timedelta(seconds=1)
-        for action in whole.ledger.actions:
+        whole_bot.clock.by += CONFIRM_TIMEOUT + timedelta(seconds=1)
+        for action in whole_bot.ledger.actions:
             if action.state is ActionState.WAITING:
-                await whole.bot.says(f"confirm {action.id}", by=action.actor.id)
-        await whole.pipeline.close()
+                await whole_bot.bot.says(f"confirm {action.id}", by=action.actor.id)
+        await whole_bot.pipeline.close()
 
-        assert whole.bugs == []
-        assert all(versions for versions in whole.bot.recorder.messages.values())
-        assert all(state.is_final for state in whole.ledger.states), whole.ledger.states
-        await assert_one_ending_each(whole)
-        await assert_writes_and_records_agree(whole)
+        assert whole_bot.bugs == []
+        assert all(versions for versions in whole_bot.bot.recorder.messages.values())
+        assert all(state.is_final for state in whole_bot.ledger.states), whole_bot.ledger.states
+        await assert_one_ending_each(whole_bot)
+        await assert_writes_and_records_agree(whole_bot)
         assert world.failures == 0
 
 
-async def _take(
-    whole: WholeBot, step: TypeLine | PressButton | InjectFault | AdvanceTime, asked: list[asyncio.Task[Answer]]
+async def _run_step(
+    whole_bot: WholeBot, step: TypeLine | PressButton | InjectFault | AdvanceTime, asked: list[asyncio.Task[Answer]]
 ) -> None:
     match step:
         case TypeLine(by, line, waits):
-            task = asyncio.ensure_future(whole.bot.says(line, by=by))
+            task = asyncio.ensure_future(whole_bot.bot.says(line, by=by))
             asked.append(task)
             await asyncio.wait([task], timeout=None if waits else 0)
         case PressButton(by, which):
-            shown = [button for reply in whole.bot.recorder.replies for button in reply.buttons()]
-            if shown:
-                await whole.bot.presses(shown[-1 - which % len(shown)].id, by=by, settle=False)
+            buttons = [button for reply in whole_bot.bot.recorder.replies for button in reply.buttons()]
+            if buttons:
+                await whole_bot.bot.presses(buttons[-1 - which % len(buttons)].id, by=by, settle=False)
         case InjectFault(at, fault):
-            whole.dev.inject(WHEN[at], FAULTS[fault])
+            whole_bot.dev.inject(WHEN[at], FAULTS[fault])
         case AdvanceTime():
-            whole.clock.by += CONFIRM_TIMEOUT + timedelta(seconds=1)
+            whole_bot.clock.by += CONFIRM_TIMEOUT + timedelta(seconds=1)
 
 
-async def assert_one_ending_each(whole: WholeBot) -> None:
+async def assert_one_ending_each(whole_bot: WholeBot) -> None:
     """Each action has one record that ends it, and it is the last one; STARTED comes once, and first."""
-    told: dict[str, list[str]] = {action.id: [] for action in whole.ledger.actions}
-    for record in await whole.ledger.list_records():
+    kinds_by_action: dict[str, list[str]] = {action.id: [] for action in whole_bot.ledger.actions}
+    for record in await whole_bot.ledger.list_records():
         if record.action:
-            told[record.action].append(record.kind)
-    for kinds in told.values():
-        counted = Counter(kinds)
-        assert sum(counted[kind] for kind in ENDINGS) == 1, told
-        assert kinds[-1] in ENDINGS, told
-        assert counted["STARTED"] <= 1, told
-        assert "STARTED" not in kinds[1:], told
+            kinds_by_action[record.action].append(record.kind)
+    for kinds in kinds_by_action.values():
+        kind_counts = Counter(kinds)
+        assert sum(kind_counts[kind] for kind in FINAL_KINDS) == 1, kinds_by_action
+        assert kinds[-1] in FINAL_KINDS, kinds_by_action
+        assert kind_counts["STARTED"] <= 1, kinds_by_action
+        assert "STARTED" not in kinds[1:], kinds_by_action
 
 
-async def assert_writes_and_records_agree(whole: WholeBot) -> None:
+async def assert_writes_and_records_agree(whole_bot: WholeBot) -> None:
     """Every write that a cluster saw from us was begun in the ledger; every action that is done wrote what it began."""
-    started = {audit: record for record in await whole.ledger.list_records() for audit in record.audit_ids}
-    seen = {entry.audit_id: entry for entry in entries(whole) if is_write(entry)}
-    assert set(seen) <= set(started)
-    assert all(entry.impersonated_user == started[audit].actor.id for audit, entry in seen.items())
-    carried_out = {audit for audit, entry in seen.items() if entry.code < 300}
+    started = {audit: record for record in await whole_bot.ledger.list_records() for audit in record.audit_ids}
+    writes_by_id = {entry.audit_id: entry for entry in list_audit_entries(whole_bot) if is_write(entry)}
+    assert set(writes_by_id) <= set(started)
+    assert all(entry.impersonated_user == started[audit].actor.id for audit, entry in writes_by_id.items())
+    carried_out = {audit for audit, entry in writes_by_id.items() if entry.code < 300}
     for audit, record in started.items():
-        action = await whole.ledger.get_action(record.action)
+        action = await whole_bot.ledger.get_action(record.action)
         # No mark can ride on a scaling: after a lost answer the wanted number counts, whoever brought it about.
         if action.state is ActionState.DONE and action.command != "scale":
             assert audit in carried_out, record
-    assert len(started) == sum(len(record.audit_ids) for record in await whole.ledger.list_records())
+    assert len(started) == sum(len(record.audit_ids) for record in await whole_bot.ledger.list_records())
 
 
-def entries(whole: WholeBot) -> Iterator[AuditEntry]:
-    for cluster in whole.world.clusters.values():
+def list_audit_entries(whole_bot: WholeBot) -> Iterator[AuditEntry]:
+    for cluster in whole_bot.world.clusters.values():
         yield from (entry for entry in cluster.audit if entry.user_agent == AGENT)
 
 
@@ -204,20 +204,20 @@ def is_write(entry: AuditEntry) -> bool:
 
 
 async def test_every_write_is_impersonated_and_matches_the_ledger() -> None:
-    async with run_small_world("myapp") as world, run_whole_bot(world) as whole:
+    async with run_small_world("myapp") as world, run_whole_bot(world) as whole_bot:
         for line in ("deploy myapp v2", "scale myapp 4", "restart myapp", "undo myapp to v1", "rollout pause myapp"):
-            await whole.bot.says(line)
-        await whole.bot.says("deploy myapp v2 to prod", by="bob")
+            await whole_bot.bot.says(line)
+        await whole_bot.bot.says("deploy myapp v2 to prod", by="bob")
 
-        writes = [entry for entry in entries(whole) if is_write(entry)]
+        writes = [entry for entry in list_audit_entries(whole_bot) if is_write(entry)]
         assert len(writes) == 6
         assert [entry.impersonated_user for entry in writes] == ["alice"] * 5 + ["bob"]
         assert all("steersman:" in "".join(entry.impersonated_groups) for entry in writes)
-        await assert_writes_and_records_agree(whole)
+        await assert_writes_and_records_agree(whole_bot)
 
 
 async def test_every_cluster_call_is_made_as_a_person() -> None:
-    async with run_small_world("myapp") as world, run_whole_bot(world) as whole:
+    async with run_small_world("myapp") as world, run_whole_bot(world) as whole_bot:
         for line in (
             "apps",
             "myapp",
@@ -229,13 +229,13 @@ async def test_every_cluster_call_is_made_as_a_person() -> None:
             "deploy myapp v2",
             "undo myapp",
         ):
-            await whole.bot.says(line)
+            await whole_bot.bot.says(line)
 
-        assert {entry.impersonated_user for entry in entries(whole)} == {"alice"}
+        assert {entry.impersonated_user for entry in list_audit_entries(whole_bot)} == {"alice"}
 
 
 async def test_the_bots_own_token_can_do_nothing_by_itself() -> None:
-    async with run_small_world("myapp") as world, run_whole_bot(world) as whole:
+    async with run_small_world("myapp") as world, run_whole_bot(world) as whole_bot:
         paths = (
             "/api/v1/pods",
             "/api/v1/namespaces",
@@ -246,27 +246,29 @@ async def test_the_bots_own_token_can_do_nothing_by_itself() -> None:
         )
         asked = [*(("GET", path) for path in paths), ("PATCH", paths[-1]), ("DELETE", paths[-1]), ("POST", paths[-2])]
         for method, path in asked:
-            assert await whole.request_with_bot_token(method, path) == 403, (method, path)
+            assert await whole_bot.request_with_bot_token(method, path) == 403, (method, path)
         assert (
-            await whole.request_with_bot_token("GET", paths[0], as_user="alice", as_groups=("steersman:viewer",)) == 200
+            await whole_bot.request_with_bot_token("GET", paths[0], as_user="alice", as_groups=("steersman:viewer",))
+            == 200
         )
-        assert await whole.request_with_bot_token("GET", paths[0], as_user="admin") == 403
+        assert await whole_bot.request_with_bot_token("GET", paths[0], as_user="admin") == 403
         assert (
-            await whole.request_with_bot_token("GET", paths[0], as_user="alice", as_groups=("system:masters",)) == 403
+            await whole_bot.request_with_bot_token("GET", paths[0], as_user="alice", as_groups=("system:masters",))
+            == 403
         )
-        assert await whole.request_with_bot_token("GET", paths[0], as_user="system:admin") == 403
+        assert await whole_bot.request_with_bot_token("GET", paths[0], as_user="system:admin") == 403
 
 
 async def test_audit_record_is_stored_before_the_write_is_sent() -> None:
-    async with run_small_world("myapp") as world, run_whole_bot(world) as whole:
+    async with run_small_world("myapp") as world, run_whole_bot(world) as whole_bot:
         at_the_write: list[AuditRecord] = []
 
-        async def look(passage: InterceptedCall) -> web.StreamResponse:
-            at_the_write.extend(await whole.ledger.list_records())
+        async def inspect_call(passage: InterceptedCall) -> web.StreamResponse:
+            at_the_write.extend(await whole_bot.ledger.list_records())
             return await passage.forward()
 
-        whole.dev.inject(is_mutating, look)
-        await whole.bot.says("deploy myapp v2")
+        whole_bot.dev.inject(is_mutating, inspect_call)
+        await whole_bot.bot.says("deploy myapp v2")
 
         (started,) = at_the_write
         assert started.kind == "STARTED"
@@ -275,14 +277,14 @@ async def test_audit_record_is_stored_before_the_write_is_sent() -> None:
 
 
 async def test_an_app_of_several_workloads_records_each_of_its_writes() -> None:
-    async with run_small_world("myapp") as world, run_whole_bot(world) as whole:
+    async with run_small_world("myapp") as world, run_whole_bot(world) as whole_bot:
         for name in ("shop-web", "shop-worker"):
             made = make_deployment(name)
             made["metadata"]["labels"] |= {"app.kubernetes.io/part-of": "till"}
             made["spec"]["template"]["spec"]["containers"][0] |= {"name": "till", "image": "till:v1"}
             admission.create(world.clusters["dev"].store, "deployments.apps", made)
-        await whole.bot.says("deploy till v2")
+        await whole_bot.bot.says("deploy till v2")
 
-        started = next(record for record in await whole.ledger.list_records() if record.kind == "STARTED")
+        started = next(record for record in await whole_bot.ledger.list_records() if record.kind == "STARTED")
         assert len(set(started.audit_ids)) == 2
-        await assert_writes_and_records_agree(whole)
+        await assert_writes_and_records_agree(whole_bot)

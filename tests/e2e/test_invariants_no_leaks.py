@@ -37,18 +37,18 @@ SECRET_LINES = (
 
 
 @pytest.fixture
-async def whole(caplog: pytest.LogCaptureFixture) -> AsyncIterator[WholeBot]:
+async def whole_bot(caplog: pytest.LogCaptureFixture) -> AsyncIterator[WholeBot]:
     """Canaries in a Secret, in an environment, in settings and in what was applied last; bob may read Secrets."""
     caplog.set_level(logging.DEBUG)
     async with run_small_world() as world:
         for cluster in world.clusters.values():
-            plant(cluster.store)
-        await eventually(lambda: up(world.clusters["dev"].store))
-        async with run_whole_bot(world, deadline=1.0) as whole:
-            yield whole
+            plant_canaries(cluster.store)
+        await eventually(lambda: is_app_available(world.clusters["dev"].store))
+        async with run_whole_bot(world, deadline=1.0) as whole_bot:
+            yield whole_bot
 
 
-def plant(store: ObjectStore) -> None:
+def plant_canaries(store: ObjectStore) -> None:
     encoded = b64encode(CANARY.encode()).decode()
     applied = f'{{"data":{{"password":"{encoded}"}},"stringData":{{"password":"{CANARY}"}}}}'
     noted = {"kubectl.kubernetes.io/last-applied-configuration": applied}
@@ -88,65 +88,69 @@ def plant(store: ObjectStore) -> None:
         admission.create(store, f"{resource}.{rbac}", {"apiVersion": f"{rbac}/v1", **manifest})
 
 
-def up(store: ObjectStore) -> bool:
+def is_app_available(store: ObjectStore) -> bool:
     return bool((store.get("deployments.apps", "shop", "myapp").get("status") or {}).get("availableReplicas") == 3)
 
 
-def everything(whole: WholeBot, caplog: pytest.LogCaptureFixture) -> str:
+def collect_all_output(whole_bot: WholeBot, caplog: pytest.LogCaptureFixture) -> str:
     """All that was said, logged, reported and recorded."""
-    said = "\n".join(as_text(reply) + repr(reply) for reply in whole.bot.recorder.replies)
-    kept = "\n".join(map(repr, (*whole.ledger._records, *whole.ledger.actions, *whole.ledger._outcomes)))
-    return f"{said}\n{caplog.text}\n{whole.bugs}\n{kept}"
+    reply_text = "\n".join(as_text(reply) + repr(reply) for reply in whole_bot.bot.recorder.replies)
+    ledger_text = "\n".join(
+        map(repr, (*whole_bot.ledger._records, *whole_bot.ledger.actions, *whole_bot.ledger._outcomes))
+    )
+    return f"{reply_text}\n{caplog.text}\n{whole_bot.bugs}\n{ledger_text}"
 
 
-def secrets(whole: WholeBot) -> tuple[str, ...]:
-    return CANARY, b64encode(CANARY.encode()).decode(), whole.token, "Bearer"
+def list_secrets(whole_bot: WholeBot) -> tuple[str, ...]:
+    return CANARY, b64encode(CANARY.encode()).decode(), whole_bot.token, "Bearer"
 
 
 async def test_no_command_shows_a_secret_even_to_a_permitted_reader(
-    whole: WholeBot, caplog: pytest.LogCaptureFixture
+    whole_bot: WholeBot, caplog: pytest.LogCaptureFixture
 ) -> None:
     examples = [
         line for command in CommandRegistry.of(commands) if isinstance(command, Query) for line in command.examples
     ]
     for line in (*SECRET_LINES, *examples):
-        await whole.bot.says(line, by="bob")
+        await whole_bot.bot.says(line, by="bob")
     for line in ("deploy myapp v2", "deploy myapp v-bad", "undo myapp", "scale myapp 2", "restart myapp"):
-        await whole.bot.says(line, by="bob")
+        await whole_bot.bot.says(line, by="bob")
 
-    assert any("vault" in as_text(reply) for reply in whole.bot.recorder.replies)
-    assert any(proxied_call.path.endswith("/secrets/vault") for proxied_call in whole.dev.calls)  # it was really read
-    told = everything(whole, caplog)
-    assert [secret for secret in secrets(whole) if secret in told] == []
-    assert whole.bugs == []
+    assert any("vault" in as_text(reply) for reply in whole_bot.bot.recorder.replies)
+    assert any(
+        proxied_call.path.endswith("/secrets/vault") for proxied_call in whole_bot.dev.calls
+    )  # it was really read
+    output = collect_all_output(whole_bot, caplog)
+    assert [secret for secret in list_secrets(whole_bot) if secret in output] == []
+    assert whole_bot.bugs == []
 
 
 @pytest.mark.parametrize("message", [f"Secret is invalid: data.password: {CANARY}", f"token {CANARY} was not accepted"])
 async def test_refusal_about_a_secret_omits_the_servers_message(
-    whole: WholeBot, caplog: pytest.LogCaptureFixture, message: str
+    whole_bot: WholeBot, caplog: pytest.LogCaptureFixture, message: str
 ) -> None:
-    whole.dev.inject(
+    whole_bot.dev.inject(
         lambda proxied_call: "/secrets" in proxied_call.path, refuse_with(422, "Invalid", message), times=None
     )
 
-    answer = await whole.bot.says("secret keys vault", by="bob")
+    answer = await whole_bot.bot.says("secret keys vault", by="bob")
 
     assert "dev does not accept" in answer.reply.headline
-    assert CANARY not in everything(whole, caplog)
+    assert CANARY not in collect_all_output(whole_bot, caplog)
 
 
 @pytest.mark.parametrize("when", [is_read, is_dry_run, is_mutating])
 async def test_malformed_response_is_never_quoted(
-    whole: WholeBot, caplog: pytest.LogCaptureFixture, when: object
+    whole_bot: WholeBot, caplog: pytest.LogCaptureFixture, when: object
 ) -> None:
     page = f'<html>{CANARY}</html>{{"kind":"Secret","data":"{CANARY}"'
-    whole.dev.inject(when, answer_with(200, page, Set_Cookie=f"session={CANARY}"), times=None)
+    whole_bot.dev.inject(when, answer_with(200, page, Set_Cookie=f"session={CANARY}"), times=None)
 
-    await whole.bot.says("deploy myapp v2")
-    await whole.bot.says("show myapp")
+    await whole_bot.bot.says("deploy myapp v2")
+    await whole_bot.bot.says("show myapp")
 
-    assert CANARY not in everything(whole, caplog)
-    assert whole.bugs == []
+    assert CANARY not in collect_all_output(whole_bot, caplog)
+    assert whole_bot.bugs == []
 
 
 # -- bugs --------------------------------------------------------------------------------------------------------------
@@ -170,11 +174,11 @@ async def explodes(ctx: Context, args: NoArgs) -> Plan:
 async def test_a_bug_shows_only_its_reference(line: str) -> None:
     async with (
         run_small_world("myapp") as world,
-        run_whole_bot(world, registry=CommandRegistry([breaks, explodes])) as whole,
+        run_whole_bot(world, registry=CommandRegistry([breaks, explodes])) as whole_bot,
     ):
-        answer = await whole.bot.says(line)
+        answer = await whole_bot.bot.says(line)
 
-        ((reference, error),) = whole.bugs
+        ((reference, error),) = whole_bot.bugs
         assert answer.reply.headline == f"Something went wrong on my side (reference {reference})."
         assert CANARY in str(error)
         assert CANARY not in answer.text
@@ -182,53 +186,53 @@ async def test_a_bug_shows_only_its_reference(line: str) -> None:
 
 
 async def test_a_bug_in_the_middle_of_an_execution_leaves_an_ending(monkeypatch: pytest.MonkeyPatch) -> None:
-    async with run_small_world("myapp") as world, run_whole_bot(world) as whole:
+    async with run_small_world("myapp") as world, run_whole_bot(world) as whole_bot:
 
-        async def broken(*_: object, **__: object) -> None:
+        async def raise_error(*_: object, **__: object) -> None:
             raise RuntimeError(CANARY)
 
-        monkeypatch.setattr(whole.pipeline._submitter._executor, "run", broken)
-        answer = await whole.bot.says("deploy myapp v2")
+        monkeypatch.setattr(whole_bot.pipeline._submitter._executor, "run", raise_error)
+        answer = await whole_bot.bot.says("deploy myapp v2")
 
         assert "Something went wrong on my side" in answer.reply.headline
         assert CANARY not in answer.text
-        assert whole.ledger.states == [ActionState.UNKNOWN]
-        assert [record.kind for record in await whole.ledger.list_records()] == ["STARTED", "UNKNOWN"]
+        assert whole_bot.ledger.states == [ActionState.UNKNOWN]
+        assert [record.kind for record in await whole_bot.ledger.list_records()] == ["STARTED", "UNKNOWN"]
 
 
 async def test_bug_in_a_follow_ends_it_and_shows_its_reference(monkeypatch: pytest.MonkeyPatch) -> None:
-    async with run_small_world("myapp") as world, run_whole_bot(world) as whole:
+    async with run_small_world("myapp") as world, run_whole_bot(world) as whole_bot:
 
-        async def broken(*_: object) -> None:
+        async def raise_error(*_: object) -> None:
             raise RuntimeError(CANARY)
 
-        monkeypatch.setattr(whole.ledger, "record_revision", broken)
-        answer = await whole.bot.says("rollout restart myapp", settle=False)
-        await whole.pipeline.wait_until_settled("r1")
+        monkeypatch.setattr(whole_bot.ledger, "record_revision", raise_error)
+        answer = await whole_bot.bot.says("rollout restart myapp", settle=False)
+        await whole_bot.pipeline.wait_until_settled("r1")
 
-        told = as_text(whole.bot.recorder.replies[-1])
-        assert CANARY not in told
+        output = as_text(whole_bot.bot.recorder.replies[-1])
+        assert CANARY not in output
         assert answer.versions
-        assert all(state.is_final for state in whole.ledger.states)
+        assert all(state.is_final for state in whole_bot.ledger.states)
 
 
 async def test_front_end_failure_during_a_follow_leaves_a_result_and_a_report(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    async with run_small_world("myapp") as world, run_whole_bot(world) as whole:
-        said = whole.bot.recorder.post
+    async with run_small_world("myapp") as world, run_whole_bot(world) as whole_bot:
+        original_post = whole_bot.bot.recorder.post
 
-        async def broken(message: Message) -> None:
-            if {ActionState.FOLLOWING, ActionState.UNKNOWN} & {*whole.ledger.states}:
+        async def raise_error(message: Message) -> None:
+            if {ActionState.FOLLOWING, ActionState.UNKNOWN} & {*whole_bot.ledger.states}:
                 raise ConnectionResetError("the door is gone")
-            await said(message)
+            await original_post(message)
 
-        monkeypatch.setattr(whole.bot.recorder, "post", broken)
-        await whole.bot.says("deploy myapp v2")
-        await eventually(lambda: len(whole.bugs) == 2)
+        monkeypatch.setattr(whole_bot.bot.recorder, "post", raise_error)
+        await whole_bot.bot.says("deploy myapp v2")
+        await eventually(lambda: len(whole_bot.bugs) == 2)
 
-        assert whole.ledger.states == [ActionState.UNKNOWN]
-        assert {type(error) for _, error in whole.bugs} == {ConnectionResetError}
+        assert whole_bot.ledger.states == [ActionState.UNKNOWN]
+        assert {type(error) for _, error in whole_bot.bugs} == {ConnectionResetError}
 
 
 # -- text that is not ours ---------------------------------------------------------------------------------------------
@@ -236,7 +240,7 @@ async def test_front_end_failure_during_a_follow_leaves_a_result_and_a_report(
 EVIL = "<!channel> \x1b[31mred\x1b[0m \x1b]0;title\x07 <@U123> *bold* \u202eevil\u202c \x00 &lt;"
 
 
-def on_logs(proxied_call: ProxiedCall) -> bool:
+def is_log_request(proxied_call: ProxiedCall) -> bool:
     return proxied_call.path.endswith("/log")
 
 
@@ -246,15 +250,15 @@ async def test_text_from_a_cluster_arrives_as_plain_text() -> None:
         app = make_deployment("myapp")
         app["metadata"]["annotations"] = {"note": EVIL, "kubernetes.io/change-cause": EVIL}
         admission.create(store, "deployments.apps", app)
-        await eventually(lambda: up(store))
-        async with run_whole_bot(world) as whole:
-            whole.dev.inject(on_logs, answer_with(200, f"{EVIL}\n" * 3), times=None)
+        await eventually(lambda: is_app_available(store))
+        async with run_whole_bot(world) as whole_bot:
+            whole_bot.dev.inject(is_log_request, answer_with(200, f"{EVIL}\n" * 3), times=None)
             lines = ("show deploy/myapp", "logs myapp", "rollout history myapp", "myapp", "deploy myapp v-bad")
             for line in (*lines, "events myapp", f'deploy myapp v3 --reason "{EVIL}"', f"deploy {EVIL} v2", "versions"):
-                await whole.bot.says(line)
+                await whole_bot.bot.says(line)
 
-            told = "\n".join(as_text(reply) for reply in whole.bot.recorder.replies)
-            assert "<!channel>" in told  # as it was written: the doors escape it
-            assert "red" in told
-            assert [char for char in told if not (char.isprintable() or char in "\n\t\u00a0")] == []
-            assert whole.bugs == []
+            output = "\n".join(as_text(reply) for reply in whole_bot.bot.recorder.replies)
+            assert "<!channel>" in output  # as it was written: the doors escape it
+            assert "red" in output
+            assert [char for char in output if not (char.isprintable() or char in "\n\t\u00a0")] == []
+            assert whole_bot.bugs == []

@@ -27,7 +27,7 @@ async def test_an_object_is_written_as_yaml_json_or_its_name(bot: Bot) -> None:
 
 async def test_no_value_of_a_secret_is_written(demo) -> None:
     bot, world = demo
-    [secret, *_] = [one for one in world.clusters["dev"].store.list("secrets") if one.get("data")]
+    [secret, *_] = [candidate for candidate in world.clusters["dev"].store.list("secrets") if candidate.get("data")]
     place = f"--cluster dev -n {secret['metadata']['namespace']}"
 
     answer = await bot.says(f"get secret {secret['metadata']['name']} -o yaml {place}", by="bob")

@@ -61,7 +61,7 @@ class Admin:
         findings = [finding async for finding in run_checks(Path("policy.yaml"), ShiftedClock())]
         return [finding for finding in findings if finding.subject in ("rights", "cluster") and finding.status is state]
 
-    async def run_cure(self, finding: CheckResult) -> None:
+    async def run_suggested_fix(self, finding: CheckResult) -> None:
         """Run the command at the end of a finding, as it is printed."""
         for command in str(finding).split("`")[-2].split(" && "):
             printer, _, kubectl = command.rpartition(" | ")
@@ -130,7 +130,7 @@ async def test_a_narrowed_role_loses_its_old_binding(admin: Admin) -> None:
     before = await admin.list_objects()
 
     (finding,) = await admin.ask_doctor()
-    await admin.run_cure(finding)
+    await admin.run_suggested_fix(finding)
 
     assert "no longer needs: clusterrole/steersman:shipper and clusterrolebinding/steersman:shipper." in finding.text
     removed = {"ClusterRole steersman:shipper", "ClusterRoleBinding steersman:shipper"}
@@ -157,7 +157,7 @@ async def test_leftovers_are_reported_and_the_fix_leaves_a_fresh_installation(ad
     admin.print_rights(policy)
 
     findings = await admin.ask_doctor()
-    await admin.run_cure(findings[-1])
+    await admin.run_suggested_fix(findings[-1])
 
     assert expected in findings[-1].text
     assert await admin.ask_doctor() == []
@@ -190,7 +190,7 @@ async def test_leftovers_exclude_a_second_installation(admin: Admin, names_accou
     before = await admin.list_objects()
 
     (finding,) = await admin.ask_doctor()
-    await admin.run_cure(finding)
+    await admin.run_suggested_fix(finding)
 
     removed = {"ClusterRole steersman:shipper", "ClusterRoleBinding steersman:shipper"}
     assert await admin.list_objects() == before - removed
@@ -209,7 +209,7 @@ async def test_leftovers_exclude_rights_that_other_people_use(admin: Admin) -> N
     before = await admin.list_objects()
 
     (finding,) = await admin.ask_doctor()
-    await admin.run_cure(finding)
+    await admin.run_suggested_fix(finding)
 
     assert await admin.list_objects() == before - {"ClusterRoleBinding steersman:shipper"}
     await admin.wait_for_access("list pods -n data --as bob --as-group steersman:looker", allowed=False)
@@ -230,7 +230,7 @@ async def test_fix_keeps_the_account_and_constrained_impersonation(admin: Admin,
     await admin.wait_for_access(f"patch deployments -n data {SHIPPER}", allowed=True)
 
     (finding,) = await admin.ask_doctor()
-    await admin.run_cure(finding)
+    await admin.run_suggested_fix(finding)
 
     assert options in finding.text
     assert await admin.ask_doctor() == []

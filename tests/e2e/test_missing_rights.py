@@ -53,8 +53,10 @@ async def test_every_reply_names_the_right_that_it_lacked(missing: Right, demo: 
         dev.audit.clear()
         answer = await bot.says(line, by="carol")
         refused = {find_needed_right(entry) for entry in dev.audit if entry.code == 403}
-        told = f"may not {missing.verb} {missing.resource}" in answer.text and str(missing) in answer.text
-        if (missing in refused and not told) or "does not answer" in answer.text:
+        names_missing_right = (
+            f"may not {missing.verb} {missing.resource}" in answer.text and str(missing) in answer.text
+        )
+        if (missing in refused and not names_missing_right) or "does not answer" in answer.text:
             silent.append((line, answer.text))
 
     assert silent == []

@@ -20,7 +20,11 @@ APPS: Final = tuple(f"app{number}" for number in range(8))
 async def test_the_work_is_shared_and_nothing_is_answered_twice(fleets: FleetFactory) -> None:
     async with (await get_shared_server()).database() as url, fleets.of(2, url, APPS, seed=2, lease=60.0) as fleet:
         looks = [fleet.ask(f"{verb} {app}") for _ in range(11) for app in APPS for verb in ("pods", "status")]
-        changes = [fleet.ask(f"{wish} {app}{to}") for app in APPS for wish, to in (("deploy", " v2"), ("restart", ""))]
+        changes = [
+            fleet.ask(f"{command_name} {app}{to}")
+            for app in APPS
+            for command_name, to in (("deploy", " v2"), ("restart", ""))
+        ]
 
         records = await wait_until_quiet(fleet)
 
@@ -36,7 +40,7 @@ async def test_the_work_is_shared_and_nothing_is_answered_twice(fleets: FleetFac
 
 async def test_replica_resumes_anothers_work_in_the_same_message(fleets: FleetFactory) -> None:
     async with (await get_shared_server()).database() as url, fleets.of(2, url, ["web"], seed=2) as fleet:
-        wish = fleet.ask("deploy web v-slow")
+        request_id = fleet.ask("deploy web v-slow")
         await wait_until(lambda: any(post["headline"].startswith("Rolling out") for post in fleet.posts))
         at_work = next(replica for replica in fleet.replicas.values() if replica.pid == fleet.posts[-1]["pid"])
 
@@ -44,7 +48,7 @@ async def test_replica_resumes_anothers_work_in_the_same_message(fleets: FleetFa
         fleet.replicas = {place: replica for place, replica in fleet.replicas.items() if replica is not at_work}
 
         assert find_inconsistencies(fleet, await wait_until_quiet(fleet)) == []
-        assert [post["key"] for post in fleet.posts if post["anew"]] == [wish]
+        assert [post["key"] for post in fleet.posts if post["anew"]] == [request_id]
         assert fleet.posts[-1]["headline"].startswith("web v-slow rolled out (")
         assert fleet.posts[-1]["pid"] in {replica.pid for replica in fleet.replicas.values()}
 
@@ -53,9 +57,9 @@ async def test_a_new_policy_counts_and_a_wrong_one_does_not(fleets: FleetFactory
     async with (await get_shared_server()).database() as url, fleets.of(1, url, ["web"], seed=2) as fleet:
 
         async def tone(line: str, by: str) -> str:
-            wish = fleet.ask(line, by=by)
+            request_id = fleet.ask(line, by=by)
             await wait_until_quiet(fleet)
-            return str(next(post["tone"] for post in reversed(fleet.posts) if post["key"] == wish))
+            return str(next(post["tone"] for post in reversed(fleet.posts) if post["key"] == request_id))
 
         assert await tone("pods web", "eve") == "bad"
         wider = POLICY.replace("people: [alice, bob], role", "people: [alice, bob, eve], role")
@@ -77,8 +81,8 @@ async def test_approval_received_by_another_process_runs_at_once(fleets: FleetFa
     ):
         for version in range(2, 8):  # by chance each of the two has asked, and each has heard the answer
             fleet.ask(f"deploy app0 v{version}", by="alice")
-            await wait_until(lambda: bool(waiting(fleet)))
-            fleet.ask(by="bob", button=waiting(fleet)[0]["buttons"]["Approve"])
+            await wait_until(lambda: bool(list_waiting_cards(fleet)))
+            fleet.ask(by="bob", button=list_waiting_cards(fleet)[0]["buttons"]["Approve"])
             await wait_until_quiet(fleet, within=20.0)
         records = await wait_until_quiet(fleet)
 
@@ -86,6 +90,6 @@ async def test_approval_received_by_another_process_runs_at_once(fleets: FleetFa
         assert {action.state for action in records.actions} == {ActionState.DONE}
 
 
-def waiting(fleet: Fleet) -> list[Post]:
+def list_waiting_cards(fleet: Fleet) -> list[Post]:
     """The cards that still ask somebody."""
     return [post for post in {post["key"]: post for post in fleet.posts}.values() if "Approve" in post["buttons"]]

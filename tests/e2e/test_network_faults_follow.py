@@ -40,41 +40,41 @@ async def world() -> AsyncIterator[DemoClusters]:
 
 
 @pytest.fixture
-async def whole(world: DemoClusters) -> AsyncIterator[WholeBot]:
-    async with run_whole_bot(world, deadline=1.0) as whole:
-        yield whole
-        assert whole.bugs == []
+async def whole_bot(world: DemoClusters) -> AsyncIterator[WholeBot]:
+    async with run_whole_bot(world, deadline=1.0) as whole_bot:
+        yield whole_bot
+        assert whole_bot.bugs == []
         # The verdict is said before the ledger has its ending.
-        await eventually(lambda: all(state.is_final for state in whole.ledger.states))
+        await eventually(lambda: all(state.is_final for state in whole_bot.ledger.states))
 
 
-async def following(whole: WholeBot, line: str) -> "asyncio.Task[str]":
+async def start_rollout(whole_bot: WholeBot, line: str) -> "asyncio.Task[str]":
     """Say a line, and come back while its rollout is under way; the task ends with the last headline."""
 
-    async def said() -> str:
-        return (await whole.bot.says(line)).reply.headline
+    async def send_line() -> str:
+        return (await whole_bot.bot.says(line)).reply.headline
 
-    task = asyncio.ensure_future(said())
-    await eventually(lambda: ActionState.FOLLOWING in whole.ledger.states)
+    task = asyncio.ensure_future(send_line())
+    await eventually(lambda: ActionState.FOLLOWING in whole_bot.ledger.states)
     return task
 
 
-def on_workloads(proxied_call: ProxiedCall) -> bool:
+def is_workload_watch(proxied_call: ProxiedCall) -> bool:
     return is_watch(proxied_call) and "/deployments" in proxied_call.path
 
 
-async def test_a_watch_that_is_cut_again_and_again_ends_with_the_true_verdict(whole: WholeBot) -> None:
-    whole.dev.inject(is_watch, cut_within(0.05), times=None)
+async def test_a_watch_that_is_cut_again_and_again_ends_with_the_true_verdict(whole_bot: WholeBot) -> None:
+    whole_bot.dev.inject(is_watch, cut_within(0.05), times=None)
 
-    good = await whole.bot.says("deploy myapp v2")
-    bad = await whole.bot.says("deploy myapp v-bad")
+    good = await whole_bot.bot.says("deploy myapp v2")
+    bad = await whole_bot.bot.says("deploy myapp v-bad")
 
     assert "v2 rolled out" in good.reply.headline
     assert "image cannot be pulled" in bad.reply.headline
-    assert whole.dev.count(is_watch) > 2
-    assert "runs v2 again" in (await whole.bot.says("undo myapp")).reply.headline.lower()
-    await eventually(lambda: all(state.is_final for state in whole.ledger.states))  # the bad one hears of the undo
-    assert whole.ledger.states[0] is ActionState.DONE
+    assert whole_bot.dev.count(is_watch) > 2
+    assert "runs v2 again" in (await whole_bot.bot.says("undo myapp")).reply.headline.lower()
+    await eventually(lambda: all(state.is_final for state in whole_bot.ledger.states))  # the bad one hears of the undo
+    assert whole_bot.ledger.states[0] is ActionState.DONE
 
 
 @pytest.mark.parametrize(
@@ -87,16 +87,16 @@ async def test_a_watch_that_is_cut_again_and_again_ends_with_the_true_verdict(wh
         refuse_with(410, "Expired", "too old resource version"),
     ],
 )
-async def test_a_watch_that_cannot_begin_at_first_is_begun_again(whole: WholeBot, fault: object) -> None:
-    whole.dev.inject(on_workloads, fault)
+async def test_a_watch_that_cannot_begin_at_first_is_begun_again(whole_bot: WholeBot, fault: object) -> None:
+    whole_bot.dev.inject(is_workload_watch, fault)
 
-    assert "v2 rolled out" in (await whole.bot.says("deploy myapp v2")).reply.headline
-    assert whole.dev.count(on_workloads) >= 2
+    assert "v2 rolled out" in (await whole_bot.bot.says("deploy myapp v2")).reply.headline
+    assert whole_bot.dev.count(is_workload_watch) >= 2
 
 
-async def test_failed_reads_are_reported_and_retried(whole: WholeBot) -> None:
-    task = await following(whole, "deploy myapp v-slow")
-    whole.dev.inject(
+async def test_failed_reads_are_reported_and_retried(whole_bot: WholeBot) -> None:
+    task = await start_rollout(whole_bot, "deploy myapp v-slow")
+    whole_bot.dev.inject(
         lambda proxied_call: is_read(proxied_call) and "/pods" in proxied_call.path, answer_with(503, "no"), times=4
     )
 
@@ -104,80 +104,82 @@ async def test_failed_reads_are_reported_and_retried(whole: WholeBot) -> None:
 
 
 async def test_outage_during_a_rollout_is_reported_and_the_verdict_follows_recovery(
-    whole: WholeBot,
+    whole_bot: WholeBot,
 ) -> None:
-    task = await following(whole, "deploy myapp v-slow")
+    task = await start_rollout(whole_bot, "deploy myapp v-slow")
 
-    await whole.dev.down()
-    await eventually(lambda: any("till trying" in str(reply) for reply in whole.bot.recorder.replies), 20)
-    assert whole.ledger.states == [ActionState.FOLLOWING]
-    await whole.dev.up()
+    await whole_bot.dev.down()
+    await eventually(lambda: any("till trying" in str(reply) for reply in whole_bot.bot.recorder.replies), 20)
+    assert whole_bot.ledger.states == [ActionState.FOLLOWING]
+    await whole_bot.dev.up()
 
     assert "v-slow rolled out" in await task
-    assert whole.ledger.states == [ActionState.DONE]
+    assert whole_bot.ledger.states == [ActionState.DONE]
 
 
-async def test_the_api_server_restarted_in_the_middle_of_a_follow_changes_no_verdict(whole: WholeBot) -> None:
-    good = await following(whole, "deploy myapp v-slow")
-    await whole.dev.restart_cluster()
+async def test_the_api_server_restarted_in_the_middle_of_a_follow_changes_no_verdict(whole_bot: WholeBot) -> None:
+    good = await start_rollout(whole_bot, "deploy myapp v-slow")
+    await whole_bot.dev.restart_cluster()
     assert "v-slow rolled out" in await good
 
-    bad = asyncio.ensure_future(whole.bot.says("deploy myapp v-bad"))
-    await eventually(lambda: whole.ledger.last.state is ActionState.FOLLOWING and len(whole.ledger.actions) == 2)
-    await whole.dev.restart_cluster()
+    bad = asyncio.ensure_future(whole_bot.bot.says("deploy myapp v-bad"))
+    await eventually(
+        lambda: whole_bot.ledger.last.state is ActionState.FOLLOWING and len(whole_bot.ledger.actions) == 2
+    )
+    await whole_bot.dev.restart_cluster()
     assert "image cannot be pulled" in (await bad).reply.headline
-    assert "runs v-slow again" in (await whole.bot.says("undo myapp")).reply.headline.lower()
+    assert "runs v-slow again" in (await whole_bot.bot.says("undo myapp")).reply.headline.lower()
 
 
-async def test_an_app_deleted_while_the_watch_was_away_is_gone(whole: WholeBot) -> None:
-    task = await following(whole, "deploy myapp v-slow")
-    await whole.dev.down()
-    whole.world.clusters["dev"].store.delete("deployments.apps", "shop", "myapp")
-    await whole.dev.up()
+async def test_an_app_deleted_while_the_watch_was_away_is_gone(whole_bot: WholeBot) -> None:
+    task = await start_rollout(whole_bot, "deploy myapp v-slow")
+    await whole_bot.dev.down()
+    whole_bot.world.clusters["dev"].store.delete("deployments.apps", "shop", "myapp")
+    await whole_bot.dev.up()
 
     assert "deleted" in await task
-    assert whole.ledger.last.state.is_final
+    assert whole_bot.ledger.last.state.is_final
 
 
 @pytest.mark.forbidden
 async def test_a_right_that_is_lost_during_a_follow_ends_it_as_unknown() -> None:
-    lasting = replace(UNHURRIED, slow=60.0)  # the rollout does not end before the right is lost
-    async with run_small_world("myapp", delays=lasting) as world, run_whole_bot(world, deadline=1.0) as whole:
-        task = await following(whole, "deploy myapp v-slow")
-        unbind_groups(whole.world, VIEWER, DEPLOYER)
-        await whole.dev.down()
-        before = len(whole.dev.calls)
-        await whole.dev.up()
+    long_delays = replace(UNHURRIED, slow=60.0)  # the rollout does not end before the right is lost
+    async with run_small_world("myapp", delays=long_delays) as world, run_whole_bot(world, deadline=1.0) as whole_bot:
+        task = await start_rollout(whole_bot, "deploy myapp v-slow")
+        unbind_groups(whole_bot.world, VIEWER, DEPLOYER)
+        await whole_bot.dev.down()
+        before = len(whole_bot.dev.calls)
+        await whole_bot.dev.up()
         await eventually(
-            lambda: any("/deployments" in proxied_call.path for proxied_call in whole.dev.calls[before:]), 20
+            lambda: any("/deployments" in proxied_call.path for proxied_call in whole_bot.dev.calls[before:]), 20
         )
-        whole.clock.by = timedelta(seconds=10)  # a refusal counts once it has lasted: the server may be waking up
+        whole_bot.clock.by = timedelta(seconds=10)  # a refusal counts once it has lasted: the server may be waking up
 
         headline = await task
         assert "may not" in headline
-        assert whole.ledger.states == [ActionState.UNKNOWN]
+        assert whole_bot.ledger.states == [ActionState.UNKNOWN]
 
 
 async def test_a_cluster_that_never_comes_back_leaves_the_verdict_open(world: DemoClusters) -> None:
-    async with run_whole_bot(world, deadline=1.0, follow=FollowLimits(total=timedelta(seconds=3))) as whole:
-        task = await following(whole, "deploy myapp v-slow")
-        whole.dev.inject(is_any_call, hang, times=None)
-        await whole.dev.down()
-        await whole.dev.up()
+    async with run_whole_bot(world, deadline=1.0, follow=FollowLimits(total=timedelta(seconds=3))) as whole_bot:
+        task = await start_rollout(whole_bot, "deploy myapp v-slow")
+        whole_bot.dev.inject(is_any_call, hang, times=None)
+        await whole_bot.dev.down()
+        await whole_bot.dev.up()
 
         headline = await task
         assert "I stopped watching" in headline
-        assert whole.ledger.states == [ActionState.UNKNOWN]
+        assert whole_bot.ledger.states == [ActionState.UNKNOWN]
 
 
 async def test_a_follow_that_is_stopped_with_the_bot_has_an_ending(world: DemoClusters) -> None:
-    async with run_whole_bot(world) as whole:
-        task = await following(whole, "deploy myapp v-slow")
-        await whole.pipeline.close()
+    async with run_whole_bot(world) as whole_bot:
+        task = await start_rollout(whole_bot, "deploy myapp v-slow")
+        await whole_bot.pipeline.close()
         await task
 
-        assert whole.ledger.states == [ActionState.UNKNOWN]
-        record = (await whole.ledger.list_records())[-1]
+        assert whole_bot.ledger.states == [ActionState.UNKNOWN]
+        record = (await whole_bot.ledger.list_records())[-1]
         assert (record.kind, record.detail) == (
             "UNKNOWN",
             "Steersman stopped before the verdict; the rollout goes on",

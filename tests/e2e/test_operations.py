@@ -28,8 +28,8 @@ EARLIER: Final = ("84fa6eb", "e92c18d^")
 """Two commits with earlier formats of the database."""
 
 
-def report(*figures: str) -> None:
-    print("\n" + "; ".join(figures))  # noqa: T201 - figures
+def print_measurements(*measurements: str) -> None:
+    print("\n" + "; ".join(measurements))  # noqa: T201 - figures
 
 
 @pytest.fixture
@@ -63,7 +63,9 @@ async def test_three_replicas_are_replaced_under_load(a_second: int, slack: Slac
                 await site.start()
                 stops.append(await replica.stop())
 
-        report(f"replaced in {monotonic() - began:.0f} s", f"longest stop {max(stops):.1f} s", site.format_counts())
+        print_measurements(
+            f"replaced in {monotonic() - began:.0f} s", f"longest stop {max(stops):.1f} s", site.format_counts()
+        )
         assert await site.find_inconsistencies() == []
 
 
@@ -95,7 +97,7 @@ async def test_work_under_way_survives_two_upgrades_in_a_row(
         await slack.users.click("Approve", BOB.id, SHOP.id, undo.ts)
         await site.types("restart app1 in prod", CAROL.id)
 
-        report(f"two upgrades on {kind}", site.format_counts())
+        print_measurements(f"two upgrades on {kind}", site.format_counts())
         assert await site.find_inconsistencies() == []
         assert slack.record.find("app0 v2 rolled out", SHOP.id)
         assert slack.record.find("rolled back to v1", SHOP.id)
@@ -103,7 +105,7 @@ async def test_work_under_way_survives_two_upgrades_in_a_row(
         assert "before_" in bot.log.read_text()
 
 
-async def survives(
+async def assert_survives_outage(
     site: Site, begin: Callable[[], Awaitable[None]], end: Callable[[], Awaitable[None]], what: str, readiness: str
 ) -> None:
     bot = await site.start()
@@ -119,7 +121,7 @@ async def survives(
         recovered = await bot.until("ready")
         await site.wait_until_accepted(10)
 
-    report(f"`{readiness}` after {noticed:.1f} s", f"ready after {recovered:.1f} s", site.format_counts())
+    print_measurements(f"`{readiness}` after {noticed:.1f} s", f"ready after {recovered:.1f} s", site.format_counts())
     assert await site.find_inconsistencies() == []
     assert bot.list_logged_events(what) == ["does not work", "works again"]
 
@@ -129,7 +131,9 @@ async def test_a_cluster_is_gone_for_ten_minutes(slack: SlackRig, tmp_path: Path
         create_database("sqlite", tmp_path) as database,
         run_site(slack, tmp_path, database, proxied=True) as site,
     ):
-        await survives(site, site.proxies["dev"].down, site.proxies["dev"].up, "dev", "ready, but not reachable: dev")
+        await assert_survives_outage(
+            site, site.proxies["dev"].down, site.proxies["dev"].up, "dev", "ready, but not reachable: dev"
+        )
 
 
 @pytest.mark.postgres
@@ -137,7 +141,7 @@ async def test_the_database_is_gone_for_ten_minutes(slack: SlackRig, tmp_path: P
     with run_own_server() as server:
         kill, start = partial(asyncio.to_thread, server.kill), partial(asyncio.to_thread, server.start)
         async with run_site(slack, tmp_path, server.url()) as site:
-            await survives(site, kill, start, "the database", "not ready: database")
+            await assert_survives_outage(site, kill, start, "the database", "not ready: database")
 
 
 async def test_the_disk_is_full_for_ten_minutes(slack: SlackRig, small_disk: Path, tmp_path: Path) -> None:
@@ -148,4 +152,6 @@ async def test_the_disk_is_full_for_ten_minutes(slack: SlackRig, small_disk: Pat
             await asyncio.to_thread(ballast.write_bytes, bytes(200 * 2**20))
 
     async with create_database("sqlite", small_disk) as database, run_site(slack, tmp_path, database) as site:
-        await survives(site, fill, partial(asyncio.to_thread, ballast.unlink), "the database", "not ready: database")
+        await assert_survives_outage(
+            site, fill, partial(asyncio.to_thread, ballast.unlink), "the database", "not ready: database"
+        )

@@ -15,7 +15,7 @@ from bot.demo.policy import build_demo_policy
 
 pytestmark = needs_kubectl
 
-RECORD = 'metadata.annotations."kubectl.kubernetes.io/last-applied-configuration"'
+LAST_APPLIED_PATH = 'metadata.annotations."kubectl.kubernetes.io/last-applied-configuration"'
 RESOURCES = {"ConfigMap": "configmaps", "Deployment": "deployments.apps", "Service": "services"}
 SERVER_SIDE = "apply --server-side"
 
@@ -26,32 +26,32 @@ async def served(request, tmp_path):
         yield made
 
 
-def container(name="web", variables="", **more):
+def make_container(name="web", variables="", **more):
     env = {"env": [{"name": letter, "value": letter.lower()} for letter in variables]} if variables else {}
     return {"name": name, "image": "web:v1", **env, **more}
 
 
-def web(*containers, replicas=0, **spec):
+def make_web_deployment(*containers, replicas=0, **spec):
     """Return a Deployment; without pods, so that no test waits for a rollout."""
     made = make_deployment("web", replicas)
     del made["metadata"]["namespace"]
-    made["spec"]["template"]["spec"]["containers"] = list(containers or [container()])
+    made["spec"]["template"]["spec"]["containers"] = list(containers or [make_container()])
     made["spec"].update(spec)
     if replicas is None:
         del made["spec"]["replicas"]
     return made
 
 
-def settings(labels=None, **data):
+def make_web_config_map(labels=None, **data):
     return {**make_config_map("web", **data), "metadata": {"name": "web", **({"labels": labels} if labels else {})}}
 
 
-def service(*ports, **selector):
+def make_service(*ports, **selector):
     spec = {"ports": list(ports), "selector": selector or {"app": "web"}}
     return {"apiVersion": "v1", "kind": "Service", "metadata": {"name": "web"}, "spec": spec}
 
 
-def autoscaler():
+def make_autoscaler():
     target = {"apiVersion": "apps/v1", "kind": "Deployment", "name": "web"}
     spec = {"scaleTargetRef": target, "minReplicas": 2, "maxReplicas": 4}
     return {
@@ -68,11 +68,16 @@ async def read_object(served, namespace, manifest):
 
 async def read_content(served, namespace, manifest):
     """Return what an object says and what kubectl has recorded of it, without what the cluster allocates."""
-    found = await read_object(served, namespace, manifest)
-    spec = {key: value for key, value in found.get("spec", {}).items() if not key.startswith("clusterIP")}
-    record = json.loads((get_path(found, RECORD) or "{}").replace(namespace, ""))
+    live_object = await read_object(served, namespace, manifest)
+    spec = {key: value for key, value in live_object.get("spec", {}).items() if not key.startswith("clusterIP")}
+    record = json.loads((get_path(live_object, LAST_APPLIED_PATH) or "{}").replace(namespace, ""))
     record.get("metadata", {}).pop("annotations", None)
-    return {"spec": spec, "data": found.get("data"), "labels": get_path(found, "metadata.labels"), "record": record}
+    return {
+        "spec": spec,
+        "data": live_object.get("data"),
+        "labels": get_path(live_object, "metadata.labels"),
+        "record": record,
+    }
 
 
 async def run_kubectl(served, line, namespace, manifest):
@@ -84,39 +89,41 @@ PROBE = {"httpGet": {"port": 80}}
 FROM_FIELD = {"name": "A", "valueFrom": {"fieldRef": {"fieldPath": "metadata.name"}}}
 # Title: the owner's manifest, the one for the bot, what was done in between, and kubectl's line as the oracle.
 AFTER_CLIENT_SIDE = {
-    "a key and a label go": (settings({"a": "b"}, A="1", OLD="2"), settings(A="3"), "", SERVER_SIDE),
-    "all keys go but another's": (settings(A="1"), settings(), """patch cm web -p '{"data":{"B":"2"}}'""", SERVER_SIDE),
-    "a container is renamed": (web(), web(container("app")), "", SERVER_SIDE),
-    "a container and a probe go": (web(container(readinessProbe=PROBE), container("side")), web(), "", SERVER_SIDE),
-    "containers swap": (web(container(), container("side")), web(container("side"), container()), "", SERVER_SIDE),
+    "a key and a label go": (make_web_config_map({"a": "b"}, A="1", OLD="2"), make_web_config_map(A="3"), "", SERVER_SIDE),
+    "all keys go but another's": (make_web_config_map(A="1"), make_web_config_map(), """patch cm web -p '{"data":{"B":"2"}}'""", SERVER_SIDE),
+    "a container is renamed": (make_web_deployment(), make_web_deployment(make_container("app")), "", SERVER_SIDE),
+    "a container and a probe go": (make_web_deployment(make_container(readinessProbe=PROBE), make_container("side")), make_web_deployment(), "", SERVER_SIDE),
+    "containers swap": (make_web_deployment(make_container(), make_container("side")), make_web_deployment(make_container("side"), make_container()), "", SERVER_SIDE),
     "variables move around another's": (
-        web(container(variables="ABC")), web(container(variables="DCA")), "set env deploy/web X=1", SERVER_SIDE
+        make_web_deployment(make_container(variables="ABC")), make_web_deployment(make_container(variables="DCA")), "set env deploy/web X=1", SERVER_SIDE
     ),
-    "one of two ports 53 goes": (web(container(ports=list(DNS))), web(container(ports=[DNS[1]])), "", SERVER_SIDE),
-    "a selector loses a label": (service({"port": 80}, a="1", b="2"), service({"port": 80}, a="1"), "", SERVER_SIDE),
+    "one of two ports 53 goes": (make_web_deployment(make_container(ports=list(DNS))), make_web_deployment(make_container(ports=[DNS[1]])), "", SERVER_SIDE),
+    "a selector loses a label": (make_service({"port": 80}, a="1", b="2"), make_service({"port": 80}, a="1"), "", SERVER_SIDE),
     # Server-side, kubectl fails on these: its first request still holds the old field beside the new one.
-    "a service gets another port": (service({"port": 80}), service({"port": 81}), "", "apply"),
-    "a value becomes a reference": (web(container(variables="A")), web(container(env=[FROM_FIELD])), "", "apply"),
-    "the strategy changes": (web(), web(strategy={"type": "Recreate"}), "", "apply"),
+    "a service gets another port": (make_service({"port": 80}), make_service({"port": 81}), "", "apply"),
+    "a value becomes a reference": (make_web_deployment(make_container(variables="A")), make_web_deployment(make_container(env=[FROM_FIELD])), "", "apply"),
+    "the strategy changes": (make_web_deployment(), make_web_deployment(strategy={"type": "Recreate"}), "", "apply"),
 }  # fmt: skip
 
 
 @pytest.mark.parametrize("case", AFTER_CLIENT_SIDE)
 async def test_apply_after_kubectl_apply_leaves_what_kubectl_leaves_and_is_undone(served, case):
     first, second, between, oracle = AFTER_CLIENT_SIDE[case]
-    ours, theirs = await served.namespace(), await served.namespace()
-    for namespace in (ours, theirs):
+    bot_namespace, kubectl_namespace = await served.namespace(), await served.namespace()
+    for namespace in (bot_namespace, kubectl_namespace):
         await run_kubectl(served, "apply", namespace, first)
         if between:
             await served.kubectl.run(f"{between} -n {namespace}")
-    before = await read_content(served, ours, first)
+    before = await read_content(served, bot_namespace, first)
 
-    answer = await served.bot.applies(second, line=f"apply -n {ours}")
-    await run_kubectl(served, oracle, theirs, second)
-    assert await read_content(served, ours, first) == await read_content(served, theirs, first), answer.text
+    answer = await served.bot.applies(second, line=f"apply -n {bot_namespace}")
+    await run_kubectl(served, oracle, kubectl_namespace, second)
+    assert await read_content(served, bot_namespace, first) == await read_content(served, kubectl_namespace, first), (
+        answer.text
+    )
     undone = await served.bot.clicks("Undo")
 
-    assert await read_content(served, ours, first) == before, undone.text
+    assert await read_content(served, bot_namespace, first) == before, undone.text
 
 
 @pytest.mark.parametrize("undo", [False, True])
@@ -130,46 +137,51 @@ async def test_apply_after_kubectl_apply_leaves_what_kubectl_leaves_and_is_undon
     ],
 )
 async def test_apply_lets_the_next_run_of_the_owner_work(served, made, next_run, undo):
-    ours, theirs = await served.namespace(), await served.namespace()
-    upgraded = web(container(variables="B", image="web:v3", args=["-q"]))
-    for namespace in (ours, theirs):
-        await run_kubectl(served, made, namespace, web(container(variables="AB", args=["-v"])))
-    changed = web(container(variables="AB", image="web:v2", args=["-v"]))
-    await served.bot.applies(changed, line=f"apply --force-conflicts -n {ours}")
-    assert "web:v2" in str(await read_content(served, ours, changed))
+    bot_namespace, kubectl_namespace = await served.namespace(), await served.namespace()
+    upgraded = make_web_deployment(make_container(variables="B", image="web:v3", args=["-q"]))
+    for namespace in (bot_namespace, kubectl_namespace):
+        await run_kubectl(served, made, namespace, make_web_deployment(make_container(variables="AB", args=["-v"])))
+    changed = make_web_deployment(make_container(variables="AB", image="web:v2", args=["-v"]))
+    await served.bot.applies(changed, line=f"apply --force-conflicts -n {bot_namespace}")
+    assert "web:v2" in str(await read_content(served, bot_namespace, changed))
     if undo:
         await served.bot.clicks("Undo")
 
-    for namespace in (ours, theirs):
+    for namespace in (bot_namespace, kubectl_namespace):
         await run_kubectl(served, next_run, namespace, upgraded)
 
-    assert await read_content(served, ours, upgraded) == await read_content(served, theirs, upgraded)
+    assert await read_content(served, bot_namespace, upgraded) == await read_content(
+        served, kubectl_namespace, upgraded
+    )
 
 
 async def test_apply_previews_a_removal_without_writing_and_keeps_working_after_itself(served):
     namespace = await served.namespace()
-    await run_kubectl(served, "apply", namespace, settings(A="1", OLD="2"))
-    before = await read_object(served, namespace, settings())
+    await run_kubectl(served, "apply", namespace, make_web_config_map(A="1", OLD="2"))
+    before = await read_object(served, namespace, make_web_config_map())
 
-    shown = await served.bot.applies(settings(A="2", B="1"), line=f"apply --dry-run -n {namespace}")
-    assert '- OLD: "2"' in shown.text
-    assert await read_object(served, namespace, settings()) == before
+    dry_run_answer = await served.bot.applies(make_web_config_map(A="2", B="1"), line=f"apply --dry-run -n {namespace}")
+    assert '- OLD: "2"' in dry_run_answer.text
+    assert await read_object(served, namespace, make_web_config_map()) == before
     await served.bot.clicks("Run it")
-    await served.bot.applies(settings(A="3"), line=f"apply -n {namespace}")
-    assert (await read_object(served, namespace, settings()))["data"] == {"A": "3"}
+    await served.bot.applies(make_web_config_map(A="3"), line=f"apply -n {namespace}")
+    assert (await read_object(served, namespace, make_web_config_map()))["data"] == {"A": "3"}
     await served.kubectl.run(f"""patch cm web -n {namespace} -p '{{"data":{{"A":"4"}}}}'""")
 
-    assert "data.A  kubectl patch" in (await served.bot.applies(settings(A="5"), line=f"apply -n {namespace}")).text
+    assert (
+        "data.A  kubectl patch"
+        in (await served.bot.applies(make_web_config_map(A="5"), line=f"apply -n {namespace}")).text
+    )
 
 
 async def test_apply_with_helm_removes_only_its_own_keys_and_names_the_rest(served):
     namespace = await served.namespace()
-    await run_kubectl(served, f"{SERVER_SIDE} --field-manager=helm", namespace, settings(A="1", B="1"))
-    await served.bot.applies(settings(A="1", B="1", MINE="1"), line=f"apply -n {namespace}")
+    await run_kubectl(served, f"{SERVER_SIDE} --field-manager=helm", namespace, make_web_config_map(A="1", B="1"))
+    await served.bot.applies(make_web_config_map(A="1", B="1", MINE="1"), line=f"apply -n {namespace}")
 
-    answer = await served.bot.applies(settings(A="1"), line=f"apply -n {namespace}")
+    answer = await served.bot.applies(make_web_config_map(A="1"), line=f"apply -n {namespace}")
 
-    assert (await read_object(served, namespace, settings()))["data"] == {"A": "1", "B": "1"}
+    assert (await read_object(served, namespace, make_web_config_map()))["data"] == {"A": "1", "B": "1"}
     assert "keeps what other tools or commands have set and the YAML lacks: data.B." in answer.text
     assert "last-applied" not in answer.all_text
 
@@ -180,7 +192,9 @@ async def test_apply_conflicts_neither_with_itself_nor_with_another_spelling_of_
     line = f"apply -n {namespace}"
 
     def sized(cpu, image):
-        return web(container(image=image, resources={"requests": {"cpu": cpu, "memory": "1024Mi"}}))
+        return make_web_deployment(
+            make_container(image=image, resources={"requests": {"cpu": cpu, "memory": "1024Mi"}})
+        )
 
     await run_kubectl(served, made, namespace, sized(0.5, "web:v1"))
     await served.bot.applies(sized(0.6, "web:v2"), line=f"{line} --force-conflicts")
@@ -191,42 +205,52 @@ async def test_apply_conflicts_neither_with_itself_nor_with_another_spelling_of_
 
 async def test_apply_conflicts_with_a_chat_command_on_an_object_of_kubectl_apply(served):
     namespace = await served.namespace()
-    await run_kubectl(served, "apply", namespace, web())
+    await run_kubectl(served, "apply", namespace, make_web_deployment())
     await served.bot.says(f"deploy web v9 -n {namespace}")
 
-    refused = await served.bot.applies(web(), line=f"apply -n {namespace}")
+    refused = await served.bot.applies(make_web_deployment(), line=f"apply -n {namespace}")
 
     assert "containers[name=web].image  an earlier chat command" in refused.text
 
 
 async def test_apply_orders_variables_as_server_side_apply_does(served):
-    ours, theirs = await served.namespace(), await served.namespace()
+    bot_namespace, kubectl_namespace = await served.namespace(), await served.namespace()
     for variables in ("AB", "CBA"):
-        answer = await served.bot.applies(web(container(variables=variables)), line=f"apply -n {ours}")
-        await run_kubectl(served, SERVER_SIDE, theirs, web(container(variables=variables)))
+        answer = await served.bot.applies(
+            make_web_deployment(make_container(variables=variables)), line=f"apply -n {bot_namespace}"
+        )
+        await run_kubectl(
+            served, SERVER_SIDE, kubectl_namespace, make_web_deployment(make_container(variables=variables))
+        )
 
-    content = await read_content(served, ours, web())
-    assert content == await read_content(served, theirs, web())
+    content = await read_content(served, bot_namespace, make_web_deployment())
+    assert content == await read_content(served, kubectl_namespace, make_web_deployment())
     assert [entry["name"] for entry in get_path(content, "spec.template.spec.containers[name=web].env")] == [*"CBA"]
     assert "The order changes in deployment/web: env of web." in answer.text
 
 
 async def test_apply_refuses_a_duplicate_variable_as_kubectl_does_and_repairs_one(served):
-    namespace, twice = await served.namespace(), web(container(variables="ABA"))
+    namespace, twice = await served.namespace(), make_web_deployment(make_container(variables="ABA"))
     await run_kubectl(served, "apply", namespace, twice)
 
     refused = await served.bot.applies(twice, line=f"apply -n {namespace}")
     await served.kubectl.run(f"{SERVER_SIDE} -n {namespace} -f -", text=as_yaml(twice), code=1)
-    repaired = await served.bot.applies(web(container(variables="AB")), line=f"apply -n {namespace}")
+    repaired = await served.bot.applies(
+        make_web_deployment(make_container(variables="AB")), line=f"apply -n {namespace}"
+    )
 
     assert "duplicate entries for key" in refused.text
     variables = get_path(await read_content(served, namespace, twice), "spec.template.spec.containers[name=web].env")
-    assert variables == container(variables="AB")["env"], repaired.text
+    assert variables == make_container(variables="AB")["env"], repaired.text
 
 
 async def test_apply_takes_the_list_that_kubectl_get_prints(served):
     namespace = await served.namespace()
-    for manifest in (web(container(variables="AB")), settings(A="1", B="2"), service({"port": 80})):
+    for manifest in (
+        make_web_deployment(make_container(variables="AB")),
+        make_web_config_map(A="1", B="2"),
+        make_service({"port": 80}),
+    ):
         await run_kubectl(served, "apply", namespace, manifest)
     printed = yaml.safe_load((await served.kubectl.run(f"get deploy/web cm/web svc/web -o yaml -n {namespace}")).out)
 
@@ -236,20 +260,22 @@ async def test_apply_takes_the_list_that_kubectl_get_prints(served):
 
     assert unedited.reply.headline.startswith("No change")
     assert edited.reply.headline.startswith("configmap/web applied")
-    assert (await read_object(served, namespace, settings()))["data"] == {"A": "1"}
+    assert (await read_object(served, namespace, make_web_config_map()))["data"] == {"A": "1"}
 
 
 @pytest.mark.parametrize("maker", ["bot", "kubectl"])
 @pytest.mark.parametrize("autoscaled", ["before", "in the same file", "never"])
 async def test_apply_without_replicas_leaves_them_to_an_autoscaler(served, maker, autoscaled):
     namespace = await served.namespace()
-    line, first = f"apply -n {namespace}", web(replicas=2, paused=True)
+    line, first = f"apply -n {namespace}", make_web_deployment(replicas=2, paused=True)
     await (served.bot.applies(first, line=line) if maker == "bot" else run_kubectl(served, "apply", namespace, first))
     if autoscaled == "before":
-        await run_kubectl(served, "apply", namespace, autoscaler())
-    beside = [autoscaler()] if autoscaled == "in the same file" else []
+        await run_kubectl(served, "apply", namespace, make_autoscaler())
+    extra_manifests = [make_autoscaler()] if autoscaled == "in the same file" else []
 
-    answer = await served.bot.applies(web(container(variables="A"), replicas=None, paused=True), *beside, line=line)
+    answer = await served.bot.applies(
+        make_web_deployment(make_container(variables="A"), replicas=None, paused=True), *extra_manifests, line=line
+    )
 
     replicas, says = (1, "from 2 to the default of 1") if autoscaled == "never" else (2, "stay at 2")
     assert says in answer.all_text
@@ -259,12 +285,12 @@ async def test_apply_without_replicas_leaves_them_to_an_autoscaler(served, maker
 @pytest.mark.parametrize(
     ("manifest", "edit", "says"),
     [
-        (settings(A="1"), """patch cm web -p '{"data":{"THEIRS":"x"}}'""", "It differs in: data.THEIRS."),
-        (settings(A="1"), "label cm web team=a", "It differs in: label team."),
-        (settings(A="1"), "annotate cm web team=a", "It differs in: annotation team."),
-        (web(), "set env deploy/web X=1", "It differs in: env X of web."),
-        (web(), "rollout restart deploy/web", "is undone"),
-        (web(), "scale deploy/web --replicas 1", "is undone"),
+        (make_web_config_map(A="1"), """patch cm web -p '{"data":{"THEIRS":"x"}}'""", "It differs in: data.THEIRS."),
+        (make_web_config_map(A="1"), "label cm web team=a", "It differs in: label team."),
+        (make_web_config_map(A="1"), "annotate cm web team=a", "It differs in: annotation team."),
+        (make_web_deployment(), "set env deploy/web X=1", "It differs in: env X of web."),
+        (make_web_deployment(), "rollout restart deploy/web", "is undone"),
+        (make_web_deployment(), "scale deploy/web --replicas 1", "is undone"),
     ],
 )
 async def test_apply_undo_deletes_only_an_object_to_which_nothing_was_added(served, manifest, edit, says):
@@ -276,5 +302,7 @@ async def test_apply_undo_deletes_only_an_object_to_which_nothing_was_added(serv
     answer = await served.bot.says(f"{undo} --delete")
 
     assert says in answer.text
-    names = [found["metadata"]["name"] for found in await served.api.list(RESOURCES[manifest["kind"]], namespace)]
+    names = [
+        live_object["metadata"]["name"] for live_object in await served.api.list(RESOURCES[manifest["kind"]], namespace)
+    ]
     assert ("web" in names) is (says != "is undone")

@@ -12,7 +12,7 @@ pytestmark = [needs_kubectl, pytest.mark.asyncio(loop_scope="session")]
 recent_kubectl = require_version(KUBECTL, "1.34", "A comparison with the autoscaler that kubectl creates")
 
 
-def of_kind(kind):
+def build_cases(kind):
     target, web = f"{kind}/web", (make_workload(kind),)
     return [
         OracleCase(f"{kind}: bounds alone", web, f"autoscale {target} --max 5", f"autoscale {target} --max=5"),
@@ -27,7 +27,7 @@ def of_kind(kind):
 
 
 CASES = [
-    *(pytest.param(case, marks=recent_kubectl) for kind in ("deploy", "sts") for case in of_kind(kind)),
+    *(pytest.param(case, marks=recent_kubectl) for kind in ("deploy", "sts") for case in build_cases(kind)),
     OracleCase("a DaemonSet has no replicas", (make_workload("ds"),), "autoscale ds/web --max 2", "autoscale ds/web --max=2",
          refused=True),
     OracleCase("without a maximum", (make_workload("deploy"),), "autoscale web --min 2", "autoscale deploy/web --min=2",

@@ -18,20 +18,20 @@ MODES = {
 }
 
 
-def patch(**data):
+def format_patch_command(**data):
     return f"patch configmap modes --type=merge -p '{json.dumps({'data': data})}'"
 
 
-def of_kind(kind):
+def build_cases(kind):
     web = make_workload(kind, {**make_container(), "envFrom": [{"configMapRef": {"name": "modes"}}]})
     there, restart = (MODES, web), f"rollout restart {kind}/web"
     loud = FILE.replace("quiet", "loud")
     return [
-        OracleCase(f"{kind}: a key", there, "config set web MODE=loud", (patch(MODE="loud"), restart)),
+        OracleCase(f"{kind}: a key", there, "config set web MODE=loud", (format_patch_command(MODE="loud"), restart)),
         OracleCase(f"{kind}: a property of a file", there, "config set web mode=loud",
-             (patch(**{"app.properties": loud}), restart)),
-        OracleCase(f"{kind}: no restart", there, "config set modes MODE=loud --no-restart", patch(MODE="loud")),
-        OracleCase(f"{kind}: a key that goes", there, "config unset web MODE", (patch(MODE=None), restart)),
+             (format_patch_command(**{"app.properties": loud}), restart)),
+        OracleCase(f"{kind}: no restart", there, "config set modes MODE=loud --no-restart", format_patch_command(MODE="loud")),
+        OracleCase(f"{kind}: a key that goes", there, "config unset web MODE", (format_patch_command(MODE=None), restart)),
     ]  # fmt: skip
 
 
@@ -44,7 +44,7 @@ COPY = OracleCase(
 
 
 @pytest.mark.parametrize(
-    "case", [COPY, *(case for kind in KINDS for case in of_kind(kind))], ids=lambda case: case.title
+    "case", [COPY, *(case for kind in KINDS for case in build_cases(kind))], ids=lambda case: case.title
 )
 async def test_the_bot_leaves_what_kubectl_leaves(twins, case) -> None:
     await compare(twins, case)

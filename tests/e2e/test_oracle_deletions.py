@@ -28,10 +28,10 @@ async def list_names(served, resource, namespace):
 
 
 async def wait_for_names(served, resource, namespace, names):
-    async def listed():
+    async def has_expected_names():
         return await list_names(served, resource, namespace) == names
 
-    await eventually(listed, within=60)
+    await eventually(has_expected_names, within=60)
 
 
 async def wait_for_phases(served, namespace, phases):
@@ -42,10 +42,10 @@ async def wait_for_phases(served, namespace, phases):
 
 
 async def wait_for_text(answer, words):
-    async def said():
+    async def has_expected_words():
         return words in answer.text
 
-    await eventually(said, within=60)
+    await eventually(has_expected_words, within=60)
 
 
 async def create_database(served, when_deleted, reclaim="Delete"):
@@ -81,15 +81,15 @@ async def create_job(served, image, **spec):
     ("reclaim", "data"), [("Delete", "The data on the volumes is deleted too."), ("Retain", "The data stays")]
 )
 async def test_a_statefulset_that_takes_its_claims_names_them_and_asks_without_any_gate(served, reclaim, data):
-    ours, theirs = [await create_database(served, "Delete", reclaim) for _ in range(2)]
+    bot_namespace, kubectl_namespace = [await create_database(served, "Delete", reclaim) for _ in range(2)]
 
-    asked = await served.bot.says(f"delete sts db -n {ours}")
+    asked = await served.bot.says(f"delete sts db -n {bot_namespace}")
 
     assert f"Its volume claims are deleted with it: data-db-0, data-db-1. {data}" in asked.text
-    assert await list_names(served, "statefulsets.apps", ours) == ["db"]
+    assert await list_names(served, "statefulsets.apps", bot_namespace) == ["db"]
     assert (await served.bot.clicks("Confirm")).reply.headline == "statefulset/db is deleted."
-    await served.kubectl.run(f"delete sts db -n {theirs}")
-    for namespace in (ours, theirs):
+    await served.kubectl.run(f"delete sts db -n {kubectl_namespace}")
+    for namespace in (bot_namespace, kubectl_namespace):
         await wait_for_names(served, CLAIMS, namespace, [])
 
 

@@ -24,12 +24,12 @@ MIGRATE = make_container("web:v1", "migrate")
 TO_V2 = {"spec": {"template": {"spec": {"containers": [make_container("web:v2")]}}}}
 
 
-def everywhere() -> list[OracleCase]:
+def build_common_cases() -> list[OracleCase]:
     """The cases that all three kinds know."""
-    return [case for kind in KINDS for case in of_kind(kind)]
+    return [case for kind in KINDS for case in build_cases(kind)]
 
 
-def of_kind(kind: str) -> list[OracleCase]:
+def build_cases(kind: str) -> list[OracleCase]:
     target = f"{kind}/web"
     return [
         OracleCase(f"{kind}: a tag goes to the only container", (make_workload(kind),), f"deploy {target} v2",
@@ -52,7 +52,7 @@ def of_kind(kind: str) -> list[OracleCase]:
         OracleCase(f"{kind}: a second image that cannot be pulled follows the first", (make_workload(kind),),
              f"deploy {target} v-bad-2", f"set image {target} web=web:v-bad-2", make_version_steps(kind, "v-bad")),
         OracleCase(f"{kind}: a reason is kept as the revision's change cause", (make_workload(kind),),
-             f"deploy {target} v2 --reason 'Fix the cart'", caused(kind, target)),
+             f"deploy {target} v2 --reason 'Fix the cart'", build_change_cause_commands(kind, target)),
         OracleCase(f"{kind}: a history limit drops the oldest revision", (make_workload(kind, revisionHistoryLimit=1),),
              f"deploy {target} v4", f"set image {target} web=web:v4", make_version_steps(kind, "v2", "v3")),
         OracleCase(f"{kind}: a version right behind another that is not done wins", (make_workload(kind),),
@@ -60,19 +60,19 @@ def of_kind(kind: str) -> list[OracleCase]:
     ]  # fmt: skip
 
 
-def caused(kind: str, target: str) -> tuple[str, ...]:
+def build_change_cause_commands(kind: str, target: str) -> tuple[str, ...]:
     """The others' cause goes to the next revision only; a Deployment's counts as a change, so it is said with it."""
     if kind == "deploy":
         return (f"patch {target} -p '{json.dumps({'metadata': {'annotations': {CAUSE: 'Fix the cart'}}} | TO_V2)}'",)
     return f"annotate {target} {CAUSE}='Fix the cart'", f"set image {target} web=web:v2"
 
 
-def part(kind: str, name: str, *containers: dict[str, str]) -> dict[str, object]:
+def make_app_part(kind: str, name: str, *containers: dict[str, str]) -> dict[str, object]:
     return make_workload(kind, *containers, name=name, labels={"app": name, PART: "web"})
 
 
 CASES = [
-    *everywhere(),
+    *build_common_cases(),
     OracleCase("a digest pins the image", (make_workload("deploy"),), f"deploy web {DIGEST}",
          f"set image deploy/web web=web{DIGEST}"),
     OracleCase("a full image may come from another registry", (make_workload("deploy"),),
@@ -101,10 +101,10 @@ CASES = [
     OracleCase("a parallel StatefulSet rolls out", (make_workload("sts", podManagementPolicy="Parallel"),), "deploy sts/web v2",
          "set image sts/web web=web:v2"),
     OracleCase("all workloads of an app with the same image change together",
-         (part("deploy", "web"), part("deploy", "worker"), part("deploy", "cache", make_container("redis:7", "redis"))),
+         (make_app_part("deploy", "web"), make_app_part("deploy", "worker"), make_app_part("deploy", "cache", make_container("redis:7", "redis"))),
          "deploy web v2", "set image deploy/web deploy/worker web=web:v2", bot_says="Left alone"),
     OracleCase("an app of all three kinds changes together",
-         tuple(part(kind, f"web-{kind}") for kind in KINDS), "deploy web v2",
+         tuple(make_app_part(kind, f"web-{kind}") for kind in KINDS), "deploy web v2",
          "set image deploy/web-deploy sts/web-sts ds/web-ds web=web:v2"),
     OracleCase("a workload that is not there is refused", (make_workload("deploy"),), "deploy deploy/wbe v2",
          "set image deploy/wbe web=web:v2", bot_says="There is no `deploy/wbe`", refused=True),

@@ -18,25 +18,25 @@ ON_DELETE = {"type": "OnDelete"}
 EARLIER = "2026-01-01T00:00:00Z"
 
 
-def annotated_template(kind: str, **notes: str) -> PriorStep:
+def make_annotation_step(kind: str, **notes: str) -> PriorStep:
     return make_patch_step(kind, {"spec": {"template": {"metadata": {"annotations": notes}}}})
 
 
-def restarts(kind: str) -> list[OracleCase]:
+def build_restart_cases(kind: str) -> list[OracleCase]:
     target, line, command = f"{kind}/web", f"rollout restart {kind}/web", f"rollout restart {kind}/web"
     return [
         OracleCase(f"{kind}: a restart replaces every pod", (make_workload(kind),), line, command),
         OracleCase(f"{kind}: the short form is the same", (make_workload(kind),), f"restart {target}", command),
         OracleCase(f"{kind}: a restart keeps the template's other annotations", (make_workload(kind),), line, command,
-             (annotated_template(kind, note="kept"),)),
+             (make_annotation_step(kind, note="kept"),)),
         OracleCase(f"{kind}: a later restart replaces the stamp of an earlier one", (make_workload(kind),), line, command,
-             (annotated_template(kind, **{"kubectl.kubernetes.io/restartedAt": EARLIER}),)),
+             (make_annotation_step(kind, **{"kubectl.kubernetes.io/restartedAt": EARLIER}),)),
         OracleCase(f"{kind}: a restart of what cannot start stays stuck", (make_workload(kind),), line, command,
              make_version_steps(kind, "v-bad")),
     ]  # fmt: skip
 
 
-def only_deployments(verb: str, refusal: str) -> list[OracleCase]:
+def build_unsupported_cases(verb: str, refusal: str) -> list[OracleCase]:
     return [
         OracleCase(f"{kind}: {verb} is not supported", (make_workload(kind),), f"rollout {verb} {kind}/web",
              f"rollout {verb} {kind}/web", says=f'"web" {refusal} is not supported', refused=True)
@@ -49,7 +49,7 @@ PAUSED = make_spec_step("deploy", paused=True)
 WEB = (make_workload("deploy"),)
 
 CASES = [
-    *(case for kind in KINDS for case in restarts(kind)),
+    *(case for kind in KINDS for case in build_restart_cases(kind)),
     OracleCase("a paused Deployment is not restarted", WEB, "restart web", "rollout restart deploy/web", (PAUSED,),
          says="can't restart paused deployment (run rollout resume first)", refused=True),
     OracleCase("a Deployment at 0 replicas gets a revision by a restart", (make_workload("deploy", replicas=0),), "restart web",
@@ -72,7 +72,7 @@ CASES = [
          make_version_steps("deploy", "v-bad")),
     OracleCase("a pause of what is paused", WEB, "rollout pause web", "rollout pause deploy/web", (PAUSED,),
          says="is already paused", refused=True),
-    *only_deployments("pause", "pausing"),
+    *build_unsupported_cases("pause", "pausing"),
 
     OracleCase("a resume", WEB, "rollout resume web", "rollout resume deploy/web", (PAUSED,)),
     OracleCase("a resume rolls out what was changed meanwhile", WEB, "rollout resume web", "rollout resume deploy/web",
@@ -83,7 +83,7 @@ CASES = [
          (make_image_step("deploy", "web:v-slow", settles=False), PAUSED)),
     OracleCase("a resume of what is not paused", WEB, "rollout resume web", "rollout resume deploy/web",
          says="is not paused", refused=True),
-    *only_deployments("resume", "resuming"),
+    *build_unsupported_cases("resume", "resuming"),
 ]  # fmt: skip
 
 

@@ -15,12 +15,12 @@ from bot.demo.policy import build_demo_policy
 
 pytestmark = needs_kubectl
 
-OPEN = replace(build_demo_policy(), gates=())
+UNGATED_POLICY = replace(build_demo_policy(), gates=())
 
 
 @pytest.fixture(params=("embedded", pytest.param("real", marks=pytest.mark.real)))
 async def served(request, tmp_path):
-    async with serve_cluster(request.param, tmp_path, OPEN) as made:
+    async with serve_cluster(request.param, tmp_path, UNGATED_POLICY) as made:
         yield made
 
 
@@ -59,10 +59,10 @@ async def test_a_job_whose_pod_a_quota_refuses_names_the_quota_and_completes_wit
     quota = {"metadata": {"name": "none", "namespace": namespace}, "spec": {"hard": {"pods": "0"}}}
     await served.api.create({"apiVersion": "v1", "kind": "ResourceQuota", **quota})
 
-    async def counted():
+    async def is_quota_active():
         return bool(get_path(await served.api.get("resourcequotas", namespace, "none"), "status.hard"))
 
-    await eventually(counted, within=60)
+    await eventually(is_quota_active, within=60)
 
     answer = await served.bot.says(f"job run tidy -n {namespace}")
 
@@ -82,9 +82,9 @@ async def test_a_job_shows_what_its_cronjob_asks_for_and_the_defaults_behind_a_b
     full = await served.bot.clicks("Show defaults")
 
     [diff] = [part for part in answer.reply.parts if isinstance(part, Diff)]
-    shown = {line.strip(" -") for _, line in diff.lines}
+    diff_lines = {line.strip(" -") for _, line in diff.lines}
     asked = {"backoffLimit: 0", "name: x", "image: report:v1", "restartPolicy: Never"}
-    assert shown == {*asked, "spec:", "template:", "containers:"}
+    assert diff_lines == {*asked, "spec:", "template:", "containers:"}
     assert "terminationMessagePath: /dev/termination-log" in full.text
 
 
@@ -93,7 +93,7 @@ async def test_a_job_shows_what_its_cronjob_asks_for_and_the_defaults_behind_a_b
     "kind", ["embedded", pytest.param("real", marks=[pytest.mark.real, pytest.mark.xdist_group(LONE)])]
 )
 async def test_a_drain_evicts_a_pod_that_comes_back_once_as_kubectl_does(kind, pinned, tmp_path):
-    policy = replace(OPEN, clusters=(*OPEN.clusters, ClusterRule(LONE, Environment.DEVELOPMENT)))
+    policy = replace(UNGATED_POLICY, clusters=(*UNGATED_POLICY.clusters, ClusterRule(LONE, Environment.DEVELOPMENT)))
     async with serve_cluster(kind, tmp_path, policy, LONE) as served:
         namespace, node, sticky = await served.namespace(), f"{served.cluster}-worker-1", make_deployment("sticky", 1)
         sticky["metadata"]["namespace"] = namespace

@@ -8,7 +8,7 @@ from rigs.oracle.manifests import make_autoscaler, make_spec_step, make_version_
 pytestmark = [needs_kubectl, pytest.mark.asyncio(loop_scope="session")]
 
 
-def of_kind(kind: str) -> list[OracleCase]:
+def build_cases(kind: str) -> list[OracleCase]:
     target, web = f"{kind}/web", (make_workload(kind),)
     return [
         OracleCase(f"{kind}: more replicas", web, f"scale {target} 5", f"scale {target} --replicas=5"),
@@ -42,8 +42,8 @@ def of_kind(kind: str) -> list[OracleCase]:
 
 
 CASES = [
-    *of_kind("deploy"),
-    *of_kind("sts"),
+    *build_cases("deploy"),
+    *build_cases("sts"),
     OracleCase("a paused Deployment is scaled all the same", (make_workload("deploy"),), "scale web 5",
          "scale deploy/web --replicas=5", (make_spec_step("deploy", paused=True),)),
     OracleCase("a paused Deployment with a waiting change scales what runs", (make_workload("deploy"),), "scale web 5",

@@ -26,7 +26,7 @@ NOTHING = {
 }
 
 
-def of_kind(kind: str) -> list[OracleCase]:
+def build_cases(kind: str) -> list[OracleCase]:
     target, web = f"{kind}/web", (make_workload(kind),)
     undo, undo_to = f"rollout undo {target}", f"rollout undo {target} --to-revision="
     return [
@@ -43,14 +43,14 @@ def of_kind(kind: str) -> list[OracleCase]:
              bot_says="skipped rollback (current template already matches revision 2)", skipped=True),
         OracleCase(f"{kind}: a second time, which takes the first back", web, undo, undo, make_version_steps(kind, "v2", "v1")),
         OracleCase(f"{kind}: after a change of what is no part of a revision, which stays", web, undo, undo,
-             (*make_version_steps(kind, "v2"), unrelated(kind))),
+             (*make_version_steps(kind, "v2"), make_unrelated_step(kind))),
         OracleCase(f"{kind}: with two containers, both at once", (make_workload(kind, make_container(), PROXY),), undo, undo,
-             (both(kind, "web:v2", "nginx:1.28.0"),)),
+             (make_two_images_step(kind, "web:v2", "nginx:1.28.0"),)),
         OracleCase(f"{kind}: with two containers that were changed one after the other",
              (make_workload(kind, make_container(), PROXY),), undo, undo,
              (*make_version_steps(kind, "v2"), make_image_step(kind, "nginx:1.28.0", inside="proxy"))),
         OracleCase(f"{kind}: of a container that was added", web, undo, undo, (make_image_step(kind, "nginx:1.28.0", inside="proxy"),)),
-        OracleCase(f"{kind}: of environment and resources", web, undo, undo, (configured(kind),)),
+        OracleCase(f"{kind}: of environment and resources", web, undo, undo, (make_configure_step(kind),)),
         OracleCase(f"{kind}: with change causes", web, undo, undo,
              (make_annotation_step(kind, {CAUSE: "first"}), *make_version_steps(kind, "v2"), make_annotation_step(kind, {CAUSE: "second"}),
               *make_version_steps(kind, "v3"))),
@@ -64,15 +64,15 @@ def of_kind(kind: str) -> list[OracleCase]:
              make_version_steps(kind, "v-bad", "v-bad-2"), bot_says="image cannot be pulled" if kind != "sts" else ""),
         OracleCase(f"{kind}: right after a change, before it has rolled out", web, undo, undo,
              (*make_version_steps(kind, "v2"), make_image_step(kind, "web:v-slow", settles=False))),
-        OracleCase(f"{kind}: of a restart", web, undo, undo, (restarted(kind),)),
+        OracleCase(f"{kind}: of a restart", web, undo, undo, (make_restart_step(kind),)),
         OracleCase(f"{kind}: with the text of an apply, which stays", (make_workload(kind, annotations={LAST_APPLIED: "{}"}),),
              undo, undo, make_version_steps(kind, "v2"), bot_says="the next apply may revert this"),
-        OracleCase(f"{kind}: beside another workload of overlapping labels", (*web, neighbour(kind)), undo, undo,
+        OracleCase(f"{kind}: beside another workload of overlapping labels", (*web, make_overlapping_workload(kind)), undo, undo,
              (*make_version_steps(kind, "v2"), *make_version_steps(kind, "v7", "v8", name="neighbour"))),
     ]  # fmt: skip
 
 
-def unrelated(kind: str) -> PriorStep:
+def make_unrelated_step(kind: str) -> PriorStep:
     """A change that is no part of any revision."""
     return (
         make_spec_step(kind, replicas=2)
@@ -81,34 +81,34 @@ def unrelated(kind: str) -> PriorStep:
     )
 
 
-def of_template(kind: str, *containers: dict[str, object]) -> PriorStep:
+def make_template_step(kind: str, *containers: dict[str, object]) -> PriorStep:
     return make_patch_step(kind, {"spec": {"template": {"spec": {"containers": list(containers)}}}})
 
 
-def both(kind: str, web: str, proxy: str) -> PriorStep:
-    return of_template(kind, make_container(web), make_container(proxy, "proxy"))
+def make_two_images_step(kind: str, web: str, proxy: str) -> PriorStep:
+    return make_template_step(kind, make_container(web), make_container(proxy, "proxy"))
 
 
-def configured(kind: str) -> PriorStep:
+def make_configure_step(kind: str) -> PriorStep:
     environment = [{"name": "MODE", "value": "new"}]
-    return of_template(
+    return make_template_step(
         kind, {"name": "web", "env": environment, "resources": {"requests": {"cpu": "0.1", "memory": "64Mi"}}}
     )
 
 
-def restarted(kind: str) -> PriorStep:
+def make_restart_step(kind: str) -> PriorStep:
     notes = {"kubectl.kubernetes.io/restartedAt": "2026-01-01T00:00:00Z"}
     return make_patch_step(kind, {"spec": {"template": {"metadata": {"annotations": notes}}}})
 
 
-def neighbour(kind: str) -> dict[str, object]:
+def make_overlapping_workload(kind: str) -> dict[str, object]:
     """A workload whose pods the selector of `web` matches too."""
     labels = {"app": "web", "tier": "other"}
     template = {"metadata": {"labels": labels}, "spec": {"containers": [make_container()]}}
     return make_workload(kind, name="neighbour", selector={"matchLabels": labels}, template=template)
 
 
-def two_bad_ones(kind: str, **spec: str) -> OracleCase:
+def build_two_failures_case(kind: str, **spec: str) -> OracleCase:
     """`undo` lands on v1, the last that was good, and says what it skips."""
     target = f"{kind}/web"
     how = f", {', '.join(spec.values())}" if spec else ""
@@ -129,7 +129,7 @@ WEB = (make_workload("deploy"),)
 UNDO = ("rollout undo web", "rollout undo deploy/web")
 
 CASES = [
-    *(case for kind in KINDS for case in of_kind(kind)),
+    *(case for kind in KINDS for case in build_cases(kind)),
     OracleCase("a paused Deployment is not undone", WEB, *UNDO, (*make_version_steps("deploy", "v2"), make_spec_step("deploy", paused=True)),
          says="you cannot rollback a paused deployment; resume it first with", refused=True),
     OracleCase("a Deployment that keeps no history has nothing to go back to", (make_workload("deploy", revisionHistoryLimit=0),),
@@ -161,8 +161,8 @@ CASES = [
     OracleCase("a StatefulSet in order does not: its broken pod stands in the way", (make_workload("sts"),),
          "rollout undo sts/web", "rollout undo sts/web", make_version_steps("sts", "v-bad"),
          bot_says="it comes back with the new version."),
-    *(two_bad_ones(kind) for kind in KINDS),
-    two_bad_ones("sts", podManagementPolicy="Parallel"),
+    *(build_two_failures_case(kind) for kind in KINDS),
+    build_two_failures_case("sts", podManagementPolicy="Parallel"),
 ]  # fmt: skip
 
 

@@ -11,7 +11,7 @@ from bot.demo.clusters import ADMIN
 
 @pytest.mark.parametrize("line", ["why web", "changes web"])
 async def test_upgrade_is_described_by_the_fields_it_changed(line):
-    async with run_small_world() as world, run_whole_bot(world) as whole:
+    async with run_small_world() as world, run_whole_bot(world) as whole_bot:
         dev, web = world.clusters["dev"], make_deployment("web", 1)
         containers = web["spec"]["template"]["spec"]["containers"]
         containers.append({"name": "proxy", "image": "proxy:v1"})
@@ -23,7 +23,7 @@ async def test_upgrade_is_described_by_the_fields_it_changed(line):
             await api.ask("PUT", f"{path}/web?fieldManager=helm", web)
             await eventually(lambda: len(dev.store.list("replicasets.apps")) == 2)
 
-        answer = await whole.bot.says(line)
+        answer = await whole_bot.bot.says(line)
 
     assert "changed image of web (revision 2)" in answer.text
     assert "image of proxy" not in answer.text

@@ -38,15 +38,18 @@ async def chat(request: pytest.FixtureRequest, tmp_path: Path) -> AsyncIterator[
         return
     async with open_real_cluster(DEV, tmp_path) as dev, open_real_cluster(PROD, tmp_path) as prod:
         for cluster in (dev, prod):
-            await cluster.seed_myapp(anew=True)
+            await cluster.seed_myapp(recreate=True)
         yield lambda policy: run_real_bot((dev, prod), tmp_path, policy=policy)
 
 
-def commands_of(role: str, *commands: str) -> Policy:
+def make_policy_with_commands(role: str, *commands: str) -> Policy:
     """The demo's policy with other commands for one role; the clusters do not hear of it."""
     base = build_demo_policy()
     return replace(
-        base, roles=tuple(replace(one, commands=commands) if one.name == role else one for one in base.roles)
+        base,
+        roles=tuple(
+            replace(base_role, commands=commands) if base_role.name == role else base_role for base_role in base.roles
+        ),
     )
 
 
@@ -70,7 +73,7 @@ async def test_policy_refuses_eve_with_the_reason_and_allows_alice_in_dev(chat: 
 
 @pytest.mark.forbidden("patch deployments")
 async def test_refusal_names_the_cluster_when_only_the_cluster_forbids(chat: Chat) -> None:
-    async with chat(commands_of("viewer", "*")) as bot:
+    async with chat(make_policy_with_commands("viewer", "*")) as bot:
         asked = await bot.says("can deploy", by="carol")
         tried = await bot.says("deploy myapp v2", by="carol")
         await assert_still_v1(bot)
@@ -82,7 +85,7 @@ async def test_refusal_names_the_cluster_when_only_the_cluster_forbids(chat: Cha
 
 
 async def test_refusal_names_the_policy_when_only_the_policy_forbids(chat: Chat) -> None:
-    async with chat(commands_of("deployer")) as bot:
+    async with chat(make_policy_with_commands("deployer")) as bot:
         asked = await bot.says("can deploy", by="alice")
         tried = await bot.says("deploy myapp v2", by="alice")
         await assert_still_v1(bot)

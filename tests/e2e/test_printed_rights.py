@@ -27,7 +27,7 @@ REGISTRY = CommandRegistry.of(commands)
 ROLES = "clusterroles.rbac.authorization.k8s.io"
 
 
-def take_get_of_workloads(world: DemoClusters) -> None:
+def revoke_get_on_workloads(world: DemoClusters) -> None:
     """Leave the observer as an earlier version printed it."""
     store = world.clusters["dev"].store
     role = store.get(ROLES, "", "steersman:observer")
@@ -35,10 +35,10 @@ def take_get_of_workloads(world: DemoClusters) -> None:
     store.update(ROLES, {**role, "rules": rules})
 
 
-async def alert_on_crash(world: DemoClusters, seen: WatchedCluster, *, declared: bool) -> None:
-    route = AlertRoute("r1", Place("dev", "shop"), ALICE, seen.clock.now(), "ops", declared=declared)
-    await seen.store.alerts.apply(build_put_write(route), "subscribe")
-    await seen.observe()
+async def alert_on_crash(world: DemoClusters, watched_cluster: WatchedCluster, *, declared: bool) -> None:
+    route = AlertRoute("r1", Place("dev", "shop"), ALICE, watched_cluster.clock.now(), "ops", declared=declared)
+    await watched_cluster.store.alerts.apply(build_put_write(route), "subscribe")
+    await watched_cluster.observe()
     store, app = world.clusters["dev"].store, make_deployment("web", 1)
     app["spec"]["template"]["spec"]["containers"][0]["image"] = "web:v-crash"
     admission.create(store, "deployments.apps", app)
@@ -48,39 +48,41 @@ async def alert_on_crash(world: DemoClusters, seen: WatchedCluster, *, declared:
         return any(state["restartCount"] >= 3 and "waiting" in state["state"] for state in states)
 
     await eventually(has_crashed)
-    await seen.observe(timedelta(minutes=3))
+    await watched_cluster.observe(timedelta(minutes=3))
 
 
 @pytest.mark.parametrize("declared", [True, False], ids=["observer", "person"])
 async def test_a_crash_alert_has_its_cause_and_logs(tmp_path: Path, declared: bool) -> None:
-    async with run_small_world() as world, watch_world(world, tmp_path) as seen:
+    async with run_small_world() as world, watch_world(world, tmp_path) as watched_cluster:
         role = Role("oncall", ("digest", "alerts here"), reads=False)
         grant = Grant(("alice",), "oncall", namespaces=("shop",))
-        seen.people.set_policy(replace(seen.people.policy, roles=(role,), grants=(grant,)))
-        grant_policy_rights(world, seen.people.policy, REGISTRY)
+        watched_cluster.people.set_policy(replace(watched_cluster.people.policy, roles=(role,), grants=(grant,)))
+        grant_policy_rights(world, watched_cluster.people.policy, REGISTRY)
 
-        await alert_on_crash(world, seen, declared=declared)
+        await alert_on_crash(world, watched_cluster, declared=declared)
 
-        assert "its last exit code is 1." in seen.thread("details")
-        assert "Connection refused" in seen.thread("details")
+        assert "its last exit code is 1." in watched_cluster.thread("details")
+        assert "Connection refused" in watched_cluster.thread("details")
 
 
 @pytest.mark.forbidden("get deployments")
 async def test_a_crash_alert_still_comes_with_the_earlier_rights(tmp_path: Path) -> None:
-    async with run_small_world() as world, watch_world(world, tmp_path) as seen:
-        take_get_of_workloads(world)
+    async with run_small_world() as world, watch_world(world, tmp_path) as watched_cluster:
+        revoke_get_on_workloads(world)
 
-        await alert_on_crash(world, seen, declared=True)
+        await alert_on_crash(world, watched_cluster, declared=True)
 
-        assert "deploy/web: container crashes." in seen.texts()[0]
-        assert "Events" in seen.thread("details")
+        assert "deploy/web: container crashes." in watched_cluster.texts()[0]
+        assert "Events" in watched_cluster.thread("details")
 
 
 async def test_the_doctor_misses_what_the_observer_needs_for_a_cause(tmp_path: Path) -> None:
-    async with run_small_world() as world, watch_world(world, tmp_path) as seen:
-        take_get_of_workloads(world)
+    async with run_small_world() as world, watch_world(world, tmp_path) as watched_cluster:
+        revoke_get_on_workloads(world)
 
-        gaps = await find_gaps(seen.observer.clusters, "dev", build_manifests(build_demo_policy(), REGISTRY, "dev"))
+        gaps = await find_gaps(
+            watched_cluster.observer.clusters, "dev", build_manifests(build_demo_policy(), REGISTRY, "dev")
+        )
 
     rights = tuple((Right("get", "apps", kind), "") for kind in ("daemonsets", "deployments", "statefulsets"))
     assert gaps == (Gap("observer", "", rights),)
@@ -89,20 +91,20 @@ async def test_the_doctor_misses_what_the_observer_needs_for_a_cause(tmp_path: P
 @pytest.mark.forbidden("list clusterroles", "list clusterrolebindings")
 async def test_a_role_of_one_namespace_reads_all_but_the_clusters_own_roles() -> None:
     policy = replace(build_demo_policy(), grants=(Grant(("alice",), "viewer", namespaces=("shop",)),))
-    async with run_small_world("web") as world, run_whole_bot(world, policy=policy) as whole:
+    async with run_small_world("web") as world, run_whole_bot(world, policy=policy) as whole_bot:
         grant_policy_rights(world, policy, REGISTRY)
 
         for line in ("digest", "app web", "show web", "changes", "pods", "events", "top", "versions", "check"):
-            assert "refused" not in (await whole.bot.says(line)).text, line
+            assert "refused" not in (await whole_bot.bot.says(line)).text, line
 
 
 async def test_a_role_of_one_change_may_read_what_its_gates_and_locks_need() -> None:
     grant = Grant(("alice",), "scaler", namespaces=("shop",))
     policy = replace(build_demo_policy(), roles=(Role("scaler", ("scale",), reads=False),), grants=(grant,), gates=())
-    async with run_small_world("web") as world, run_whole_bot(world, policy=policy) as whole:
+    async with run_small_world("web") as world, run_whole_bot(world, policy=policy) as whole_bot:
         grant_policy_rights(world, policy, REGISTRY)
 
-        assert "web has 2 replicas" in (await whole.bot.says("scale web 2")).text
+        assert "web has 2 replicas" in (await whole_bot.bot.says("scale web 2")).text
 
 
 def test_a_403_is_unexpected_unless_the_test_names_its_right() -> None:

@@ -33,7 +33,7 @@ async def world() -> AsyncIterator[DemoClusters]:
 
 
 @pytest.fixture
-async def weather(world: DemoClusters, tmp_path: Path) -> AsyncIterator[dict[str, FaultyProxy]]:
+async def proxies(world: DemoClusters, tmp_path: Path) -> AsyncIterator[dict[str, FaultyProxy]]:
     """What stands between the bot and each cluster."""
     async with AsyncExitStack() as stack:
         skies = {
@@ -50,7 +50,7 @@ async def weather(world: DemoClusters, tmp_path: Path) -> AsyncIterator[dict[str
 async def test_the_probe_and_the_log_tell_what_does_not_work(
     slack: SlackRig,
     world: DemoClusters,
-    weather: dict[str, FaultyProxy],
+    proxies: dict[str, FaultyProxy],
     tmp_path: Path,
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -71,11 +71,11 @@ async def test_the_probe_and_the_log_tell_what_does_not_work(
                         await asyncio.sleep(0.1)
 
             await until(200, "ready")
-            await weather["prod"].down()
+            await proxies["prod"].down()
             await until(200, "ready, but not reachable: prod")
-            await weather["dev"].down()
+            await proxies["dev"].down()
             await until(503, "not ready: clusters")
-            for sky in weather.values():
+            for sky in proxies.values():
                 await sky.up()
             await until(200, "ready")
             with monkeypatch.context() as full:
@@ -83,10 +83,10 @@ async def test_the_probe_and_the_log_tell_what_does_not_work(
                 await until(503, "not ready: database")
             await until(200, "ready")
 
-    told = [(line["event"], line["what"]) for line in log if line["event"] in ("does not work", "works again")]
-    assert told[0] == ("does not work", "prod")
-    assert told[-2:] == [("does not work", "the database"), ("works again", "the database")]
-    assert len(told) == 6, told
+    log_events = [(line["event"], line["what"]) for line in log if line["event"] in ("does not work", "works again")]
+    assert log_events[0] == ("does not work", "prod")
+    assert log_events[-2:] == [("does not work", "the database"), ("works again", "the database")]
+    assert len(log_events) == 6, log_events
     assert any("MB left on its disk" in line.get("why", "") for line in log)
 
 
@@ -114,10 +114,10 @@ async def test_the_metrics_count_what_has_ended_and_what_waits(
         await slack.until(lambda: slack.record.find("v2 rolled out", SHOP.id))
         await slack.users.mention("deploy myapp v2 to prod", ALICE.id, SHOP.id)
         async with asyncio.timeout(30):
-            figures = ""
-            while "steersman_waiting_approvals 1.0" not in figures:
+            metrics_text = ""
+            while "steersman_waiting_approvals 1.0" not in metrics_text:
                 async with session.get("/metrics") as answer:
-                    figures = await answer.text()
+                    metrics_text = await answer.text()
                 await asyncio.sleep(0.1)
 
     for line in (
@@ -128,8 +128,8 @@ async def test_the_metrics_count_what_has_ended_and_what_waits(
         'steersman_digests_total{result="failed"} 0.0',
         'steersman_alerts_total{result="failed"} 0.0',
     ):
-        assert line in figures
-    assert 'steersman_build_info{version="' in figures
+        assert line in metrics_text
+    assert 'steersman_build_info{version="' in metrics_text
 
 
 async def test_a_log_of_json_is_json_on_every_line_and_has_no_secret_and_nothing_that_was_typed(
@@ -146,14 +146,14 @@ async def test_a_log_of_json_is_json_on_every_line_and_has_no_secret_and_nothing
         await slack.until(lambda: slack.record.find("v2 rolled out", SHOP.id))
         process.send_signal(signal.SIGTERM)
         async with asyncio.timeout(30):
-            _, told = await process.communicate()
+            _, stderr = await process.communicate()
     finally:
         if process.returncode is None:
             process.kill()
             await process.wait()
 
-    lines = [json.loads(line) for line in told.decode().splitlines()]
+    lines = [json.loads(line) for line in stderr.decode().splitlines()]
     ended = [line for line in lines if line["event"] == "action"]
     assert [(line["command"], line["result"], line["place"]) for line in ended] == [("deploy", "done", "dev/shop")]
-    for hidden in ("zebrafish", BOT_TOKEN, APP_TOKEN, "response", "Traceback"):
-        assert hidden not in told.decode()
+    for forbidden_text in ("zebrafish", BOT_TOKEN, APP_TOKEN, "response", "Traceback"):
+        assert forbidden_text not in stderr.decode()

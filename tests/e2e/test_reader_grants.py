@@ -11,8 +11,8 @@ from pathlib import Path
 
 import pytest
 from rigs.bots.chat import Bot
+from rigs.bots.pipelines import open_pipeline
 from rigs.bots.whole_bot import make_config_map, make_deployment, run_small_world
-from rigs.pipelines import open_pipeline
 from rigs.samples.incidents import make_alert_state, make_incident
 
 import commands
@@ -54,14 +54,14 @@ POLICY = replace(
 @query("dump", needs=(list_("namespaces"),), examples=("dump",))
 async def dump(ctx: Context, args: WidePlaceArgs) -> Reply:
     """A new command whose author thinks of no filter."""
-    found = [await ctx.ledger.list_records(), await ctx.ledger.list_pending(50), await ctx.ledger.list_unreviewed(50)]
-    found += [await ctx.holds.list_active(), await ctx.subscriptions.list_active(), await ctx.alerts.list_settings()]
+    results = [await ctx.ledger.list_records(), await ctx.ledger.list_pending(50), await ctx.ledger.list_unreviewed(50)]
+    results += [await ctx.holds.list_active(), await ctx.subscriptions.list_active(), await ctx.alerts.list_settings()]
     for cluster in ("dev", "prod"):
-        found += [
+        results += [
             await ctx.alerts.get_state(cluster),
             await ctx.samples.list_hours(cluster, ctx.now - timedelta(days=2)),
         ]
-    return Reply(repr(found), Tone.GOOD)
+    return Reply(repr(results), Tone.GOOD)
 
 
 @dataclass
@@ -123,16 +123,19 @@ async def plant_canaries(team: Team) -> None:
         await team.store.ledger.append_record(
             AuditRecord(now, "DENIED", "", Actor("eve", "eve"), "", "get canary", place, "canary")
         )
-    ours, theirs = AlertSubject(Place("dev", "shop"), "deploy/myapp"), AlertSubject(OTHER, "deploy/canary-app")
+    own_subject, other_subject = (
+        AlertSubject(Place("dev", "shop"), "deploy/myapp"),
+        AlertSubject(OTHER, "deploy/canary-app"),
+    )
     incidents = (
-        make_incident("aaaaaa", theirs.label, OTHER),
-        make_incident("bbbbbb", "registry/canary.example", Place("dev", ""), affects=(theirs,)),
-        make_incident("cccccc", "node/worker-1", Place("dev", ""), affects=(theirs, ours)),
+        make_incident("aaaaaa", other_subject.label, OTHER),
+        make_incident("bbbbbb", "registry/canary.example", Place("dev", ""), affects=(other_subject,)),
+        make_incident("cccccc", "node/worker-1", Place("dev", ""), affects=(other_subject, own_subject)),
     )
     await team.store.alerts.save_state(make_alert_state(*incidents), ())
-    problem = SampledProblem(OTHER.namespace, theirs.label, "crash-loop", "canary", 3, now, now)
+    problem = SampledProblem(OTHER.namespace, other_subject.label, "crash-loop", "canary", 3, now, now)
     counts = Counts(5, 1, 9)
-    workloads = {f"{OTHER.namespace}/{theirs.label}": counts}
+    workloads = {f"{OTHER.namespace}/{other_subject.label}": counts}
     hour = SampledHour(
         "dev", floor_to_hour(now), now, 1, {OTHER.namespace: counts}, workloads, (problem,), {"canary": 1}
     )
@@ -173,11 +176,11 @@ async def test_answers_about_a_whole_cluster_name_the_readable_namespaces_and_ar
     with_argument = {"get": "get deploy", "who-can": "who-can deploy"}
 
     for line in (f"{with_argument.get(command.name, command.name)} -A" for command in wide):
-        part, whole = await team.bot.says(line), await team.bot.says(line, by="bob")
+        part, full_answer = await team.bot.says(line), await team.bot.says(line, by="bob")
 
         assert "Of the namespaces of dev, your roles cover only shop." in part.text, line
         assert part.reply.tone is not Tone.GOOD, line
-        assert "your roles cover" not in whole.text, line
+        assert "your roles cover" not in full_answer.text, line
     assert "Your roles cover only some namespaces of dev." in (await team.bot.says("versions")).text
     assert (await team.bot.says("locks")).reply.tone is Tone.GOOD
 

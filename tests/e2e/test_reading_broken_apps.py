@@ -24,7 +24,7 @@ async def test_a_broken_rollout_shows_everywhere(bot: Bot) -> None:
     assert "by @alice: Deploy myapp v-bad" in (await bot.says("myapp")).text
     assert "has not started" in (await bot.says("logs myapp")).text
     assert "Failed to pull image" in (await bot.says("events myapp --warnings")).text
-    assert {row[2] for row in _rows((await bot.says("images myapp")).reply)} == {"myapp:v-bad", "myapp:v1"}
+    assert {row[2] for row in _get_rows((await bot.says("images myapp")).reply)} == {"myapp:v-bad", "myapp:v1"}
     assert "shop/myapp  v-bad (rolling out)  v1" in (await bot.says("versions")).text
 
 
@@ -39,5 +39,5 @@ async def test_a_crashing_container_shows_its_last_run(bot: Bot) -> None:
     assert "Application failed to start" in previous.text
 
 
-def _rows(reply: Reply) -> tuple[tuple[str, ...], ...]:
+def _get_rows(reply: Reply) -> tuple[tuple[str, ...], ...]:
     return next(part for part in reply.parts if isinstance(part, Table)).rows

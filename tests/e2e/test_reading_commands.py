@@ -37,14 +37,14 @@ async def bot(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathF
 async def test_each_part_is_listed_and_described(bot: Bot, part: str) -> None:
     kind, _, name = part.partition("/")
 
-    listed, answer, described = (
+    list_answer, answer, described = (
         await bot.says(f"get {kind}"),
         await bot.says(f"get {kind} {name}"),
         await bot.says(f"show {part}"),
     )
 
-    assert any(name in row for row in _rows(listed.reply))
-    assert [row[0] for row in _rows(answer.reply)] == [name]
+    assert any(name in row for row in _get_rows(list_answer.reply))
+    assert [row[0] for row in _get_rows(answer.reply)] == [name]
     assert re.search(rf" {name}, [0-9]+ \w+ old\.", described.reply.headline)
     assert described.reply.parts
 
@@ -90,7 +90,7 @@ async def test_answer_contains_the_requested_facts(bot: Bot, line: str, told: li
 
 
 @pytest_asyncio.fixture(scope="module", loop_scope="module")
-async def old() -> AsyncIterator[Bot]:
+async def bot_with_history() -> AsyncIterator[Bot]:
     """A world with a past: a real control plane began a moment ago."""
     async with open_demo_pipeline(Settings.model_construct(), FAST) as (pipeline, _):
         yield Bot(pipeline)
@@ -106,8 +106,8 @@ async def old() -> AsyncIterator[Bot]:
         ("show node dev-worker-1", r"cpu  4  3920m"),
     ],
 )
-async def test_old_objects_are_shown_with_their_age(old: Bot, line: str, told: str) -> None:
-    assert re.search(told, (await old.says(line)).text)
+async def test_old_objects_are_shown_with_their_age(bot_with_history: Bot, line: str, told: str) -> None:
+    assert re.search(told, (await bot_with_history.says(line)).text)
 
 
 @pytest.mark.parametrize(
@@ -145,5 +145,5 @@ async def test_secrets_are_shown_only_to_permitted_readers(bot: Bot) -> None:
     assert "alice may not get secrets" in answer.reply.headline
 
 
-def _rows(reply: Reply) -> tuple[tuple[str, ...], ...]:
+def _get_rows(reply: Reply) -> tuple[tuple[str, ...], ...]:
     return next(part for part in reply.parts if isinstance(part, Table)).rows

@@ -14,7 +14,7 @@ READER = {"name": "main", "image": "main:v1", "envFrom": [{"configMapRef": {"nam
 
 
 @pytest.fixture
-async def whole():
+async def whole_bot():
     async with (
         run_small_world("web", replicas=2) as world,
         run_whole_bot(world, policy=replace(build_demo_policy(), gates=())) as made,
@@ -23,144 +23,149 @@ async def whole():
         assert made.bugs == []
 
 
-def get_store(whole):
-    return whole.world.clusters["dev"].store
+def get_store(whole_bot):
+    return whole_bot.world.clusters["dev"].store
 
 
-def create(whole, resource, manifest):
-    admission.create(get_store(whole), resource, manifest)
+def create_object(whole_bot, resource, manifest):
+    admission.create(get_store(whole_bot), resource, manifest)
 
 
 def build_object(api_version, kind, name, spec):
     return {"apiVersion": api_version, "kind": kind, "metadata": {"name": name, "namespace": "shop"}, "spec": spec}
 
 
-def list_pods(whole, app):
-    pods = get_store(whole).list("pods")
+def list_pods(whole_bot, app):
+    pods = get_store(whole_bot).list("pods")
     return {pod["metadata"]["name"] for pod in pods if pod["metadata"].get("labels", {}).get("app") == app}
 
 
-async def create_reader(whole, replicas=1, **metadata):
+async def create_reader(whole_bot, replicas=1, **metadata):
     settings, reader = make_config_map("settings", LEVEL="1"), make_deployment("reader", replicas)
     settings["metadata"].update(metadata)
     reader["spec"]["template"]["spec"]["containers"] = [READER]
-    create(whole, "configmaps", settings)
-    create(whole, "deployments.apps", reader)
-    await eventually(lambda: len(list_pods(whole, "reader")) == replicas)
+    create_object(whole_bot, "configmaps", settings)
+    create_object(whole_bot, "deployments.apps", reader)
+    await eventually(lambda: len(list_pods(whole_bot, "reader")) == replicas)
 
 
-async def test_a_paused_deployment_gets_a_setting_when_it_is_resumed(whole):
-    await create_reader(whole)
-    await whole.bot.says("rollout pause reader")
-    before = list_pods(whole, "reader")
+async def test_a_paused_deployment_gets_a_setting_when_it_is_resumed(whole_bot):
+    await create_reader(whole_bot)
+    await whole_bot.bot.says("rollout pause reader")
+    before = list_pods(whole_bot, "reader")
 
-    answer = await whole.bot.says("config set reader LEVEL=2")
+    answer = await whole_bot.bot.says("config set reader LEVEL=2")
 
     assert answer.reply.headline == "settings saved with LEVEL=2"
     assert "until `/k8s rollout resume deploy/reader` restarts it" in answer.text
-    assert list_pods(whole, "reader") == before
-    await whole.bot.says("rollout resume reader")
-    await eventually(lambda: list_pods(whole, "reader").isdisjoint(before))
+    assert list_pods(whole_bot, "reader") == before
+    await whole_bot.bot.says("rollout resume reader")
+    await eventually(lambda: list_pods(whole_bot, "reader").isdisjoint(before))
 
 
-async def test_a_setting_of_a_paused_deployment_can_be_undone(whole):
-    await create_reader(whole)
-    await whole.bot.says("rollout pause reader")
-    await whole.bot.says("config set reader LEVEL=2")
+async def test_a_setting_of_a_paused_deployment_can_be_undone(whole_bot):
+    await create_reader(whole_bot)
+    await whole_bot.bot.says("rollout pause reader")
+    await whole_bot.bot.says("config set reader LEVEL=2")
 
-    await whole.bot.clicks("Undo")
+    await whole_bot.bot.clicks("Undo")
 
-    assert get_store(whole).get("configmaps", "shop", "settings")["data"] == {"LEVEL": "1"}
+    assert get_store(whole_bot).get("configmaps", "shop", "settings")["data"] == {"LEVEL": "1"}
 
 
-async def test_a_paused_deployment_that_is_not_restarted_needs_both_steps(whole):
-    await create_reader(whole)
-    await whole.bot.says("rollout pause reader")
+async def test_a_paused_deployment_that_is_not_restarted_needs_both_steps(whole_bot):
+    await create_reader(whole_bot)
+    await whole_bot.bot.says("rollout pause reader")
 
-    answer = await whole.bot.says("config set reader LEVEL=2 --no-restart")
+    answer = await whole_bot.bot.says("config set reader LEVEL=2 --no-restart")
 
     assert "`/k8s rollout resume deploy/reader`, then `/k8s restart deploy/reader`" in answer.text
 
 
-async def test_a_workload_without_pods_is_not_called_restarted(whole):
-    await create_reader(whole, replicas=0)
+async def test_a_workload_without_pods_is_not_called_restarted(whole_bot):
+    await create_reader(whole_bot, replicas=0)
 
-    answer = await whole.bot.says("config set reader LEVEL=2")
+    answer = await whole_bot.bot.says("config set reader LEVEL=2")
 
     assert answer.reply.headline == "settings saved with LEVEL=2"
     assert "It runs no pods now" in answer.text
 
 
-async def test_a_config_map_that_is_being_deleted_says_so_when_it_is_changed(whole):
-    await create_reader(whole, finalizers=["example.com/hold"])
-    get_store(whole).delete("configmaps", "shop", "settings")
+async def test_a_config_map_that_is_being_deleted_says_so_when_it_is_changed(whole_bot):
+    await create_reader(whole_bot, finalizers=["example.com/hold"])
+    get_store(whole_bot).delete("configmaps", "shop", "settings")
 
-    answer = await whole.bot.says("config set reader LEVEL=2")
+    answer = await whole_bot.bot.says("config set reader LEVEL=2")
 
     assert "settings is being deleted" in answer.reply.headline
     assert "only waits for example.com/hold" in answer.text
 
 
 @pytest.mark.parametrize(("target", "verb"), [("cm/settings", "read"), ("pvc/data", "mount")])
-async def test_a_deletion_names_the_cron_jobs_jobs_and_bare_pods_that_use_the_object(whole, target, verb):
+async def test_a_deletion_names_the_cron_jobs_jobs_and_bare_pods_that_use_the_object(whole_bot, target, verb):
     volumes = [{"name": "data", "persistentVolumeClaim": {"claimName": "data"}}]
     pod = {"restartPolicy": "Never", "containers": [READER], "volumes": volumes}
     job = {"suspend": True, "template": {"spec": pod}}
     claim = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}
-    create(whole, "configmaps", make_config_map("settings"))
-    create(whole, "persistentvolumeclaims", build_object("v1", "PersistentVolumeClaim", "data", claim))
-    create(whole, "pods", build_object("v1", "Pod", "bare", {**pod, "restartPolicy": "Always"}))
-    create(whole, "jobs.batch", build_object("batch/v1", "Job", "once", job))
+    create_object(whole_bot, "configmaps", make_config_map("settings"))
+    create_object(whole_bot, "persistentvolumeclaims", build_object("v1", "PersistentVolumeClaim", "data", claim))
+    create_object(whole_bot, "pods", build_object("v1", "Pod", "bare", {**pod, "restartPolicy": "Always"}))
+    create_object(whole_bot, "jobs.batch", build_object("batch/v1", "Job", "once", job))
     schedule = {"schedule": "0 0 1 1 *", "suspend": True, "jobTemplate": {"spec": job}}
-    create(whole, "cronjobs.batch", build_object("batch/v1", "CronJob", "report", schedule))
+    create_object(whole_bot, "cronjobs.batch", build_object("batch/v1", "CronJob", "report", schedule))
 
-    answer = await whole.bot.says(f"delete {target} --dry-run")
+    answer = await whole_bot.bot.says(f"delete {target} --dry-run")
 
     [warning] = [line for line in answer.text.splitlines() if f" {verb} it:" in line]
     assert all(name in warning for name in ("pod/bare", "job/once", "cronjob/report")), warning
     assert "web" not in warning
 
 
-async def test_a_deletion_names_what_points_to_a_service_or_a_workload(whole):
+async def test_a_deletion_names_what_points_to_a_service_or_a_workload(whole_bot):
     backend = {"service": {"name": "web", "port": {"number": 80}}}
     scaler = {"maxReplicas": 2, "scaleTargetRef": {"apiVersion": "apps/v1", "kind": "Deployment", "name": "web"}}
     for app in ("web", "other"):
-        create(
-            whole, "services", build_object("v1", "Service", app, {"selector": {"app": app}, "ports": [{"port": 80}]})
+        create_object(
+            whole_bot,
+            "services",
+            build_object("v1", "Service", app, {"selector": {"app": app}, "ports": [{"port": 80}]}),
         )
     ingress = build_object("networking.k8s.io/v1", "Ingress", "front", {"defaultBackend": backend})
-    create(whole, "ingresses.networking.k8s.io", ingress)
+    create_object(whole_bot, "ingresses.networking.k8s.io", ingress)
     autoscaler = build_object("autoscaling/v2", "HorizontalPodAutoscaler", "web", scaler)
-    create(whole, "horizontalpodautoscalers.autoscaling", autoscaler)
+    create_object(whole_bot, "horizontalpodautoscalers.autoscaling", autoscaler)
 
-    assert "`ingress/front` sends requests to it" in (await whole.bot.says("delete svc/web --dry-run")).text
-    said = (await whole.bot.says("delete deploy/web --dry-run")).text
-    assert "`service/web`" in said
-    assert "`horizontalpodautoscaler/web`" in said
-    assert "service/other" not in said
+    assert "`ingress/front` sends requests to it" in (await whole_bot.bot.says("delete svc/web --dry-run")).text
+    reply_text = (await whole_bot.bot.says("delete deploy/web --dry-run")).text
+    assert "`service/web`" in reply_text
+    assert "`horizontalpodautoscaler/web`" in reply_text
+    assert "service/other" not in reply_text
 
 
 @pytest.mark.parametrize(("least", "blocks"), [(2, True), (1, False)])
-async def test_a_drain_preview_names_a_budget_only_if_it_blocks(whole, least, blocks):
-    create(whole, "poddisruptionbudgets.policy", make_budget("web", least))
+async def test_a_drain_preview_names_a_budget_only_if_it_blocks(whole_bot, least, blocks):
+    create_object(whole_bot, "poddisruptionbudgets.policy", make_budget("web", least))
     await eventually(
         lambda: (
-            get_store(whole).get("poddisruptionbudgets.policy", "shop", "web").get("status", {}).get("currentHealthy")
+            get_store(whole_bot)
+            .get("poddisruptionbudgets.policy", "shop", "web")
+            .get("status", {})
+            .get("currentHealthy")
         )
     )
 
-    answer = await whole.bot.says(f"drain {NODE} --dry-run")
+    answer = await whole_bot.bot.says(f"drain {NODE} --dry-run")
 
     assert "1 pod to evict" in answer.text
     assert ("the disruption budget web blocked shop/web-" in answer.text) is blocks
 
 
-async def test_a_drain_preview_names_the_claims_that_go_with_their_pods(whole):
+async def test_a_drain_preview_names_the_claims_that_go_with_their_pods(whole_bot):
     claim = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}
     volumes = [{"name": "scratch", "ephemeral": {"volumeClaimTemplate": {"spec": claim}}}]
     spec = {"nodeName": NODE, "containers": [{"name": "main", "image": "main:v1"}], "volumes": volumes}
-    create(whole, "pods", build_object("v1", "Pod", "bare", spec))
+    create_object(whole_bot, "pods", build_object("v1", "Pod", "bare", spec))
 
-    answer = await whole.bot.says(f"drain {NODE} --force --dry-run")
+    answer = await whole_bot.bot.says(f"drain {NODE} --force --dry-run")
 
     assert "These volume claims are deleted with their pods: shop/bare-scratch." in answer.text

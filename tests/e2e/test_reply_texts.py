@@ -74,10 +74,10 @@ async def test_healthy_app_is_not_undone_by_one_accidental_click(bot: Bot) -> No
 
 
 async def test_failure_names_its_place(bot: Bot) -> None:
-    alone = await bot.says("undo mailer")
+    undo_answer = await bot.says("undo mailer")
     nowhere = await bot.says("versions nosuch")
 
-    assert (alone.reply.place, alone.reply.tone) == ("dev/shop", Tone.BAD)
+    assert (undo_answer.reply.place, undo_answer.reply.tone) == ("dev/shop", Tone.BAD)
     assert nowhere.reply.place == "", "it was looked for everywhere"
 
 

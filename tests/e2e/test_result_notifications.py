@@ -16,47 +16,47 @@ UNHURRIED = Delays(
 
 
 @pytest.fixture
-async def whole() -> AsyncIterator[WholeBot]:
-    async with run_small_world("myapp", delays=UNHURRIED) as world, run_whole_bot(world) as whole:
-        yield whole
+async def whole_bot() -> AsyncIterator[WholeBot]:
+    async with run_small_world("myapp", delays=UNHURRIED) as world, run_whole_bot(world) as whole_bot:
+        yield whole_bot
 
 
-def notices(whole: WholeBot) -> list[str]:
-    return [as_text(message.reply) for message in whole.bot.recorder.notices]
+def list_notices(whole_bot: WholeBot) -> list[str]:
+    return [as_text(message.reply) for message in whole_bot.bot.recorder.notices]
 
 
-async def test_a_quick_deploy_that_ends_well_notifies_nobody(whole: WholeBot) -> None:
-    await whole.bot.says("deploy myapp v2")
+async def test_a_quick_deploy_that_ends_well_notifies_nobody(whole_bot: WholeBot) -> None:
+    await whole_bot.bot.says("deploy myapp v2")
 
-    assert notices(whole) == []
-
-
-async def test_an_end_after_more_than_a_minute_mentions_the_requester(whole: WholeBot) -> None:
-    await whole.bot.says("deploy myapp v2", settle=False)
-    whole.clock.by = timedelta(minutes=2)
-    await eventually(lambda: all(state.is_final for state in whole.ledger.states))
-
-    [told] = notices(whole)
-    assert "myapp v2 rolled out (2 m)" in told
-    assert "@alice your change is done." in told
+    assert list_notices(whole_bot) == []
 
 
-async def test_a_stuck_rollout_mentions_its_requester_once_however_long_it_stays_stuck(whole: WholeBot) -> None:
-    await whole.bot.says("deploy myapp v-bad")
-    await whole.bot.says("undo myapp", by="bob")
-    await eventually(lambda: all(state.is_final for state in whole.ledger.states))
+async def test_an_end_after_more_than_a_minute_mentions_the_requester(whole_bot: WholeBot) -> None:
+    await whole_bot.bot.says("deploy myapp v2", settle=False)
+    whole_bot.clock.by = timedelta(minutes=2)
+    await eventually(lambda: all(state.is_final for state in whole_bot.ledger.states))
 
-    keys = {message.key for message in whole.bot.recorder.notices}
+    [notice] = list_notices(whole_bot)
+    assert "myapp v2 rolled out (2 m)" in notice
+    assert "@alice your change is done." in notice
+
+
+async def test_a_stuck_rollout_mentions_its_requester_once_however_long_it_stays_stuck(whole_bot: WholeBot) -> None:
+    await whole_bot.bot.says("deploy myapp v-bad")
+    await whole_bot.bot.says("undo myapp", by="bob")
+    await eventually(lambda: all(state.is_final for state in whole_bot.ledger.states))
+
+    keys = {message.key for message in whole_bot.bot.recorder.notices}
     assert len(keys) == 1, "what comes later edits the same message"
-    assert "myapp v-bad is stuck: image cannot be pulled" in notices(whole)[0]
-    assert "myapp v-bad failed and was rolled back to v1 by @bob" in notices(whole)[-1]
+    assert "myapp v-bad is stuck: image cannot be pulled" in list_notices(whole_bot)[0]
+    assert "myapp v-bad failed and was rolled back to v1 by @bob" in list_notices(whole_bot)[-1]
 
 
-async def test_a_rollout_that_was_undone_keeps_its_cause_and_no_longer_advises_an_undo(whole: WholeBot) -> None:
-    deploy = await whole.bot.says("deploy myapp v-bad")
+async def test_a_rollout_that_was_undone_keeps_its_cause_and_no_longer_advises_an_undo(whole_bot: WholeBot) -> None:
+    deploy = await whole_bot.bot.says("deploy myapp v-bad")
     stuck = deploy.text
 
-    await whole.bot.says("undo myapp")
+    await whole_bot.bot.says("undo myapp")
     await eventually(lambda: "rolled back" in deploy.text)
 
     assert "Next:" in stuck

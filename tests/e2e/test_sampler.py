@@ -23,7 +23,7 @@ HOUR = timedelta(hours=1)
 
 
 @dataclass
-class Sampling:
+class SamplerRig:
     """A sampler on two clusters, with its store and its clock."""
 
     world: DemoClusters
@@ -32,13 +32,13 @@ class Sampling:
     clock: ShiftedClock
     failed: dict[str, SteersmanError] = field(default_factory=dict)
 
-    async def newest(self, cluster: str) -> SampledHour | None:
+    async def get_newest_hour(self, cluster: str) -> SampledHour | None:
         sampled_hours = await self.store.samples.list_hours(cluster, self.clock.now() - 24 * HOUR)
         return sampled_hours[-1] if sampled_hours else None
 
 
 @pytest.fixture
-async def sampling(tmp_path: Path) -> AsyncIterator[Sampling]:
+async def sampling(tmp_path: Path) -> AsyncIterator[SamplerRig]:
     clock, failed = ShiftedClock(), {}
     database = f"sqlite:///{tmp_path}/steersman.db"
     lease = timedelta(seconds=15)
@@ -50,20 +50,20 @@ async def sampling(tmp_path: Path) -> AsyncIterator[Sampling]:
         sources = {name: Kubeconfig(str(tmp_path / "kubeconfig"), name) for name in world.clusters}
         async with connect_clusters(Settings.model_construct(), sources, None) as clusters:
             sampler = Sampler(clusters, store.samples, store.ledger, clock, failed.__setitem__)
-            yield Sampling(world, sampler, store, clock, failed)
+            yield SamplerRig(world, sampler, store, clock, failed)
 
 
-async def test_every_cluster_is_sampled_and_a_revision_that_ran_well_is_remembered(sampling: Sampling) -> None:
+async def test_every_cluster_is_sampled_and_a_revision_that_ran_well_is_remembered(sampling: SamplerRig) -> None:
     sampling.clock.by = timedelta(minutes=10)  # its pods have been ready for a while by then
     await sampling.sampler.sample_all()
     for cluster in ("dev", "prod"):
-        hour = await sampling.newest(cluster)
+        hour = await sampling.get_newest_hour(cluster)
         assert hour is not None
         assert (hour.samples, hour.namespaces["shop"]) == (1, Counts(desired=3, ready=3))
 
     store = sampling.world.clusters["dev"].store
     deployment = store.get("deployments.apps", "shop", "myapp")
-    (revision,) = (one["metadata"]["name"] for one in store.list("replicasets.apps", "shop"))
+    (revision,) = (replica_set["metadata"]["name"] for replica_set in store.list("replicasets.apps", "shop"))
     template = deployment["spec"]["template"]
     containers = [{**template["spec"]["containers"][0], "image": "myapp:v2"}]
     changed = {**deployment["spec"], "template": {**template, "spec": {**template["spec"], "containers": containers}}}
@@ -77,12 +77,12 @@ async def test_every_cluster_is_sampled_and_a_revision_that_ran_well_is_remember
 
 
 @pytest.mark.forbidden("list *")
-async def test_a_cluster_that_gives_the_observer_no_rights_has_a_gap_and_is_logged_once(sampling: Sampling) -> None:
+async def test_a_cluster_that_gives_the_observer_no_rights_has_a_gap_and_is_logged_once(sampling: SamplerRig) -> None:
     unbind_groups(sampling.world, "steersman:observer")
 
     await sampling.sampler.sample_all()
     await sampling.sampler.sample_all()
 
-    assert await sampling.newest("dev") is None
-    assert await sampling.newest("prod") is not None
+    assert await sampling.get_newest_hour("dev") is None
+    assert await sampling.get_newest_hour("prod") is not None
     assert list(sampling.failed) == ["dev"]

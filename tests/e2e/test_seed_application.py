@@ -56,7 +56,7 @@ PARTS = {
 
 
 _NOISE = ("uid", "resourceVersion", "generation", "creationTimestamp", "managedFields")
-_STAMPS = (ACTION_ANNOTATION, REVISION, RESTARTED_AT)
+_VOLATILE_ANNOTATIONS = (ACTION_ANNOTATION, REVISION, RESTARTED_AT)
 
 
 @pytest.fixture(params=EMBEDDED_AND_REAL)
@@ -65,22 +65,22 @@ async def served(request: pytest.FixtureRequest, tmp_path: Path) -> AsyncIterato
     if request.param == "real":
         async with open_real_cluster(DEV, tmp_path) as dev, run_real_bot((dev,), tmp_path) as bot:
             await dev.api.ensure({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "prod"}})
-            await _install(dev.api)
+            await _install_manifests(dev.api)
             yield bot, dev.api
             for manifest in MANIFESTS:
                 if place := manifest["metadata"].get("namespace"):  # other tests use the storage class
                     await dev.api.delete(RESOURCES[manifest["kind"]], place, manifest["metadata"]["name"])
         return
-    calm = replace(FAST, autoscale=600.0)  # the autoscaler looks at the start, and lets the test scale
-    async with run_small_world(delays=calm) as world:
+    delays = replace(FAST, autoscale=600.0)  # the autoscaler looks at the start, and lets the test scale
+    async with run_small_world(delays=delays) as world:
         cluster = world.clusters["dev"]
         admission.create(cluster.store, "namespaces", {"metadata": {"name": "prod"}})
         async with (
             login(cluster.url, cluster.ca_pem, cluster.issue_token(ADMIN, (MASTERS,))) as api,
-            run_whole_bot(world) as whole,
+            run_whole_bot(world) as whole_bot,
         ):
-            await _install(api)
-            yield whole.bot, api
+            await _install_manifests(api)
+            yield whole_bot.bot, api
 
 
 async def test_the_application_is_read_changed_and_taken_back_from_chat(
@@ -88,22 +88,22 @@ async def test_the_application_is_read_changed_and_taken_back_from_chat(
 ) -> None:
     bot, api = served
     for part, words in PARTS.items():
-        shown = (await bot.says(f"show {part} {AT}", by="bob")).text
-        assert [word for word in words if word not in shown] == [], shown
+        reply_text = (await bot.says(f"show {part} {AT}", by="bob")).text
+        assert [word for word in words if word not in reply_text] == [], reply_text
     if request.node.callspec.params["served"] == "real":
         # This autoscaler looks every second, and would scale between a change and its undo.
         never = {"selectPolicy": "Disabled"}
-        calm = {"spec": {"behavior": {"scaleUp": never, "scaleDown": never}}}
-        await api.patch(RESOURCES["HorizontalPodAutoscaler"], "prod", "myapp", calm)
-    start = await _specs(api)
+        autoscaler_patch = {"spec": {"behavior": {"scaleUp": never, "scaleDown": never}}}
+        await api.patch(RESOURCES["HorizontalPodAutoscaler"], "prod", "myapp", autoscaler_patch)
+    start = await _read_specs(api)
 
     for line, change in CHANGES.items():
         changed = await bot.says(f"{line} {AT}", by="bob")
         assert change in changed.all_text
-        assert await _specs(api) != start
+        assert await _read_specs(api) != start
         undone = await bot.clicks("Undo", by="bob")
         assert undone.reply.tone == "good", undone.text
-        assert await _specs(api) == start, line
+        assert await _read_specs(api) == start, line
 
     # No storage driver serves the real control plane, so there the volume is asked for and does not come.
     driver = request.node.callspec.params["served"] == "embedded"
@@ -114,8 +114,10 @@ async def test_the_application_is_read_changed_and_taken_back_from_chat(
     assert get_path(claim, "status.capacity.storage") == "20Gi" or not driver
 
 
-async def _install(api: RealApiClient) -> None:
-    for manifest in sorted(MANIFESTS, key=lambda one: one["kind"] == "Deployment"):  # last: its pods read the others
+async def _install_manifests(api: RealApiClient) -> None:
+    for manifest in sorted(
+        MANIFESTS, key=lambda resource: resource["kind"] == "Deployment"
+    ):  # last: its pods read the others
         with suppress(ApiRefusal):  # a real cluster has the storage class already
             await api.create(manifest)
 
@@ -125,17 +127,19 @@ async def _install(api: RealApiClient) -> None:
     await eventually(ready, within=60)
 
 
-async def _specs(api: RealApiClient) -> dict[str, Json]:
+async def _read_specs(api: RealApiClient) -> dict[str, Json]:
     """All objects of the application without what the cluster keeps for itself, and without the last restart's time."""
-    found: dict[str, Json] = {}
+    specs: dict[str, Json] = {}
     for manifest in MANIFESTS:
         kind, meta = manifest["kind"], manifest["metadata"]
-        one = await api.get(RESOURCES[kind], meta.get("namespace", ""), meta["name"])
-        one.pop("status", None)
+        resource = await api.get(RESOURCES[kind], meta.get("namespace", ""), meta["name"])
+        resource.pop("status", None)
         for name in _NOISE:
-            one["metadata"].pop(name, None)
-        for holder in (one["metadata"], get_path(one, "spec.template.metadata") or {}):
+            resource["metadata"].pop(name, None)
+        for holder in (resource["metadata"], get_path(resource, "spec.template.metadata") or {}):
             annotations = holder.pop("annotations", {})
-            holder["annotations"] = {name: text for name, text in annotations.items() if name not in _STAMPS}
-        found[kind] = one
-    return found
+            holder["annotations"] = {
+                name: text for name, text in annotations.items() if name not in _VOLATILE_ANNOTATIONS
+            }
+        specs[kind] = resource
+    return specs

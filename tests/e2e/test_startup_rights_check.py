@@ -33,16 +33,16 @@ SPACES = list_named_namespaces(build_demo_policy())
 
 
 @asynccontextmanager
-async def door(world: DemoClusters, folder: Path, user: str = BOT) -> AsyncIterator[KubeClusters]:
+async def connect_as(world: DemoClusters, folder: Path, user: str = BOT) -> AsyncIterator[KubeClusters]:
     """Both clusters, as one of those who log in."""
     path = folder / "kubeconfig"
     world.write_kubeconfig(path, user)
-    async with opened(path, world) as clusters:
+    async with open_clusters(path, world) as clusters:
         yield clusters
 
 
 @asynccontextmanager
-async def opened(path: Path, world: DemoClusters) -> AsyncIterator[KubeClusters]:
+async def open_clusters(path: Path, world: DemoClusters) -> AsyncIterator[KubeClusters]:
     sources = {name: Kubeconfig(str(path), name) for name in world.clusters}
     clusters = await connect(sources, ConnectionOptions(ShiftedClock(), lambda: 0.0, agent=AGENT, deadline=5.0))
     try:
@@ -51,7 +51,7 @@ async def opened(path: Path, world: DemoClusters) -> AsyncIterator[KubeClusters]
         await clusters.close()
 
 
-def give(world: DemoClusters, kind: str, rule: Json, namespace: str = "") -> None:
+def grant_right(world: DemoClusters, kind: str, rule: Json, namespace: str = "") -> None:
     """Bind one more right to the bot itself, on prod."""
     store = world.clusters["prod"].store
     meta = {"name": "too-much", **({"namespace": namespace} if namespace else {})}
@@ -72,37 +72,37 @@ def give(world: DemoClusters, kind: str, rule: Json, namespace: str = "") -> Non
     )
 
 
-def quiet(cluster: str, error: SteersmanError) -> None:
+def fail_on_finding(cluster: str, error: SteersmanError) -> None:
     raise AssertionError(f"{cluster}: {error.message}")
 
 
 async def test_the_demos_bot_has_no_more_than_it_needs(tmp_path: Path) -> None:
-    async with run_small_world() as world, door(world, tmp_path) as clusters:
-        assert await refuse_overprivileged(clusters, SPACES, allowed=False, on_finding=quiet) == ()
+    async with run_small_world() as world, connect_as(world, tmp_path) as clusters:
+        assert await refuse_overprivileged(clusters, SPACES, allowed=False, on_finding=fail_on_finding) == ()
 
 
 @pytest.mark.parametrize(("kind", "namespace", "where"), [("ClusterRole", "", ""), ("Role", "shop", " in shop")])
 async def test_a_bot_that_may_read_secrets_somewhere_does_not_start(
     kind: str, namespace: str, where: str, tmp_path: Path
 ) -> None:
-    async with run_small_world() as world, door(world, tmp_path) as clusters:
-        give(world, kind, SECRETS, namespace)
+    async with run_small_world() as world, connect_as(world, tmp_path) as clusters:
+        grant_right(world, kind, SECRETS, namespace)
 
         with pytest.raises(Forbidden) as refused:
-            await refuse_overprivileged(clusters, SPACES, allowed=False, on_finding=quiet)
+            await refuse_overprivileged(clusters, SPACES, allowed=False, on_finding=fail_on_finding)
 
-        told = refused.value.message
-        assert told == (f"On prod Steersman's own login has too many rights: read Secrets{where} (get secrets).")
+        message = refused.value.message
+        assert message == (f"On prod Steersman's own login has too many rights: read Secrets{where} (get secrets).")
 
 
 async def test_an_administrators_login_does_not_start(tmp_path: Path) -> None:
-    async with run_small_world() as world, door(world, tmp_path, ADMIN) as clusters:
+    async with run_small_world() as world, connect_as(world, tmp_path, ADMIN) as clusters:
         with pytest.raises(Forbidden, match="impersonate an administrator of the cluster"):
-            await refuse_overprivileged(clusters, SPACES, allowed=False, on_finding=quiet)
+            await refuse_overprivileged(clusters, SPACES, allowed=False, on_finding=fail_on_finding)
 
 
 async def test_unchecked_cluster_refuses_requests(tmp_path: Path) -> None:
-    told: list[str] = []
+    findings: list[str] = []
     path = tmp_path / "kubeconfig"
     async with run_small_world("web") as world, FaultyProxy(world.clusters["prod"]) as prod:
         dev = world.clusters["dev"]
@@ -111,18 +111,18 @@ async def test_unchecked_cluster_refuses_requests(tmp_path: Path) -> None:
             KubeconfigEntry("prod", prod.url, prod.ca_pem, prod.cluster.issue_token(BOT), "steersman"),
         ]
         write_kubeconfig(path, entries)
-        async with opened(path, world) as clusters:
+        async with open_clusters(path, world) as clusters:
             await prod.down()
-            barred = await refuse_overprivileged(
+            blocked_clusters = await refuse_overprivileged(
                 clusters,
                 SPACES,
                 allowed=False,
-                on_finding=lambda cluster, error: told.append(f"{cluster}: {error.message}"),
+                on_finding=lambda cluster, error: findings.append(f"{cluster}: {error.message}"),
             )
             await prod.up()
 
-            assert barred == ("prod",)
-            assert told[0].startswith("prod: prod is not served yet")
+            assert blocked_clusters == ("prod",)
+            assert findings[0].startswith("prod: prod is not served yet")
             assert await clusters.get_reader("dev", ALICE, NamespaceScope(("*",))).pods.list("shop")
             with pytest.raises(Unavailable, match="is not served yet"):
                 await clusters.get_reader("prod", ALICE, NamespaceScope(("*",))).pods.list("shop")
@@ -131,13 +131,13 @@ async def test_unchecked_cluster_refuses_requests(tmp_path: Path) -> None:
                     PAUSE, resource_version="", write_ids=WriteIds("a", new_uid()), dry_run=True
                 )
 
-            await recheck_blocked(clusters, barred, SPACES, clock=FakeClock(), on_finding=quiet)
+            await recheck_blocked(clusters, blocked_clusters, SPACES, clock=FakeClock(), on_finding=fail_on_finding)
 
             assert await clusters.get_reader("prod", ALICE, NamespaceScope(("*",))).pods.list("shop")
 
 
 async def test_bot_can_check_its_rights_on_a_barred_cluster(tmp_path: Path) -> None:
-    async with run_small_world() as world, door(world, tmp_path) as clusters:
+    async with run_small_world() as world, connect_as(world, tmp_path) as clusters:
         clusters.block("prod", Unavailable("closed"))
 
         reader = clusters.get_reader("prod", KubeconfigUser(), NamespaceScope(("*",)))
@@ -147,10 +147,10 @@ async def test_bot_can_check_its_rights_on_a_barred_cluster(tmp_path: Path) -> N
 async def test_self_audit_adds_little_to_startup(tmp_path: Path) -> None:
     async with (
         DemoClusters(delays=FAST, clock=lambda: datetime.now(UTC), new_uid=new_uid) as world,
-        door(world, tmp_path) as clusters,
+        connect_as(world, tmp_path) as clusters,
     ):
         before = datetime.now(UTC)
-        await refuse_overprivileged(clusters, SPACES, allowed=False, on_finding=quiet)
+        await refuse_overprivileged(clusters, SPACES, allowed=False, on_finding=fail_on_finding)
         took = (datetime.now(UTC) - before).total_seconds()
 
     assert took < 1.0  # a third of the budget of a start, on a busy machine; 0.06 s on a quiet one

@@ -27,7 +27,7 @@ MISTAKES = (
 LINE = re.compile(r"`(?:/k8s )?([a-z][^`<…]* [^`<…]*)`")
 
 
-def suggested(bot: Bot, answer: Answer) -> Iterator[tuple[str, str]]:
+def iter_suggestions(bot: Bot, answer: Answer) -> Iterator[tuple[str, str]]:
     """The buttons of a reply with their ids, and the whole commands that its text names."""
     command_parser = bot.pipeline._interpreter.parser
     for reply in answer.versions:
@@ -45,7 +45,7 @@ async def test_every_suggestion_works(bot: Bot) -> None:
 
     for typed in (*examples, *CHANGES, *MISTAKES):
         by = "bob" if typed.startswith("secret ") else "alice"
-        for line, button in list(suggested(bot, await bot.says(typed, by=by))):
+        for line, button in list(iter_suggestions(bot, await bot.says(typed, by=by))):
             if line in tried:
                 continue
             tried[line] = await interpret_line(bot, line, button=button)
@@ -58,10 +58,10 @@ async def test_every_suggestion_works(bot: Bot) -> None:
                     tried[line] = f"SAY {answer.reply.headline}"
 
     assert len(tried) > 100
-    assert {line: found for line, found in tried.items() if found.startswith("SAY ")} == {}
+    assert {line: outcome for line, outcome in tried.items() if outcome.startswith("SAY ")} == {}
 
 
-def with_a_slip(line: str, chance: random.Random) -> str:
+def add_typo(line: str, chance: random.Random) -> str:
     """The line with a letter left out of one word, or with an unknown name for it."""
     words = line.split()
     at = chance.randrange(len(words))
@@ -79,18 +79,18 @@ async def test_no_button_after_a_mistake_leads_to_a_name_that_does_not_exist(bot
     lines += [line for command in bot.pipeline._registry for line in command.examples if "--break-glass" not in line]
     chance, pressed = random.Random(seed), {}  # noqa: S311 - seeded test data
 
-    for typed in [with_a_slip(line, chance) for line in chance.sample(lines, 200)]:
+    for typed in [add_typo(line, chance) for line in chance.sample(lines, 200)]:
         for button in (await bot.says(typed, by="bob")).reply.buttons():
             if button.line not in pressed and not button.form and button.label != "Confirm":
                 pressed[button.line] = typed, (await bot.presses(button.id, by="bob")).text
 
     dead_end = re.compile(r"^\S+ \S* (There is no |Something went wrong|.* has no \w+ `)|\nUsage: ")
     assert len(pressed) > 50
-    assert {line: found for line, found in pressed.items() if dead_end.search(found[1])} == {}
+    assert {line: outcome for line, outcome in pressed.items() if dead_end.search(outcome[1])} == {}
 
 
 async def test_unknown_name_is_reported_and_no_other_change_is_offered(bot: Bot) -> None:
-    for typed, said, buttons in (
+    for typed, headline, buttons in (
         ("grow data-db-9 to 50Gi", "There is no persistentvolumeclaim `data-db-9`", []),
         ("kill pod search-6c8d9f7b5-k2p9x", "There is no pod `search-6c8d9f7b5-k2p9x`", ["pods"]),
         ("freeze prdo for 2h", "There is no cluster `prdo`", ["freeze --for 2h --cluster prod"]),
@@ -103,7 +103,7 @@ async def test_unknown_name_is_reported_and_no_other_change_is_offered(bot: Bot)
     ):
         answer = await bot.says(typed, by="bob")
 
-        assert said in answer.reply.headline
+        assert headline in answer.reply.headline
         assert [button.line for button in answer.reply.buttons()] == buttons
 
 

@@ -56,12 +56,12 @@ async def test_nearly_all_lines_of_other_writers_are_understood_and_none_makes_a
     async def meaning(line: str) -> str:
         """Reasons are free text, `deploy/web` is the app web, and `po` is `pod`."""
         known[line] = known.get(line) or await interpret_line(bot, line)
-        found = re.sub(
+        normalized = re.sub(
             r"^(get|show|delete) (\w+)",
-            lambda said: f"{said[1]} {KINDS.get(said[2], said[2])}",
+            lambda kind_match: f"{kind_match[1]} {KINDS.get(kind_match[2], kind_match[2])}",
             known[line],
         )
-        return re.sub(r' --reason ("[^"]*"|\S+)|\b(deploy|deployment|sts|ds)/', "", found).replace(
+        return re.sub(r' --reason ("[^"]*"|\S+)|\b(deploy|deployment|sts|ds)/', "", normalized).replace(
             "--output wide", "--wide"
         )
 
@@ -79,14 +79,14 @@ async def test_nearly_all_lines_of_other_writers_are_understood_and_none_makes_a
 
 async def test_the_name_of_a_place_is_never_shipped_as_a_version_on_a_guess(demo) -> None:
     bot, world = demo
-    before = [one["spec"] for one in world.clusters["dev"].store.list("deployments.apps")]
+    before = [deployment["spec"] for deployment in world.clusters["dev"].store.list("deployments.apps")]
 
     asked = [(await bot.says(line)).text for line in ("deploy myapp prod", "deploy myapp production")]
     offered = await bot.says("deploy myapp pls")
 
     assert all("the place or the version?" in question for question in asked)
     assert "Which version?" in offered.text
-    assert [one["spec"] for one in world.clusters["dev"].store.list("deployments.apps")] == before
+    assert [deployment["spec"] for deployment in world.clusters["dev"].store.list("deployments.apps")] == before
 
 
 async def test_a_mistyped_name_is_offered_as_it_was_meant(bot: Bot) -> None:

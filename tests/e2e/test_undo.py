@@ -13,12 +13,12 @@ from bot.demo.controllers.delays import FAST
 from bot.settings import Settings
 
 
-async def image_and_replicas(bot: Bot) -> tuple[str, str]:
+async def read_image_and_replicas(bot: Bot) -> tuple[str, str]:
     card = await bot.says("myapp")
     return card.text.split("Image: ")[1].splitlines()[0], card.reply.headline.rpartition(", ")[2]
 
 
-def headline(answer: Answer) -> str:
+def get_headline(answer: Answer) -> str:
     return answer.reply.headline
 
 
@@ -28,7 +28,7 @@ async def test_after_a_restart_the_version_before_comes_back(bot: Bot) -> None:
 
     undone = await bot.says("undo myapp")
 
-    assert headline(undone).startswith("myapp runs v1 again")
+    assert get_headline(undone).startswith("myapp runs v1 again")
 
 
 async def test_undo_returns_to_a_version_that_missed_its_deadline_but_ran_well_later(settings: Settings) -> None:
@@ -44,7 +44,7 @@ async def test_undo_returns_to_a_version_that_missed_its_deadline_but_ran_well_l
         await eventually(lambda: store.get("deployments.apps", "shop", "orders")["status"]["replicas"] == 1)
         await bot.says("deploy orders 4")
 
-        assert "failed" in headline(late)
+        assert "failed" in get_headline(late)
         assert "Undo orders to 3-slow" in (await bot.says("undo orders")).all_text
 
 
@@ -54,11 +54,11 @@ async def test_second_undo_asks_and_does_not_redeploy_the_undone_version(bot: Bo
 
     again = await bot.says("undo myapp")
 
-    assert headline(again).startswith("Already undone by @bob ")
-    assert headline(again).endswith(": myapp runs v1.")
+    assert get_headline(again).startswith("Already undone by @bob ")
+    assert get_headline(again).endswith(": myapp runs v1.")
     assert get_labels(again.reply.buttons()) == ["Bring back v2"]
-    assert (await image_and_replicas(bot))[0] == "myapp:v1"
-    assert headline(await bot.clicks("Bring back v2")).startswith("myapp runs v2 again")
+    assert (await read_image_and_replicas(bot))[0] == "myapp:v1"
+    assert get_headline(await bot.clicks("Bring back v2")).startswith("myapp runs v2 again")
 
 
 async def test_restored_version_can_be_undone_again(bot: Bot) -> None:
@@ -66,7 +66,7 @@ async def test_restored_version_can_be_undone_again(bot: Bot) -> None:
         await bot.says(line)
     await bot.clicks("Bring back v2")
 
-    assert headline(await bot.says("undo myapp")).startswith("myapp runs v1 again")
+    assert get_headline(await bot.says("undo myapp")).startswith("myapp runs v1 again")
 
 
 async def test_after_an_undo_one_can_go_further_back(bot: Bot) -> None:
@@ -76,7 +76,7 @@ async def test_after_an_undo_one_can_go_further_back(bot: Bot) -> None:
     asked = await bot.says("undo myapp")
 
     assert get_labels(asked.reply.buttons()) == ["Go back to v1", "Bring back v3"]
-    assert headline(await bot.clicks("Go back to v1")).startswith("myapp runs v1 again")
+    assert get_headline(await bot.clicks("Go back to v1")).startswith("myapp runs v1 again")
 
 
 async def test_the_undo_under_an_old_message_never_ships_what_was_undone(bot: Bot) -> None:
@@ -85,7 +85,7 @@ async def test_the_undo_under_an_old_message_never_ships_what_was_undone(bot: Bo
     await bot.says("deploy myapp v3")
     await bot.says("undo myapp")
 
-    assert headline(await bot.presses(old.id)).startswith("myapp runs v1 again")
+    assert get_headline(await bot.presses(old.id)).startswith("myapp runs v1 again")
 
 
 async def test_the_cards_undo_after_a_scaling_brings_the_replicas_back(bot: Bot) -> None:
@@ -96,8 +96,8 @@ async def test_the_cards_undo_after_a_scaling_brings_the_replicas_back(bot: Bot)
     undone = await bot.clicks("Undo")
 
     assert "Undo @alice's scale from 3 to 4" in undone.all_text
-    assert headline(undone).startswith("myapp has 3 replicas again")
-    assert await image_and_replicas(bot) == ("myapp:v2", "3/3 ready.")
+    assert get_headline(undone).startswith("myapp has 3 replicas again")
+    assert await read_image_and_replicas(bot) == ("myapp:v2", "3/3 ready.")
 
 
 async def test_undo_after_a_scaling_asks_which_change_is_meant(bot: Bot) -> None:
@@ -107,8 +107,8 @@ async def test_undo_after_a_scaling_asks_which_change_is_meant(bot: Bot) -> None
     asked = await bot.says("undo myapp")
 
     assert get_labels(asked.reply.buttons()) == ["Undo @bob's scale from 3 to 4", "Undo myapp to v1"]
-    assert headline(await bot.clicks("Undo myapp to v1")).startswith("myapp runs v1 again")
-    assert await image_and_replicas(bot) == ("myapp:v1", "4/4 ready.")
+    assert get_headline(await bot.clicks("Undo myapp to v1")).startswith("myapp runs v1 again")
+    assert await read_image_and_replicas(bot) == ("myapp:v1", "4/4 ready.")
 
 
 async def test_a_scaling_that_is_the_only_change_is_undone_at_once_and_once(bot: Bot) -> None:
@@ -117,10 +117,10 @@ async def test_a_scaling_that_is_the_only_change_is_undone_at_once_and_once(bot:
     undone = await bot.says("undo myapp", by="bob")
     again = await bot.says("undo myapp")
 
-    assert headline(undone).startswith("myapp has 3 replicas again")
-    assert headline(again).startswith("Already undone by @bob ")
+    assert get_headline(undone).startswith("myapp has 3 replicas again")
+    assert get_headline(again).startswith("Already undone by @bob ")
     assert get_labels(again.reply.buttons()) == ["Bring it back"]
-    assert headline(await bot.clicks("Bring it back")).startswith("myapp has 4 replicas again")
+    assert get_headline(await bot.clicks("Bring it back")).startswith("myapp has 4 replicas again")
 
 
 async def test_the_undo_of_a_scaling_that_was_changed_since_changes_nothing(bot: Bot) -> None:
@@ -130,8 +130,8 @@ async def test_the_undo_of_a_scaling_that_was_changed_since_changes_nothing(bot:
 
     refused = await bot.presses(old.id)
 
-    assert headline(refused).startswith("deploy/myapp was scaled again since @alice's scale from 3 to 4: it has 5 ")
-    assert (await image_and_replicas(bot))[1] == "5/5 ready."
+    assert get_headline(refused).startswith("deploy/myapp was scaled again since @alice's scale from 3 to 4: it has 5 ")
+    assert (await read_image_and_replicas(bot))[1] == "5/5 ready."
 
 
 @needs_kubectl
@@ -144,8 +144,8 @@ async def test_undo_does_not_know_the_replicas_before_a_kubectl_scaling(
 
     asked = await bot.says("undo myapp")
 
-    assert headline(asked).startswith("kubectl scale changed replicas of myapp ")
-    assert headline(asked).endswith("What it was before is not known.")
+    assert get_headline(asked).startswith("kubectl scale changed replicas of myapp ")
+    assert get_headline(asked).endswith("What it was before is not known.")
     assert get_labels(asked.reply.buttons()) == ["Undo myapp to v1"]
 
 
@@ -156,8 +156,8 @@ async def test_a_version_can_be_named(bot: Bot) -> None:
     back = await bot.says("undo myapp to v1")
     unknown = await bot.says("undo myapp to v9 in dev/shop")
 
-    assert headline(back).startswith("myapp runs v1 again")
-    assert headline(unknown) == "myapp has no earlier version v9 in dev/shop."
+    assert get_headline(back).startswith("myapp runs v1 again")
+    assert get_headline(unknown) == "myapp has no earlier version v9 in dev/shop."
 
 
 async def test_after_rollout_undo_too_nothing_is_shipped_again(bot: Bot) -> None:
@@ -166,8 +166,10 @@ async def test_after_rollout_undo_too_nothing_is_shipped_again(bot: Bot) -> None
 
     asked = await bot.says("undo myapp")
 
-    assert headline(asked).startswith("Already undone by @alice ")
-    assert headline(await bot.says("rollout undo myapp")).startswith("myapp runs v2 again"), "kubectl's, which toggles"
+    assert get_headline(asked).startswith("Already undone by @alice ")
+    assert get_headline(await bot.says("rollout undo myapp")).startswith("myapp runs v2 again"), (
+        "kubectl's, which toggles"
+    )
 
 
 async def test_the_cards_undo_takes_back_the_deploy_that_it_shows_and_no_later_one(bot: Bot) -> None:
@@ -176,7 +178,7 @@ async def test_the_cards_undo_takes_back_the_deploy_that_it_shows_and_no_later_o
     old = bot.button("Undo")
     await bot.says("deploy myapp v3")
 
-    assert headline(await bot.presses(old.id)) == "Deploy myapp v2: myapp was changed again since."
+    assert get_headline(await bot.presses(old.id)) == "Deploy myapp v2: myapp was changed again since."
 
 
 async def test_a_version_that_was_undone_earlier_is_not_gone_further_back_to(bot: Bot) -> None:
@@ -190,4 +192,4 @@ async def test_a_restart_after_a_scaling_does_not_hide_it(bot: Bot) -> None:
     for line in ("scale myapp 4", "restart myapp"):
         await bot.says(line)
 
-    assert headline(await bot.says("undo myapp")).startswith("myapp has 3 replicas again")
+    assert get_headline(await bot.says("undo myapp")).startswith("myapp has 3 replicas again")

@@ -13,20 +13,20 @@ from bot.core.command import CommandRegistry
 from bot.core.policy.rules import ApprovalRule, Gate, Role
 from bot.demo.policy import build_demo_policy
 
-ALONE = ApprovalRule(("alice", "bob"), undo_alone=("bob",))
+UNDO_ALONE_RULE = ApprovalRule(("alice", "bob"), undo_alone=("bob",))
 
 
 @asynccontextmanager
-async def chat(*gates: Gate, bobs: Sequence[str] = ("*",)) -> AsyncIterator[Bot]:
+async def run_bot_with_gates(*gates: Gate, bobs: Sequence[str] = ("*",)) -> AsyncIterator[Bot]:
     """bob's role has these commands; alice may do everything."""
     roles = (Role("viewer"), Role("deployer", ("*",)), Role("sre", tuple(bobs)))
     policy = replace(build_demo_policy(), gates=gates, roles=roles)
-    async with run_small_world("myapp") as world, run_whole_bot(world, policy=policy) as whole:
-        yield whole.bot
+    async with run_small_world("myapp") as world, run_whole_bot(world, policy=policy) as whole_bot:
+        yield whole_bot.bot
 
 
 async def test_on_call_people_alone_return_to_the_last_good_version_and_no_further() -> None:
-    async with chat(Gate(approval_rule=ALONE, exempt=("alice",))) as bot:
+    async with run_bot_with_gates(Gate(approval_rule=UNDO_ALONE_RULE, exempt=("alice",))) as bot:
         for line in ("deploy myapp v2", "deploy myapp v3"):
             await bot.says(line)
 
@@ -39,7 +39,7 @@ async def test_on_call_people_alone_return_to_the_last_good_version_and_no_furth
 
 
 async def test_undo_of_a_scaling_meets_the_scale_gates_even_with_undo_alone() -> None:
-    async with chat(Gate(commands=("scale",), approval_rule=ALONE, exempt=("alice",))) as bot:
+    async with run_bot_with_gates(Gate(commands=("scale",), approval_rule=UNDO_ALONE_RULE, exempt=("alice",))) as bot:
         await bot.says("scale myapp 4")
 
         asked = await bot.says("undo myapp", by="bob")
@@ -50,7 +50,7 @@ async def test_undo_of_a_scaling_meets_the_scale_gates_even_with_undo_alone() ->
 
 
 async def test_going_to_a_version_of_ones_choice_passes_the_gates_of_deploy() -> None:
-    async with chat(Gate(commands=("deploy",), approval_rule=ALONE, exempt=("alice",))) as bot:
+    async with run_bot_with_gates(Gate(commands=("deploy",), approval_rule=UNDO_ALONE_RULE, exempt=("alice",))) as bot:
         for line in ("deploy myapp v2", "deploy myapp v3"):
             await bot.says(line)
 
@@ -64,7 +64,7 @@ async def test_going_to_a_version_of_ones_choice_passes_the_gates_of_deploy() ->
 
 
 async def test_without_the_right_to_scale_no_scaling_is_undone() -> None:
-    async with chat(bobs=("undo",)) as bot:
+    async with run_bot_with_gates(bobs=("undo",)) as bot:
         await bot.says("scale myapp 4")
 
         refused = await bot.says("undo myapp", by="bob")
@@ -75,15 +75,15 @@ async def test_without_the_right_to_scale_no_scaling_is_undone() -> None:
 async def test_the_policy_refuses_an_undo_of_values_before_the_printed_rights_do() -> None:
     roles = (Role("viewer"), Role("deployer", ("*",)), Role("sre", ("undo",), reads=False))
     policy = replace(build_demo_policy(), gates=(), roles=roles)
-    async with run_small_world("myapp") as world, run_whole_bot(world, policy=policy) as whole:
+    async with run_small_world("myapp") as world, run_whole_bot(world, policy=policy) as whole_bot:
         grant_policy_rights(world, policy, CommandRegistry.of(commands))
-        await whole.bot.says("scale myapp 4")
-        refused = await whole.bot.says("undo myapp", by="bob")
+        await whole_bot.bot.says("scale myapp 4")
+        refused = await whole_bot.bot.says("undo myapp", by="bob")
         for line in ("deploy myapp v2", "scale myapp 5"):
-            await whole.bot.says(line)
+            await whole_bot.bot.says(line)
 
-        asked = await whole.bot.says("undo myapp", by="bob")
-        version = await whole.bot.says("undo myapp to v1", by="bob")
+        asked = await whole_bot.bot.says("undo myapp", by="bob")
+        version = await whole_bot.bot.says("undo myapp to v1", by="bob")
 
         assert world.clusters["dev"].store.get("deployments.apps", "shop", "myapp")["spec"]["replicas"] == 5
     assert refused.reply.headline == "You may not `scale` in dev/shop."

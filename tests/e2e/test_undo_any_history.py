@@ -20,11 +20,11 @@ SOAK = bool(os.environ.get("STEERSMAN_SOAK"))
 @needs_kubectl
 @pytest.mark.parametrize("seed", range(200 if SOAK else 4))
 async def test_an_undo_restores_what_the_change_wrote_and_all_records_agree(seed: int, tmp_path: Path) -> None:
-    async with run_small_world("myapp", replicas=2) as world, run_whole_bot(world) as whole:
+    async with run_small_world("myapp", replicas=2) as world, run_whole_bot(world) as whole_bot:
         world.write_kubeconfig(tmp_path / "kubeconfig", ADMIN)
         kubectl = Kubectl(tmp_path / "kubeconfig", tmp_path, "dev")
         chance = random.Random(seed)  # noqa: S311 - a story to tell again, nothing secret
-        app = ChangedApp(whole.bot, world.clusters["dev"].store, kubectl, chance)
+        app = ChangedApp(whole_bot.bot, world.clusters["dev"].store, kubectl, chance)
         try:
             for _ in range(30 if SOAK else 8):
                 await app.step()
@@ -32,4 +32,4 @@ async def test_an_undo_restores_what_the_change_wrote_and_all_records_agree(seed
             await app.assert_consistent()
         except AssertionError as error:
             raise AssertionError(f"{error}\nafter: {'; '.join(app.step_log)}") from error
-        assert whole.bugs == []
+        assert whole_bot.bugs == []

@@ -82,7 +82,7 @@ async def test_undo_of_my_deploy_needs_no_question_if_it_is_the_newest_change(tm
 @pytest.mark.parametrize("by_bot", [False, True])
 async def test_undo_names_the_pod_that_a_stateful_set_waits_for(by_bot: bool, tmp_path: Path) -> None:
     async with run_undo_rig("deploy", tmp_path) as stage:
-        store, bot = stage.whole.world.clusters["dev"].store, stage.whole.bot
+        store, bot = stage.whole_bot.world.clusters["dev"].store, stage.whole_bot.bot
         manifest = json.loads(json.dumps(make_workload("sts", make_container())).replace('"web"', '"db"'))
         manifest["metadata"]["namespace"] = "shop"
         admission.create(store, "statefulsets.apps", manifest)
@@ -133,19 +133,19 @@ async def test_undo_asks_before_a_version_whose_pods_are_broken(tmp_path: Path) 
 async def test_undo_with_a_partition_ends_with_the_version_running(tmp_path: Path) -> None:
     strategy = {"type": "RollingUpdate", "rollingUpdate": {"partition": 1}}
     async with run_undo_rig("sts", tmp_path, updateStrategy=strategy) as stage:
-        held = await stage.whole.bot.says("deploy web v2")
+        held = await stage.whole_bot.bot.says("deploy web v2")
 
-        undone = await stage.whole.bot.says("undo web")
+        undone = await stage.whole_bot.bot.says("undo web")
 
         assert "1 pod keeps the version before" in held.reply.headline
         assert undone.reply.headline.startswith("web runs v1 again")
-        assert stage.serving == {Version("v1")}
+        assert stage.serving_versions == {Version("v1")}
 
 
 async def test_undo_is_not_offered_without_a_revision_history(tmp_path: Path) -> None:
     async with run_undo_rig("deploy", tmp_path, revisionHistoryLimit=0) as stage:
         deployed = await stage.say("deploy web v2")
-        store = stage.whole.world.clusters["dev"].store
+        store = stage.whole_bot.world.clusters["dev"].store
         await eventually(lambda: len(store.list("replicasets.apps")) == 1)
 
         refused = await stage.say("undo web")
@@ -164,11 +164,11 @@ async def test_undo_of_a_paused_rollout_says_what_resume_does(bot: Bot) -> None:
 
 async def test_undo_names_the_workload_that_still_has_an_undone_change(tmp_path: Path) -> None:
     async with run_undo_rig("deploy", tmp_path) as stage:
-        bot = stage.whole.bot
+        bot = stage.whole_bot.bot
         for name in ("front", "back"):
             manifest = json.loads(json.dumps(make_workload("deploy", make_container())).replace('"web"', f'"{name}"'))
             manifest["metadata"] |= {"namespace": "shop", "labels": {"app.kubernetes.io/name": "pair"}}
-            admission.create(stage.whole.world.clusters["dev"].store, "deployments.apps", manifest)
+            admission.create(stage.whole_bot.world.clusters["dev"].store, "deployments.apps", manifest)
         await bot.says("deploy pair v2")
         await bot.says("undo deploy/front")
 

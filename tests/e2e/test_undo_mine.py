@@ -7,11 +7,11 @@ from rigs.oracle.kubectl import Kubectl, needs_kubectl
 from bot.demo.clusters import ADMIN, DemoClusters
 
 
-def image(world: DemoClusters, app: str = "myapp") -> str:
-    return spec(world, app)["template"]["spec"]["containers"][0]["image"]
+def get_image(world: DemoClusters, app: str = "myapp") -> str:
+    return get_spec(world, app)["template"]["spec"]["containers"][0]["image"]
 
 
-def spec(world: DemoClusters, app: str = "myapp") -> dict:
+def get_spec(world: DemoClusters, app: str = "myapp") -> dict:
     return world.clusters["dev"].store.get("deployments.apps", "shop", app)["spec"]
 
 
@@ -29,7 +29,7 @@ async def test_undo_mine_says_that_there_is_none(bot: Bot, world: DemoClusters, 
     answer = await bot.says(line)
 
     assert answer.reply.headline == headline
-    assert image(world) == "myapp:v2"
+    assert get_image(world) == "myapp:v2"
 
 
 async def test_undo_mine_without_an_app_offers_my_change_and_not_the_last_app(bot: Bot, world: DemoClusters) -> None:
@@ -41,7 +41,7 @@ async def test_undo_mine_without_an_app_offers_my_change_and_not_the_last_app(bo
     await bot.clicks("Undo")
 
     assert asked.reply.headline.startswith("Your newest change: Scale search from 2 to 3 in dev/shop, ")
-    assert (spec(world, "search")["replicas"], image(world)) == (2, "myapp:v2")
+    assert (get_spec(world, "search")["replicas"], get_image(world)) == (2, "myapp:v2")
 
 
 async def test_undo_mine_takes_back_my_scaling_without_asking_about_the_version(bot: Bot, world: DemoClusters) -> None:
@@ -50,7 +50,7 @@ async def test_undo_mine_takes_back_my_scaling_without_asking_about_the_version(
 
     await bot.says("undo myapp --mine")
 
-    assert (spec(world)["replicas"], image(world)) == (3, "myapp:v2")
+    assert (get_spec(world)["replicas"], get_image(world)) == (3, "myapp:v2")
 
 
 async def test_undo_mine_skips_a_restart_by_another_person(bot: Bot, world: DemoClusters) -> None:
@@ -59,21 +59,21 @@ async def test_undo_mine_skips_a_restart_by_another_person(bot: Bot, world: Demo
 
     await bot.says("undo myapp --mine")
 
-    assert image(world) == "myapp:v1"
+    assert get_image(world) == "myapp:v1"
 
 
 @pytest.mark.parametrize("later", ["deploy myapp v3", "scale myapp 5", "env set myapp MODE=new", "undo myapp"])
 async def test_undo_mine_names_the_change_that_came_after_mine(bot: Bot, world: DemoClusters, later: str) -> None:
     await bot.says("deploy myapp v2")
     await bot.says(later, by="bob")
-    before = spec(world)
+    before = get_spec(world)
 
     answer = await bot.says("undo myapp --mine")
 
     assert answer.reply.headline.startswith("Another change of myapp came after yours: ")
     assert answer.reply.headline.endswith(", by @bob.")
     assert get_labels(answer.reply.buttons()) == ["Undo the newest change"]
-    assert spec(world) == before
+    assert get_spec(world) == before
 
 
 @needs_kubectl
@@ -85,7 +85,7 @@ async def test_undo_mine_leaves_a_later_version_of_kubectl_alone(bot: Bot, world
     answer = await bot.says("undo myapp --mine")
 
     assert answer.reply.headline == "Another change of myapp came after yours: another tool changed deploy/myapp."
-    assert image(world) == "myapp:v3"
+    assert get_image(world) == "myapp:v3"
 
 
 async def test_undo_mine_twice_does_not_ship_the_change_again(bot: Bot, world: DemoClusters) -> None:
@@ -95,7 +95,7 @@ async def test_undo_mine_twice_does_not_ship_the_change_again(bot: Bot, world: D
     again = await bot.says("undo myapp --mine")
 
     assert again.reply.headline.startswith("Already undone by @alice ")
-    assert image(world) == "myapp:v1"
+    assert get_image(world) == "myapp:v1"
 
 
 async def test_undo_mine_does_not_reach_past_a_newer_change_that_is_no_rollout(bot: Bot) -> None:

@@ -15,10 +15,10 @@ BAD_TAGS = ("v4-bad", "v5-bad")
 TAGS = ("v1", "v2", "v3", *BAD_TAGS)
 STEPS = ("deploy",) * 5 + ("undo",) * 4 + ("restart", "config", "env", "scale", "kubectl image", "kubectl env")
 # Every history ends with bad rollouts of which nothing is recorded: only the cluster knows the way back.
-ENDING = ("undo", "kubectl bad", "kubectl bad", "kubectl env", "undo")
+FINAL_STEPS = ("undo", "kubectl bad", "kubectl bad", "kubectl env", "undo")
 
 
-async def change(stage: UndoRig, model: UndoModel, step: str, chance: random.Random) -> str:
+async def apply_step(stage: UndoRig, model: UndoModel, step: str, chance: random.Random) -> str:
     """Make one change in the cluster and in the model, and return its line."""
     tag, mode = chance.choice(TAGS), chance.choice(("x", "y"))
     match step:
@@ -49,11 +49,11 @@ async def change(stage: UndoRig, model: UndoModel, step: str, chance: random.Ran
     return line
 
 
-async def undo_stuck_rollout(stage: UndoRig, model: UndoModel, served: dict, way: str) -> None:
+async def undo_stuck_rollout(stage: UndoRig, model: UndoModel, served: dict, command_line: str) -> None:
     """Type `undo`, or press the button of a message that names what serves."""
-    assert stage.serving == {read_version(served)}
-    answer = await stage.say(way)
-    if way != "undo web":
+    assert stage.serving_versions == {read_version(served)}
+    answer = await stage.say(command_line)
+    if command_line != "undo web":
         assert "still serves" in answer.text
         answer = await stage.click("Undo")
     assert stage.template == served, answer.text
@@ -62,9 +62,9 @@ async def undo_stuck_rollout(stage: UndoRig, model: UndoModel, served: dict, way
 
 async def undo_complete_rollout(stage: UndoRig, model: UndoModel) -> None:
     answer = await stage.say("undo web")
-    earlier = [run for run in model.list_earlier_runs() if not (run.undone and run.seen)]
+    earlier = [run for run in model.list_earlier_runs() if not (run.undone and run.observed)]
     good = next((run for run in earlier if not run.version.bad and not run.undone), None)
-    unseen = [run.version for run in earlier[: earlier.index(good) + 1 if good else None] if not run.seen]
+    unseen = [run.version for run in earlier[: earlier.index(good) + 1 if good else None] if not run.observed]
     if model.newest == "undo":
         assert answer.reply.headline.startswith("Already undone by @alice ")
     elif model.newest == "values":
@@ -90,13 +90,13 @@ async def test_undo_does_what_its_model_does(seed: int, tmp_path: Path) -> None:
     chance, model, story = random.Random(seed), UndoModel(), []  # noqa: S311 - a history to repeat, nothing secret
     async with run_undo_rig(KINDS[seed % len(KINDS)], tmp_path) as stage:
         served = stage.template
-        for step in (*chance.choices(STEPS, k=30 if SOAK else 12), *ENDING):
+        for step in (*chance.choices(STEPS, k=30 if SOAK else 12), *FINAL_STEPS):
             try:
                 if step != "undo":
-                    story.append(await change(stage, model, step, chance))
+                    story.append(await apply_step(stage, model, step, chance))
                 elif model.version.bad:
-                    story.append(way := chance.choice(("undo web", "undo web", "status web", "app web")))
-                    await undo_stuck_rollout(stage, model, served, way)
+                    story.append(command_line := chance.choice(("undo web", "undo web", "status web", "app web")))
+                    await undo_stuck_rollout(stage, model, served, command_line)
                 else:
                     story.append("undo web")
                     await undo_complete_rollout(stage, model)

@@ -13,7 +13,7 @@ from bot.demo.objects import Json
 PARTS = ("redis-leader", "redis-follower")
 
 
-def part(name: str, **spec: object) -> Json:
+def make_redis_workload(name: str, **spec: object) -> Json:
     """A workload of the app redis, told apart from the others by its role."""
     marks = {"app": "redis", "role": name}
     template = {"metadata": {"labels": marks}, "spec": {"containers": [{"name": name, "image": f"{name}:v1"}]}}
@@ -27,7 +27,7 @@ def part(name: str, **spec: object) -> Json:
 async def redis(bot: Bot, world: DemoClusters) -> Bot:
     store = world.clusters["dev"].store
     for name in PARTS:
-        admission.create(store, "deployments.apps", part(name))
+        admission.create(store, "deployments.apps", make_redis_workload(name))
     await eventually(
         lambda: all(
             store.get("deployments.apps", "shop", name).get("status", {}).get("readyReplicas") for name in PARTS
@@ -36,7 +36,7 @@ async def redis(bot: Bot, world: DemoClusters) -> Bot:
     return bot
 
 
-async def changed_by_another_tool(world: DemoClusters, name: str, tag: str = "v2") -> None:
+async def change_image_externally(world: DemoClusters, name: str, tag: str = "v2") -> None:
     store = world.clusters["dev"].store
     now = copy.deepcopy(store.get("deployments.apps", "shop", name))
     now["spec"]["template"]["spec"]["containers"][0]["image"] = f"{name}:{tag}"
@@ -44,7 +44,7 @@ async def changed_by_another_tool(world: DemoClusters, name: str, tag: str = "v2
     await eventually(lambda: store.get("deployments.apps", "shop", name)["status"].get("observedGeneration", 0) > 1)
 
 
-def old_pods_of(world: DemoClusters, name: str) -> int:
+def count_old_pods(world: DemoClusters, name: str) -> int:
     status = world.clusters["dev"].store.get("deployments.apps", "shop", name)["status"]
     return status["replicas"] - status.get("updatedReplicas", 0)
 
@@ -57,7 +57,7 @@ async def test_workloads_without_an_earlier_version_are_not_offered(redis: Bot) 
 
 
 async def test_the_only_workload_with_an_earlier_version_goes_back(redis: Bot, world: DemoClusters) -> None:
-    await changed_by_another_tool(world, "redis-leader")
+    await change_image_externally(world, "redis-leader")
 
     answer = await redis.says("undo redis")
 
@@ -71,8 +71,8 @@ async def test_the_only_workload_with_an_earlier_version_goes_back(redis: Bot, w
 
 async def test_both_changed_workloads_are_offered(redis: Bot, world: DemoClusters) -> None:
     for name in PARTS:
-        await changed_by_another_tool(world, name)
-    await eventually(lambda: not any(old_pods_of(world, name) for name in PARTS))
+        await change_image_externally(world, name)
+    await eventually(lambda: not any(count_old_pods(world, name) for name in PARTS))
 
     answer = await redis.says("undo redis")
 
@@ -82,9 +82,9 @@ async def test_both_changed_workloads_are_offered(redis: Bot, world: DemoCluster
 
 async def test_undo_takes_back_all_workloads_that_another_tool_left_stuck(redis: Bot, world: DemoClusters) -> None:
     for name in PARTS:
-        await changed_by_another_tool(world, name, "v-bad")
+        await change_image_externally(world, name, "v-bad")
 
     answer = await redis.says("undo redis")
 
     assert answer.reply.headline.startswith("redis runs v1 again")
-    assert [old_pods_of(world, name) for name in PARTS] == [0, 0]
+    assert [count_old_pods(world, name) for name in PARTS] == [0, 0]

@@ -30,11 +30,11 @@ async def say_all(stage: UndoRig, *lines: str) -> None:
         await (stage.run_kubectl(line.removeprefix("kubectl ")) if line.startswith("kubectl ") else stage.say(line))
 
 
-def kubectl_deploy(tag: str) -> str:
+def make_set_image_line(tag: str) -> str:
     return f"kubectl set image deploy/web web=web:{tag}"
 
 
-def spec_of(world: DemoClusters, name: str) -> dict:
+def get_spec(world: DemoClusters, name: str) -> dict:
     return world.clusters["dev"].store.get("deployments.apps", "shop", name)["spec"]
 
 
@@ -77,7 +77,7 @@ async def test_undo_returns_to_a_version_that_was_undone_and_ran_well_later(tmp_
 @needs_kubectl
 async def test_undo_asks_about_an_undone_version_that_kubectl_ran_again(tmp_path: Path) -> None:
     async with run_undo_rig("deploy", tmp_path) as stage:
-        await say_all(stage, "deploy web v2", "undo web", kubectl_deploy("v2"), kubectl_deploy("v3"))
+        await say_all(stage, "deploy web v2", "undo web", make_set_image_line("v2"), make_set_image_line("v3"))
 
         asked = await stage.say("undo web")
 
@@ -111,7 +111,7 @@ async def test_undo_of_a_stuck_undo_returns_to_what_serves(tmp_path: Path) -> No
 async def test_undo_button_is_out_of_date_once_another_version_is_set(message: str, tmp_path: Path) -> None:
     async with run_undo_rig("deploy", tmp_path) as stage:
         await say_all(stage, "deploy web v2-bad", *filter(None, [message]))
-        old = stage.whole.bot.button("Undo")
+        old = stage.whole_bot.bot.button("Undo")
         await say_all(stage, "deploy web v3")
 
         refused = await stage.press(old.id)
@@ -125,7 +125,7 @@ async def test_undo_button_is_out_of_date_once_another_version_is_set(message: s
 async def test_undo_button_is_out_of_date_when_the_same_version_is_stuck_over_another(tmp_path: Path) -> None:
     async with run_undo_rig("deploy", tmp_path) as stage:
         await stage.say("deploy web v2-bad")
-        old = stage.whole.bot.button("Undo")
+        old = stage.whole_bot.bot.button("Undo")
         await say_all(stage, "deploy web v3", "deploy web v2-bad")
 
         refused = await stage.press(old.id)
@@ -156,7 +156,7 @@ async def test_undo_lines_of_earlier_buttons_still_work(stored: str, tmp_path: P
     async with run_undo_rig("deploy", tmp_path) as stage:
         await say_all(stage, "deploy web v2", "deploy web v3-bad")
 
-        await stage.say(f"{stored.format(id=stage.whole.ledger.last.id)} {AT}")
+        await stage.say(f"{stored.format(id=stage.whole_bot.ledger.last.id)} {AT}")
 
         assert stage.version == Version("v2")
 
@@ -177,7 +177,7 @@ async def test_undo_from_one_version_to_another_checks_both(tmp_path: Path) -> N
     ("lines", "alone"),
     [
         (("deploy web v2", "deploy web v3-bad"), True),
-        (("deploy web v2", kubectl_deploy("v3"), kubectl_deploy("v4-bad")), False),
+        (("deploy web v2", make_set_image_line("v3"), make_set_image_line("v4-bad")), False),
         (("deploy web v2-bad", "deploy web v3", "undo web to v2-bad"), False),
     ],
     ids=["seen to run well", "serves, but nothing is recorded", "an undo of an undo"],
@@ -195,7 +195,7 @@ async def test_undo_alone_covers_only_what_the_ledger_knows_as_last_good(lines, 
 async def test_undo_asks_where_two_versions_serve(tmp_path: Path) -> None:
     partition = {"type": "RollingUpdate", "rollingUpdate": {"partition": 1}}
     async with run_undo_rig("sts", tmp_path) as stage:
-        bot = stage.whole.bot
+        bot = stage.whole_bot.bot
         await stage.kubectl.run(f"patch sts web -n shop -p '{json.dumps({'spec': {'updateStrategy': partition}})}'")
         await bot.says("deploy web v2")
         await bot.says("deploy web v3-bad")
@@ -208,7 +208,7 @@ async def test_undo_asks_where_two_versions_serve(tmp_path: Path) -> None:
 
 
 async def test_undo_of_an_app_takes_back_its_finished_workloads_with_the_stuck_one(bot: Bot, world) -> None:
-    before = [spec_of(world, name)["template"] for name in ("cart-web", "cart-worker")]
+    before = [get_spec(world, name)["template"] for name in ("cart-web", "cart-worker")]
     await bot.says("scale deploy/cart-worker 0")
     await bot.clicks("Confirm")
     await bot.says("deploy cart v-bad")
@@ -216,7 +216,7 @@ async def test_undo_of_an_app_takes_back_its_finished_workloads_with_the_stuck_o
 
     await bot.clicks("Undo")
 
-    assert [spec_of(world, name)["template"] for name in ("cart-web", "cart-worker")] == before
+    assert [get_spec(world, name)["template"] for name in ("cart-web", "cart-worker")] == before
 
 
 async def test_undo_asks_where_one_workload_is_stuck_and_another_changed_later(bot: Bot, world) -> None:
@@ -230,7 +230,7 @@ async def test_undo_asks_where_one_workload_is_stuck_and_another_changed_later(b
         == "The rollout of `deploy/cart-web` has not finished, and `deploy/cart-worker` changed after it."
     )
     assert get_labels(asked.reply.buttons()) == ["deploy/cart-web", "deploy/cart-worker"]
-    assert spec_of(world, "cart-worker")["template"]["spec"]["containers"][0]["image"].endswith(":v7")
+    assert get_spec(world, "cart-worker")["template"]["spec"]["containers"][0]["image"].endswith(":v7")
 
 
 @needs_kubectl
@@ -239,7 +239,7 @@ async def test_undo_of_a_stuck_restart_keeps_the_version(tmp_path: Path) -> None
         await stage.say("deploy web v2")
         served = stage.template
         await stage.kubectl.run("delete configmap web-config -n shop")
-        await stage.whole.bot.says("restart web")
+        await stage.whole_bot.bot.says("restart web")
 
         undone = await stage.say("undo web")
 
@@ -278,7 +278,7 @@ async def test_undo_to_a_revision_from_before_helm_took_over_leaves_helms_marks(
 
 async def test_undo_twice_does_not_return_to_the_pods_that_the_first_still_replaces(tmp_path: Path) -> None:
     async with run_undo_rig("deploy", tmp_path) as stage:
-        bot = stage.whole.bot
+        bot = stage.whole_bot.bot
         await say_all(stage, "deploy web v2-slow", "deploy web v3")
         await bot.says("undo web", settle=False)
         await eventually(lambda: stage.version == Version("v2-slow"))
@@ -303,9 +303,9 @@ async def test_undo_without_the_right_to_list_pods_goes_by_the_ready_counts_of_r
 async def test_undo_button_of_a_digest_does_not_take_back_the_fix(tmp_path: Path) -> None:
     async with run_undo_rig("deploy", tmp_path) as stage:
         await stage.say("deploy web v2-bad")
-        stage.whole.clock.by += timedelta(minutes=5)
+        stage.whole_bot.clock.by += timedelta(minutes=5)
         await stage.say("digest")
-        old = stage.whole.bot.button("Undo: web")
+        old = stage.whole_bot.bot.button("Undo: web")
         await stage.say("deploy web v3")
 
         refused = await stage.press(old.id)

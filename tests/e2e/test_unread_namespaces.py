@@ -32,7 +32,7 @@ RBAC = "rbac.authorization.k8s.io"
 LINES = ("digest -A", "check -A on dev", "get deploy -A", "pods -A", "apps -A", "events -A", "top -A", "versions")
 
 
-def bind_viewers(whole: WholeBot, role: str, namespace: str = "") -> None:
+def bind_viewers(whole_bot: WholeBot, role: str, namespace: str = "") -> None:
     kind = "RoleBinding" if namespace else "ClusterRoleBinding"
     binding = {
         "apiVersion": f"{RBAC}/v1",
@@ -41,29 +41,29 @@ def bind_viewers(whole: WholeBot, role: str, namespace: str = "") -> None:
         "roleRef": {"apiGroup": RBAC, "kind": "ClusterRole", "name": role},
         "subjects": [{"apiGroup": RBAC, "kind": "Group", "name": VIEWER}],
     }
-    admission.create(whole.world.clusters["dev"].store, f"{kind.lower()}s.{RBAC}", binding)
+    admission.create(whole_bot.world.clusters["dev"].store, f"{kind.lower()}s.{RBAC}", binding)
 
 
 @pytest.fixture
-async def narrow() -> AsyncIterator[WholeBot]:
+async def narrow_rbac_bot() -> AsyncIterator[WholeBot]:
     """The policy lets Carol read all of dev; its RBAC only the namespace shop, and the names of the others."""
-    async with run_small_world("web", replicas=1) as world, run_whole_bot(world) as whole:
+    async with run_small_world("web", replicas=1) as world, run_whole_bot(world) as whole_bot:
         store = world.clusters["dev"].store
-        hidden = make_deployment("grafana", 1)
-        hidden["metadata"]["namespace"] = "ops"
-        admission.create(store, "deployments.apps", hidden)
+        unreadable_deployment = make_deployment("grafana", 1)
+        unreadable_deployment["metadata"]["namespace"] = "ops"
+        admission.create(store, "deployments.apps", unreadable_deployment)
         rule = {"apiGroups": [""], "resources": ["namespaces", "nodes"], "verbs": ["get", "list"]}
         role = {"apiVersion": f"{RBAC}/v1", "kind": "ClusterRole", "metadata": {"name": "names"}, "rules": [rule]}
         admission.create(store, f"clusterroles.{RBAC}", role)
         unbind_groups(world, VIEWER)
-        bind_viewers(whole, "names")
-        bind_viewers(whole, VIEWER, "shop")
-        yield whole
+        bind_viewers(whole_bot, "names")
+        bind_viewers(whole_bot, VIEWER, "shop")
+        yield whole_bot
 
 
-async def test_unread_namespaces_are_named_in_every_answer_about_a_cluster(narrow: WholeBot) -> None:
+async def test_unread_namespaces_are_named_in_every_answer_about_a_cluster(narrow_rbac_bot: WholeBot) -> None:
     for line in (*LINES, "digest -A on prod and dev", "versions grafana"):
-        answer = await narrow.bot.says(line, by="carol")
+        answer = await narrow_rbac_bot.bot.says(line, by="carol")
 
         assert answer.text.count("dev refuses to list") == 1, line
         assert "ops" in answer.text.partition("dev refuses to list")[2], line
@@ -71,31 +71,31 @@ async def test_unread_namespaces_are_named_in_every_answer_about_a_cluster(narro
         assert not any(claim in answer.reply.headline for claim in ("All is well", "is fine", "everywhere.")), line
 
 
-async def test_unread_namespaces_do_not_mark_an_answer_about_another(narrow: WholeBot) -> None:
+async def test_unread_namespaces_do_not_mark_an_answer_about_another(narrow_rbac_bot: WholeBot) -> None:
     for line in ("digest", "apps", "pods", "get deploy", "status web", "web", "logs web"):
-        assert "refuses to list" not in (await narrow.bot.says(line, by="carol")).text, line
-    assert (await narrow.bot.says("apps", by="carol")).reply.tone is Tone.GOOD
+        assert "refuses to list" not in (await narrow_rbac_bot.bot.says(line, by="carol")).text, line
+    assert (await narrow_rbac_bot.bot.says("apps", by="carol")).reply.tone is Tone.GOOD
 
 
 async def test_unread_namespaces_whose_names_are_refused_too_are_mentioned() -> None:
     policy = make_policy_with_grants(Grant(("carol",), "viewer", ("dev",), ("shop",)))
-    async with run_small_world("web", replicas=1) as world, run_whole_bot(world, policy=policy) as whole:
+    async with run_small_world("web", replicas=1) as world, run_whole_bot(world, policy=policy) as whole_bot:
         unbind_groups(world, VIEWER)
-        bind_viewers(whole, VIEWER, "shop")
+        bind_viewers(whole_bot, VIEWER, "shop")
 
         for line in ("digest -A", "apps -A", "pods -A", "get deploy -A"):
-            answer = await whole.bot.says(line, by="carol")
+            answer = await whole_bot.bot.says(line, by="carol")
             assert "dev refuses to list namespaces." in answer.text, line
             assert answer.reply.tone is not Tone.GOOD, line
 
 
 async def test_unread_kinds_of_workloads_take_the_green_from_a_digest() -> None:
-    async with run_small_world("web", replicas=1) as world, run_whole_bot(world) as whole:
+    async with run_small_world("web", replicas=1) as world, run_whole_bot(world) as whole_bot:
         for line in LINES:
-            assert "refuses to list" not in (await whole.bot.says(line, by="carol")).text, line
+            assert "refuses to list" not in (await whole_bot.bot.says(line, by="carol")).text, line
         revoke_from_viewers(world.clusters["dev"].store, list_("statefulsets.apps"))
 
-        answer = await whole.bot.says("digest -A", by="carol")
+        answer = await whole_bot.bot.says("digest -A", by="carol")
 
     assert answer.reply.headline.startswith("No problem in what I could check.")
     assert "dev refuses to list statefulsets." in answer.text

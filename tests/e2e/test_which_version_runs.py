@@ -15,24 +15,24 @@ ON_DELETE = {"type": "OnDelete"}
 PARTITION = {"type": "RollingUpdate", "rollingUpdate": {"partition": 2}}
 
 
-def stateful(name: str, strategy: Json) -> Json:
+def make_stateful_set(name: str, strategy: Json) -> Json:
     made = make_deployment(name)
     return {**made, "kind": "StatefulSet", "spec": {**made["spec"], "serviceName": name, "updateStrategy": strategy}}
 
 
-def ready(store: ObjectStore, name: str) -> bool:
+def is_ready(store: ObjectStore, name: str) -> bool:
     return (store.get("statefulsets.apps", "shop", name).get("status") or {}).get("readyReplicas") == 3
 
 
 @pytest.fixture
 async def chat() -> AsyncIterator[tuple[Bot, ObjectStore]]:
     """The bot beside `graph`, whose pods change when they are deleted, and `queue`, of which only the last changes."""
-    async with run_small_world() as world, run_whole_bot(world) as whole:
+    async with run_small_world() as world, run_whole_bot(world) as whole_bot:
         store = world.clusters["dev"].store
         for name, strategy in (("graph", ON_DELETE), ("queue", PARTITION)):
-            admission.create(store, "statefulsets.apps", stateful(name, strategy))
-        await eventually(lambda: ready(store, "graph") and ready(store, "queue"))
-        yield whole.bot, store
+            admission.create(store, "statefulsets.apps", make_stateful_set(name, strategy))
+        await eventually(lambda: is_ready(store, "graph") and is_ready(store, "queue"))
+        yield whole_bot.bot, store
 
 
 async def test_until_its_pods_are_deleted_the_old_version_runs(chat: tuple[Bot, ObjectStore]) -> None:
@@ -67,17 +67,17 @@ async def test_once_the_pods_are_deleted_the_new_version_runs(chat: tuple[Bot, O
     for number in range(3):
         store.delete("pods", "shop", f"graph-{number}")
     await eventually(lambda: store.get("statefulsets.apps", "shop", "graph")["status"].get("updatedReplicas") == 3)
-    await eventually(lambda: ready(store, "graph"))
+    await eventually(lambda: is_ready(store, "graph"))
 
     assert (await bot.says("graph")).reply.headline == "graph is up: v2, 3/3 ready."
     assert (await bot.says("versions graph")).reply.headline == "graph runs v2, in dev/shop only."
 
 
 async def test_previous_version_is_shown_as_running_while_a_bad_one_is_stuck() -> None:
-    async with run_small_world("myapp") as world, run_whole_bot(world) as whole:
-        await whole.bot.says("deploy myapp v-bad")
+    async with run_small_world("myapp") as world, run_whole_bot(world) as whole_bot:
+        await whole_bot.bot.says("deploy myapp v-bad")
 
-        versions, again = await whole.bot.says("versions myapp"), await whole.bot.says("deploy myapp v-bad")
+        versions, again = await whole_bot.bot.says("versions myapp"), await whole_bot.bot.says("deploy myapp v-bad")
 
     assert versions.reply.headline == "myapp is set to 2 versions: v-bad, v1; an older version still runs in 3 pods."
     assert again.reply.headline == "myapp is already set to v-bad; its rollout has not finished. Nothing was changed."

@@ -27,21 +27,21 @@ EMPTY: dict[str, Any] = {"metadata": {}, "items": []}
 API = "client.authentication.k8s.io/v1"
 
 
-async def opened(path: Path, context: str = "") -> credentials.Credentials:
+async def open_kubeconfig(path: Path, context: str = "") -> credentials.Credentials:
     return await open_credentials(Kubeconfig(str(path), context), FakeClock().now)
 
 
-def script(path: Path, body: str) -> str:
+def write_script(path: Path, body: str) -> str:
     path.write_text(f"#!/bin/sh\n{body}\n")
     path.chmod(path.stat().st_mode | stat.S_IXUSR)
     return str(path)
 
 
-def printing(**given: Any) -> str:
+def make_echo_command(**given: Any) -> str:
     return f"echo '{json.dumps({'apiVersion': API, 'kind': 'ExecCredential', 'status': given})}'"
 
 
-def plugin(command: str, **more: Any) -> dict[str, Any]:
+def make_plugin_user(command: str, **more: Any) -> dict[str, Any]:
     return {"exec": {"apiVersion": API, "command": command, "interactiveMode": "Never", **more}}
 
 
@@ -58,21 +58,21 @@ def plugin(command: str, **more: Any) -> dict[str, Any]:
         ({"cluster": {"certificate-authority-data": "bm8="}}, "missing or damaged"),
         ({"user": {"exec": {"command": "x", "apiVersion": "v0"}}}, "apiVersion that is known"),
         ({"user": {"exec": {"command": ["x"], "apiVersion": API}}}, "cannot be read"),
-        ({"user": plugin("x", interactiveMode="Always")}, "wants a terminal"),
+        ({"user": make_plugin_user("x", interactiveMode="Always")}, "wants a terminal"),
     ],
 )
 async def test_a_credential_that_cannot_be_used_is_refused(tmp_path: Path, parts: dict[str, Any], words: str) -> None:
     with pytest.raises(Refused, match=words):
-        await opened(write_config(tmp_path / "config", HERE, **parts))
+        await open_kubeconfig(write_config(tmp_path / "config", HERE, **parts))
 
 
 async def test_two_contexts_of_one_file_keep_their_own_credentials(
     recording_server: RecordingServer, tmp_path: Path
 ) -> None:
     recording_server.serve(PODS, EMPTY)
-    one = write_config(tmp_path / "one", recording_server.url, user={"token": "first"})
+    first_config = write_config(tmp_path / "one", recording_server.url, user={"token": "first"})
     two = write_config(tmp_path / "two", recording_server.url, user={"token": "second"})
-    sources = {"prod": Kubeconfig(str(one)), "dev": Kubeconfig(str(two), "prod")}
+    sources = {"prod": Kubeconfig(str(first_config)), "dev": Kubeconfig(str(two), "prod")}
     clusters = await connect(sources, ConnectionOptions(recording_server.clock, lambda: 0.0))
     try:
         await make_reader(clusters).pods.list("shop")
@@ -114,8 +114,10 @@ async def test_a_plugins_token_is_used_until_shortly_before_it_expires(tmp_path:
     clock = FakeClock()
     expires = (clock.at + timedelta(minutes=30)).isoformat().replace("+00:00", "Z")
     count = tmp_path / "count"
-    command = script(tmp_path / "login", f'echo x >> "{count}"\n{printing(token="fresh", expirationTimestamp=expires)}')
-    path = write_config(tmp_path / "config", HERE, user=plugin(command))
+    command = write_script(
+        tmp_path / "login", f'echo x >> "{count}"\n{make_echo_command(token="fresh", expirationTimestamp=expires)}'
+    )
+    path = write_config(tmp_path / "config", HERE, user=make_plugin_user(command))
     credentials = await open_credentials(Kubeconfig(str(path)), clock.now)
 
     clock.at += timedelta(minutes=28)
@@ -130,8 +132,8 @@ async def test_a_plugins_token_is_used_until_shortly_before_it_expires(tmp_path:
 async def test_concurrent_callers_share_one_renewal(tmp_path: Path) -> None:
     clock = FakeClock()
     count = tmp_path / "count"
-    command = script(tmp_path / "login", f'echo x >> "{count}"\nsleep 0.1\n{printing(token="t")}')
-    path = write_config(tmp_path / "config", HERE, user=plugin(command))
+    command = write_script(tmp_path / "login", f'echo x >> "{count}"\nsleep 0.1\n{make_echo_command(token="t")}')
+    path = write_config(tmp_path / "config", HERE, user=make_plugin_user(command))
     credentials = await open_credentials(Kubeconfig(str(path)), clock.now)
 
     credentials.mark_rejected()
@@ -150,8 +152,8 @@ async def test_a_rejected_token_is_renewed_and_the_read_repeated(
     recording_server.script(PODS, only_second)
     count = tmp_path / "count"
     token = '{"apiVersion":"%s","kind":"ExecCredential","status":{"token":"\'$(wc -l < "%s" | tr -d " ")\'"}}'
-    command = script(tmp_path / "login", f"echo x >> \"{count}\"\necho '{token % (API, count)}'")
-    path = write_config(tmp_path / "config", recording_server.url, user=plugin(command))
+    command = write_script(tmp_path / "login", f"echo x >> \"{count}\"\necho '{token % (API, count)}'")
+    path = write_config(tmp_path / "config", recording_server.url, user=make_plugin_user(command))
     clusters = await connect({"prod": Kubeconfig(str(path))}, ConnectionOptions(recording_server.clock, lambda: 0.0))
     try:
         assert await make_reader(clusters).pods.list("shop") == ()
@@ -160,7 +162,7 @@ async def test_a_rejected_token_is_renewed_and_the_read_repeated(
     assert [heard.headers["Authorization"] for heard in recording_server.received] == ["Bearer 1", "Bearer 2"]
 
 
-async def only_new(request: web.BaseRequest) -> web.StreamResponse:
+async def accept_only_new_token(request: web.BaseRequest) -> web.StreamResponse:
     return (
         web.json_response(EMPTY)
         if request.headers["Authorization"] == "Bearer new"
@@ -171,7 +173,7 @@ async def only_new(request: web.BaseRequest) -> web.StreamResponse:
 async def test_a_new_token_in_the_kubeconfig_is_used_once_the_cluster_refuses_the_old_one(
     recording_server: RecordingServer, tmp_path: Path
 ) -> None:
-    recording_server.script(PODS, only_new)
+    recording_server.script(PODS, accept_only_new_token)
     config = write_config(tmp_path / "config", recording_server.url, user={"token": "old"})
     async with connect_by_kubeconfig(config, recording_server.clock) as clusters:
         with pytest.raises(Unavailable, match="does not accept the credentials"):
@@ -187,7 +189,7 @@ async def test_a_new_token_in_the_kubeconfig_is_used_once_the_cluster_refuses_th
 async def test_a_server_is_never_sent_the_token_of_another_one(
     recording_server: RecordingServer, tmp_path: Path
 ) -> None:
-    recording_server.script(PODS, only_new)
+    recording_server.script(PODS, accept_only_new_token)
     config = write_config(tmp_path / "config", recording_server.url, user={"token": "old"})
     async with connect_by_kubeconfig(config, recording_server.clock) as clusters:
         write_config(config, "https://another.corp", user={"token": "new"})
@@ -206,41 +208,45 @@ async def test_a_server_is_never_sent_the_token_of_another_one(
         ),
         ("true", "did not print a credential"),
         ("echo '{}'", "printed no ExecCredential"),
-        (printing(), "neither a token nor a certificate"),
-        (printing(clientCertificateData="x"), "neither a token nor a certificate"),
+        (make_echo_command(), "neither a token nor a certificate"),
+        (make_echo_command(clientCertificateData="x"), "neither a token nor a certificate"),
         ('echo \'{"status": "hunter2\'', "did not print a credential"),
         ("sleep 30 & wait", "did not end within"),
         ("head -c 300000 /dev/zero >&2; exit 1", "ended with code 1"),
-        ("cat >/dev/null; " + printing(), "neither a token nor a certificate"),
+        ("cat >/dev/null; " + make_echo_command(), "neither a token nor a certificate"),
     ],
 )
 async def test_failing_plugin_is_reported_and_never_falls_back_to_anonymous(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, body: str, words: str
 ) -> None:
     monkeypatch.setattr(logins, "LOGIN_SECONDS", 0.5)
-    path = write_config(tmp_path / "config", HERE, user=plugin(script(tmp_path / "login", body)))
+    path = write_config(tmp_path / "config", HERE, user=make_plugin_user(write_script(tmp_path / "login", body)))
     began = time.monotonic()
 
-    with pytest.raises(Unavailable, match="The credential plugin login of the context prod") as told:
-        await opened(path)
+    with pytest.raises(Unavailable, match="The credential plugin login of the context prod") as raised:
+        await open_kubeconfig(path)
 
-    assert words in told.value.message
-    assert "hunter2" not in str(told.value)
+    assert words in raised.value.message
+    assert "hunter2" not in str(raised.value)
     assert time.monotonic() - began < 5
 
 
 async def test_a_missing_plugin_gives_its_own_hint(tmp_path: Path) -> None:
-    path = write_config(tmp_path / "config", HERE, user=plugin("no-such-login", installHint="brew install login"))
+    path = write_config(
+        tmp_path / "config", HERE, user=make_plugin_user("no-such-login", installHint="brew install login")
+    )
 
-    with pytest.raises(Unavailable, match="cannot be started") as told:
-        await opened(path)
-    assert told.value.hint == "brew install login"
+    with pytest.raises(Unavailable, match="cannot be started") as raised:
+        await open_kubeconfig(path)
+    assert raised.value.hint == "brew install login"
 
 
 async def test_plugin_is_found_relative_to_the_kubeconfig_and_gets_its_variables(tmp_path: Path) -> None:
-    script(tmp_path / "login", f'echo "$KUBERNETES_EXEC_INFO $EXTRA" > "{tmp_path}/info"\n{printing(token="t")}')
-    user = plugin("./login", env=[{"name": "EXTRA", "value": "yes"}])
-    credentials = await opened(write_config(tmp_path / "config", HERE, user=user))
+    write_script(
+        tmp_path / "login", f'echo "$KUBERNETES_EXEC_INFO $EXTRA" > "{tmp_path}/info"\n{make_echo_command(token="t")}'
+    )
+    user = make_plugin_user("./login", env=[{"name": "EXTRA", "value": "yes"}])
+    credentials = await open_kubeconfig(write_config(tmp_path / "config", HERE, user=user))
 
     assert await credentials.get_authorization() == "Bearer t"
     info, _, extra = (tmp_path / "info").read_text().strip().rpartition(" ")
@@ -254,7 +260,7 @@ async def test_plugin_gets_the_same_cluster_info_as_from_kubectl(
 ) -> None:
     write_ca(tmp_path)
     info = tmp_path / "info"
-    script(tmp_path / "login", f'echo "$KUBERNETES_EXEC_INFO" > "{info}"\nexit 1')
+    write_script(tmp_path / "login", f'echo "$KUBERNETES_EXEC_INFO" > "{info}"\nexit 1')
     cluster = {
         "certificate-authority": "ca.crt",
         "tls-server-name": "api.corp",
@@ -265,22 +271,24 @@ async def test_plugin_gets_the_same_cluster_info_as_from_kubectl(
             {"name": "another", "extension": 3},
         ],
     }
-    config = write_config(tmp_path / "config", HERE, cluster=cluster, user=plugin("./login", provideClusterInfo=True))
+    config = write_config(
+        tmp_path / "config", HERE, cluster=cluster, user=make_plugin_user("./login", provideClusterInfo=True)
+    )
     with pytest.raises(Unavailable, match="ended with code 1"):
-        await opened(config)
-    ours = json.loads(info.read_text())
+        await open_kubeconfig(config)
+    exec_info = json.loads(info.read_text())
     info.unlink()
 
     await Kubectl(config, tmp_path).run("get --raw /version", code=1)
 
-    assert ours == json.loads(info.read_text())
-    assert ours["spec"]["cluster"]["config"] == {"audience": "prod", "ports": [1, None]}
+    assert exec_info == json.loads(info.read_text())
+    assert exec_info["spec"]["cluster"]["config"] == {"audience": "prod", "ports": [1, None]}
 
 
 async def test_a_plugin_is_not_asked_where_the_user_has_another_credential(tmp_path: Path) -> None:
-    config = write_config(tmp_path / "config", HERE, user={"token": "own", **plugin("no-such-login")})
+    config = write_config(tmp_path / "config", HERE, user={"token": "own", **make_plugin_user("no-such-login")})
 
-    assert await (await opened(config)).get_authorization() == "Bearer own"
+    assert await (await open_kubeconfig(config)).get_authorization() == "Bearer own"
 
 
 async def test_the_service_account_of_a_pod_is_read_with_its_line_break_stripped(
@@ -295,10 +303,10 @@ async def test_the_service_account_of_a_pod_is_read_with_its_line_break_stripped
     monkeypatch.setenv("KUBERNETES_SERVICE_HOST", "10.0.0.1")
     monkeypatch.setenv("KUBERNETES_SERVICE_PORT", "443")
 
-    found = await open_credentials(InCluster(), FakeClock().now)
+    in_cluster_credentials = await open_credentials(InCluster(), FakeClock().now)
 
-    assert found.server.url == "https://10.0.0.1:443"
-    assert await found.get_authorization() == "Bearer pod-token"
+    assert in_cluster_credentials.server.url == "https://10.0.0.1:443"
+    assert await in_cluster_credentials.get_authorization() == "Bearer pod-token"
 
 
 async def test_client_certificate_authenticates_without_a_token(
@@ -306,7 +314,7 @@ async def test_client_certificate_authenticates_without_a_token(
 ) -> None:
     pem = base64.b64encode(write_ca(tmp_path).read_bytes()).decode()
     key = base64.b64encode((tmp_path / "ca.key").read_bytes()).decode()
-    credentials = await opened(
+    credentials = await open_kubeconfig(
         write_config(tmp_path / "config", HERE, user={"client-certificate-data": pem, "client-key-data": key})
     )
 

@@ -10,7 +10,7 @@ from bot.core.people import Impersonated
 from bot.kube.clusters import KubeClusters
 
 
-def legacy(wire: RecordingServer) -> None:
+def serve_legacy_discovery(wire: RecordingServer) -> None:
     """A cluster that answers discovery in the old form, with one aggregated API that is away."""
 
     def resource(name: str, kind: str, *short: str, namespaced: bool = True) -> dict[str, Any]:
@@ -24,8 +24,8 @@ def legacy(wire: RecordingServer) -> None:
         }
 
     def group(name: str, *versions: str) -> dict[str, Any]:
-        listed = [{"groupVersion": f"{name}/{version}"} for version in versions]
-        return {"name": name, "preferredVersion": listed[0], "versions": listed}
+        group_versions = [{"groupVersion": f"{name}/{version}"} for version in versions]
+        return {"name": name, "preferredVersion": group_versions[0], "versions": group_versions}
 
     wire.serve("/api", {"kind": "APIVersions", "versions": ["v1"]})
     wire.serve(
@@ -60,7 +60,7 @@ def legacy(wire: RecordingServer) -> None:
 async def test_a_word_names_a_kind_as_kubectl_reads_it(
     recording_server: RecordingServer, clusters: KubeClusters, word: str, meant: str
 ) -> None:
-    legacy(recording_server)
+    serve_legacy_discovery(recording_server)
 
     kind = await make_reader(clusters).objects.find_kind(word)
 
@@ -70,17 +70,17 @@ async def test_a_word_names_a_kind_as_kubectl_reads_it(
 async def test_an_unknown_kind_is_answered_with_the_nearest_names(
     recording_server: RecordingServer, clusters: KubeClusters
 ) -> None:
-    legacy(recording_server)
+    serve_legacy_discovery(recording_server)
 
-    with pytest.raises(NotFound, match="no kind 'wigdets'") as told:
+    with pytest.raises(NotFound, match="no kind 'wigdets'") as raised:
         await make_reader(clusters).objects.find_kind("wigdets")
-    assert "widgets" in told.value.hint
+    assert "widgets" in raised.value.hint
 
 
 async def test_discovery_is_read_once_for_all_and_again_for_a_word_that_is_new(
     recording_server: RecordingServer, clusters: KubeClusters
 ) -> None:
-    legacy(recording_server)
+    serve_legacy_discovery(recording_server)
     await make_reader(clusters).objects.find_kind("pods")
     before = len(recording_server.received)
     await make_reader(clusters, Impersonated("alice")).objects.find_kind("widgets")
@@ -96,7 +96,7 @@ async def test_aggregated_discovery_needs_two_requests(
     recording_server: RecordingServer, clusters: KubeClusters
 ) -> None:
     def answer(group: str, version: str, resource: str, kind: str) -> dict[str, Any]:
-        listed = {
+        api_resource = {
             "resource": resource,
             "responseKind": {"kind": kind},
             "scope": "Namespaced",
@@ -107,7 +107,7 @@ async def test_aggregated_discovery_needs_two_requests(
         metadata = {"name": group} if group else {}
         return {
             "kind": "APIGroupDiscoveryList",
-            "items": [{"metadata": metadata, "versions": [{"version": version, "resources": [listed]}]}],
+            "items": [{"metadata": metadata, "versions": [{"version": version, "resources": [api_resource]}]}],
         }
 
     recording_server.serve("/api", answer("", "v1", "pods", "Pod"))

@@ -31,7 +31,7 @@ ALICE = Impersonated("alice", ("steersman:viewer", "steersman:deployer"))
 BOB = Impersonated("bob", ("steersman:viewer", "steersman:sre"))
 ALL = NamespaceScope(("*",))
 MYAPP = WorkloadKind.DEPLOYMENT.ref(Place("dev", "shop"), "myapp")
-STAMP = WriteIds("a-1", "audit-1")
+WRITE_IDS = WriteIds("a-1", "audit-1")
 
 
 @pytest.fixture
@@ -57,22 +57,22 @@ def dev(kube: KubeClusters) -> ClusterReader:
     return kube.get_reader("dev", ALICE, ALL)
 
 
-def metadata(manifest: Json, path: str) -> str:
+def get_metadata_field(manifest: Json, path: str) -> str:
     return str(get_path(manifest, f"metadata.{path}") or "")
 
 
-async def until(reader: ClusterReader, done: Callable[[Workload], bool]) -> Workload:
+async def wait_for_workload(reader: ClusterReader, done: Callable[[Workload], bool]) -> Workload:
     """The first version of myapp that is as wanted."""
     stream = reader.workloads.watch(MYAPP)
     async with asyncio.timeout(20), aclosing(stream):
-        async for seen in stream:
-            assert isinstance(seen, Workload)
-            if done(seen):
-                return seen
+        async for workload in stream:
+            assert isinstance(workload, Workload)
+            if done(workload):
+                return workload
     raise AssertionError("the watch ended")
 
 
-async def change(
+async def patch_workload(
     kube: KubeClusters,
     body: Json,
     *,
@@ -86,12 +86,12 @@ async def change(
     writer = kube.get_writer("dev", identity)
     target = WorkloadKind.DEPLOYMENT.ref(Place("dev", "shop"), "myapp", subresource)
     before = await writer.read(target)
-    write = ClusterWrite(target, Verb.PATCH, body, patch_type, Unchanged(metadata(before, "uid"), (), ""))
-    lock = metadata(before, "resourceVersion") if version is None else version
-    return (await writer.send(write, resource_version=lock, write_ids=STAMP, dry_run=dry_run)).manifest
+    write = ClusterWrite(target, Verb.PATCH, body, patch_type, Unchanged(get_metadata_field(before, "uid"), (), ""))
+    lock = get_metadata_field(before, "resourceVersion") if version is None else version
+    return (await writer.send(write, resource_version=lock, write_ids=WRITE_IDS, dry_run=dry_run)).manifest
 
 
-def image(name: str) -> Json:
+def make_image_patch(name: str) -> Json:
     return {"spec": {"template": {"spec": {"containers": [{"name": "myapp", "image": name}]}}}}
 
 
@@ -147,7 +147,7 @@ async def test_rights_are_those_of_the_person_on_that_cluster(kube: KubeClusters
 
 
 async def test_a_dry_run_shows_the_object_after_and_changes_nothing(kube: KubeClusters, dev: ClusterReader) -> None:
-    after = await change(kube, image("myapp:v2"), dry_run=True)
+    after = await patch_workload(kube, make_image_patch("myapp:v2"), dry_run=True)
 
     assert get_path(after, "spec.template.spec.containers[name=myapp].image") == "myapp:v2"
     assert (await dev.workloads.get(WorkloadKind.DEPLOYMENT, "shop", "myapp")).containers[0].image == "myapp:v1"
@@ -156,14 +156,14 @@ async def test_a_dry_run_shows_the_object_after_and_changes_nothing(kube: KubeCl
 async def test_a_rollout_is_seen_to_its_end_and_the_object_tells_who_did_it(
     world: DemoClusters, kube: KubeClusters, dev: ClusterReader
 ) -> None:
-    written = await change(kube, image("myapp:v2"))
-    generation = int(str(get_path(written, "metadata.generation")))
+    write_result = await patch_workload(kube, make_image_patch("myapp:v2"))
+    generation = int(str(get_path(write_result, "metadata.generation")))
 
-    done = await until(
+    done = await wait_for_workload(
         dev,
-        lambda seen: (
-            seen.status.observed_generation >= generation
-            and seen.status.updated == seen.status.available == seen.status.replicas == 3
+        lambda workload: (
+            workload.status.observed_generation >= generation
+            and workload.status.updated == workload.status.available == workload.status.replicas == 3
         ),
     )
 
@@ -177,7 +177,7 @@ async def test_a_rollout_is_seen_to_its_end_and_the_object_tells_who_did_it(
 
 
 async def test_a_bad_image_shows_its_cause_on_the_pod(kube: KubeClusters, dev: ClusterReader) -> None:
-    await change(kube, image("myapp:v-bad"))
+    await patch_workload(kube, make_image_patch("myapp:v-bad"))
 
     async with asyncio.timeout(20):
         while True:
@@ -188,29 +188,31 @@ async def test_a_bad_image_shows_its_cause_on_the_pod(kube: KubeClusters, dev: C
 
 
 async def test_an_old_version_is_never_written_over(kube: KubeClusters) -> None:
-    old = metadata(await change(kube, {"metadata": {"labels": {"a": "1"}}}, dry_run=True), "resourceVersion")
-    await change(kube, {"metadata": {"labels": {"a": "2"}}})
+    old = get_metadata_field(
+        await patch_workload(kube, {"metadata": {"labels": {"a": "1"}}}, dry_run=True), "resourceVersion"
+    )
+    await patch_workload(kube, {"metadata": {"labels": {"a": "2"}}})
 
     patch: JsonValue = [{"op": "add", "path": "/metadata/labels/a", "value": "3"}]
     for body, patch_type, subresource in (
-        (image("myapp:v2"), PatchType.STRATEGIC, ""),
+        (make_image_patch("myapp:v2"), PatchType.STRATEGIC, ""),
         ({"metadata": {"labels": {"a": "3"}}}, PatchType.MERGE, ""),
         ({"operations": patch}, PatchType.JSON, ""),
         ({"spec": {"replicas": 5}}, PatchType.MERGE, "scale"),
     ):
         with pytest.raises(Stale):
-            await change(kube, body, patch_type=patch_type, subresource=subresource, version=old)
+            await patch_workload(kube, body, patch_type=patch_type, subresource=subresource, version=old)
 
 
 @pytest.mark.parametrize("held", [True, False])
 async def test_a_json_patch_marks_objects_with_and_without_annotations(kube: KubeClusters, held: bool) -> None:
     marks: JsonValue = {"a": "b"} if held else None
-    await change(kube, {"metadata": {"labels": {"x": "y"}}}, patch_type=PatchType.MERGE)
+    await patch_workload(kube, {"metadata": {"labels": {"x": "y"}}}, patch_type=PatchType.MERGE)
     operations: JsonValue = [{"op": "add", "path": "/metadata/annotations", "value": marks or {}}]
-    await change(kube, {"operations": operations}, patch_type=PatchType.JSON)
+    await patch_workload(kube, {"operations": operations}, patch_type=PatchType.JSON)
 
     pause: JsonValue = [{"op": "add", "path": "/spec/paused", "value": True}]
-    after = await change(kube, {"operations": pause}, patch_type=PatchType.JSON)
+    after = await patch_workload(kube, {"operations": pause}, patch_type=PatchType.JSON)
 
     assert get_path(after, "spec.paused") is True
     assert get_path(after, f'metadata.annotations."{ACTION_ANNOTATION}"') == "a-1"
@@ -218,17 +220,17 @@ async def test_a_json_patch_marks_objects_with_and_without_annotations(kube: Kub
 
 async def test_server_rejection_is_quoted(kube: KubeClusters) -> None:
     with pytest.raises(Invalid, match=r"spec.replicas: Invalid value: -1"):
-        await change(kube, {"spec": {"replicas": -1}}, patch_type=PatchType.MERGE)
+        await patch_workload(kube, {"spec": {"replicas": -1}}, patch_type=PatchType.MERGE)
     with pytest.raises(Invalid, match="unknown field"):
-        await change(kube, {"spec": {"replicsa": 1}}, patch_type=PatchType.MERGE)
+        await patch_workload(kube, {"spec": {"replicsa": 1}}, patch_type=PatchType.MERGE)
     with pytest.raises(Forbidden, match="carol may not patch deployments"):
-        await change(kube, {"spec": {"replicas": 1}}, identity=Impersonated("carol", ("steersman:viewer",)))
+        await patch_workload(kube, {"spec": {"replicas": 1}}, identity=Impersonated("carol", ("steersman:viewer",)))
 
 
 async def test_scaling_goes_through_the_subresource(kube: KubeClusters, dev: ClusterReader) -> None:
-    await change(kube, {"spec": {"replicas": 5}}, patch_type=PatchType.MERGE, subresource="scale")
+    await patch_workload(kube, {"spec": {"replicas": 5}}, patch_type=PatchType.MERGE, subresource="scale")
 
-    scaled = await until(dev, lambda seen: seen.status.available == 5)
+    scaled = await wait_for_workload(dev, lambda workload: workload.status.available == 5)
 
     assert scaled.replicas == 5
     assert ACTION_ANNOTATION not in scaled.annotations
@@ -258,17 +260,17 @@ async def test_create_and_delete_are_bound_to_absence_and_to_the_object_seen(
         "spec": spec,
     }
     create = ClusterWrite(target, Verb.CREATE, body, None, Absent())
-    made = (await writer.send(create, resource_version="", write_ids=STAMP, dry_run=False)).manifest
+    made = (await writer.send(create, resource_version="", write_ids=WRITE_IDS, dry_run=False)).manifest
     with pytest.raises(Refused, match="already"):
-        await writer.send(create, resource_version="", write_ids=STAMP, dry_run=False)
+        await writer.send(create, resource_version="", write_ids=WRITE_IDS, dry_run=False)
 
     other = ClusterWrite(target, Verb.DELETE, {}, None, Unchanged("another-uid", (), ""))
     with pytest.raises(Stale):
-        await writer.send(other, resource_version="", write_ids=STAMP, dry_run=False)
-    delete = ClusterWrite(target, Verb.DELETE, {}, None, Unchanged(metadata(made, "uid"), (), ""))
-    await writer.send(delete, resource_version="", write_ids=STAMP, dry_run=True)
+        await writer.send(other, resource_version="", write_ids=WRITE_IDS, dry_run=False)
+    delete = ClusterWrite(target, Verb.DELETE, {}, None, Unchanged(get_metadata_field(made, "uid"), (), ""))
+    await writer.send(delete, resource_version="", write_ids=WRITE_IDS, dry_run=True)
     await writer.read(target)
-    await writer.send(delete, resource_version="", write_ids=STAMP, dry_run=False)
+    await writer.send(delete, resource_version="", write_ids=WRITE_IDS, dry_run=False)
     with pytest.raises(NotFound):
         await writer.read(target)
 
@@ -276,7 +278,7 @@ async def test_create_and_delete_are_bound_to_absence_and_to_the_object_seen(
 async def test_watch_of_a_missing_object_ends_at_once(dev: ClusterReader) -> None:
     missing = WorkloadKind.DEPLOYMENT.ref(Place("dev", "shop"), "nope")
 
-    assert [seen async for seen in dev.workloads.watch(missing)] == [Gone()]
+    assert [workload async for workload in dev.workloads.watch(missing)] == [Gone()]
 
 
 async def test_a_certificate_of_a_stranger_is_not_trusted(world: DemoClusters, tmp_path: Path) -> None:

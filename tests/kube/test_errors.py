@@ -37,7 +37,7 @@ LIST_PODS = ResourceAddress("v1", "pods", "shop").build_request("list")
 KEY = ConnectionKey("api.prod", 6443, True, True, None, None, None)
 
 
-def told(
+def translate_status(
     code: int, reason: str = "", message: str = "", request: KubeRequest = GET_WEB, **details: Any
 ) -> SteersmanError:
     body = {"kind": "Status", "code": code, "reason": reason, "message": message, "details": details}
@@ -45,7 +45,7 @@ def told(
 
 
 def test_a_missing_right_names_who_what_and_where() -> None:
-    error = told(
+    error = translate_status(
         403,
         "Forbidden",
         'deployments.apps "web" is forbidden: User "alice" cannot patch resource "deployments/scale" '
@@ -60,7 +60,7 @@ def test_a_missing_right_names_who_what_and_where() -> None:
 
 
 def test_a_right_missing_for_the_whole_cluster_says_so() -> None:
-    error = told(
+    error = translate_status(
         403,
         "Forbidden",
         'pods is forbidden: User "alice" cannot list resource "pods" in API group "" at the cluster scope',
@@ -72,7 +72,7 @@ def test_a_right_missing_for_the_whole_cluster_says_so() -> None:
 
 
 def test_a_bot_that_may_not_impersonate_says_that_it_is_the_bot() -> None:
-    error = told(
+    error = translate_status(
         403,
         "Forbidden",
         'users "alice" is forbidden: User "system:serviceaccount:steersman:steersman" cannot impersonate resource '
@@ -86,41 +86,51 @@ def test_a_bot_that_may_not_impersonate_says_that_it_is_the_bot() -> None:
 @pytest.mark.parametrize(
     ("error", "kind", "words"),
     [
-        (told(401, "Unauthorized", "Unauthorized"), Unavailable, "does not accept the credentials"),
+        (translate_status(401, "Unauthorized", "Unauthorized"), Unavailable, "does not accept the credentials"),
         (
-            told(404, "NotFound", 'deployments.apps "web" not found', name="web", kind="deployments"),
+            translate_status(404, "NotFound", 'deployments.apps "web" not found', name="web", kind="deployments"),
             NotFound,
             "There is no deployments/web in prod/shop.",
         ),
         (
-            told(404, "NotFound", 'namespaces "shop" not found', name="shop", kind="namespaces"),
+            translate_status(404, "NotFound", 'namespaces "shop" not found', name="shop", kind="namespaces"),
             NotFound,
             "There is no namespaces/shop on prod.",
         ),
         (
-            told(404, "NotFound", "the server could not find the requested resource"),
+            translate_status(404, "NotFound", "the server could not find the requested resource"),
             NotFound,
             "prod does not serve deployments.apps.",
         ),
         (
-            told(403, "Forbidden", 'pods "web-1" is forbidden: exceeded quota: small, requested: pods=1'),
+            translate_status(403, "Forbidden", 'pods "web-1" is forbidden: exceeded quota: small, requested: pods=1'),
             Invalid,
             "exceeded quota: small",
         ),
         (
-            told(403, "Forbidden", "no", PATCH_WEB, causes=[{"reason": "NamespaceTerminating", "message": "x"}]),
+            translate_status(
+                403, "Forbidden", "no", PATCH_WEB, causes=[{"reason": "NamespaceTerminating", "message": "x"}]
+            ),
             Refused,
             "The namespace shop on prod is being deleted.",
         ),
         (
-            told(400, "BadRequest", 'admission webhook "policy.corp" denied the request: no :latest'),
+            translate_status(400, "BadRequest", 'admission webhook "policy.corp" denied the request: no :latest'),
             Invalid,
             "The admission webhook policy.corp of prod refuses deployments/web in prod/shop: no :latest",
         ),
-        (told(409, "Conflict", "the object has been modified", PATCH_WEB), Stale, "changed deployments/web"),
-        (told(409, "AlreadyExists", "x", PATCH_WEB), Refused, "There is already deployments/web in prod/shop."),
         (
-            told(
+            translate_status(409, "Conflict", "the object has been modified", PATCH_WEB),
+            Stale,
+            "changed deployments/web",
+        ),
+        (
+            translate_status(409, "AlreadyExists", "x", PATCH_WEB),
+            Refused,
+            "There is already deployments/web in prod/shop.",
+        ),
+        (
+            translate_status(
                 409,
                 "Conflict",
                 "Apply failed with 1 conflict",
@@ -132,16 +142,26 @@ def test_a_bot_that_may_not_impersonate_says_that_it_is_the_bot() -> None:
             FieldConflict,
             '.spec.replicas: conflict with "kubectl"',
         ),
-        (told(410, "Expired", "too old resource version"), Expired, "no longer keeps"),
-        (told(413, "RequestEntityTooLarge", "x", PATCH_WEB), Invalid, "too large"),
-        (told(415, "UnsupportedMediaType", "x", PATCH_WEB), Invalid, "this sort of patch for deployments.apps"),
+        (translate_status(410, "Expired", "too old resource version"), Expired, "no longer keeps"),
+        (translate_status(413, "RequestEntityTooLarge", "x", PATCH_WEB), Invalid, "too large"),
         (
-            told(400, "BadRequest", 'Deployment in version "v1" cannot be handled: strict decoding error: unknown x'),
+            translate_status(415, "UnsupportedMediaType", "x", PATCH_WEB),
+            Invalid,
+            "this sort of patch for deployments.apps",
+        ),
+        (
+            translate_status(
+                400, "BadRequest", 'Deployment in version "v1" cannot be handled: strict decoding error: unknown x'
+            ),
             Invalid,
             "prod does not accept deployments/web in prod/shop: unknown x",
         ),
-        (told(504, "Timeout", "the request timed out"), Unavailable, "failed (HTTP 504): the request timed out"),
-        (told(500, "InternalError", "etcd", PATCH_WEB), TimedOut, "it is not known yet"),
+        (
+            translate_status(504, "Timeout", "the request timed out"),
+            Unavailable,
+            "failed (HTTP 504): the request timed out",
+        ),
+        (translate_status(500, "InternalError", "etcd", PATCH_WEB), TimedOut, "it is not known yet"),
     ],
 )
 def test_each_refusal_has_its_kind_and_its_sentence(
@@ -152,7 +172,9 @@ def test_each_refusal_has_its_kind_and_its_sentence(
 
 
 def test_a_webhook_that_cannot_be_called_leaves_no_doubt_about_the_write() -> None:
-    error = told(500, "InternalError", 'Internal error occurred: failed calling webhook "policy": refused', PATCH_WEB)
+    error = translate_status(
+        500, "InternalError", 'Internal error occurred: failed calling webhook "policy": refused', PATCH_WEB
+    )
 
     assert type(error) is Unavailable
     assert "failed calling webhook" in error.message
@@ -165,7 +187,7 @@ def test_the_servers_causes_are_shortened_and_counted() -> None:
         {"reason": "FieldValueInvalid", "message": "Invalid value: -1: must be positive", "field": "spec.replicas"},
         *[{"reason": "FieldValueRequired", "message": "Required value", "field": f"f{n}"} for n in range(5)],
     ]
-    error = told(422, "Invalid", "long", PATCH_WEB, causes=causes)
+    error = translate_status(422, "Invalid", "long", PATCH_WEB, causes=causes)
 
     assert error.message == (
         "prod does not accept deployments/web in prod/shop: spec: must be small; "
@@ -177,7 +199,7 @@ def test_the_servers_causes_are_shortened_and_counted() -> None:
     "causes", [[], [{"field": "data[pw]", "reason": "FieldValueInvalid", "message": "bad hunter2"}]]
 )
 def test_a_secrets_value_is_never_quoted(causes: list[dict[str, str]]) -> None:
-    error = told(
+    error = translate_status(
         422, "Invalid", 'Secret "db" is invalid: data[pw]: Invalid value: "hunter2"', PATCH_SECRET, causes=causes
     )
 
@@ -187,7 +209,7 @@ def test_a_secrets_value_is_never_quoted(causes: list[dict[str, str]]) -> None:
 def test_an_eviction_against_a_budget_says_when_to_come_back() -> None:
     evict = ResourceAddress("v1", "pods", "shop").build_request("create", "web-1", "eviction", body=b"{}", changes=True)
     causes = [{"reason": "DisruptionBudget", "message": "The disruption budget web needs 2 healthy pods"}]
-    error = told(429, "TooManyRequests", "Cannot evict pod", evict, causes=causes, retryAfterSeconds=10)
+    error = translate_status(429, "TooManyRequests", "Cannot evict pod", evict, causes=causes, retryAfterSeconds=10)
 
     assert isinstance(error, TooManyRequests)
     assert error.retry_after == 10

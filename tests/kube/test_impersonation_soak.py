@@ -26,7 +26,7 @@ ROLES = tuple(f"guild-{n}" for n in range(6))
 PEOPLE = tuple(f"person-{n:02}" for n in range(40))
 
 
-def roles_of(number: int) -> list[str]:
+def list_roles(number: int) -> list[str]:
     """From no role at all to five of them: neighbours share some, so that a mix-up would look almost right."""
     return [ROLES[(number + step) % len(ROLES)] for step in range(number % 6)]
 
@@ -36,13 +36,13 @@ POLICY = Policy(
     (ClusterRule("prod", Environment.DEVELOPMENT),),
     tuple(Person(name, name, f"{name}@example.com") for name in PEOPLE),
     tuple(Role(name, ("*",)) for name in ROLES),
-    tuple(Grant((name,), role) for number, name in enumerate(PEOPLE) for role in roles_of(number)),
+    tuple(Grant((name,), role) for number, name in enumerate(PEOPLE) for role in list_roles(number)),
 )
 
 
-def expected(name: str, mode: Mode) -> list[tuple[str, str]]:
+def build_expected_headers(name: str, mode: Mode) -> list[tuple[str, str]]:
     """What must stand in the headers, said without the code that makes them."""
-    held = roles_of(PEOPLE.index(name))
+    held = list_roles(PEOPLE.index(name))
     groups = [("impersonate-group", f"steersman:{role}") for role in held]
     if mode is Mode.PERSON:
         return sorted([("impersonate-user", f"{name}@example.com"), *groups])
@@ -69,7 +69,7 @@ class IdentityCheckingServer:
         if request.method == "POST":
             name = self.wire.received[-1].json["spec"]["resourceAttributes"]["name"]
         sent = sorted((key.lower(), value) for key, value in request.headers.items() if key.lower().startswith("imp"))
-        if sent != expected(name, self.mode):
+        if sent != build_expected_headers(name, self.mode):
             self.wrong.append(f"{request.method} {request.path}: {sent}")
         self.wire.received.clear()
         await asyncio.sleep(self.chance.random() * 0.3)  # answers overtake one another, and nearly all callers wait
@@ -77,7 +77,7 @@ class IdentityCheckingServer:
         return web.json_response({"metadata": {"name": name}, "status": {"allowed": True}})
 
 
-async def call(clusters: KubeClusters, name: str, mode: Mode, kind: int) -> None:
+async def send_request_as(clusters: KubeClusters, name: str, mode: Mode, kind: int) -> None:
     """A read, a question about rights, or a write, as one person."""
     identity = replace(POLICY, mode=mode).get_identity(Actor(name, name), "prod")
     reader = clusters.get_reader("prod", identity, NamespaceScope(("*",)))
@@ -109,12 +109,12 @@ async def test_many_calls_at_once_never_mix_user_or_groups(
     # A cluster takes a hundred calls at a time: two doors to one server make them two hundred.
     async with recording_server.connect(tmp_path) as kube_clusters, recording_server.connect(tmp_path) as other:
 
-        async def caller(kube_clusters: KubeClusters) -> None:
+        async def send_requests(kube_clusters: KubeClusters) -> None:
             for number, name in left:
-                await call(kube_clusters, name, mode, number % 3)
+                await send_request_as(kube_clusters, name, mode, number % 3)
 
         await asyncio.gather(
-            *(caller(kube_clusters) for kube_clusters in (kube_clusters, other) for _ in range(AT_ONCE // 2))
+            *(send_requests(kube_clusters) for kube_clusters in (kube_clusters, other) for _ in range(AT_ONCE // 2))
         )
 
     assert witness.wrong == []

@@ -19,7 +19,7 @@ from bot.kube.kubeconfig import list_contexts, load_context
 HERE = "https://127.0.0.1:6443"
 
 
-def config(current: str | None, *names: str, server: str = "here", **more: Any) -> str:
+def make_kubeconfig(current: str | None, *names: str, server: str = "here", **more: Any) -> str:
     """A kubeconfig with a context, a cluster and a user for each name; the server and the token tell whose they are."""
     return yaml.safe_dump(
         {
@@ -36,20 +36,20 @@ def config(current: str | None, *names: str, server: str = "here", **more: Any) 
 
 
 SEVERAL = {
-    "the first current context wins": {"a": config("dev", "dev"), "b": config("prod", "prod")},
-    "an empty current context is none": {"a": config("", "dev"), "b": config("prod", "prod")},
-    "a file without a current context": {"a": config(None, "dev"), "b": config("prod", "prod")},
-    "a current context from another file": {"a": config("prod", "dev"), "b": config(None, "prod")},
-    "an empty file is skipped": {"a": "", "b": config("prod", "prod")},
-    "a file of comments is skipped": {"a": "# later\n", "b": config("prod", "prod")},
-    "null sections are empty": {"a": "contexts: null\ncurrent-context: null\n", "b": config("prod", "prod")},
+    "the first current context wins": {"a": make_kubeconfig("dev", "dev"), "b": make_kubeconfig("prod", "prod")},
+    "an empty current context is none": {"a": make_kubeconfig("", "dev"), "b": make_kubeconfig("prod", "prod")},
+    "a file without a current context": {"a": make_kubeconfig(None, "dev"), "b": make_kubeconfig("prod", "prod")},
+    "a current context from another file": {"a": make_kubeconfig("prod", "dev"), "b": make_kubeconfig(None, "prod")},
+    "an empty file is skipped": {"a": "", "b": make_kubeconfig("prod", "prod")},
+    "a file of comments is skipped": {"a": "# later\n", "b": make_kubeconfig("prod", "prod")},
+    "null sections are empty": {"a": "contexts: null\ncurrent-context: null\n", "b": make_kubeconfig("prod", "prod")},
     "of one name the first wins whole": {
-        "a": config("dev", "dev", server="first"),
-        "b": config("dev", "dev", "prod", server="second"),
+        "a": make_kubeconfig("dev", "dev", server="first"),
+        "b": make_kubeconfig("dev", "dev", "prod", server="second"),
     },
-    "folders of their own": {"one/a": config("prod", "dev"), "two/b": config(None, "prod")},
-    "the first of several documents": {"a": f"{config('dev', 'dev')}---\n{config('prod', 'prod')}"},
-    "unknown keys are ignored": {"a": config("dev", "dev", preferences={"colors": True}, more=[1])},
+    "folders of their own": {"one/a": make_kubeconfig("prod", "dev"), "two/b": make_kubeconfig(None, "prod")},
+    "the first of several documents": {"a": f"{make_kubeconfig('dev', 'dev')}---\n{make_kubeconfig('prod', 'prod')}"},
+    "unknown keys are ignored": {"a": make_kubeconfig("dev", "dev", preferences={"colors": True}, more=[1])},
 }
 
 
@@ -61,14 +61,14 @@ def test_several_files_are_merged_as_kubectl_merges_them(tmp_path: Path, files: 
         file.parent.mkdir(exist_ok=True)
         file.write_text(text)
         (file.parent / "ca.crt").write_text(f"the authority in {file.parent.name}")
-    listed = os.pathsep.join([str(tmp_path / "missing"), "", *(str(tmp_path / name) for name in files)])
+    search_path = os.pathsep.join([str(tmp_path / "missing"), "", *(str(tmp_path / name) for name in files)])
     view = ("config", "view", "--minify", "--raw", "--flatten", "--output", "json")
-    told = subprocess.run(
-        [str(KUBECTL), *view], env={"KUBECONFIG": listed, "HOME": str(tmp_path)}, capture_output=True, check=True
+    kubectl_result = subprocess.run(
+        [str(KUBECTL), *view], env={"KUBECONFIG": search_path, "HOME": str(tmp_path)}, capture_output=True, check=True
     )
-    expected = json.loads(told.stdout)
+    expected = json.loads(kubectl_result.stdout)
 
-    chosen = load_context(listed)
+    chosen = load_context(search_path)
 
     assert chosen.context.name == expected["current-context"]
     assert chosen.user.token == expected["users"][0]["user"]["token"]
@@ -79,8 +79,8 @@ def test_several_files_are_merged_as_kubectl_merges_them(tmp_path: Path, files: 
 
 
 def test_the_first_current_context_of_several_files_wins(tmp_path: Path) -> None:
-    (tmp_path / "dev.yaml").write_text(config("dev", "dev"))
-    (tmp_path / "prod.yaml").write_text(config("prod", "prod"))
+    (tmp_path / "dev.yaml").write_text(make_kubeconfig("dev", "dev"))
+    (tmp_path / "prod.yaml").write_text(make_kubeconfig("prod", "prod"))
 
     kube_contexts = list_contexts(f"{tmp_path}/dev.yaml:{tmp_path}/prod.yaml")
 
@@ -98,7 +98,7 @@ def test_the_first_current_context_of_several_files_wins(tmp_path: Path) -> None
     ids=["byte order mark", "UTF-16", "CRLF", "JSON with tabs"],
 )
 def test_a_file_may_be_saved_by_any_editor(tmp_path: Path, encode: Any) -> None:
-    (tmp_path / "config").write_bytes(encode(config("dev", "dev", "prod")))
+    (tmp_path / "config").write_bytes(encode(make_kubeconfig("dev", "dev", "prod")))
 
     assert [kube_context.name for kube_context in list_contexts(f"{tmp_path}/config")] == ["dev", "prod"]
 
@@ -121,23 +121,23 @@ def test_a_file_that_is_no_kubeconfig_is_refused_without_quoting_it(tmp_path: Pa
     path = tmp_path / "config"
     path.write_text(text + "\n# token: hunter2\n")
 
-    with pytest.raises(Refused, match=words) as told:
+    with pytest.raises(Refused, match=words) as raised:
         load_context(str(path))
 
-    assert f"{path}" in told.value.message
-    assert "hunter2" not in f"{told.value.message} {told.value.__cause__}"
+    assert f"{path}" in raised.value.message
+    assert "hunter2" not in f"{raised.value.message} {raised.value.__cause__}"
 
 
 def test_a_missing_file_says_where_to_name_another(tmp_path: Path) -> None:
-    with pytest.raises(NotFound, match="No kubeconfig") as told:
+    with pytest.raises(NotFound, match="No kubeconfig") as raised:
         load_context(f"{tmp_path}/none")
-    assert "KUBECONFIG" in told.value.hint
+    assert "KUBECONFIG" in raised.value.hint
 
 
 def test_a_folder_is_no_kubeconfig(tmp_path: Path) -> None:
-    with pytest.raises(Refused, match="cannot be read") as told:
+    with pytest.raises(Refused, match="cannot be read") as raised:
         load_context(str(tmp_path))
-    assert "is a file" in told.value.hint
+    assert "is a file" in raised.value.hint
 
 
 @pytest.mark.parametrize("text", ["", "users: [{}]", "current-context: ''"])
@@ -149,9 +149,9 @@ def test_a_file_without_a_current_context_asks_for_one(tmp_path: Path, text: str
 
 
 def test_an_unknown_context_is_answered_with_the_nearest(tmp_path: Path) -> None:
-    with pytest.raises(NotFound, match="no context prdo") as told:
+    with pytest.raises(NotFound, match="no context prdo") as raised:
         load_context(str(write_config(tmp_path / "config", HERE)), "prdo")
-    assert "prod" in told.value.hint
+    assert "prod" in raised.value.hint
 
 
 @pytest.mark.parametrize(
@@ -197,12 +197,12 @@ def test_a_user_is_never_printed_with_its_credential(tmp_path: Path) -> None:
 FIRST_READS = """
 import os, sys
 from concurrent.futures import ThreadPoolExecutor
-from bot.kube.kubeconfig import _read
+from bot.kube.kubeconfig import _parse_file
 text = b"{clusters: [{name: a, cluster: {server: x}}], users: [{name: a, user: {}}], contexts: [{name: a}]}"
 for _ in range(20):
     if not os.fork():
         sys.setswitchinterval(1e-6)
-        list(ThreadPoolExecutor(8).map(_read, [text] * 8, "abcdefgh"))
+        list(ThreadPoolExecutor(8).map(_parse_file, [text] * 8, "abcdefgh"))
         os._exit(0)
     print(os.wait()[1], flush=True)
 """

@@ -7,14 +7,14 @@ from bot.core.errors import NotFound, Unavailable
 from bot.kube.clusters import KubeClusters
 
 
-def metrics(wire: RecordingServer, *versions: str) -> None:
+def serve_metrics_api(wire: RecordingServer, *versions: str) -> None:
     wire.serve("/apis/metrics.k8s.io", {"versions": [{"version": version} for version in versions]})
 
 
 async def test_usage_is_summed_and_rounded_as_kubectl_top_does(
     recording_server: RecordingServer, clusters: KubeClusters
 ) -> None:
-    metrics(recording_server, "v1beta1")
+    serve_metrics_api(recording_server, "v1beta1")
     usage = [{"usage": {"cpu": "123456n", "memory": "1Mi"}}, {"usage": {"cpu": "2", "memory": "1048575"}}]
     pod = {"metadata": {"name": "web-1", "namespace": "shop"}, "containers": usage}
     recording_server.serve("/apis/metrics.k8s.io/v1beta1/namespaces/shop/pods", {"metadata": {}, "items": [pod]})
@@ -31,7 +31,7 @@ async def test_usage_is_summed_and_rounded_as_kubectl_top_does(
 
 
 async def test_the_newer_metrics_api_is_preferred(recording_server: RecordingServer, clusters: KubeClusters) -> None:
-    metrics(recording_server, "v1beta1", "v1")
+    serve_metrics_api(recording_server, "v1beta1", "v1")
     recording_server.serve("/apis/metrics.k8s.io/v1/namespaces/shop/pods", {"metadata": {}, "items": []})
 
     assert await make_reader(clusters).metrics.list_pod_usage("shop") == ()
@@ -40,15 +40,15 @@ async def test_the_newer_metrics_api_is_preferred(recording_server: RecordingSer
 async def test_a_cluster_without_metrics_says_what_provides_them(
     recording_server: RecordingServer, clusters: KubeClusters
 ) -> None:
-    with pytest.raises(NotFound, match="prod has no metrics API") as told:
+    with pytest.raises(NotFound, match="prod has no metrics API") as raised:
         await make_reader(clusters).metrics.list_pod_usage("shop")
-    assert "metrics-server" in told.value.hint
+    assert "metrics-server" in raised.value.hint
 
 
 async def test_an_amount_that_is_no_number_is_not_guessed(
     recording_server: RecordingServer, clusters: KubeClusters
 ) -> None:
-    metrics(recording_server, "v1")
+    serve_metrics_api(recording_server, "v1")
     pod = {"metadata": {"name": "x"}, "containers": [{"usage": {"cpu": "much", "memory": "1"}}]}
     recording_server.serve("/apis/metrics.k8s.io/v1/namespaces/shop/pods", {"metadata": {}, "items": [pod]})
 

@@ -13,7 +13,7 @@ from bot.core.workload import WorkloadKind
 from bot.kube.clusters import KubeClusters
 
 
-def inside(namespace: str) -> str:
+def make_pods_path(namespace: str) -> str:
     return f"/api/v1/namespaces/{namespace}/pods"
 
 
@@ -25,7 +25,7 @@ async def test_the_last_lines_of_a_log_are_kept_and_made_plain(
     async def log(_: web.BaseRequest) -> web.StreamResponse:
         return web.Response(body="\r\n".join([*lines, ""]).encode() + b"\xff end")
 
-    recording_server.routes[f"{inside('shop')}/web-1/log"] = log
+    recording_server.routes[f"{make_pods_path('shop')}/web-1/log"] = log
     request = LogRequest("web-1", "web", previous=True, tail=20, since=60, limit=200, timestamps=True)
 
     text = await make_reader(clusters).pods.read_logs("shop", request)
@@ -46,13 +46,13 @@ async def test_the_newest_lines_survive_however_long_the_ones_before_are(
     recording_server: RecordingServer, clusters: KubeClusters
 ) -> None:
     """A kubelet sends the beginning of what it is asked for, up to `limitBytes`."""
-    written = [f"{n} password=hunter2 {'x' * 200_000}" for n in range(20)] + ["ERROR out of disk"]
+    log_lines = [f"{n} password=hunter2 {'x' * 200_000}" for n in range(20)] + ["ERROR out of disk"]
 
     async def log(request: web.BaseRequest) -> web.StreamResponse:
-        lines = written[-int(request.query["tailLines"]) :]
+        lines = log_lines[-int(request.query["tailLines"]) :]
         return web.Response(body="\n".join([*lines, ""]).encode()[: int(request.query["limitBytes"])])
 
-    recording_server.routes[f"{inside('shop')}/web-1/log"] = log
+    recording_server.routes[f"{make_pods_path('shop')}/web-1/log"] = log
 
     text = await make_reader(clusters).pods.read_logs("shop", LogRequest("web-1", "web", tail=100))
 
@@ -78,7 +78,7 @@ async def test_the_newest_lines_survive_however_long_the_ones_before_are(
 async def test_a_log_that_is_not_there_says_why(
     recording_server: RecordingServer, clusters: KubeClusters, said: str, kind: type[Exception], words: str
 ) -> None:
-    recording_server.refuse(f"{inside('shop')}/web-1/log", 400, "BadRequest", said)
+    recording_server.refuse(f"{make_pods_path('shop')}/web-1/log", 400, "BadRequest", said)
 
     with pytest.raises(kind, match=words):
         await make_reader(clusters).pods.read_logs("shop", LogRequest("web-1", "web"))
@@ -88,8 +88,14 @@ async def test_events_are_in_the_order_of_kubectl_events(
     recording_server: RecordingServer, clusters: KubeClusters
 ) -> None:
     def happened(reason: str, **times: Any) -> dict[str, Any]:
-        about = {"kind": "Pod", "name": "web-1", "fieldPath": "spec.containers{web}"}
-        return {"metadata": {"namespace": "shop"}, "involvedObject": about, "reason": reason, "message": "m\n", **times}
+        involved_object = {"kind": "Pod", "name": "web-1", "fieldPath": "spec.containers{web}"}
+        return {
+            "metadata": {"namespace": "shop"},
+            "involvedObject": involved_object,
+            "reason": reason,
+            "message": "m\n",
+            **times,
+        }
 
     early, late, latest = (f"2026-11-23T09:0{n}:00Z" for n in (1, 2, 3))
     events = [
@@ -99,27 +105,27 @@ async def test_events_are_in_the_order_of_kubectl_events(
     ]
     recording_server.serve("/api/v1/namespaces/shop/events", {"metadata": {}, "items": events})
 
-    found = await make_reader(clusters).events.list("shop")
+    result = await make_reader(clusters).events.list("shop")
 
-    assert [(event.reason, event.count) for event in found] == [("New", 1), ("Old", 3), ("Series", 7)]
-    assert found[1].is_warning
-    assert found[1].first == datetime(2026, 11, 23, 9, 1, tzinfo=UTC)
-    assert (found[0].message, found[0].field, found[0].namespace) == ("m", "spec.containers{web}", "shop")
+    assert [(event.reason, event.count) for event in result] == [("New", 1), ("Old", 3), ("Series", 7)]
+    assert result[1].is_warning
+    assert result[1].first == datetime(2026, 11, 23, 9, 1, tzinfo=UTC)
+    assert (result[0].message, result[0].field, result[0].namespace) == ("m", "spec.containers{web}", "shop")
 
 
 async def test_a_combined_event_keeps_its_own_words(recording_server: RecordingServer, clusters: KubeClusters) -> None:
     """After ten similar events client-go writes one more, with words of its own before the newest message."""
-    about = {"kind": "Pod", "name": "web-1"}
+    involved_object = {"kind": "Pod", "name": "web-1"}
     event = {
         "metadata": {},
-        "involvedObject": about,
+        "involvedObject": involved_object,
         "message": "(combined from similar events): Liveness probe failed",
     }
     recording_server.serve("/api/v1/namespaces/shop/events", {"metadata": {}, "items": [event]})
 
-    (found,) = await make_reader(clusters).events.list("shop")
+    (result,) = await make_reader(clusters).events.list("shop")
 
-    assert (found.message, found.combined) == ("Liveness probe failed", True)
+    assert (result.message, result.combined) == ("Liveness probe failed", True)
 
 
 async def test_refused_pod_is_reported_once_for_all_tried_names(
@@ -127,10 +133,16 @@ async def test_refused_pod_is_reported_once_for_all_tried_names(
 ) -> None:
     def refused(name: str, minute: int, uid: str = "rs", why: str = "no such account") -> dict[str, Any]:
         at = f"2026-11-23T09:0{minute}:00Z"
-        about = {"kind": "ReplicaSet", "name": "web-5d8f", "uid": uid}
+        involved_object = {"kind": "ReplicaSet", "name": "web-5d8f", "uid": uid}
         message = f'Error creating: pods "{name}" is forbidden: {why}'
         times = {"firstTimestamp": at, "lastTimestamp": at, "count": minute}
-        return {"metadata": {}, "involvedObject": about, "reason": "FailedCreate", "message": message, **times}
+        return {
+            "metadata": {},
+            "involvedObject": involved_object,
+            "reason": "FailedCreate",
+            "message": message,
+            **times,
+        }
 
     full = "exceeded quota: compute, requested: cpu=1, used: cpu={}, limited: cpu=8"
     quota = [
@@ -165,7 +177,7 @@ async def test_a_pod_tells_its_sidecars_its_gates_and_the_images_of_its_volumes(
     ended = {"name": "setup", "ready": True, "started": False, "state": {"terminated": {"exitCode": 0}}}
     status = {"initContainerStatuses": [running, ended], "conditions": [gate], "message": "password=hunter2"}
     meta = {"name": "web-1", "annotations": {"kubectl.kubernetes.io/default-container": "web"}}
-    recording_server.serve(f"{inside('shop')}/web-1", {"metadata": meta, "spec": spec, "status": status})
+    recording_server.serve(f"{make_pods_path('shop')}/web-1", {"metadata": meta, "spec": spec, "status": status})
 
     pod = await make_reader(clusters).pods.get("shop", "web-1")
 
@@ -191,11 +203,11 @@ async def test_events_are_asked_for_once_by_what_their_objects_have_in_common(
     )
     events = make_reader(clusters).events
 
-    one = await events.list("shop", [("Pod", "p1")])
+    pod_events = await events.list("shop", [("Pod", "p1")])
     pods = await events.list("shop", [("Pod", "p1"), ("Pod", "p2")], warnings=True)
     mixed = await events.list("shop", [("Pod", "p2"), ("Deployment", "other")], skip_reasons=["Pulled"])
 
-    assert [[event.name for event in events] for events in (one, pods, mixed)] == [["p1"], ["p1", "p2"], ["p2"]]
+    assert [[event.name for event in events] for events in (pod_events, pods, mixed)] == [["p1"], ["p1", "p2"], ["p2"]]
     assert [heard.query["fieldSelector"] for heard in recording_server.received] == [
         "involvedObject.kind=Pod,involvedObject.name=p1",
         "involvedObject.kind=Pod,type=Warning",
@@ -257,12 +269,12 @@ async def test_a_pod_that_the_kubelet_has_not_seen_yet_has_its_containers_all_th
         "spec": {"containers": [{"name": "c", "image": "app:v1"}], "initContainers": [{"name": "i", "image": "init"}]},
         "status": {"phase": "Pending", "conditions": [unschedulable]},
     }
-    recording_server.serve(f"{inside('shop')}/web-1", pod)
+    recording_server.serve(f"{make_pods_path('shop')}/web-1", pod)
 
-    found = await make_reader(clusters).pods.get("shop", "web-1")
+    result = await make_reader(clusters).pods.get("shop", "web-1")
 
-    assert [(c.name, c.image, c.init, c.ready) for c in found.containers] == [
+    assert [(c.name, c.image, c.init, c.ready) for c in result.containers] == [
         ("c", "app:v1", False, False),
         ("i", "init", True, False),
     ]
-    assert (found.unschedulable, found.ready, found.deleting) == ("no node fits", False, False)
+    assert (result.unschedulable, result.ready, result.deleting) == ("no node fits", False, False)

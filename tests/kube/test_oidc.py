@@ -22,7 +22,7 @@ from bot.kube.credentials import Credentials, Kubeconfig, open_credentials
 HERE = "https://127.0.0.1:6443"
 
 
-def token(name: str, ends: datetime) -> str:
+def make_token(name: str, ends: datetime) -> str:
     """A JSON web token, as far as a client reads it."""
     parts = ({"alg": "none"}, {"sub": name, "exp": ends.timestamp()})
     return ".".join(
@@ -31,28 +31,30 @@ def token(name: str, ends: datetime) -> str:
 
 
 @pytest.fixture
-def own(tmp_path: Path) -> PlaneCredentials:
+def provider_credentials(tmp_path: Path) -> PlaneCredentials:
     return make_credentials(tmp_path / "idp", "idp")
 
 
 @pytest.fixture
-async def provider(own: PlaneCredentials) -> AsyncIterator[RecordingServer]:
-    async with RecordingServer().listen(tls=make_server_tls(own)) as wire:
+async def provider(provider_credentials: PlaneCredentials) -> AsyncIterator[RecordingServer]:
+    async with RecordingServer().listen(tls=make_server_tls(provider_credentials)) as wire:
         wire.serve("/.well-known/openid-configuration", {"token_endpoint": f"{wire.url}/token"})
         yield wire
 
 
-async def login(folder: Path, provider: RecordingServer, clock: FakeClock, **config: str) -> Credentials:
+async def open_oidc_credentials(
+    folder: Path, provider: RecordingServer, clock: FakeClock, **config: str
+) -> Credentials:
     given = {"idp-issuer-url": provider.url, "client-id": "kube", "client-secret": "s", **config}
     user = {"auth-provider": {"name": "oidc", "config": given}}
     return await open_credentials(Kubeconfig(str(write_config(folder / "config", HERE, user=user))), clock.now)
 
 
 async def test_a_login_is_refreshed_before_it_expires_with_the_newest_refresh_token(
-    tmp_path: Path, provider: RecordingServer, own: PlaneCredentials
+    tmp_path: Path, provider: RecordingServer, provider_credentials: PlaneCredentials
 ) -> None:
     clock = FakeClock()
-    first, second, third = (token(str(hour), clock.at + timedelta(hours=hour)) for hour in (1, 2, 3))
+    first, second, third = (make_token(str(hour), clock.at + timedelta(hours=hour)) for hour in (1, 2, 3))
 
     async def answer(request: web.BaseRequest) -> web.StreamResponse:
         asked = parse_qs(provider.received[-1].body.decode())["refresh_token"]
@@ -60,32 +62,34 @@ async def test_a_login_is_refreshed_before_it_expires_with_the_newest_refresh_to
         return web.json_response(fresh)
 
     provider.script("/token", answer)
-    credentials = await login(
+    credentials = await open_oidc_credentials(
         tmp_path,
         provider,
         clock,
-        **{"id-token": first, "refresh-token": "r1", "idp-certificate-authority": str(own.ca)},
+        **{"id-token": first, "refresh-token": "r1", "idp-certificate-authority": str(provider_credentials.ca)},
     )
-    seen = []
+    authorizations = []
     for _ in range(3):
-        seen.append(await credentials.get_authorization())
+        authorizations.append(await credentials.get_authorization())
         clock.at += timedelta(hours=1)
 
-    assert seen == [f"Bearer {each}" for each in (first, second, third)]
+    assert authorizations == [f"Bearer {each}" for each in (first, second, third)]
     asked = [parse_qs(heard.body.decode()) for heard in provider.received if heard.path == "/token"]
     assert asked == [{"grant_type": ["refresh_token"], "refresh_token": [each]} for each in ("r1", "r2")]
     assert provider.received[-1].headers["Authorization"] == "Basic a3ViZTpz"
 
 
-async def test_a_client_id_may_be_an_address(tmp_path: Path, provider: RecordingServer, own: PlaneCredentials) -> None:
+async def test_a_client_id_may_be_an_address(
+    tmp_path: Path, provider: RecordingServer, provider_credentials: PlaneCredentials
+) -> None:
     clock = FakeClock()
-    provider.serve("/token", {"id_token": token("alice", clock.at + timedelta(hours=1))})
+    provider.serve("/token", {"id_token": make_token("alice", clock.at + timedelta(hours=1))})
 
-    await login(
+    await open_oidc_credentials(
         tmp_path,
         provider,
         clock,
-        **{"client-id": "urn:kube", "refresh-token": "r1", "idp-certificate-authority": str(own.ca)},
+        **{"client-id": "urn:kube", "refresh-token": "r1", "idp-certificate-authority": str(provider_credentials.ca)},
     )
 
     assert provider.received[-1].headers["Authorization"] == aiohttp.encode_basic_auth("urn%3Akube", "s")
@@ -93,18 +97,21 @@ async def test_a_client_id_may_be_an_address(tmp_path: Path, provider: Recording
 
 async def test_a_provider_that_is_not_trusted_is_sent_no_token(tmp_path: Path, provider: RecordingServer) -> None:
     with pytest.raises(Unavailable, match="gives no new token"):
-        await login(tmp_path, provider, FakeClock(), **{"refresh-token": "r1"})
+        await open_oidc_credentials(tmp_path, provider, FakeClock(), **{"refresh-token": "r1"})
     assert provider.received == []
 
 
 async def test_tokens_are_never_sent_unencrypted(
-    tmp_path: Path, provider: RecordingServer, own: PlaneCredentials
+    tmp_path: Path, provider: RecordingServer, provider_credentials: PlaneCredentials
 ) -> None:
     provider.serve("/.well-known/openid-configuration", {"token_endpoint": "http://login.corp/token"})
 
     with pytest.raises(Unavailable, match="gives no new token"):
-        await login(
-            tmp_path, provider, FakeClock(), **{"refresh-token": "r1", "idp-certificate-authority": str(own.ca)}
+        await open_oidc_credentials(
+            tmp_path,
+            provider,
+            FakeClock(),
+            **{"refresh-token": "r1", "idp-certificate-authority": str(provider_credentials.ca)},
         )
 
 
@@ -120,16 +127,19 @@ async def test_a_login_that_needs_a_person_is_refused(
     tmp_path: Path, provider: RecordingServer, config: dict[str, str], words: str
 ) -> None:
     with pytest.raises(Refused, match=words):
-        await login(tmp_path, provider, FakeClock(), **config)
+        await open_oidc_credentials(tmp_path, provider, FakeClock(), **config)
 
 
 async def test_provider_refusal_is_reported_without_its_text(
-    tmp_path: Path, provider: RecordingServer, own: PlaneCredentials
+    tmp_path: Path, provider: RecordingServer, provider_credentials: PlaneCredentials
 ) -> None:
     provider.serve("/token", {"error": "hunter2"}, code=400)
 
-    with pytest.raises(Unavailable, match=r"gives no new token \(HTTP 400\)") as told:
-        await login(
-            tmp_path, provider, FakeClock(), **{"refresh-token": "r1", "idp-certificate-authority": str(own.ca)}
+    with pytest.raises(Unavailable, match=r"gives no new token \(HTTP 400\)") as raised:
+        await open_oidc_credentials(
+            tmp_path,
+            provider,
+            FakeClock(),
+            **{"refresh-token": "r1", "idp-certificate-authority": str(provider_credentials.ca)},
         )
-    assert "hunter2" not in f"{told.value}"
+    assert "hunter2" not in f"{raised.value}"

@@ -35,65 +35,69 @@ LIST = "list"
 STREAMED = "streamed list"
 
 
-def pod(name: str, version: int, *, uid: str = "", namespace: str = "shop", **status: Any) -> dict[str, Any]:
+def make_pod(name: str, version: int, *, uid: str = "", namespace: str = "shop", **status: Any) -> dict[str, Any]:
     meta = {"name": name, "namespace": namespace, "uid": uid or f"uid-{name}", "resourceVersion": str(version)}
     return {"metadata": meta, "spec": {"nodeName": "n1"}, "status": {"phase": "Running", **status}}
 
 
-def event(kind: str, found: dict[str, Any]) -> bytes:
-    return json.dumps({"type": kind, "object": found}).encode() + b"\n"
+def encode_event(kind: str, manifest: dict[str, Any]) -> bytes:
+    return json.dumps({"type": kind, "object": manifest}).encode() + b"\n"
 
 
-def bookmark(version: int, *, end: bool = False) -> bytes:
+def encode_bookmark(version: int, *, end: bool = False) -> bytes:
     meta: dict[str, Any] = {"resourceVersion": str(version)}
     if end:
         meta["annotations"] = {"k8s.io/initial-events-end": "true"}
-    return event("BOOKMARK", {"kind": "Pod", "apiVersion": "v1", "metadata": meta})
+    return encode_event("BOOKMARK", {"kind": "Pod", "apiVersion": "v1", "metadata": meta})
 
 
-def there(version: int, *pods: dict[str, Any]) -> bytes:
+def encode_initial_events(version: int, *pods: dict[str, Any]) -> bytes:
     """The beginning of a streamed list: what there is, and that this was all."""
-    return b"".join(event("ADDED", pod) for pod in pods) + bookmark(version, end=True)
+    return b"".join(encode_event("ADDED", pod) for pod in pods) + encode_bookmark(version, end=True)
 
 
-TOO_OLD = event("ERROR", {"kind": "Status", "code": 410, "reason": "Expired"})
+TOO_OLD = encode_event("ERROR", {"kind": "Status", "code": 410, "reason": "Expired"})
 
 
-def refusing(code: int, reason: str = "", message: str = "") -> Handler:
+def make_refusing_handler(code: int, reason: str = "", message: str = "") -> Handler:
     async def answer(_: web.BaseRequest) -> web.StreamResponse:
         return make_status(code, reason, message)
 
     return answer
 
 
-def page(version: int, *pods: dict[str, Any], more: str = "") -> Handler:
+def make_page_handler(version: int, *pods: dict[str, Any], more: str = "") -> Handler:
     async def answer(_: web.BaseRequest) -> web.StreamResponse:
         return web.json_response({"metadata": {"resourceVersion": str(version), "continue": more}, "items": pods})
 
     return answer
 
 
-def watching(
-    wire: RecordingServer, clusters: KubeClusters, *answers: Handler, reach: str = "*", patience: float = 60.0
+def make_pod_watch(
+    wire: RecordingServer,
+    clusters: KubeClusters,
+    *answers: Handler,
+    namespace_pattern: str = "*",
+    patience: float = 60.0,
 ) -> PodWatch:
     """A watch of a server that answers as it is told; the last answer is a line that stays open."""
     wire.script(PATH, *answers, stream_lines(then=stay_silent))
-    read_client = ReadClient(clusters._get_transport("prod"), KubeconfigUser(), NamespaceScope((reach,)))
+    read_client = ReadClient(clusters._get_transport("prod"), KubeconfigUser(), NamespaceScope((namespace_pattern,)))
     return PodWatch(read_client, WatchTimeouts(wire.clock, lambda: 0.0, silence=patience))
 
 
-async def until(watch: PodWatch, done: Callable[[list[str]], bool]) -> list[str]:
+async def collect_events_until(watch: PodWatch, done: Callable[[list[str]], bool]) -> list[str]:
     """What is told until that is enough: `+web`, `~web`, `-web`, and `all` when everything is known."""
-    told: list[str] = []
+    events: list[str] = []
     async with asyncio.timeout(5), aclosing(watch.iter_updates()) as news:
-        async for one in news:
-            told.append(short(one))
-            if done(told):
+        async for watch_event in news:
+            events.append(abbreviate_event(watch_event))
+            if done(events):
                 break
-    return told
+    return events
 
 
-def short(news: PodWatchEvent) -> str:
+def abbreviate_event(news: PodWatchEvent) -> str:
     if isinstance(news, PodsSynced):
         return "all"
     pod = news.now or news.before
@@ -101,11 +105,11 @@ def short(news: PodWatchEvent) -> str:
     return f"{'-' if news.now is None else '+' if news.before is None else '~'}{pod.name}"
 
 
-def names(watch: PodWatch) -> list[str]:
+def list_pod_names(watch: PodWatch) -> list[str]:
     return sorted(pod.name for pod in watch.pods.values())
 
 
-def asked(wire: RecordingServer) -> list[str]:
+def list_request_kinds(wire: RecordingServer) -> list[str]:
     """How the server was asked, one word a request: by list, by streamed list, or from a version on."""
     return [
         LIST
@@ -120,21 +124,21 @@ def asked(wire: RecordingServer) -> list[str]:
 async def test_watch_reports_all_pods_then_synced_then_each_change(
     recording_server: RecordingServer, clusters: KubeClusters
 ) -> None:
-    web_now, web_then = pod("web", 3), pod("web", 12, phase="Failed", reason="Evicted")
-    watch = watching(
+    web_now, web_then = make_pod("web", 3), make_pod("web", 12, phase="Failed", reason="Evicted")
+    watch = make_pod_watch(
         recording_server,
         clusters,
         stream_lines(
-            there(10, web_now, pod("db", 7)),
-            event("MODIFIED", web_then),
-            event("DELETED", pod("db", 13)),
+            encode_initial_events(10, web_now, make_pod("db", 7)),
+            encode_event("MODIFIED", web_then),
+            encode_event("DELETED", make_pod("db", 13)),
             then=stay_silent,
         ),
     )
 
-    assert await until(watch, lambda told: "-db" in told) == ["+web", "+db", "all", "~web", "-db"]
+    assert await collect_events_until(watch, lambda events: "-db" in events) == ["+web", "+db", "all", "~web", "-db"]
 
-    assert names(watch) == ["web"]
+    assert list_pod_names(watch) == ["web"]
     assert watch.pods["uid-web"].reason == "Evicted"
     query = recording_server.received[0].query
     assert query == {
@@ -149,14 +153,16 @@ async def test_watch_reports_all_pods_then_synced_then_each_change(
 async def test_watch_is_synced_only_after_all_pods_were_reported(
     recording_server: RecordingServer, clusters: KubeClusters
 ) -> None:
-    watch = watching(recording_server, clusters, stream_lines(there(10, pod("web", 3)), then=stay_silent))
+    watch = make_pod_watch(
+        recording_server, clusters, stream_lines(encode_initial_events(10, make_pod("web", 3)), then=stay_silent)
+    )
     before = (watch.synced, watch.last_event_at)
 
     states = []
     async with asyncio.timeout(5), aclosing(watch.iter_updates()) as news:
-        async for one in news:
-            states.append((short(one), watch.synced))
-            if isinstance(one, PodsSynced):
+        async for watch_event in news:
+            states.append((abbreviate_event(watch_event), watch.synced))
+            if isinstance(watch_event, PodsSynced):
                 break
 
     assert before == (False, None)
@@ -167,9 +173,9 @@ async def test_watch_is_synced_only_after_all_pods_were_reported(
 async def test_a_cluster_without_pods_is_known_as_such(
     recording_server: RecordingServer, clusters: KubeClusters
 ) -> None:
-    watch = watching(recording_server, clusters, stream_lines(there(10), then=stay_silent))
+    watch = make_pod_watch(recording_server, clusters, stream_lines(encode_initial_events(10), then=stay_silent))
 
-    assert await until(watch, lambda told: "all" in told) == ["all"]
+    assert await collect_events_until(watch, lambda events: "all" in events) == ["all"]
     assert watch.synced
     assert not watch.pods
 
@@ -178,21 +184,23 @@ async def test_a_cluster_without_pods_is_known_as_such(
 async def test_a_server_that_does_not_stream_lists_is_read_in_pages(
     recording_server: RecordingServer, clusters: KubeClusters, code: int
 ) -> None:
-    watch = watching(
+    watch = make_pod_watch(
         recording_server,
         clusters,
-        refusing(code, "Invalid", "sendInitialEvents: Forbidden: sendInitialEvents is forbidden for watch"),
-        page(5, pod("web", 3), more="next"),
-        page(5, pod("db", 4)),
-        stream_lines(event("MODIFIED", pod("web", 6, phase="Failed"))),
+        make_refusing_handler(
+            code, "Invalid", "sendInitialEvents: Forbidden: sendInitialEvents is forbidden for watch"
+        ),
+        make_page_handler(5, make_pod("web", 3), more="next"),
+        make_page_handler(5, make_pod("db", 4)),
+        stream_lines(encode_event("MODIFIED", make_pod("web", 6, phase="Failed"))),
         stream_lines(TOO_OLD),
-        page(9, pod("web", 6, phase="Failed")),
+        make_page_handler(9, make_pod("web", 6, phase="Failed")),
     )
 
-    told = await until(watch, lambda told: told.count("all") == 2)
+    events = await collect_events_until(watch, lambda events: events.count("all") == 2)
 
-    assert told == ["+web", "+db", "all", "~web", "-db", "all"]
-    assert asked(recording_server) == [STREAMED, LIST, LIST, "5", "6", LIST]
+    assert events == ["+web", "+db", "all", "~web", "-db", "all"]
+    assert list_request_kinds(recording_server) == [STREAMED, LIST, LIST, "5", "6", LIST]
     assert recording_server.received[1].query == {"limit": "500"}
     assert recording_server.received[2].query == {"limit": "500", "continue": "next"}
 
@@ -200,95 +208,124 @@ async def test_a_server_that_does_not_stream_lists_is_read_in_pages(
 async def test_incomplete_initial_stream_falls_back_to_pages(
     recording_server: RecordingServer, clusters: KubeClusters
 ) -> None:
-    watch = watching(recording_server, clusters, stream_lines(event("ADDED", pod("web", 3))), page(5, pod("web", 3)))
+    watch = make_pod_watch(
+        recording_server,
+        clusters,
+        stream_lines(encode_event("ADDED", make_pod("web", 3))),
+        make_page_handler(5, make_pod("web", 3)),
+    )
 
-    assert await until(watch, lambda told: "all" in told) == ["+web", "all"]
-    assert asked(recording_server) == [STREAMED, LIST]
+    assert await collect_events_until(watch, lambda events: "all" in events) == ["+web", "all"]
+    assert list_request_kinds(recording_server) == [STREAMED, LIST]
 
 
 @pytest.mark.parametrize(
     "fault",
     [
         stream_lines(
-            there(10, pod("web", 3)), event("MODIFIED", pod("db", 11)), b'{"type": "MODI', then=reset_connection
+            encode_initial_events(10, make_pod("web", 3)),
+            encode_event("MODIFIED", make_pod("db", 11)),
+            b'{"type": "MODI',
+            then=reset_connection,
         ),
-        stream_lines(there(10, pod("web", 3)), event("MODIFIED", pod("db", 11)), b"<html>\n"),
-        stream_lines(there(10, pod("web", 3)), event("MODIFIED", pod("db", 11)), b'{"type":"ADDED","object":[]}\n'),
-        stream_lines(there(10, pod("web", 3)), event("MODIFIED", pod("db", 11))),
-        stream_lines(there(10, pod("web", 3)), event("ADDED", pod("db", 8)), bookmark(11)),
-        stream_lines(there(10, pod("web", 3)), event("MODIFIED", pod("db", 11)), then=stay_silent),
+        stream_lines(
+            encode_initial_events(10, make_pod("web", 3)), encode_event("MODIFIED", make_pod("db", 11)), b"<html>\n"
+        ),
+        stream_lines(
+            encode_initial_events(10, make_pod("web", 3)),
+            encode_event("MODIFIED", make_pod("db", 11)),
+            b'{"type":"ADDED","object":[]}\n',
+        ),
+        stream_lines(encode_initial_events(10, make_pod("web", 3)), encode_event("MODIFIED", make_pod("db", 11))),
+        stream_lines(
+            encode_initial_events(10, make_pod("web", 3)), encode_event("ADDED", make_pod("db", 8)), encode_bookmark(11)
+        ),
+        stream_lines(
+            encode_initial_events(10, make_pod("web", 3)),
+            encode_event("MODIFIED", make_pod("db", 11)),
+            then=stay_silent,
+        ),
     ],
     ids=["reset mid-line", "HTML", "another shape", "an end", "an end after a bookmark", "silence"],
 )
 async def test_broken_stream_resumes_where_it_was(
     recording_server: RecordingServer, clusters: KubeClusters, fault: Handler
 ) -> None:
-    watch = watching(recording_server, clusters, fault, stream_lines(event("DELETED", pod("web", 14))), patience=0.2)
+    watch = make_pod_watch(
+        recording_server, clusters, fault, stream_lines(encode_event("DELETED", make_pod("web", 14))), patience=0.2
+    )
 
-    assert await until(watch, lambda told: "-web" in told) == ["+web", "all", "+db", "-web"]
-    assert asked(recording_server)[:2] == [STREAMED, "11"]
-    assert names(watch) == ["db"]
+    assert await collect_events_until(watch, lambda events: "-web" in events) == ["+web", "all", "+db", "-web"]
+    assert list_request_kinds(recording_server)[:2] == [STREAMED, "11"]
+    assert list_pod_names(watch) == ["db"]
 
 
 async def test_break_before_sync_restarts_without_duplicates(
     recording_server: RecordingServer, clusters: KubeClusters
 ) -> None:
-    watch = watching(
+    watch = make_pod_watch(
         recording_server,
         clusters,
-        stream_lines(event("ADDED", pod("web", 3)), event("ADDED", pod("old", 4)), then=reset_connection),
-        stream_lines(there(20, pod("web", 3), pod("db", 15)), then=stay_silent),
+        stream_lines(
+            encode_event("ADDED", make_pod("web", 3)), encode_event("ADDED", make_pod("old", 4)), then=reset_connection
+        ),
+        stream_lines(encode_initial_events(20, make_pod("web", 3), make_pod("db", 15)), then=stay_silent),
     )
 
-    assert await until(watch, lambda told: "all" in told) == ["+web", "+old", "+db", "-old", "all"]
-    assert asked(recording_server) == [STREAMED, STREAMED]
-    assert names(watch) == ["db", "web"]
+    assert await collect_events_until(watch, lambda events: "all" in events) == ["+web", "+old", "+db", "-old", "all"]
+    assert list_request_kinds(recording_server) == [STREAMED, STREAMED]
+    assert list_pod_names(watch) == ["db", "web"]
 
 
-@pytest.mark.parametrize("refusal", [refusing(410, "Expired"), stream_lines(TOO_OLD)], ids=["at the door", "within"])
+@pytest.mark.parametrize(
+    "refusal", [make_refusing_handler(410, "Expired"), stream_lines(TOO_OLD)], ids=["at the door", "within"]
+)
 async def test_a_version_too_old_is_answered_by_a_new_list_that_tells_the_difference(
     recording_server: RecordingServer, clusters: KubeClusters, refusal: Handler
 ) -> None:
-    watch = watching(
+    watch = make_pod_watch(
         recording_server,
         clusters,
-        stream_lines(there(10, pod("web", 3), pod("db", 4), pod("same", 5))),
+        stream_lines(encode_initial_events(10, make_pod("web", 3), make_pod("db", 4), make_pod("same", 5))),
         refusal,
         stream_lines(
-            there(90, pod("web", 80, phase="Failed"), pod("db", 85, uid="another"), pod("same", 5)), then=stay_silent
+            encode_initial_events(
+                90, make_pod("web", 80, phase="Failed"), make_pod("db", 85, uid="another"), make_pod("same", 5)
+            ),
+            then=stay_silent,
         ),
     )
 
-    told = await until(watch, lambda told: told.count("all") == 2)
+    events = await collect_events_until(watch, lambda events: events.count("all") == 2)
 
-    assert told[4:] == ["~web", "+db", "-db", "all"]
+    assert events[4:] == ["~web", "+db", "-db", "all"]
     assert sorted(watch.pods) == ["another", "uid-same", "uid-web"]
-    assert asked(recording_server) == [STREAMED, "10", STREAMED]
+    assert list_request_kinds(recording_server) == [STREAMED, "10", STREAMED]
 
 
 async def test_disconnected_watch_reports_why_and_keeps_its_pods(
     recording_server: RecordingServer, clusters: KubeClusters
 ) -> None:
-    watch = watching(
+    watch = make_pod_watch(
         recording_server,
         clusters,
-        stream_lines(there(10, pod("web", 3)), then=reset_connection),
-        refusing(503, "ServiceUnavailable", "etcd is away"),
-        refusing(503, "ServiceUnavailable", "etcd is away"),
-        stream_lines(there(30, pod("web", 3), pod("db", 25)), then=stay_silent),
+        stream_lines(encode_initial_events(10, make_pod("web", 3)), then=reset_connection),
+        make_refusing_handler(503, "ServiceUnavailable", "etcd is away"),
+        make_refusing_handler(503, "ServiceUnavailable", "etcd is away"),
+        stream_lines(encode_initial_events(30, make_pod("web", 3), make_pod("db", 25)), then=stay_silent),
     )
     during: list[tuple[str, bool, list[str]]] = []
     sleep = recording_server.clock.sleep
 
     async def looked_at(seconds: float) -> None:
-        during.append((str(watch.error), watch.synced, names(watch)))
+        during.append((str(watch.error), watch.synced, list_pod_names(watch)))
         await sleep(seconds)
 
     recording_server.clock.sleep = looked_at
 
-    told = await until(watch, lambda told: "+db" in told)
+    events = await collect_events_until(watch, lambda events: "+db" in events)
 
-    assert told == ["+web", "all", "+db"]
+    assert events == ["+web", "all", "+db"]
     assert [why for why, _, _ in during] == [
         "The connection to prod broke before its answer came.",
         *["prod failed (HTTP 503): etcd is away"] * 2,
@@ -299,35 +336,35 @@ async def test_disconnected_watch_reports_why_and_keeps_its_pods(
 
 
 async def test_lost_right_ends_the_watch(recording_server: RecordingServer, clusters: KubeClusters) -> None:
-    forbidden = refusing(
+    forbidden = make_refusing_handler(
         403, "Forbidden", 'User "bot" cannot watch resource "pods" in API group "" at the cluster scope'
     )
-    watch = watching(recording_server, clusters, stream_lines(there(10)), *[forbidden] * 10)
+    watch = make_pod_watch(recording_server, clusters, stream_lines(encode_initial_events(10)), *[forbidden] * 10)
 
     with pytest.raises(Forbidden, match="bot may not watch pods on prod"):
-        await until(watch, lambda told: False)
+        await collect_events_until(watch, lambda events: False)
 
 
 async def test_pods_out_of_reach_are_neither_requested_nor_kept(
     recording_server: RecordingServer, clusters: KubeClusters
 ) -> None:
-    watch = watching(
+    watch = make_pod_watch(
         recording_server,
         clusters,
         stream_lines(
-            there(10, pod("web", 3), pod("key", 4, namespace="vault")),
-            event("DELETED", pod("key", 12, namespace="vault")),
-            event("ADDED", pod("db", 13)),
+            encode_initial_events(10, make_pod("web", 3), make_pod("key", 4, namespace="vault")),
+            encode_event("DELETED", make_pod("key", 12, namespace="vault")),
+            encode_event("ADDED", make_pod("db", 13)),
             then=stay_silent,
         ),
-        reach="sh*",
+        namespace_pattern="sh*",
     )
-    assert await until(watch, lambda told: "+db" in told) == ["+web", "all", "+db"]
+    assert await collect_events_until(watch, lambda events: "+db" in events) == ["+web", "all", "+db"]
 
     elsewhere = clusters.create_pod_watch("prod", KubeconfigUser(), NamespaceScope(("shop",)), "vault")
     heard = len(recording_server.received)
     with pytest.raises(Forbidden, match="does not open the namespace vault"):
-        await until(elsewhere, lambda told: False)
+        await collect_events_until(elsewhere, lambda events: False)
     assert len(recording_server.received) == heard
 
 

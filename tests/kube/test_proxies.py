@@ -84,7 +84,7 @@ def test_the_variables_count_in_capitals_first(environment: dict[str, str], url:
 
 
 @asynccontextmanager
-async def behind(
+async def run_cluster_behind_proxy(
     folder: Path, server: str = AWAY, *, scheme: str = "http", in_file: bool = False, login: str = "", refuses: int = 0
 ) -> AsyncIterator[tuple[ForwardProxy, Path, dict[str, str]]]:
     """A cluster with TLS that only a proxy leads to: the proxy, the kubeconfig, and the environment that names it."""
@@ -102,7 +102,7 @@ async def behind(
 
 
 @pytest.fixture
-def env(monkeypatch: pytest.MonkeyPatch) -> Callable[[dict[str, str]], None]:
+def set_proxy_env(monkeypatch: pytest.MonkeyPatch) -> Callable[[dict[str, str]], None]:
     """Sets the proxy variables, and no others of them."""
 
     def become(environment: dict[str, str]) -> None:
@@ -129,16 +129,16 @@ WAYS = pytest.mark.parametrize(
         {"in_file": True, "server": "https://localhost:6443"},
         {"in_file": True, "server": "https://127.0.0.1:6443", "scheme": "socks5"},
     ],
-    ids=lambda way: " ".join(map(str, way.values())) or "HTTPS_PROXY",
+    ids=lambda proxy_options: " ".join(map(str, proxy_options.values())) or "HTTPS_PROXY",
 )
 
 
 @WAYS
 async def test_a_cluster_behind_a_proxy_is_reached(
-    tmp_path: Path, env: Callable[[dict[str, str]], None], way: dict[str, Any]
+    tmp_path: Path, set_proxy_env: Callable[[dict[str, str]], None], way: dict[str, Any]
 ) -> None:
-    async with behind(tmp_path, **way) as (proxy, config, environment):
-        env(environment)
+    async with run_cluster_behind_proxy(tmp_path, **way) as (proxy, config, environment):
+        set_proxy_env(environment)
         async with connect_by_kubeconfig(config, FakeClock()) as clusters:
             assert await make_reader(clusters).pods.list("shop") == ()
 
@@ -146,22 +146,22 @@ async def test_a_cluster_behind_a_proxy_is_reached(
 
 
 async def test_proxy_sees_neither_the_credential_nor_the_request(
-    tmp_path: Path, env: Callable[[dict[str, str]], None]
+    tmp_path: Path, set_proxy_env: Callable[[dict[str, str]], None]
 ) -> None:
-    async with behind(tmp_path) as (proxy, config, environment):
-        env(environment)
+    async with run_cluster_behind_proxy(tmp_path) as (proxy, config, environment):
+        set_proxy_env(environment)
         async with connect_by_kubeconfig(config, FakeClock()) as clusters:
             await make_reader(clusters).pods.list("shop")
 
-    assert len(proxy.seen) > 500
-    assert b"sesame" not in proxy.seen
-    assert b"pods" not in proxy.seen
+    assert len(proxy.client_bytes) > 500
+    assert b"sesame" not in proxy.client_bytes
+    assert b"pods" not in proxy.client_bytes
 
 
 @needs_kubectl
 @WAYS
 async def test_kubectl_uses_the_same_proxy(tmp_path: Path, way: dict[str, Any]) -> None:
-    async with behind(tmp_path, **way) as (proxy, config, environment):
+    async with run_cluster_behind_proxy(tmp_path, **way) as (proxy, config, environment):
         process = await asyncio.create_subprocess_exec(
             *(str(KUBECTL), "--kubeconfig", str(config), "get", "--raw", PODS),
             env={"PATH": os.environ["PATH"], "HOME": str(tmp_path), **environment},
@@ -183,27 +183,31 @@ async def test_kubectl_uses_the_same_proxy(tmp_path: Path, way: dict[str, Any]) 
     ],
 )
 async def test_a_proxy_that_refuses_is_named_with_its_setting_and_without_its_password(
-    tmp_path: Path, env: Callable[[dict[str, str]], None], scheme: str, refuses: int, words: str
+    tmp_path: Path, set_proxy_env: Callable[[dict[str, str]], None], scheme: str, refuses: int, words: str
 ) -> None:
-    async with behind(tmp_path, scheme=scheme, refuses=refuses, login="bot:sesame") as (proxy, config, environment):
-        env(environment)
+    async with run_cluster_behind_proxy(tmp_path, scheme=scheme, refuses=refuses, login="bot:sesame") as (
+        proxy,
+        config,
+        environment,
+    ):
+        set_proxy_env(environment)
         async with connect_by_kubeconfig(config, FakeClock()) as clusters:
-            with pytest.raises(Unavailable, match=words) as told:
+            with pytest.raises(Unavailable, match=words) as raised:
                 await make_reader(clusters).pods.list("shop")
 
-    assert f"{scheme}://{proxy.address} (`HTTPS_PROXY`)" in told.value.hint
-    assert "sesame" not in f"{told.value.message} {told.value.hint}"
+    assert f"{scheme}://{proxy.address} (`HTTPS_PROXY`)" in raised.value.hint
+    assert "sesame" not in f"{raised.value.message} {raised.value.hint}"
 
 
-async def test_a_proxy_that_is_down_is_named(tmp_path: Path, env: Callable[[dict[str, str]], None]) -> None:
-    async with behind(tmp_path, in_file=True) as (proxy, config, _):
+async def test_a_proxy_that_is_down_is_named(tmp_path: Path, set_proxy_env: Callable[[dict[str, str]], None]) -> None:
+    async with run_cluster_behind_proxy(tmp_path, in_file=True) as (proxy, config, _):
         pass
-    env({})
+    set_proxy_env({})
 
     async with connect_by_kubeconfig(config, FakeClock()) as clusters:
-        with pytest.raises(Unavailable, match=r"its proxy 127\.0\.0\.1 does not answer") as told:
+        with pytest.raises(Unavailable, match=r"its proxy 127\.0\.0\.1 does not answer") as raised:
             await make_reader(clusters).pods.list("shop")
-    assert f"{proxy.address} (`proxy-url`)" in told.value.hint
+    assert f"{proxy.address} (`proxy-url`)" in raised.value.hint
 
 
 @pytest.mark.parametrize("url", ["ftp://proxy:21", "http://", "http://proxy:99999", "proxy:3128"])

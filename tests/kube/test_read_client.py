@@ -17,7 +17,7 @@ NODES = ServedKind("v1", "Node", "nodes", "node", ("no",), namespaced=False, ver
 COLUMNS = [{"name": "Name", "format": "name"}, {"name": "Ready"}, {"name": "IP", "priority": 1}]
 
 
-def table(*rows: list[Any], then: str = "") -> dict[str, Any]:
+def make_table(*rows: list[Any], then: str = "") -> dict[str, Any]:
     return {
         "kind": "Table",
         "metadata": {"continue": then} if then else {},
@@ -26,26 +26,26 @@ def table(*rows: list[Any], then: str = "") -> dict[str, Any]:
     }
 
 
-def named(*names: str) -> dict[str, Any]:
+def make_object_list(*names: str) -> dict[str, Any]:
     return {"metadata": {}, "items": [{"metadata": {"name": name}} for name in names]}
 
 
-def no_right(verb: str, resource: str) -> str:
+def make_forbidden_message(verb: str, resource: str) -> str:
     return f'User "alice" cannot {verb} resource "{resource}" in API group "" at the cluster scope'
 
 
-def inside(namespace: str) -> str:
+def make_pods_path(namespace: str) -> str:
     return f"/api/v1/namespaces/{namespace}/pods"
 
 
 async def test_a_long_list_is_read_page_by_page(recording_server: RecordingServer, clusters: KubeClusters) -> None:
     async def page(request: web.BaseRequest) -> web.StreamResponse:
         first = "continue" not in request.query
-        found = named("a", "b") if first else named("c")
-        found["metadata"] = {"continue": "c1"} if first else {}
-        return web.json_response(found)
+        object_list = make_object_list("a", "b") if first else make_object_list("c")
+        object_list["metadata"] = {"continue": "c1"} if first else {}
+        return web.json_response(object_list)
 
-    recording_server.routes[inside("shop")] = page
+    recording_server.routes[make_pods_path("shop")] = page
 
     pods = await make_reader(clusters).pods.list("shop", "app=web")
 
@@ -62,11 +62,11 @@ async def test_a_list_that_expires_between_two_pages_is_read_again_in_one_piece(
     async def page(request: web.BaseRequest) -> web.StreamResponse:
         if "continue" in request.query:
             return make_status(410, "Expired", "too old")
-        found = named("a")
-        found["metadata"] = {"continue": "c1"} if "limit" in request.query else {}
-        return web.json_response(found if "limit" in request.query else named("a", "b"))
+        object_list = make_object_list("a")
+        object_list["metadata"] = {"continue": "c1"} if "limit" in request.query else {}
+        return web.json_response(object_list if "limit" in request.query else make_object_list("a", "b"))
 
-    recording_server.routes[inside("shop")] = page
+    recording_server.routes[make_pods_path("shop")] = page
 
     assert [pod.name for pod in await make_reader(clusters).pods.list("shop")] == ["a", "b"]
 
@@ -74,7 +74,7 @@ async def test_a_list_that_expires_between_two_pages_is_read_again_in_one_piece(
 async def test_a_list_that_has_expired_from_the_start_says_so(
     recording_server: RecordingServer, clusters: KubeClusters
 ) -> None:
-    recording_server.refuse(inside("shop"), 410, "Expired", "too old")
+    recording_server.refuse(make_pods_path("shop"), 410, "Expired", "too old")
 
     with pytest.raises(Expired):
         await make_reader(clusters).pods.list("shop")
@@ -84,7 +84,7 @@ async def test_a_table_is_asked_for_without_objects_and_its_cells_are_plain_text
     recording_server: RecordingServer, clusters: KubeClusters
 ) -> None:
     recording_server.serve(
-        inside("shop"), table(["web-1", None, True], ["a\x1b[31mb\n", 2, 0.5], [["x"], "", {"k": 1}])
+        make_pods_path("shop"), make_table(["web-1", None, True], ["a\x1b[31mb\n", 2, 0.5], [["x"], "", {"k": 1}])
     )
 
     server_table = await make_reader(clusters).objects.fetch_table(
@@ -110,9 +110,9 @@ async def test_a_table_is_asked_for_without_objects_and_its_cells_are_plain_text
 async def test_the_table_of_all_namespaces_is_one_table_a_namespace_within_reach(
     recording_server: RecordingServer, clusters: KubeClusters
 ) -> None:
-    recording_server.serve("/api/v1/namespaces", named("shop", "data", "kube-system"))
-    recording_server.serve(inside("shop"), table(["web-1", "1/1", ""]))
-    recording_server.serve(inside("data"), table(["db-0", "1/1", ""], ["db-1", "0/1", ""]))
+    recording_server.serve("/api/v1/namespaces", make_object_list("shop", "data", "kube-system"))
+    recording_server.serve(make_pods_path("shop"), make_table(["web-1", "1/1", ""]))
+    recording_server.serve(make_pods_path("data"), make_table(["db-0", "1/1", ""], ["db-1", "0/1", ""]))
 
     server_table = await make_reader(clusters, None, "shop", "da*").objects.fetch_table(PODS, None)
 
@@ -126,9 +126,9 @@ async def test_the_table_of_all_namespaces_is_one_table_a_namespace_within_reach
 async def test_reachable_namespaces_are_tried_when_listing_is_forbidden(
     recording_server: RecordingServer, clusters: KubeClusters
 ) -> None:
-    recording_server.refuse("/api/v1/namespaces", 403, "Forbidden", no_right("list", "namespaces"))
-    recording_server.serve(inside("shop"), table(["web-1", "1/1", ""]))
-    recording_server.refuse(inside("data"), 403, "Forbidden", no_right("list", "pods"))
+    recording_server.refuse("/api/v1/namespaces", 403, "Forbidden", make_forbidden_message("list", "namespaces"))
+    recording_server.serve(make_pods_path("shop"), make_table(["web-1", "1/1", ""]))
+    recording_server.refuse(make_pods_path("data"), 403, "Forbidden", make_forbidden_message("list", "pods"))
     reader = make_reader(clusters, Impersonated("alice"), "shop", "data")
 
     assert await reader.list_namespaces() == ("data", "shop")
@@ -146,11 +146,11 @@ async def test_a_list_over_all_namespaces_shows_nothing_beyond_the_reach(
     everything = [deployment("shop", "web"), deployment("secret-project", "x"), deployment("data", "api")]
     recording_server.serve("/apis/apps/v1/deployments", {"metadata": {}, "items": everything})
     recording_server.serve("/apis/apps/v1/statefulsets", {"metadata": {}, "items": None})
-    recording_server.refuse("/apis/apps/v1/daemonsets", 403, "Forbidden", no_right("list", "daemonsets"))
+    recording_server.refuse("/apis/apps/v1/daemonsets", 403, "Forbidden", make_forbidden_message("list", "daemonsets"))
     recording_server.refuse(
-        "/apis/apps/v1/namespaces/shop/daemonsets", 403, "Forbidden", no_right("list", "daemonsets")
+        "/apis/apps/v1/namespaces/shop/daemonsets", 403, "Forbidden", make_forbidden_message("list", "daemonsets")
     )
-    recording_server.serve("/api/v1/namespaces", named("shop", "secret-project"))
+    recording_server.serve("/api/v1/namespaces", make_object_list("shop", "secret-project"))
 
     workloads = await make_reader(clusters, None, "shop", "d*").workloads.list(None)
 
@@ -160,9 +160,11 @@ async def test_a_list_over_all_namespaces_shows_nothing_beyond_the_reach(
 async def test_rights_in_some_namespaces_only_show_those_namespaces(
     recording_server: RecordingServer, clusters: KubeClusters
 ) -> None:
-    recording_server.refuse("/api/v1/events", 403, "Forbidden", no_right("list", "events"))
-    recording_server.serve("/api/v1/namespaces", named("shop", "data", "hidden"))
-    recording_server.refuse("/api/v1/namespaces/data/events", 403, "Forbidden", no_right("list", "events"))
+    recording_server.refuse("/api/v1/events", 403, "Forbidden", make_forbidden_message("list", "events"))
+    recording_server.serve("/api/v1/namespaces", make_object_list("shop", "data", "hidden"))
+    recording_server.refuse(
+        "/api/v1/namespaces/data/events", 403, "Forbidden", make_forbidden_message("list", "events")
+    )
     recording_server.serve(
         "/api/v1/namespaces/shop/events", {"metadata": {}, "items": [{"metadata": {"namespace": "shop"}}]}
     )
@@ -176,7 +178,7 @@ async def test_rights_in_some_namespaces_only_show_those_namespaces(
 async def test_a_cluster_scoped_kind_is_asked_for_once(
     recording_server: RecordingServer, clusters: KubeClusters
 ) -> None:
-    recording_server.serve("/api/v1/nodes", table(["n1", "Ready", ""]))
+    recording_server.serve("/api/v1/nodes", make_table(["n1", "Ready", ""]))
 
     assert await make_reader(clusters).objects.list_names(NODES, "") == ("n1",)
     assert len(recording_server.received) == 1
@@ -227,18 +229,18 @@ async def test_a_namespace_beyond_the_reach_is_not_asked_for(
         reader.objects.fetch_table(PODS, "payments"),
         reader.events.list("payments"),
     ):
-        with pytest.raises(Forbidden, match="policy does not open the namespace payments on prod") as told:
+        with pytest.raises(Forbidden, match="policy does not open the namespace payments on prod") as raised:
             await ask
-        assert told.value.refused_by is RefusedBy.POLICY
+        assert raised.value.refused_by is RefusedBy.POLICY
     assert recording_server.received == []
 
 
 async def test_no_namespace_means_all_within_reach_and_never_all_there_are(
     recording_server: RecordingServer, clusters: KubeClusters
 ) -> None:
-    for path in (inside("shop"), "/api/v1/namespaces/shop/events"):
+    for path in (make_pods_path("shop"), "/api/v1/namespaces/shop/events"):
         recording_server.serve(path, {"kind": "Table", "metadata": {}, "items": [], "rows": []})
-    recording_server.serve("/api/v1/namespaces", named("shop", "payments"))
+    recording_server.serve("/api/v1/namespaces", make_object_list("shop", "payments"))
     reader = make_reader(clusters, None, "shop")
 
     await reader.objects.fetch_table(PODS, "")
@@ -248,6 +250,6 @@ async def test_no_namespace_means_all_within_reach_and_never_all_there_are(
 
     assert {heard.path for heard in recording_server.received} == {
         "/api/v1/namespaces",
-        inside("shop"),
+        make_pods_path("shop"),
         "/api/v1/namespaces/shop/events",
     }

@@ -26,60 +26,62 @@ EMPTY: dict[str, Any] = {"metadata": {}, "items": []}
 SERVER = {"certificate-authority": "server/ca.crt"}
 
 
-def give(source: PlaneCredentials, folder: Path) -> dict[str, str]:
+def install_client_certificate(source: PlaneCredentials, folder: Path) -> dict[str, str]:
     """Put a client certificate and its key where the kubeconfig names them, and say how it does."""
     (folder / "tls.crt").write_bytes(source.client_certificate.read_bytes())
     (folder / "tls.key").write_bytes(source.client_key.read_bytes())
     return {"client-certificate": "tls.crt", "client-key": "tls.key"}
 
 
-def issuer(request: web.BaseRequest) -> str:
+def get_peer_issuer(request: web.BaseRequest) -> str:
     """Who issued the certificate that the caller showed."""
     assert request.transport is not None
-    shown = request.transport.get_extra_info("peercert")
-    return str(dict(pair[0] for pair in shown["issuer"])["commonName"])
+    peer_certificate = request.transport.get_extra_info("peercert")
+    return str(dict(pair[0] for pair in peer_certificate["issuer"])["commonName"])
 
 
 async def test_a_renewed_client_certificate_is_shown_within_a_minute(tmp_path: Path) -> None:
     server, old, new = (make_credentials(tmp_path / name, name) for name in ("server", "old", "new"))
-    shown = []
+    issuers = []
 
     async def pods(request: web.BaseRequest) -> web.StreamResponse:
-        shown.append(issuer(request))
+        issuers.append(get_peer_issuer(request))
         return web.json_response(EMPTY)
 
-    user = give(old, tmp_path)
+    user = install_client_certificate(old, tmp_path)
     async with RecordingServer(routes={PODS: pods}).listen(tls=make_server_tls(server, old, new)) as wire:
         config = write_config(tmp_path / "config", wire.url, user=user, cluster=SERVER)
         async with connect_by_kubeconfig(config, wire.clock) as clusters:
             await make_reader(clusters).pods.list("shop")
-            give(new, tmp_path)
+            install_client_certificate(new, tmp_path)
             await make_reader(clusters).pods.list("shop")
             wire.clock.at += timedelta(minutes=1)
             await make_reader(clusters).pods.list("shop")
 
-    assert shown == ["old rig CA", "old rig CA", "new rig CA"]
+    assert issuers == ["old rig CA", "old rig CA", "new rig CA"]
 
 
 async def test_a_client_certificate_that_has_expired_is_read_again_at_once(tmp_path: Path) -> None:
     server, old, new = (make_credentials(tmp_path / name, name) for name in ("server", "old", "new"))
 
     async def pods(request: web.BaseRequest) -> web.StreamResponse:
-        return web.json_response(EMPTY) if issuer(request) == "new rig CA" else make_status(401, "Unauthorized")
+        return (
+            web.json_response(EMPTY) if get_peer_issuer(request) == "new rig CA" else make_status(401, "Unauthorized")
+        )
 
-    user = give(old, tmp_path)
+    user = install_client_certificate(old, tmp_path)
     async with RecordingServer(routes={PODS: pods}).listen(tls=make_server_tls(server, old, new)) as wire:
         config = write_config(tmp_path / "config", wire.url, user=user, cluster=SERVER)
         async with connect_by_kubeconfig(config, wire.clock) as clusters:
             with pytest.raises(Unavailable, match="does not accept the credentials"):
                 await make_reader(clusters).pods.list("shop")
-            give(new, tmp_path)
+            install_client_certificate(new, tmp_path)
             assert await make_reader(clusters).pods.list("shop") == ()
 
 
 async def test_half_of_a_renewed_pair_is_not_used(tmp_path: Path) -> None:
     clock, old, new = FakeClock(), make_credentials(tmp_path / "old", "old"), make_credentials(tmp_path / "new", "new")
-    config = write_config(tmp_path / "config", "https://127.0.0.1:6443", user=give(old, tmp_path))
+    config = write_config(tmp_path / "config", "https://127.0.0.1:6443", user=install_client_certificate(old, tmp_path))
     credentials = await open_credentials(Kubeconfig(str(config)), clock.now)
     before = credentials.ssl
 
@@ -164,7 +166,7 @@ async def test_the_servers_certificate_is_checked_as_the_kubeconfig_says(
                     await make_reader(clusters).pods.list("shop")
 
 
-def under_an_intermediate(folder: Path) -> PlaneCredentials:
+def make_intermediate_credentials(folder: Path) -> PlaneCredentials:
     """Serving papers whose authority is no root: another one has issued it."""
     own = make_credentials(folder, "own")
     root, issuer, server = (ec.generate_private_key(ec.SECP256R1()) for _ in range(3))
@@ -191,7 +193,7 @@ def under_an_intermediate(folder: Path) -> PlaneCredentials:
 @needs_kubectl
 @pytest.mark.parametrize("trusted", ["ca.crt", "serving.crt"], ids=["intermediate", "the server itself"])
 async def test_any_certificate_of_the_chain_may_be_the_one_that_is_trusted(tmp_path: Path, trusted: str) -> None:
-    own = under_an_intermediate(tmp_path / "own")
+    own = make_intermediate_credentials(tmp_path / "own")
     async with RecordingServer().listen(tls=make_server_tls(own)) as wire:
         wire.serve(PODS, EMPTY)
         cluster = {"certificate-authority": f"own/{trusted}", "tls-server-name": "localhost"}

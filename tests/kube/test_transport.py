@@ -36,11 +36,11 @@ async def hang_up(request: web.BaseRequest) -> web.StreamResponse:
     return web.Response()
 
 
-async def no_pods(_: web.BaseRequest) -> web.StreamResponse:
+async def answer_no_pods(_: web.BaseRequest) -> web.StreamResponse:
     return web.json_response(EMPTY)
 
 
-async def write(clusters: KubeClusters, *, dry_run: bool = False) -> None:
+async def send_patch(clusters: KubeClusters, *, dry_run: bool = False) -> None:
     writer = clusters.get_writer("prod", KubeconfigUser())
     await writer.send(PATCH, resource_version="7", write_ids=WriteIds("a1", "audit-1"), dry_run=dry_run)
 
@@ -113,7 +113,7 @@ async def test_cookies_of_a_balancer_are_not_carried_into_the_next_request(
 async def test_a_read_is_repeated_once_over_a_dropped_connection(
     recording_server: RecordingServer, clusters: KubeClusters
 ) -> None:
-    recording_server.script(PODS, hang_up, no_pods)
+    recording_server.script(PODS, hang_up, answer_no_pods)
 
     assert await make_reader(clusters).pods.list("shop") == ()
     assert len(recording_server.received) == 2
@@ -133,7 +133,7 @@ async def test_unanswered_write_has_an_unknown_outcome_and_is_not_repeated(
     recording_server.script(WEB, hang_up)
 
     with pytest.raises(TimedOut, match="deployments/web in prod/shop was changed is not known"):
-        await write(clusters)
+        await send_patch(clusters)
     assert [heard.method for heard in recording_server.received] == ["PATCH"]
 
 
@@ -154,10 +154,10 @@ async def test_an_error_behind_a_write_leaves_it_in_doubt_but_a_dry_run_does_not
     recording_server.refuse(WEB, 503, "ServiceUnavailable", "etcd is away")
 
     with pytest.raises(TimedOut, match="etcd is away"):
-        await write(clusters)
-    with pytest.raises(Unavailable) as told:
-        await write(clusters, dry_run=True)
-    assert not isinstance(told.value, TimedOut)
+        await send_patch(clusters)
+    with pytest.raises(Unavailable) as raised:
+        await send_patch(clusters, dry_run=True)
+    assert not isinstance(raised.value, TimedOut)
 
 
 async def test_a_busy_server_is_given_the_time_that_it_asks_for(
@@ -166,7 +166,7 @@ async def test_a_busy_server_is_given_the_time_that_it_asks_for(
     async def busy(_: web.BaseRequest) -> web.StreamResponse:
         return web.Response(status=429, text="Too many requests", headers={"Retry-After": "4"})
 
-    recording_server.script(PODS, busy, busy, no_pods)
+    recording_server.script(PODS, busy, busy, answer_no_pods)
 
     assert await make_reader(clusters).pods.list("shop") == ()
     assert recording_server.clock.slept == [4.0, 4.0]
@@ -181,9 +181,9 @@ async def test_retries_of_a_busy_server_are_bounded(
 
     recording_server.script(PODS, busy)
 
-    with pytest.raises(TooManyRequests) as told:
+    with pytest.raises(TooManyRequests) as raised:
         await make_reader(clusters).pods.list("shop")
-    assert told.value.retry_after == float(retry_after)
+    assert raised.value.retry_after == float(retry_after)
     assert len(recording_server.received) == requests
 
 
@@ -192,9 +192,9 @@ async def test_a_write_that_is_throttled_is_handed_back_at_once(
 ) -> None:
     recording_server.refuse(WEB, 429, "TooManyRequests", "slow down", retryAfterSeconds=7)
 
-    with pytest.raises(TooManyRequests) as told:
-        await write(clusters)
-    assert told.value.retry_after == 7
+    with pytest.raises(TooManyRequests) as raised:
+        await send_patch(clusters)
+    assert raised.value.retry_after == 7
     assert recording_server.clock.slept == []
     assert len(recording_server.received) == 1
 
@@ -248,11 +248,11 @@ async def test_a_warning_of_the_server_reaches_the_writer(
         return response
 
     recording_server.script(WEB, warned)
-    written = await clusters.get_writer("prod", KubeconfigUser()).send(
+    write_result = await clusters.get_writer("prod", KubeconfigUser()).send(
         PATCH, resource_version="7", write_ids=None, dry_run=True
     )
 
-    assert written.warnings == ('spec.x is "old"', "and another")
+    assert write_result.warnings == ('spec.x is "old"', "and another")
 
 
 async def test_a_refused_connection_is_one_sentence_and_the_others_go_on(
@@ -305,9 +305,9 @@ async def test_closed_client_says_that_it_is_closed(recording_server: RecordingS
 
 
 async def test_an_unknown_cluster_is_answered_with_the_nearest_name(clusters: KubeClusters) -> None:
-    with pytest.raises(Exception, match="no cluster 'prdo'") as told:
+    with pytest.raises(Exception, match="no cluster 'prdo'") as raised:
         clusters.get_writer("prdo", KubeconfigUser())
-    assert "prod" in getattr(told.value, "hint", "")
+    assert "prod" in getattr(raised.value, "hint", "")
 
 
 async def test_many_watches_leave_room_for_reads(recording_server: RecordingServer, clusters: KubeClusters) -> None:

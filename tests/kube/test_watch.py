@@ -33,34 +33,34 @@ VERSION = "metadata.resourceVersion"
 REF = WorkloadKind.DEPLOYMENT.ref(Place("prod", "shop"), "web")
 
 
-def web_app(version: int, uid: str = "u1") -> dict[str, Any]:
+def make_workload(version: int, uid: str = "u1") -> dict[str, Any]:
     return {"metadata": {"name": "web", "namespace": "shop", "uid": uid, "resourceVersion": str(version)}}
 
 
-def event(kind: str, version: int, **more: Any) -> bytes:
-    return json.dumps({"type": kind, "object": {**web_app(version), **more}}).encode() + b"\n"
+def encode_event(kind: str, version: int, **more: Any) -> bytes:
+    return json.dumps({"type": kind, "object": {**make_workload(version), **more}}).encode() + b"\n"
 
 
 ERROR_410 = json.dumps({"type": "ERROR", "object": {"kind": "Status", "code": 410, "reason": "Expired"}}).encode()
 
 
-def listing(version: int, *, items: int = 1, uid: str = "u1") -> Handler:
+def make_list_handler(version: int, *, items: int = 1, uid: str = "u1") -> Handler:
     async def answer(_: web.BaseRequest) -> web.StreamResponse:
-        found = [web_app(version, uid)] * items
-        return web.json_response({"metadata": {"resourceVersion": str(version)}, "items": found})
+        workloads = [make_workload(version, uid)] * items
+        return web.json_response({"metadata": {"resourceVersion": str(version)}, "items": workloads})
 
     return answer
 
 
-async def html_503(_: web.BaseRequest) -> web.StreamResponse:
+async def answer_html_503(_: web.BaseRequest) -> web.StreamResponse:
     return web.Response(status=503, body=b"<html>upstream</html>")
 
 
-async def gone_410(_: web.BaseRequest) -> web.StreamResponse:
+async def answer_gone_410(_: web.BaseRequest) -> web.StreamResponse:
     return make_status(410, "Expired", "too old resource version")
 
 
-def follow(wire: RecordingServer, clusters: KubeClusters, lists: list[Handler], watches: list[Handler]) -> None:
+def script_answers(wire: RecordingServer, clusters: KubeClusters, lists: list[Handler], watches: list[Handler]) -> None:
     """Script lists and watches apart; the last of each is answered again and again."""
 
     async def answer(request: web.BaseRequest) -> web.StreamResponse:
@@ -70,12 +70,14 @@ def follow(wire: RecordingServer, clusters: KubeClusters, lists: list[Handler], 
     wire.routes[PATH] = answer
 
 
-async def told(stream: AsyncIterator[Workload | Gone]) -> list[str]:
+async def collect_versions(stream: AsyncIterator[Workload | Gone]) -> list[str]:
     """All that a watch tells until the object is gone."""
-    return ["gone" if isinstance(seen, Gone) else str(get_path(seen.manifest, VERSION)) async for seen in stream]
+    return ["gone" if isinstance(update, Gone) else str(get_path(update.manifest, VERSION)) async for update in stream]
 
 
-def watching(wire: RecordingServer, clusters: KubeClusters, *, silence: float = 60.0) -> AsyncIterator[Workload | Gone]:
+def start_watch(
+    wire: RecordingServer, clusters: KubeClusters, *, silence: float = 60.0
+) -> AsyncIterator[Workload | Gone]:
     read_client = ReadClient(
         clusters.get_writer("prod", KubeconfigUser()).transport, KubeconfigUser(), NamespaceScope(("*",))
     )
@@ -85,10 +87,16 @@ def watching(wire: RecordingServer, clusters: KubeClusters, *, silence: float = 
 async def test_a_watch_tells_the_object_now_and_each_change_until_it_is_gone(
     recording_server: RecordingServer, clusters: KubeClusters
 ) -> None:
-    lines = (event("MODIFIED", 2), event("BOOKMARK", 9), b"\n", event("MODIFIED", 12), event("DELETED", 13))
-    follow(recording_server, clusters, [listing(1)], [stream_lines(*lines)])
+    lines = (
+        encode_event("MODIFIED", 2),
+        encode_event("BOOKMARK", 9),
+        b"\n",
+        encode_event("MODIFIED", 12),
+        encode_event("DELETED", 13),
+    )
+    script_answers(recording_server, clusters, [make_list_handler(1)], [stream_lines(*lines)])
 
-    assert await told(watching(recording_server, clusters)) == ["1", "2", "12", "gone"]
+    assert await collect_versions(start_watch(recording_server, clusters)) == ["1", "2", "12", "gone"]
     assert recording_server.received[0].query == {"fieldSelector": "metadata.name=web", "limit": "500"}
     asked = recording_server.received[1].query
     assert (asked["resourceVersion"], asked["allowWatchBookmarks"], asked["timeoutSeconds"]) == ("1", "true", "50")
@@ -96,22 +104,25 @@ async def test_a_watch_tells_the_object_now_and_each_change_until_it_is_gone(
 
 
 async def test_an_object_that_is_not_there_is_gone(recording_server: RecordingServer, clusters: KubeClusters) -> None:
-    follow(recording_server, clusters, [listing(5, items=0)], [html_503])
+    script_answers(recording_server, clusters, [make_list_handler(5, items=0)], [answer_html_503])
 
-    assert await told(watching(recording_server, clusters)) == ["gone"]
+    assert await collect_versions(start_watch(recording_server, clusters)) == ["gone"]
 
 
 async def test_after_a_clean_end_the_watch_goes_on_where_it_was(
     recording_server: RecordingServer, clusters: KubeClusters
 ) -> None:
-    follow(
+    script_answers(
         recording_server,
         clusters,
-        [listing(1)],
-        [stream_lines(event("MODIFIED", 2), event("BOOKMARK", 7)), stream_lines(event("DELETED", 8))],
+        [make_list_handler(1)],
+        [
+            stream_lines(encode_event("MODIFIED", 2), encode_event("BOOKMARK", 7)),
+            stream_lines(encode_event("DELETED", 8)),
+        ],
     )
 
-    assert await told(watching(recording_server, clusters)) == ["1", "2", "gone"]
+    assert await collect_versions(start_watch(recording_server, clusters)) == ["1", "2", "gone"]
     assert [heard.query.get("resourceVersion") for heard in recording_server.received] == [None, "1", "7"]
     assert recording_server.clock.slept == [1.0]
 
@@ -119,20 +130,25 @@ async def test_after_a_clean_end_the_watch_goes_on_where_it_was(
 @pytest.mark.parametrize(
     "fault",
     [
-        stream_lines(event("MODIFIED", 2), event("MODIFIED", 3)[:40], then=reset_connection),
-        stream_lines(event("MODIFIED", 2), event("MODIFIED", 3)[:40]),
-        stream_lines(event("MODIFIED", 2), b"<html>\n"),
-        stream_lines(event("MODIFIED", 2), b'{"type": 3}\n'),
-        stream_lines(event("MODIFIED", 2), b'{"type": "ERROR", "object": {"kind": "Status", "code": 500}}\n'),
+        stream_lines(encode_event("MODIFIED", 2), encode_event("MODIFIED", 3)[:40], then=reset_connection),
+        stream_lines(encode_event("MODIFIED", 2), encode_event("MODIFIED", 3)[:40]),
+        stream_lines(encode_event("MODIFIED", 2), b"<html>\n"),
+        stream_lines(encode_event("MODIFIED", 2), b'{"type": 3}\n'),
+        stream_lines(encode_event("MODIFIED", 2), b'{"type": "ERROR", "object": {"kind": "Status", "code": 500}}\n'),
     ],
     ids=["reset mid-line", "cut mid-line", "HTML", "another shape", "500 as an event"],
 )
 async def test_broken_stream_resumes_where_it_was(
     recording_server: RecordingServer, clusters: KubeClusters, fault: Handler
 ) -> None:
-    follow(recording_server, clusters, [listing(1)], [fault, stream_lines(event("MODIFIED", 3), event("DELETED", 5))])
+    script_answers(
+        recording_server,
+        clusters,
+        [make_list_handler(1)],
+        [fault, stream_lines(encode_event("MODIFIED", 3), encode_event("DELETED", 5))],
+    )
 
-    assert await told(watching(recording_server, clusters)) == ["1", "2", "3", "gone"]
+    assert await collect_versions(start_watch(recording_server, clusters)) == ["1", "2", "3", "gone"]
     assert [heard.query.get("resourceVersion") for heard in recording_server.received] == [None, "1", "2"]
     assert recording_server.clock.slept == [1.0]
 
@@ -140,29 +156,31 @@ async def test_broken_stream_resumes_where_it_was(
 async def test_a_version_too_old_in_the_middle_loses_no_change_and_repeats_none(
     recording_server: RecordingServer, clusters: KubeClusters
 ) -> None:
-    expired = stream_lines(event("MODIFIED", 2), ERROR_410)
-    follow(
+    expired = stream_lines(encode_event("MODIFIED", 2), ERROR_410)
+    script_answers(
         recording_server,
         clusters,
-        [listing(1), listing(2), listing(4)],
-        [expired, expired, stream_lines(event("DELETED", 5))],
+        [make_list_handler(1), make_list_handler(2), make_list_handler(4)],
+        [expired, expired, stream_lines(encode_event("DELETED", 5))],
     )
 
-    assert await told(watching(recording_server, clusters)) == ["1", "2", "4", "gone"]
+    assert await collect_versions(start_watch(recording_server, clusters)) == ["1", "2", "4", "gone"]
     assert [("watch" in heard.query) for heard in recording_server.received] == [False, True] * 3
 
 
 @pytest.mark.parametrize(
     ("refusal", "asked"),
-    [(gone_410, "list watch list watch list watch"), (html_503, "list watch watch list watch")],
+    [(answer_gone_410, "list watch list watch list watch"), (answer_html_503, "list watch watch list watch")],
     ids=["410", "503 with HTML"],
 )
 async def test_a_watch_that_brings_nothing_leads_to_a_new_list(
     recording_server: RecordingServer, clusters: KubeClusters, refusal: Handler, asked: str
 ) -> None:
-    follow(recording_server, clusters, [listing(1)], [refusal, refusal, stream_lines(event("DELETED", 5))])
+    script_answers(
+        recording_server, clusters, [make_list_handler(1)], [refusal, refusal, stream_lines(encode_event("DELETED", 5))]
+    )
 
-    assert await told(watching(recording_server, clusters)) == ["1", "gone"]
+    assert await collect_versions(start_watch(recording_server, clusters)) == ["1", "gone"]
     assert [("watch" if "watch" in heard.query else "list") for heard in recording_server.received] == asked.split()
     assert recording_server.clock.slept == [1.0, 2.0]
 
@@ -170,9 +188,14 @@ async def test_a_watch_that_brings_nothing_leads_to_a_new_list(
 async def test_a_server_that_closes_at_once_is_asked_ever_less_often(
     recording_server: RecordingServer, clusters: KubeClusters
 ) -> None:
-    follow(recording_server, clusters, [listing(1)], [*[stream_lines()] * 8, stream_lines(event("DELETED", 5))])
+    script_answers(
+        recording_server,
+        clusters,
+        [make_list_handler(1)],
+        [*[stream_lines()] * 8, stream_lines(encode_event("DELETED", 5))],
+    )
 
-    assert await told(watching(recording_server, clusters)) == ["1", "gone"]
+    assert await collect_versions(start_watch(recording_server, clusters)) == ["1", "gone"]
     assert recording_server.clock.slept == [1.0, 2.0, 4.0, 8.0, 16.0, 30.0, 30.0, 30.0]
 
 
@@ -180,18 +203,18 @@ async def test_cluster_restored_from_a_backup_is_listed_again(
     recording_server: RecordingServer, clusters: KubeClusters
 ) -> None:
     """It counts from an older version: to a watch from a later one it says nothing until it has come that far."""
-    follow(
+    script_answers(
         recording_server,
         clusters,
-        [listing(100), listing(40), listing(41)],
+        [make_list_handler(100), make_list_handler(40), make_list_handler(41)],
         [
-            stream_lines(event("MODIFIED", 101), then=reset_connection),
+            stream_lines(encode_event("MODIFIED", 101), then=reset_connection),
             stream_lines(),
-            stream_lines(event("DELETED", 42)),
+            stream_lines(encode_event("DELETED", 42)),
         ],
     )
 
-    assert await told(watching(recording_server, clusters)) == ["100", "101", "41", "gone"]
+    assert await collect_versions(start_watch(recording_server, clusters)) == ["100", "101", "41", "gone"]
     asked = [
         heard.query.get("resourceVersion") or f"list {heard.query['limit']}" for heard in recording_server.received
     ]
@@ -201,54 +224,62 @@ async def test_cluster_restored_from_a_backup_is_listed_again(
 async def test_quiet_watch_of_a_healthy_cluster_is_not_listed_again(
     recording_server: RecordingServer, clusters: KubeClusters
 ) -> None:
-    follow(
+    script_answers(
         recording_server,
         clusters,
-        [listing(7)],
-        [stream_lines(), stream_lines(), stream_lines(), stream_lines(event("DELETED", 8))],
+        [make_list_handler(7)],
+        [stream_lines(), stream_lines(), stream_lines(), stream_lines(encode_event("DELETED", 8))],
     )
 
-    assert await told(watching(recording_server, clusters)) == ["7", "gone"]
+    assert await collect_versions(start_watch(recording_server, clusters)) == ["7", "gone"]
     assert [heard.query["limit"] for heard in recording_server.received if "limit" in heard.query] == ["500", "1", "1"]
 
 
 async def test_a_server_that_is_away_is_waited_for(recording_server: RecordingServer, clusters: KubeClusters) -> None:
-    follow(
+    script_answers(
         recording_server,
         clusters,
-        [listing(1), html_503, html_503, listing(2)],
-        [stream_lines(then=reset_connection), gone_410, stream_lines(event("DELETED", 5))],
+        [make_list_handler(1), answer_html_503, answer_html_503, make_list_handler(2)],
+        [stream_lines(then=reset_connection), answer_gone_410, stream_lines(encode_event("DELETED", 5))],
     )
 
-    assert await told(watching(recording_server, clusters)) == ["1", "2", "gone"]
+    assert await collect_versions(start_watch(recording_server, clusters)) == ["1", "2", "gone"]
     assert len([heard for heard in recording_server.received if "watch" not in heard.query]) == 4
 
 
 async def test_silent_connection_counts_as_dead(recording_server: RecordingServer, clusters: KubeClusters) -> None:
-    follow(
-        recording_server, clusters, [listing(1)], [stream_lines(then=stay_silent), stream_lines(event("DELETED", 5))]
+    script_answers(
+        recording_server,
+        clusters,
+        [make_list_handler(1)],
+        [stream_lines(then=stay_silent), stream_lines(encode_event("DELETED", 5))],
     )
 
     async with asyncio.timeout(3):
-        assert await told(watching(recording_server, clusters, silence=0.2)) == ["1", "gone"]
+        assert await collect_versions(start_watch(recording_server, clusters, silence=0.2)) == ["1", "gone"]
 
 
 async def test_a_busy_server_names_the_pause(recording_server: RecordingServer, clusters: KubeClusters) -> None:
     async def busy(_: web.BaseRequest) -> web.StreamResponse:
         return make_status(429, "TooManyRequests", "slow down", retryAfterSeconds=17)
 
-    follow(recording_server, clusters, [listing(1)], [busy, stream_lines(event("DELETED", 5))])
+    script_answers(recording_server, clusters, [make_list_handler(1)], [busy, stream_lines(encode_event("DELETED", 5))])
 
-    assert await told(watching(recording_server, clusters)) == ["1", "gone"]
+    assert await collect_versions(start_watch(recording_server, clusters)) == ["1", "gone"]
     assert recording_server.clock.slept == [17.0]
 
 
 async def test_recreated_object_with_the_same_name_is_a_different_object(
     recording_server: RecordingServer, clusters: KubeClusters
 ) -> None:
-    follow(recording_server, clusters, [listing(1), listing(9, uid="u2")], [stream_lines(then=reset_connection)])
+    script_answers(
+        recording_server,
+        clusters,
+        [make_list_handler(1), make_list_handler(9, uid="u2")],
+        [stream_lines(then=reset_connection)],
+    )
 
-    assert await told(watching(recording_server, clusters)) == ["1", "gone"]
+    assert await collect_versions(start_watch(recording_server, clusters)) == ["1", "gone"]
 
 
 async def test_a_lost_right_ends_the_watch(recording_server: RecordingServer, clusters: KubeClusters) -> None:
@@ -256,10 +287,10 @@ async def test_a_lost_right_ends_the_watch(recording_server: RecordingServer, cl
         message = 'User "alice" cannot watch resource "deployments" in API group "apps" in the namespace "shop"'
         return make_status(403, "Forbidden", message)
 
-    follow(recording_server, clusters, [listing(1)], [forbidden])
+    script_answers(recording_server, clusters, [make_list_handler(1)], [forbidden])
 
     with pytest.raises(Forbidden, match="may not watch deployments"):
-        await told(watching(recording_server, clusters))
+        await collect_versions(start_watch(recording_server, clusters))
 
 
 async def test_brief_refusal_is_treated_as_an_api_server_starting(
@@ -268,21 +299,21 @@ async def test_brief_refusal_is_treated_as_an_api_server_starting(
     async def forbidden(_: web.BaseRequest) -> web.StreamResponse:
         return make_status(403, "Forbidden", 'User "alice" cannot watch resource "deployments"')
 
-    follow(
+    script_answers(
         recording_server,
         clusters,
-        [listing(1)],
-        [stream_lines(then=reset_connection), forbidden, stream_lines(event("DELETED", 2))],
+        [make_list_handler(1)],
+        [stream_lines(then=reset_connection), forbidden, stream_lines(encode_event("DELETED", 2))],
     )
 
-    assert await told(watching(recording_server, clusters)) == ["1", "gone"]
+    assert await collect_versions(start_watch(recording_server, clusters)) == ["1", "gone"]
 
 
 async def test_an_api_that_is_not_served_ends_the_watch(
     recording_server: RecordingServer, clusters: KubeClusters
 ) -> None:
     with pytest.raises(NotFound, match="prod does not serve deployments"):
-        await told(watching(recording_server, clusters))
+        await collect_versions(start_watch(recording_server, clusters))
 
 
 async def test_leaving_a_watch_closes_its_connection(recording_server: RecordingServer, clusters: KubeClusters) -> None:
@@ -293,8 +324,10 @@ async def test_leaving_a_watch_closes_its_connection(recording_server: Recording
             await asyncio.sleep(0.01)
         ended.set()
 
-    follow(recording_server, clusters, [listing(1)], [stream_lines(event("MODIFIED", 2), then=until_left)])
-    stream = watching(recording_server, clusters)
+    script_answers(
+        recording_server, clusters, [make_list_handler(1)], [stream_lines(encode_event("MODIFIED", 2), then=until_left)]
+    )
+    stream = start_watch(recording_server, clusters)
     async with aclosing(stream):
         await anext(stream)
         await anext(stream)

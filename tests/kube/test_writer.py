@@ -19,7 +19,7 @@ from bot.kube.writer import ClusterWriter
 WEB = "/apis/apps/v1/namespaces/shop/deployments/web"
 POD = "/api/v1/namespaces/shop/pods/web-1"
 ACTION = "steersman.dev/action-id"
-STAMP = WriteIds("a-17", "audit-17")
+WRITE_IDS = WriteIds("a-17", "audit-17")
 DEPLOYMENT = ObjectRef("prod", "apps/v1", "Deployment", "deployments", "shop", "web")
 PODS = ObjectRef("prod", "v1", "Pod", "pods", "shop", "web-1")
 
@@ -29,7 +29,7 @@ def writer(clusters: KubeClusters) -> ClusterWriter:
     return clusters.get_writer("prod", Impersonated("alice", ("deployer",)))
 
 
-def change(
+def make_write(
     verb: Verb,
     body: Json,
     patch_type: PatchType | None = None,
@@ -40,7 +40,7 @@ def change(
     return ClusterWrite(target, verb, body, patch_type, expects or Unchanged("u-1", (), ""))
 
 
-def answers(wire: RecordingServer, path: str, **metadata: Any) -> None:
+def serve_deployment(wire: RecordingServer, path: str, **metadata: Any) -> None:
     wire.serve(path, {"kind": "Deployment", "metadata": {"name": "web", "resourceVersion": "7", **metadata}})
 
 
@@ -48,11 +48,11 @@ def answers(wire: RecordingServer, path: str, **metadata: Any) -> None:
 async def test_a_patch_is_locked_stamped_and_strict(
     recording_server: RecordingServer, writer: ClusterWriter, patch_type: PatchType
 ) -> None:
-    answers(recording_server, WEB)
+    serve_deployment(recording_server, WEB)
     body: Json = {"metadata": {"annotations": {"a": "b"}}, "spec": {"paused": None}}
-    write = change(Verb.PATCH, body, patch_type)
+    write = make_write(Verb.PATCH, body, patch_type)
 
-    written = await writer.send(write, resource_version="6", write_ids=STAMP, dry_run=False)
+    write_result = await writer.send(write, resource_version="6", write_ids=WRITE_IDS, dry_run=False)
 
     sent = recording_server.received[0]
     assert (sent.method, sent.path) == ("PATCH", WEB)
@@ -64,15 +64,15 @@ async def test_a_patch_is_locked_stamped_and_strict(
         "metadata": {"annotations": {"a": "b", ACTION: "a-17"}, "resourceVersion": "6"},
         "spec": {"paused": None},
     }
-    assert written.manifest["metadata"] == {"name": "web", "resourceVersion": "7"}
+    assert write_result.manifest["metadata"] == {"name": "web", "resourceVersion": "7"}
     assert body == {"metadata": {"annotations": {"a": "b"}}, "spec": {"paused": None}}
 
 
 async def test_a_dry_run_is_the_same_write_with_one_parameter_more(
     recording_server: RecordingServer, writer: ClusterWriter
 ) -> None:
-    answers(recording_server, WEB)
-    write = change(Verb.PATCH, {"spec": {"paused": True}}, PatchType.MERGE)
+    serve_deployment(recording_server, WEB)
+    write = make_write(Verb.PATCH, {"spec": {"paused": True}}, PatchType.MERGE)
 
     await writer.send(write, resource_version="6", write_ids=None, dry_run=True)
 
@@ -84,12 +84,12 @@ async def test_a_dry_run_is_the_same_write_with_one_parameter_more(
 async def test_a_scale_is_locked_but_carries_no_annotation(
     recording_server: RecordingServer, writer: ClusterWriter
 ) -> None:
-    answers(recording_server, f"{WEB}/scale")
-    write = change(
+    serve_deployment(recording_server, f"{WEB}/scale")
+    write = make_write(
         Verb.PATCH, {"spec": {"replicas": 3}}, PatchType.MERGE, target=replace(DEPLOYMENT, subresource="scale")
     )
 
-    await writer.send(write, resource_version="6", write_ids=STAMP, dry_run=False)
+    await writer.send(write, resource_version="6", write_ids=WRITE_IDS, dry_run=False)
 
     assert recording_server.received[0].path == f"{WEB}/scale"
     assert recording_server.received[0].json == {"metadata": {"resourceVersion": "6"}, "spec": {"replicas": 3}}
@@ -135,10 +135,10 @@ async def test_a_json_patch_tests_the_version_first_and_stamps_the_annotations_t
     held: dict[str, str] | None,
     stamped: list[Json],
 ) -> None:
-    answers(recording_server, WEB, **({"annotations": held} if held else {}))
-    write = change(Verb.PATCH, {"operations": operations}, PatchType.JSON)
+    serve_deployment(recording_server, WEB, **({"annotations": held} if held else {}))
+    write = make_write(Verb.PATCH, {"operations": operations}, PatchType.JSON)
 
-    await writer.send(write, resource_version="7", write_ids=STAMP, dry_run=False)
+    await writer.send(write, resource_version="7", write_ids=WRITE_IDS, dry_run=False)
 
     test = {"op": "test", "path": "/metadata/resourceVersion", "value": "7"}
     assert recording_server.received[-1].json == [test, *stamped]
@@ -155,7 +155,7 @@ async def test_failed_version_test_is_distinguished_from_a_wrong_patch(
         return web.json_response({"metadata": {"name": "web", "resourceVersion": now}})
 
     recording_server.routes[WEB] = answer
-    write = change(Verb.PATCH, {"operations": [{"op": "remove", "path": "/spec/x"}]}, PatchType.JSON)
+    write = make_write(Verb.PATCH, {"operations": [{"op": "remove", "path": "/spec/x"}]}, PatchType.JSON)
 
     with pytest.raises(expected):
         await writer.send(write, resource_version="7", write_ids=None, dry_run=False)
@@ -164,10 +164,10 @@ async def test_failed_version_test_is_distinguished_from_a_wrong_patch(
 async def test_an_apply_names_its_content_type_and_is_never_forced(
     recording_server: RecordingServer, writer: ClusterWriter
 ) -> None:
-    answers(recording_server, WEB)
+    serve_deployment(recording_server, WEB)
     body: Json = {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "web"}, "spec": {}}
 
-    await writer.send(change(Verb.APPLY, body), resource_version="7", write_ids=STAMP, dry_run=False)
+    await writer.send(make_write(Verb.APPLY, body), resource_version="7", write_ids=WRITE_IDS, dry_run=False)
 
     sent = recording_server.received[0]
     assert (sent.method, sent.headers["Content-Type"]) == ("PATCH", "application/apply-patch+yaml")
@@ -180,10 +180,10 @@ async def test_a_create_goes_to_the_collection_and_refuses_what_is_there(
 ) -> None:
     collection = WEB.rpartition("/")[0]
     recording_server.refuse(collection, 409, "AlreadyExists", 'deployments.apps "web" already exists')
-    write = change(Verb.CREATE, {"kind": "Deployment", "metadata": {"name": "web"}}, expects=Absent())
+    write = make_write(Verb.CREATE, {"kind": "Deployment", "metadata": {"name": "web"}}, expects=Absent())
 
     with pytest.raises(Refused, match="There is already"):
-        await writer.send(write, resource_version="", write_ids=STAMP, dry_run=False)
+        await writer.send(write, resource_version="", write_ids=WRITE_IDS, dry_run=False)
     assert (recording_server.received[0].method, recording_server.received[0].path) == ("POST", collection)
     assert recording_server.received[0].json["metadata"] == {"name": "web", "annotations": {ACTION: "a-17"}}
 
@@ -193,9 +193,9 @@ async def test_a_delete_is_bound_to_the_object_that_was_seen(
     recording_server: RecordingServer, writer: ClusterWriter, dry_run: bool
 ) -> None:
     recording_server.serve(WEB, {"kind": "Status", "status": "Success"})
-    write = change(Verb.DELETE, {"propagationPolicy": "Foreground"})
+    write = make_write(Verb.DELETE, {"propagationPolicy": "Foreground"})
 
-    await writer.send(write, resource_version="7", write_ids=STAMP, dry_run=dry_run)
+    await writer.send(write, resource_version="7", write_ids=WRITE_IDS, dry_run=dry_run)
 
     expected: dict[str, Any] = {
         "apiVersion": "v1",
@@ -212,11 +212,11 @@ async def test_an_eviction_is_asked_of_the_pod(
     recording_server: RecordingServer, writer: ClusterWriter, subresource: str
 ) -> None:
     recording_server.serve(f"{POD}/eviction", {"kind": "Status", "status": "Success"})
-    answers(recording_server, POD)
-    write = change(Verb.EVICT, {}, target=replace(PODS, subresource=subresource))
+    serve_deployment(recording_server, POD)
+    write = make_write(Verb.EVICT, {}, target=replace(PODS, subresource=subresource))
 
     assert (await writer.read(write.target))["metadata"] == {"name": "web", "resourceVersion": "7"}
-    await writer.send(write, resource_version="7", write_ids=STAMP, dry_run=False)
+    await writer.send(write, resource_version="7", write_ids=WRITE_IDS, dry_run=False)
 
     sent = recording_server.received[1].json
     assert (sent["kind"], sent["metadata"]) == ("Eviction", {"name": "web-1", "namespace": "shop"})
@@ -232,24 +232,24 @@ async def test_a_success_that_is_not_kubernetes_leaves_a_write_in_doubt(
     recording_server.routes[WEB] = login
     with pytest.raises(TimedOut, match="is not known yet"):
         await writer.send(
-            change(Verb.PATCH, {"spec": {}}, PatchType.MERGE), resource_version="7", write_ids=None, dry_run=False
+            make_write(Verb.PATCH, {"spec": {}}, PatchType.MERGE), resource_version="7", write_ids=None, dry_run=False
         )
 
 
 @pytest.mark.parametrize(
     "write",
     [
-        change(Verb.PATCH, {}, None),
-        change(Verb.PATCH, {"operations": []}, PatchType.JSON),
-        change(Verb.CREATE, {"metadata": {"name": "other"}}),
-        change(Verb.PATCH, {"metadata": {"annotations": None}}, PatchType.MERGE),
+        make_write(Verb.PATCH, {}, None),
+        make_write(Verb.PATCH, {"operations": []}, PatchType.JSON),
+        make_write(Verb.CREATE, {"metadata": {"name": "other"}}),
+        make_write(Verb.PATCH, {"metadata": {"annotations": None}}, PatchType.MERGE),
     ],
 )
 async def test_unsendable_plan_sends_nothing(
     recording_server: RecordingServer, writer: ClusterWriter, write: ClusterWrite
 ) -> None:
     with pytest.raises(ValueError, match=r"without|another name|cannot carry"):
-        await writer.send(write, resource_version="7", write_ids=STAMP, dry_run=False)
+        await writer.send(write, resource_version="7", write_ids=WRITE_IDS, dry_run=False)
     assert recording_server.received == []
 
 

@@ -10,26 +10,32 @@ DOCS = (Path(__file__).parents[2] / "docs/policy.md").read_text()
 
 
 def test_the_example_of_gates_is_a_policy(tmp_path: Path) -> None:
-    shown = yaml.safe_load(re.findall(r"```yaml\n(.*?)```", DOCS, re.S)[0])
-    whole = yaml.safe_load(Path(EXAMPLE).read_text())
+    documented = yaml.safe_load(re.findall(r"```yaml\n(.*?)```", DOCS, re.S)[0])
+    example_policy = yaml.safe_load(Path(EXAMPLE).read_text())
     file = tmp_path / "policy.yaml"
     file.write_text(
-        yaml.safe_dump({**whole, **shown, **{key: whole[key] | shown[key] for key in ("people", "groups")}})
+        yaml.safe_dump(
+            {
+                **example_policy,
+                **documented,
+                **{key: example_policy[key] | documented[key] for key in ("people", "groups")},
+            }
+        )
     )
 
-    told = run_cli("policy", "check", str(file))
+    result = run_cli("policy", "check", str(file))
 
-    assert told.exit_code == 0, told.stderr
-    assert "2 of @bob, @dave or @erin approve within 30 min, and the requester says why" in told.output
+    assert result.exit_code == 0, result.stderr
+    assert "2 of @bob, @dave or @erin approve within 30 min, and the requester says why" in result.output
 
 
 def test_the_explanation_is_what_the_command_prints() -> None:
-    command, shown = re.findall(r"```\n\$ steersman (policy explain .*?)\n(.*?)```", DOCS, re.S)[0]
+    command, documented = re.findall(r"```\n\$ steersman (policy explain .*?)\n(.*?)```", DOCS, re.S)[0]
     *options, line = re.findall(r'"[^"]*"|\S+', command)
 
     printed = join_lines(run_cli(*options[:2], "--policy", EXAMPLE, *options[4:], line.strip('"')).output)
 
-    for piece in shown.split("…\n"):
+    for piece in documented.split("…\n"):
         for part in re.split(r"\n(?=  \S)", piece):
             assert join_lines(part.rstrip("\n ")) in printed
 
@@ -39,7 +45,7 @@ def test_every_key_of_a_gate_and_of_its_ask_is_explained() -> None:
 
     for key in {
         **schema["GatePart"]["properties"],
-        **schema["AskPart"]["properties"],
+        **schema["ApprovalPart"]["properties"],
         **schema["PersonPart"]["properties"],
     }:
         assert f"`{key}" in DOCS, key

@@ -188,10 +188,10 @@ def test_default_gate_needs_one_approval_within_half_an_hour_for_everything() ->
 
 
 def test_break_glass_users_are_read_with_their_line() -> None:
-    glass = load_policy(GOOD.encode(), REGISTRY).break_glass
+    break_glass = load_policy(GOOD.encode(), REGISTRY).break_glass
 
-    assert glass == (BreakGlassRule(("U2", "U3"), ("prod-eu",), ("*",)),)
-    assert glass[0].line == 38
+    assert break_glass == (BreakGlassRule(("U2", "U3"), ("prod-eu",), ("*",)),)
+    assert break_glass[0].line == 38
 
 
 def test_accounts_are_the_persons_own() -> None:
@@ -203,9 +203,9 @@ def test_accounts_are_the_persons_own() -> None:
 
 
 def test_single_approver_is_valid_if_exempt_from_the_gate() -> None:
-    alone = GOOD.replace("{ask: {groups: [sre]}", "{exempt: {people: [U3]}, ask: {groups: [oncall]}")
+    policy_text = GOOD.replace("{ask: {groups: [sre]}", "{exempt: {people: [U3]}, ask: {groups: [oncall]}")
 
-    gate = load_policy(alone.encode(), REGISTRY).gates[2]
+    gate = load_policy(policy_text.encode(), REGISTRY).gates[2]
 
     assert gate.approval_rule is not None
     assert (gate.exempt, gate.approval_rule.approvers) == (("U3",), ("U3",))

@@ -34,7 +34,7 @@ class Steps:
 
 
 @dataclass
-class Told:
+class RecordedCallbacks:
     """What the source told."""
 
     policies: list[Policy] = field(default_factory=list)
@@ -42,144 +42,154 @@ class Told:
 
 
 @dataclass
-class File:
+class EditablePolicyFile:
     """The policy's file, as its owner edits it."""
 
     path: Path
 
-    def says(self, text: str) -> None:
+    def write(self, text: str) -> None:
         self.path.write_text(text)
 
-    def is_named(self, name: str) -> None:
-        self.says(GOOD.replace("the shop's policy", name))
+    def set_policy_name(self, name: str) -> None:
+        self.write(GOOD.replace("the shop's policy", name))
 
-    def goes(self) -> None:
+    def delete(self) -> None:
         self.path.unlink()
 
 
 @pytest.fixture
-def file(tmp_path: Path) -> File:
-    file = File(tmp_path / "policy.yaml")
-    file.says(GOOD)
+def file(tmp_path: Path) -> EditablePolicyFile:
+    file = EditablePolicyFile(tmp_path / "policy.yaml")
+    file.write(GOOD)
     return file
 
 
 @pytest.fixture
-def told() -> Told:
-    return Told()
+def callbacks() -> RecordedCallbacks:
+    return RecordedCallbacks()
 
 
-async def opened(path: Path, told: Told, clock: Steps) -> PolicySource:
+async def open_source(path: Path, callbacks: RecordedCallbacks, clock: Steps) -> PolicySource:
     return await PolicySource.from_file(
-        path, REGISTRY, clock, on_change=told.policies.append, on_error=told.refusals.append
+        path, REGISTRY, clock, on_change=callbacks.policies.append, on_error=callbacks.refusals.append
     )
 
 
 @pytest.fixture
-async def source(file: File, told: Told) -> PolicySource:
-    return await opened(file.path, told, Steps())
+async def source(file: EditablePolicyFile, callbacks: RecordedCallbacks) -> PolicySource:
+    return await open_source(file.path, callbacks, Steps())
 
 
-async def looks(source: PolicySource, times: int = 2) -> None:
+async def poll_source(source: PolicySource, times: int = 2) -> None:
     for _ in range(times):
         await source.poll()
 
 
-async def test_unchanged_file_is_not_reported(source: PolicySource, told: Told) -> None:
-    await looks(source, 3)
+async def test_unchanged_file_is_not_reported(source: PolicySource, callbacks: RecordedCallbacks) -> None:
+    await poll_source(source, 3)
 
-    assert (told.policies, told.refusals) == ([], [])
-
-
-async def test_new_policy_applies_and_is_reported_once(source: PolicySource, file: File, told: Told) -> None:
-    file.is_named("the new one")
-
-    await looks(source, 4)
-
-    assert [policy.name for policy in told.policies] == ["the new one"]
-    assert source.policy is told.policies[0]
+    assert (callbacks.policies, callbacks.refusals) == ([], [])
 
 
-async def test_file_is_loaded_only_after_it_stops_changing(source: PolicySource, file: File, told: Told) -> None:
-    file.says(GOOD[: GOOD.index("channels:")])
+async def test_new_policy_applies_and_is_reported_once(
+    source: PolicySource, file: EditablePolicyFile, callbacks: RecordedCallbacks
+) -> None:
+    file.set_policy_name("the new one")
+
+    await poll_source(source, 4)
+
+    assert [policy.name for policy in callbacks.policies] == ["the new one"]
+    assert source.policy is callbacks.policies[0]
+
+
+async def test_file_is_loaded_only_after_it_stops_changing(
+    source: PolicySource, file: EditablePolicyFile, callbacks: RecordedCallbacks
+) -> None:
+    file.write(GOOD[: GOOD.index("channels:")])
     await source.poll()
-    file.is_named("whole")
-    await looks(source)
+    file.set_policy_name("whole")
+    await poll_source(source)
 
-    assert [policy.name for policy in told.policies] == ["whole"]
+    assert [policy.name for policy in callbacks.policies] == ["whole"]
 
 
 async def test_invalid_file_keeps_the_old_policy_and_is_reported_once(
-    source: PolicySource, file: File, told: Told
+    source: PolicySource, file: EditablePolicyFile, callbacks: RecordedCallbacks
 ) -> None:
     before = source.policy
-    file.says(GOOD.replace("role: viewer", "role: boss"))
+    file.write(GOOD.replace("role: viewer", "role: boss"))
 
-    await looks(source, 4)
+    await poll_source(source, 4)
 
     assert source.policy is before
-    assert [error.problems[0].line for error in told.refusals] == [33]
-    assert told.policies == []
+    assert [error.problems[0].line for error in callbacks.refusals] == [33]
+    assert callbacks.policies == []
 
 
-async def test_invalid_file_is_loaded_once_it_is_fixed(source: PolicySource, file: File, told: Told) -> None:
-    file.says("nonsense")
-    await looks(source)
-    file.is_named("mended")
-    await looks(source)
+async def test_invalid_file_is_loaded_once_it_is_fixed(
+    source: PolicySource, file: EditablePolicyFile, callbacks: RecordedCallbacks
+) -> None:
+    file.write("nonsense")
+    await poll_source(source)
+    file.set_policy_name("mended")
+    await poll_source(source)
 
-    assert [policy.name for policy in told.policies] == ["mended"]
+    assert [policy.name for policy in callbacks.policies] == ["mended"]
 
 
 async def test_missing_file_is_reported_once_and_loaded_when_it_returns(
-    source: PolicySource, file: File, told: Told
+    source: PolicySource, file: EditablePolicyFile, callbacks: RecordedCallbacks
 ) -> None:
-    file.goes()
-    await looks(source, 3)
-    file.is_named("back")
-    await looks(source)
+    file.delete()
+    await poll_source(source, 3)
+    file.set_policy_name("back")
+    await poll_source(source)
 
-    assert len(told.refusals) == 1
-    assert "policy.yaml cannot be read: No such file or directory" in told.refusals[0].message
-    assert [policy.name for policy in told.policies] == ["back"]
+    assert len(callbacks.refusals) == 1
+    assert "policy.yaml cannot be read: No such file or directory" in callbacks.refusals[0].message
+    assert [policy.name for policy in callbacks.policies] == ["back"]
 
 
-async def test_symlink_swap_by_a_config_map_counts_as_a_change(tmp_path: Path, told: Told) -> None:
+async def test_symlink_swap_by_a_config_map_counts_as_a_change(tmp_path: Path, callbacks: RecordedCallbacks) -> None:
     for name in ("one", "two"):
         (tmp_path / name).mkdir()
         (tmp_path / name / "policy.yaml").write_text(GOOD.replace("the shop's policy", name))
     link = tmp_path / "current"
     link.symlink_to(tmp_path / "one")
-    source = await opened(link / "policy.yaml", told, Steps())
+    source = await open_source(link / "policy.yaml", callbacks, Steps())
 
     link.unlink()
     link.symlink_to(tmp_path / "two")
-    await looks(source)
+    await poll_source(source)
 
     assert source.policy.name == "two"
 
 
-async def test_a_comment_alone_is_no_new_policy(source: PolicySource, file: File, told: Told) -> None:
-    file.says(GOOD + "\n# a word\n")
+async def test_a_comment_alone_is_no_new_policy(
+    source: PolicySource, file: EditablePolicyFile, callbacks: RecordedCallbacks
+) -> None:
+    file.write(GOOD + "\n# a word\n")
 
-    await looks(source)
+    await poll_source(source)
 
-    assert told.policies == []
+    assert callbacks.policies == []
 
 
-async def test_start_fails_without_a_valid_file(tmp_path: Path, told: Told) -> None:
+async def test_start_fails_without_a_valid_file(tmp_path: Path, callbacks: RecordedCallbacks) -> None:
     with pytest.raises(BadPolicy, match="cannot be read"):
-        await opened(tmp_path / "policy.yaml", told, Steps())
+        await open_source(tmp_path / "policy.yaml", callbacks, Steps())
 
 
-async def test_the_watch_looks_at_each_step_of_the_clock(file: File, told: Told) -> None:
+async def test_the_watch_looks_at_each_step_of_the_clock(
+    file: EditablePolicyFile, callbacks: RecordedCallbacks
+) -> None:
     clock = Steps()
-    source = await opened(file.path, told, clock)
-    file.is_named("watched")
+    source = await open_source(file.path, callbacks, clock)
+    file.set_policy_name("watched")
     watch = asyncio.create_task(source.watch())
 
     async with asyncio.timeout(10):
-        while not told.policies:
+        while not callbacks.policies:
             clock.step.set()
             await asyncio.sleep(0)
     watch.cancel()

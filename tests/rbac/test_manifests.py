@@ -25,22 +25,24 @@ REGISTRY = CommandRegistry.of(commands)
 EXAMPLE = load_policy((Path(__file__).parents[2] / "deploy/policy.yaml").read_bytes(), REGISTRY)
 
 
-def made(policy: Policy, cluster: str = "dev", *, constrained: bool = False) -> dict[tuple[str, str, str], Json]:
+def render_objects(
+    policy: Policy, cluster: str = "dev", *, constrained: bool = False
+) -> dict[tuple[str, str, str], Json]:
     """The objects by kind, namespace and name, through the very text that is printed."""
     printed = render_manifests(build_manifests(policy, REGISTRY, cluster, constrained=constrained), "Rights.")
     return {
-        (one["kind"], one["metadata"].get("namespace", ""), one["metadata"]["name"]): one
-        for one in yaml.safe_load_all(printed)
+        (manifest["kind"], manifest["metadata"].get("namespace", ""), manifest["metadata"]["name"]): manifest
+        for manifest in yaml.safe_load_all(printed)
     }
 
 
-def rules(objects: dict[tuple[str, str, str], Json], *key: str) -> list[Json]:
-    found = objects[key[0], key[1], key[2]]["rules"]
-    assert isinstance(found, list)
-    return found
+def get_rules(objects: dict[tuple[str, str, str], Json], *key: str) -> list[Json]:
+    role_rules = objects[key[0], key[1], key[2]]["rules"]
+    assert isinstance(role_rules, list)
+    return role_rules
 
 
-def policy(*grants: Grant, mode: Mode = Mode.PERSON) -> Policy:
+def make_policy(*grants: Grant, mode: Mode = Mode.PERSON) -> Policy:
     return Policy(
         "test",
         (ClusterRule("dev", Environment.DEVELOPMENT), ClusterRule("prod", environment=Environment.PRODUCTION)),
@@ -52,10 +54,10 @@ def policy(*grants: Grant, mode: Mode = Mode.PERSON) -> Policy:
 
 
 def test_namespace_role_stays_there_and_cluster_scoped_kinds_are_read_only() -> None:
-    objects = made(policy(Grant(("ANN",), "shipper", ("dev",), ("shop",))))
+    objects = render_objects(make_policy(Grant(("ANN",), "shipper", ("dev",), ("shop",))))
 
     assert ("ClusterRole", "", "steersman:shipper") not in objects
-    assert rules(objects, "Role", "shop", "steersman:shipper") == [
+    assert get_rules(objects, "Role", "shop", "steersman:shipper") == [
         {"apiGroups": [""], "resources": ["pods/log"], "verbs": ["get"]},
         {"apiGroups": [""], "resources": ["events", "pods", "services"], "verbs": ["list"]},
         {"apiGroups": ["apps"], "resources": ["daemonsets", "deployments", "statefulsets"]}
@@ -63,14 +65,14 @@ def test_namespace_role_stays_there_and_cluster_scoped_kinds_are_read_only() -> 
         {"apiGroups": ["apps"], "resources": ["controllerrevisions", "replicasets"], "verbs": ["list"]},
         {"apiGroups": ["batch"], "resources": ["cronjobs"], "verbs": ["list"]},
     ]
-    assert rules(objects, "ClusterRole", "", "steersman:shipper:cluster") == [
+    assert get_rules(objects, "ClusterRole", "", "steersman:shipper:cluster") == [
         {"apiGroups": [""], "resources": ["namespaces"], "verbs": ["list"]}
     ]
 
 
 def test_a_binding_is_to_the_bots_group_and_never_to_a_person() -> None:
-    objects = made(EXAMPLE)
-    subjects = [subject for one in objects.values() for subject in one.get("subjects", ())]
+    objects = render_objects(EXAMPLE)
+    subjects = [subject for manifest in objects.values() for subject in manifest.get("subjects", ())]
 
     assert {subject["kind"] for subject in subjects} == {"Group", "ServiceAccount"}
     names = {subject["name"] for subject in subjects if subject["kind"] == "Group"}
@@ -79,8 +81,8 @@ def test_a_binding_is_to_the_bots_group_and_never_to_a_person() -> None:
 
 def test_no_role_gets_secrets_or_a_wildcard() -> None:
     for cluster in ("dev", "prod"):
-        for one in made(EXAMPLE, cluster).values():
-            for rule in one.get("rules", ()):
+        for manifest in render_objects(EXAMPLE, cluster).values():
+            for rule in manifest.get("rules", ()):
                 assert not {"*", "secrets"} & {*rule["resources"], *rule["verbs"], *rule["apiGroups"]}
 
 
@@ -93,7 +95,7 @@ def test_bot_may_impersonate_exactly_the_policys_identities(mode: Mode, cluster:
         wanted.get_identity(actor, cluster) for actor in people if wanted.list_grants(actor.id, Place(cluster, ""))
     ]
 
-    users, groups, *extra = rules(made(wanted, cluster), "ClusterRole", "", "steersman-impersonator")
+    users, groups, *extra = get_rules(render_objects(wanted, cluster), "ClusterRole", "", "steersman-impersonator")
 
     assert {identity.user for identity in identities} <= set(users["resourceNames"])
     assert {name for identity in identities for name in identity.groups} | {"steersman:observer"} == set(
@@ -108,8 +110,11 @@ def test_bot_may_impersonate_exactly_the_policys_identities(mode: Mode, cluster:
 
 
 def test_cluster_without_grants_still_names_the_identities_to_impersonate() -> None:
-    impersonator = rules(
-        made(policy(Grant(("ANN",), "viewer", ("dev",))), "prod"), "ClusterRole", "", "steersman-impersonator"
+    impersonator = get_rules(
+        render_objects(make_policy(Grant(("ANN",), "viewer", ("dev",))), "prod"),
+        "ClusterRole",
+        "",
+        "steersman-impersonator",
     )
 
     assert [rule["resourceNames"] for rule in impersonator] == [["steersman:observer"], ["steersman:observer"]]
@@ -117,7 +122,7 @@ def test_cluster_without_grants_still_names_the_identities_to_impersonate() -> N
 
 def test_pattern_becomes_a_cluster_role_with_a_note_that_only_the_policy_limits_it() -> None:
     printed = render_manifests(
-        build_manifests(policy(Grant(("ANN",), "viewer", ("dev",), ("team-*",))), REGISTRY, "dev"), "Rights."
+        build_manifests(make_policy(Grant(("ANN",), "viewer", ("dev",), ("team-*",))), REGISTRY, "dev"), "Rights."
     )
 
     assert "# The policy alone keeps ann to their namespaces" in printed
@@ -125,35 +130,43 @@ def test_pattern_becomes_a_cluster_role_with_a_note_that_only_the_policy_limits_
 
 
 def test_role_of_two_people_at_two_places_notes_that_the_cluster_cannot_separate_them() -> None:
-    both = policy(Grant(("ANN",), "viewer", ("dev",), ("shop",)), Grant(("BEN",), "viewer", ("dev",), ("data",)))
+    both = make_policy(Grant(("ANN",), "viewer", ("dev",), ("shop",)), Grant(("BEN",), "viewer", ("dev",), ("data",)))
     printed = render_manifests(build_manifests(both, REGISTRY, "dev"), "Rights.").split("---\n")
-    notes = {one["metadata"]["namespace"]: said for said in printed if (one := yaml.safe_load(said))["kind"] == "Role"}
+    notes = {
+        manifest["metadata"]["namespace"]: document
+        for document in printed
+        if (manifest := yaml.safe_load(document))["kind"] == "Role"
+    }
 
     assert "# The policy alone keeps ben out of here" in notes["shop"]
     assert "# The policy alone keeps ann out of here" in notes["data"]
 
 
 def test_get_rights_cover_built_in_kinds_and_those_of_the_policy() -> None:
-    more = replace(policy(Grant(("ANN",), "viewer")), kinds=("certificates.cert-manager.io",))
+    more = replace(make_policy(Grant(("ANN",), "viewer")), kinds=("certificates.cert-manager.io",))
 
-    assert {"apiGroups": ["cert-manager.io"], "resources": ["certificates"], "verbs": ["get", "list"]} in rules(
-        made(more), "ClusterRole", "", "steersman:viewer"
+    assert {"apiGroups": ["cert-manager.io"], "resources": ["certificates"], "verbs": ["get", "list"]} in get_rules(
+        render_objects(more), "ClusterRole", "", "steersman:viewer"
     )
 
 
 def test_observer_is_read_only() -> None:
-    verbs = {verb for rule in rules(made(EXAMPLE), "ClusterRole", "", "steersman:observer") for verb in rule["verbs"]}
+    verbs = {
+        verb
+        for rule in get_rules(render_objects(EXAMPLE), "ClusterRole", "", "steersman:observer")
+        for verb in rule["verbs"]
+    }
 
     assert verbs <= {"get", "list", "watch"}
 
 
 def test_constrained_rights_limit_what_may_be_done_as_others_and_name_no_plain_impersonate() -> None:
-    found = rules(made(EXAMPLE, constrained=True), "ClusterRole", "", "steersman-impersonator")
-    said = {verb: rule for rule in found for verb in rule["verbs"]}
+    role_rules = get_rules(render_objects(EXAMPLE, constrained=True), "ClusterRole", "", "steersman-impersonator")
+    rules_by_verb = {verb: rule for rule in role_rules for verb in rule["verbs"]}
 
-    assert "impersonate" not in said
-    assert said["impersonate:user-info"]["apiGroups"] == ["authentication.k8s.io"]
-    patched = [rule for rule in found if "impersonate-on:user-info:patch" in rule["verbs"]]
+    assert "impersonate" not in rules_by_verb
+    assert rules_by_verb["impersonate:user-info"]["apiGroups"] == ["authentication.k8s.io"]
+    patched = [rule for rule in role_rules if "impersonate-on:user-info:patch" in rule["verbs"]]
     assert {name for rule in patched for name in rule["resources"]} == {
         "configmaps",
         "cronjobs",
@@ -172,7 +185,7 @@ def test_constrained_rights_limit_what_may_be_done_as_others_and_name_no_plain_i
         "statefulsets/scale",
         "storageclasses",
     }
-    assert not [rule for rule in found if "secrets" in rule.get("resources", ())]
+    assert not [rule for rule in role_rules if "secrets" in rule.get("resources", ())]
 
 
 def test_one_policy_makes_one_text_whatever_the_order_of_its_grants() -> None:

@@ -15,11 +15,11 @@ POLICY = Policy(
 PATCH_SCALE = {"apiGroups": ["apps"], "resources": ["deployments/scale"], "verbs": ["patch"]}
 
 
-def role(name: str, *rules: Json, namespace: str = "") -> Json:
+def make_role(name: str, *rules: Json, namespace: str = "") -> Json:
     return {"metadata": {"name": name, "namespace": namespace}, "rules": list(rules)}
 
 
-def binding(to: str, *subjects: Json, kind: str = "ClusterRole", namespace: str = "") -> Json:
+def make_binding(to: str, *subjects: Json, kind: str = "ClusterRole", namespace: str = "") -> Json:
     return {
         "metadata": {"name": "b", "namespace": namespace},
         "roleRef": {"kind": kind, "name": to},
@@ -27,22 +27,23 @@ def binding(to: str, *subjects: Json, kind: str = "ClusterRole", namespace: str 
     }
 
 
-def user(name: str, kind: str = "User") -> Json:
+def make_subject(name: str, kind: str = "User") -> Json:
     return {"kind": kind, "name": name}
 
 
 Several = tuple[Json, ...]
 
 
-def told(
+def find_access(
     roles: Several = (), bindings: Several = (), *, local: Several = (), inside: Several = ()
 ) -> tuple[DirectAccess, ...]:
     return find_direct_access(RbacObjects(roles, local, bindings, inside), POLICY, REGISTRY, Account())
 
 
 def test_direct_right_is_reported_with_its_commands_and_subject() -> None:
-    direct_accesses = told(
-        (role("edit", PATCH_SCALE),), (binding("edit", user("alice@example.com"), user("devs", "Group")),)
+    direct_accesses = find_access(
+        (make_role("edit", PATCH_SCALE),),
+        (make_binding("edit", make_subject("alice@example.com"), make_subject("devs", "Group")),),
     )
 
     assert direct_accesses == (
@@ -52,25 +53,29 @@ def test_direct_right_is_reported_with_its_commands_and_subject() -> None:
 
 
 def test_wildcard_covers_every_right_and_allows_escalation() -> None:
-    (direct_access,) = told(
-        (role("admin", {"apiGroups": ["*"], "resources": ["*"], "verbs": ["*"]}),), (binding("admin", user("root")),)
+    (direct_access,) = find_access(
+        (make_role("admin", {"apiGroups": ["*"], "resources": ["*"], "verbs": ["*"]}),),
+        (make_binding("admin", make_subject("root")),),
     )
 
     assert {"deploy", "scale", "undo", "rollout restart", "impersonate groups"} <= set(direct_access.abilities)
 
 
 def test_a_role_counts_in_its_own_namespace_only() -> None:
-    local = (role("edit", PATCH_SCALE, namespace="shop"),)
-    here = binding("edit", user("ann"), kind="Role", namespace="shop")
-    elsewhere = binding("edit", user("ben"), kind="Role", namespace="data")
+    local = (make_role("edit", PATCH_SCALE, namespace="shop"),)
+    here = make_binding("edit", make_subject("ann"), kind="Role", namespace="shop")
+    elsewhere = make_binding("edit", make_subject("ben"), kind="Role", namespace="data")
 
     assert [
-        (direct_access.subject, direct_access.scope) for direct_access in told(local=local, inside=(here, elsewhere))
+        (direct_access.subject, direct_access.scope)
+        for direct_access in find_access(local=local, inside=(here, elsewhere))
     ] == [("User ann", "shop")]
 
 
 def test_a_cluster_role_that_is_bound_in_a_namespace_counts_there() -> None:
-    direct_accesses = told((role("edit", PATCH_SCALE),), inside=(binding("edit", user("ann"), namespace="shop"),))
+    direct_accesses = find_access(
+        (make_role("edit", PATCH_SCALE),), inside=(make_binding("edit", make_subject("ann"), namespace="shop"),)
+    )
 
     assert [access.scope for access in direct_accesses] == ["shop"]
 
@@ -78,7 +83,9 @@ def test_a_cluster_role_that_is_bound_in_a_namespace_counts_there() -> None:
 def test_subjects_that_can_impersonate_the_bots_groups_are_reported() -> None:
     speaks = {"apiGroups": [""], "resources": ["groups"], "verbs": ["impersonate"], "resourceNames": ["steersman:sre"]}
 
-    (direct_access,) = told((role("speaker", speaks),), (binding("speaker", user("other-bot")),))
+    (direct_access,) = find_access(
+        (make_role("speaker", speaks),), (make_binding("speaker", make_subject("other-bot")),)
+    )
 
     assert direct_access.abilities == ("impersonate groups",)
 
@@ -87,10 +94,17 @@ def test_the_bot_its_groups_and_the_control_plane_are_left_out() -> None:
     bot = {"kind": "ServiceAccount", "namespace": "steersman", "name": "steersman"}
     controller = {"kind": "ServiceAccount", "namespace": "kube-system", "name": "deployment-controller"}
     other = {"kind": "ServiceAccount", "namespace": "ci", "name": "deployer"}
-    subjects = (bot, controller, other, user("steersman:sre", "Group"), user("system:kube-controller-manager"))
+    subjects = (
+        bot,
+        controller,
+        other,
+        make_subject("steersman:sre", "Group"),
+        make_subject("system:kube-controller-manager"),
+    )
 
-    direct_accesses = told(
-        (role("edit", PATCH_SCALE),), (binding("edit", *subjects, user("system:authenticated", "Group")),)
+    direct_accesses = find_access(
+        (make_role("edit", PATCH_SCALE),),
+        (make_binding("edit", *subjects, make_subject("system:authenticated", "Group")),),
     )
 
     assert [access.subject for access in direct_accesses] == [
@@ -100,13 +114,22 @@ def test_the_bot_its_groups_and_the_control_plane_are_left_out() -> None:
 
 
 def test_read_rights_and_deleted_roles_are_not_reported() -> None:
-    look = {"apiGroups": ["apps"], "resources": ["deployments"], "verbs": ["get", "list"]}
+    read_rule = {"apiGroups": ["apps"], "resources": ["deployments"], "verbs": ["get", "list"]}
 
-    assert told((role("view", look),), (binding("view", user("ann")), binding("gone", user("ben")))) == ()
+    assert (
+        find_access(
+            (make_role("view", read_rule),),
+            (make_binding("view", make_subject("ann")), make_binding("gone", make_subject("ben"))),
+        )
+        == ()
+    )
 
 
 def test_rules_of_another_shape_than_the_apis_are_survived() -> None:
     odd: Json = {"metadata": {"name": "odd"}, "rules": None}
-    path = role("paths", {"nonResourceURLs": ["*"], "verbs": ["*"]})
+    path = make_role("paths", {"nonResourceURLs": ["*"], "verbs": ["*"]})
 
-    assert told((odd, path), (binding("odd", user("ann")), binding("paths", user("ann")))) == ()
+    assert (
+        find_access((odd, path), (make_binding("odd", make_subject("ann")), make_binding("paths", make_subject("ann"))))
+        == ()
+    )

@@ -26,7 +26,7 @@ REGISTRY = CommandRegistry.of(commands)
 SECRETS = "get secrets"  # pragma: allowlist secret
 
 
-class Login:
+class FakeLogin:
     """A login that may do what it is given, in all namespaces or behind `@` in one; `down` answers nothing."""
 
     def __init__(self, *may: str, down: bool = False, slow: bool = False) -> None:
@@ -39,14 +39,14 @@ class Login:
             await asyncio.Event().wait()
         if self.down:
             raise Unavailable("prod cannot be reached: no connection in time.")
-        said = f"{right} {name}".strip()
-        return Access(said in self.may or f"{said}@{namespace}" in self.may, "")
+        right_text = f"{right} {name}".strip()
+        return Access(right_text in self.may or f"{right_text}@{namespace}" in self.may, "")
 
 
-class Logins:
+class FakeClusters:
     """Clusters with a login each."""
 
-    def __init__(self, **logins: Login) -> None:
+    def __init__(self, **logins: FakeLogin) -> None:
         self.logins = logins
         self.barred: dict[str, SteersmanError] = {}
 
@@ -67,7 +67,7 @@ class Logins:
             self.barred[cluster] = error
 
 
-class Log:
+class FindingLog:
     """What whoever runs the bot is told."""
 
     def __init__(self) -> None:
@@ -78,24 +78,24 @@ class Log:
 
 
 async def test_a_bot_that_only_impersonates_by_name_is_fine() -> None:
-    assert await find_excess_rights(cast("Reader", Login()), ["shop"]) == ()
+    assert await find_excess_rights(cast("Reader", FakeLogin()), ["shop"]) == ()
 
 
 async def test_each_question_finds_the_right_that_it_asks_for() -> None:
     for asked in EXCESS_RIGHTS:
-        login = Login(f"{asked.right} {asked.name}".strip())
+        login = FakeLogin(f"{asked.right} {asked.name}".strip())
 
         assert await find_excess_rights(cast("Reader", login)) == (asked,)
 
 
 async def test_a_right_that_a_role_of_one_namespace_gives_is_found_there() -> None:
-    excess_rights = await find_excess_rights(cast("Reader", Login(f"{SECRETS}@shop")), ["data", "shop"])
+    excess_rights = await find_excess_rights(cast("Reader", FakeLogin(f"{SECRETS}@shop")), ["data", "shop"])
 
     assert [str(right) for right in excess_rights] == ["read Secrets in shop (get secrets)"]
 
 
 async def test_cluster_wide_right_is_reported_once() -> None:
-    excess_rights = await find_excess_rights(cast("Reader", Login(SECRETS, f"{SECRETS}@shop")), ["shop"])
+    excess_rights = await find_excess_rights(cast("Reader", FakeLogin(SECRETS, f"{SECRETS}@shop")), ["shop"])
 
     assert [str(right) for right in excess_rights] == ["read Secrets (get secrets)"]
 
@@ -115,10 +115,10 @@ def test_the_namespaces_of_a_policy_are_those_that_it_calls_by_name() -> None:
 
 
 async def test_start_with_too_many_rights_is_refused_with_the_rights_and_a_fix() -> None:
-    logins = Logins(dev=Login(), prod=Login(SECRETS, "impersonate groups system:masters"))
+    logins = FakeClusters(dev=FakeLogin(), prod=FakeLogin(SECRETS, "impersonate groups system:masters"))
 
     with pytest.raises(Forbidden) as refused:
-        await refuse_overprivileged(logins, (), allowed=False, on_finding=Log())
+        await refuse_overprivileged(logins, (), allowed=False, on_finding=FindingLog())
 
     assert refused.value.message == (
         "On prod Steersman's own login has too many rights: impersonate an administrator of the cluster "
@@ -130,14 +130,14 @@ async def test_start_with_too_many_rights_is_refused_with_the_rights_and_a_fix()
 
 
 async def test_many_rights_are_not_all_listed() -> None:
-    everything = Login(*(f"{asked.right} {asked.name}".strip() for asked in EXCESS_RIGHTS))
+    everything = FakeLogin(*(f"{asked.right} {asked.name}".strip() for asked in EXCESS_RIGHTS))
 
     with pytest.raises(Forbidden, match=f", and {len(EXCESS_RIGHTS) - 4} more\\."):
-        await refuse_overprivileged(Logins(dev=everything), (), allowed=False, on_finding=Log())
+        await refuse_overprivileged(FakeClusters(dev=everything), (), allowed=False, on_finding=FindingLog())
 
 
 async def test_explicitly_allowed_extra_rights_are_reported_and_the_bot_starts() -> None:
-    logins, log = Logins(dev=Login(SECRETS), prod=Login(down=True)), Log()
+    logins, log = FakeClusters(dev=FakeLogin(SECRETS), prod=FakeLogin(down=True)), FindingLog()
 
     assert await refuse_overprivileged(logins, (), allowed=True, on_finding=log) == ()
 
@@ -148,7 +148,7 @@ async def test_explicitly_allowed_extra_rights_are_reported_and_the_bot_starts()
 
 
 async def test_a_cluster_that_cannot_be_asked_is_barred_and_the_others_are_served() -> None:
-    logins, log = Logins(dev=Login(), prod=Login(down=True)), Log()
+    logins, log = FakeClusters(dev=FakeLogin(), prod=FakeLogin(down=True)), FindingLog()
 
     assert await refuse_overprivileged(logins, (), allowed=False, on_finding=log) == ("prod",)
 
@@ -163,13 +163,15 @@ async def test_unresponsive_cluster_delays_startup_by_seconds_only(
 ) -> None:
     monkeypatch.setattr("bot.rbac.selfaudit._CHECK_TIMEOUT", 0.01)
 
-    assert await refuse_overprivileged(Logins(dev=Login(slow=True)), (), allowed=False, on_finding=Log()) == ("dev",)
+    assert await refuse_overprivileged(
+        FakeClusters(dev=FakeLogin(slow=True)), (), allowed=False, on_finding=FindingLog()
+    ) == ("dev",)
 
 
 async def test_a_barred_cluster_is_opened_once_it_is_found_in_order() -> None:
-    prod = Login(down=True)
-    logins, log, clock = Logins(dev=Login(), prod=prod), Log(), FakeClock()
-    barred = await refuse_overprivileged(logins, (), allowed=False, on_finding=log)
+    prod = FakeLogin(down=True)
+    logins, log, clock = FakeClusters(dev=FakeLogin(), prod=prod), FindingLog(), FakeClock()
+    blocked = await refuse_overprivileged(logins, (), allowed=False, on_finding=log)
 
     class Turning(FakeClock):
         """The cluster comes up with too many rights at the third look, and is mended before the fifth."""
@@ -179,18 +181,18 @@ async def test_a_barred_cluster_is_opened_once_it_is_found_in_order() -> None:
             prod.down = len(clock.slept) < 3
             prod.may = {SECRETS} if len(clock.slept) < 5 else set()
 
-    await recheck_blocked(logins, barred, (), clock=Turning(), on_finding=log)
+    await recheck_blocked(logins, blocked, (), clock=Turning(), on_finding=log)
 
     assert logins.barred == {}
     assert clock.slept == [30.0] * 5
-    told = [type(error) for _, error in log.lines]
-    assert told == [Unavailable, Unavailable, Unavailable, Forbidden, Forbidden]
+    error_types = [type(error) for _, error in log.lines]
+    assert error_types == [Unavailable, Unavailable, Unavailable, Forbidden, Forbidden]
 
 
 async def test_number_of_checks_is_bounded_by_the_policys_namespaces() -> None:
     asked: list[str] = []
 
-    class Counting(Login):
+    class Counting(FakeLogin):
         async def review_access(self, right: Right, namespace: str, name: str = "") -> Access:
             asked.append(namespace)
             return await super().review_access(right, namespace, name)

@@ -22,14 +22,14 @@ STRICT = "?dryRun=All&fieldValidation=Strict&fieldManager=rig"
 async def test_a_wrong_field_is_refused_in_these_words(dev: RealCluster) -> None:
     space = await dev.namespace()
 
-    async def said(case: RefusedManifest) -> str:
+    async def describe_refusal(case: RefusedManifest) -> str:
         if "namespace" in case.manifest["metadata"]:
             case.manifest["metadata"]["namespace"] = space
         with pytest.raises(ApiRefusal) as refusal:
             await dev.api.ask("POST", f"{build_manifest_path(case.manifest)}{STRICT}", case.manifest)
         return str(refusal.value)
 
-    answers = await asyncio.gather(*(said(case) for case in REFUSED))
+    answers = await asyncio.gather(*(describe_refusal(case) for case in REFUSED))
 
     assert [(answer, case.why) for answer, case in zip(answers, REFUSED, strict=True) if case.why not in answer] == []
 
@@ -49,17 +49,17 @@ async def test_the_embedded_cluster_completes_manifests_alike(dev: RealCluster) 
     async with here, login(here.url, here.ca_pem, here.issue_token("admin", ("system:masters",))) as embedded:
         for manifest in manifests.values():
             at = f"{build_manifest_path(manifest)}{STRICT}"
-            real, ours = [await api.ask("POST", at, manifest) for api in (dev.api, embedded)]
-            assert lasting(ours) == lasting(real)
+            real, simulated = [await api.ask("POST", at, manifest) for api in (dev.api, embedded)]
+            assert strip_volatile_fields(simulated) == strip_volatile_fields(real)
 
 
-def lasting(stored: Json) -> Json:
+def strip_volatile_fields(stored: Json) -> Json:
     """Leave out what differs from one creation to the next, and the status: it is the controllers'."""
     gone = {"uid", "creationTimestamp", "time", "clusterIP", "clusterIPs", "nodePort", "healthCheckNodePort", "status"}
 
-    def kept(value: Any) -> Any:
+    def strip_value(value: Any) -> Any:
         if isinstance(value, dict):
-            return {key: kept(inner) for key, inner in value.items() if key not in gone}
-        return [kept(one) for one in value] if isinstance(value, list) else value
+            return {key: strip_value(inner) for key, inner in value.items() if key not in gone}
+        return [strip_value(element) for element in value] if isinstance(value, list) else value
 
-    return kept(stored)  # type: ignore[no-any-return]
+    return strip_value(stored)  # type: ignore[no-any-return]

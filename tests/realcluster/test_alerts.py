@@ -26,7 +26,7 @@ soak = pytest.mark.skipif(not os.environ.get("STEERSMAN_SOAK"), reason="starts d
 
 
 @pytest.fixture
-async def seen(dev: RealCluster, web_namespace: str, tmp_path: Path) -> AsyncIterator[WatchedCluster]:
+async def watched_cluster(dev: RealCluster, web_namespace: str, tmp_path: Path) -> AsyncIterator[WatchedCluster]:
     """What a channel is told of `web_namespace`."""
     async with watch_cluster(dev.kubeconfig(BOT), DEV, tmp_path) as made:
         await made.subscribe(place=Place(DEV, web_namespace))
@@ -34,42 +34,44 @@ async def seen(dev: RealCluster, web_namespace: str, tmp_path: Path) -> AsyncIte
         yield made
 
 
-async def deploy(cluster: RealCluster, space: str, image: str, *, replicas: int = 3) -> None:
+async def deploy_image(cluster: RealCluster, space: str, image: str, *, replicas: int = 3) -> None:
     """Roll an image out, and wait until its pods are ready or wait in vain."""
     containers = [{"name": "web", "image": image}]
     spec: Json = {"replicas": replicas, "template": {"spec": {"containers": containers}}}
     await cluster.api.patch("deployments.apps", space, "web", {"spec": spec})
 
-    async def settled() -> bool:
-        found = await cluster.api.list("pods", space)
-        pods = [pod for pod in found if pod["spec"]["containers"][0]["image"] == image]
-        states = [one for pod in pods for one in pod["status"].get("containerStatuses") or ()]
+    async def is_settled() -> bool:
+        listed_pods = await cluster.api.list("pods", space)
+        pods = [pod for pod in listed_pods if pod["spec"]["containers"][0]["image"] == image]
+        states = [item for pod in pods for item in pod["status"].get("containerStatuses") or ()]
         if "crash" in image:
             return any(state["restartCount"] >= 3 and "waiting" in state["state"] for state in states)
         status = (await cluster.api.get("deployments.apps", space, "web"))["status"]  # it lags behind the pods
-        counted = all(status.get(key) == replicas for key in ("replicas", "updatedReplicas", "availableReplicas"))
-        return counted and len(found) == len(pods) == replicas == sum(state["ready"] for state in states)
+        counts_match = all(status.get(key) == replicas for key in ("replicas", "updatedReplicas", "availableReplicas"))
+        return counts_match and len(listed_pods) == len(pods) == replicas == sum(state["ready"] for state in states)
 
-    await eventually(settled, within=60)
+    await eventually(is_settled, within=60)
 
 
 async def test_crashing_pods_are_one_message_until_they_are_repaired(
-    dev: RealCluster, web_namespace: str, seen: WatchedCluster
+    dev: RealCluster, web_namespace: str, watched_cluster: WatchedCluster
 ) -> None:
-    await deploy(dev, web_namespace, "web:v-crash", replicas=10)
-    await seen.observe(3 * MINUTE)
-    (text,) = seen.texts()
+    await deploy_image(dev, web_namespace, "web:v-crash", replicas=10)
+    await watched_cluster.observe(3 * MINUTE)
+    (text,) = watched_cluster.texts()
     assert "deploy/web: container crashes." in text
 
-    said = len(seen.posted)
-    seen.observer = replace(seen.observer, _unreadable_since={}, _refused_routes=set())  # as after a restart
-    await seen.observe()
-    assert len(seen.posted) == said
+    post_count = len(watched_cluster.posted)
+    watched_cluster.observer = replace(
+        watched_cluster.observer, _unreadable_since={}, _refused_routes=set()
+    )  # as after a restart
+    await watched_cluster.observe()
+    assert len(watched_cluster.posted) == post_count
 
-    await deploy(dev, web_namespace, "web:v2")
-    await seen.observe()
-    await seen.observe(11 * MINUTE)
-    (text,) = seen.texts()
+    await deploy_image(dev, web_namespace, "web:v2")
+    await watched_cluster.observe()
+    await watched_cluster.observe(11 * MINUTE)
+    (text,) = watched_cluster.texts()
     assert "deploy/web: resolved after" in text
 
 
@@ -77,52 +79,56 @@ async def test_a_crash_alert_of_the_observer_has_its_cause_and_logs(
     dev: RealCluster, web_namespace: str, tmp_path: Path
 ) -> None:
     await dev.kubectl().run("apply -f -", text=render_demo_rights(DEV))
-    async with watch_cluster(dev.kubeconfig(BOT), DEV, tmp_path) as seen:
-        route = AlertRoute("declared", Place(DEV, web_namespace), ALICE, seen.clock.now(), "ops", declared=True)
-        await seen.store.alerts.apply(build_put_write(route), "declare")
-        await seen.observe()
+    async with watch_cluster(dev.kubeconfig(BOT), DEV, tmp_path) as watched_cluster:
+        route = AlertRoute(
+            "declared", Place(DEV, web_namespace), ALICE, watched_cluster.clock.now(), "ops", declared=True
+        )
+        await watched_cluster.store.alerts.apply(build_put_write(route), "declare")
+        await watched_cluster.observe()
 
-        await deploy(dev, web_namespace, "web:v-crash")
-        await seen.observe(3 * MINUTE)
+        await deploy_image(dev, web_namespace, "web:v-crash")
+        await watched_cluster.observe(3 * MINUTE)
 
-        assert "its last exit code is 1." in seen.thread("details")
-        assert "Connection refused" in seen.thread("details")
+        assert "its last exit code is 1." in watched_cluster.thread("details")
+        assert "Connection refused" in watched_cluster.thread("details")
 
 
 async def test_a_healthy_rollout_and_a_scaling_are_no_alert(
-    dev: RealCluster, web_namespace: str, seen: WatchedCluster
+    dev: RealCluster, web_namespace: str, watched_cluster: WatchedCluster
 ) -> None:
-    await deploy(dev, web_namespace, "web:v2")
-    await seen.observe()
-    await deploy(dev, web_namespace, "web:v2", replicas=5)
-    await seen.observe(20 * MINUTE)
+    await deploy_image(dev, web_namespace, "web:v2")
+    await watched_cluster.observe()
+    await deploy_image(dev, web_namespace, "web:v2", replicas=5)
+    await watched_cluster.observe(20 * MINUTE)
 
-    assert seen.posted == []
+    assert watched_cluster.posted == []
 
 
 @pytest.mark.xdist_group("lone")
 async def test_an_api_server_that_is_away_is_one_message(
     lone: RealCluster, lone_namespace: str, tmp_path: Path
 ) -> None:
-    async with watch_cluster(lone.kubeconfig(BOT), LONE, tmp_path) as seen:
-        policy = seen.people.policy
-        seen.people.set_policy(replace(policy, grants=(*policy.grants, Grant(("alice",), "deployer", (LONE,)))))
-        await seen.subscribe(place=Place(LONE, lone_namespace))
-        await seen.observe()
+    async with watch_cluster(lone.kubeconfig(BOT), LONE, tmp_path) as watched_cluster:
+        policy = watched_cluster.people.policy
+        watched_cluster.people.set_policy(
+            replace(policy, grants=(*policy.grants, Grant(("alice",), "deployer", (LONE,))))
+        )
+        await watched_cluster.subscribe(place=Place(LONE, lone_namespace))
+        await watched_cluster.observe()
 
         await lone.kill_apiserver()
         try:
             for _ in range(3):
-                await seen.observe(5 * MINUTE)
+                await watched_cluster.observe(5 * MINUTE)
         finally:
             await lone.revive_apiserver()
 
-        (text,) = seen.texts()
+        (text,) = watched_cluster.texts()
         assert f"cluster/{LONE}: cluster cannot be read." in text
 
 
 @pytest.fixture
-async def alone(lone: RealCluster, lone_namespace: str, tmp_path: Path) -> AsyncIterator[WatchedCluster]:
+async def watched_lone_cluster(lone: RealCluster, lone_namespace: str, tmp_path: Path) -> AsyncIterator[WatchedCluster]:
     """What a channel is told of `lone_namespace`, on the cluster whose nodes a test may break."""
     async with watch_cluster(lone.kubeconfig(BOT), LONE, tmp_path) as made:
         await made.subscribe(place=Place(LONE, lone_namespace))
@@ -133,7 +139,9 @@ async def alone(lone: RealCluster, lone_namespace: str, tmp_path: Path) -> Async
 
 @soak
 @pytest.mark.xdist_group("lone")
-async def test_a_cordon_and_a_drain_are_no_alert(lone: RealCluster, lone_namespace: str, alone: WatchedCluster) -> None:
+async def test_a_cordon_and_a_drain_are_no_alert(
+    lone: RealCluster, lone_namespace: str, watched_lone_cluster: WatchedCluster
+) -> None:
     pods = await lone.api.list("pods", lone_namespace)
     node = pods[0]["spec"]["nodeName"]
 
@@ -142,20 +150,20 @@ async def test_a_cordon_and_a_drain_are_no_alert(lone: RealCluster, lone_namespa
         for name in (pod["metadata"]["name"] for pod in pods if pod["spec"]["nodeName"] == node):
             eviction = {"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": name}}
             await lone.api.ask("POST", f"/api/v1/namespaces/{lone_namespace}/pods/{name}/eviction", eviction)
-            await alone.observe()
-        await deploy(lone, lone_namespace, "web:v1")
+            await watched_lone_cluster.observe()
+        await deploy_image(lone, lone_namespace, "web:v1")
         await lone.runs(lone_namespace)
-        await alone.observe(40 * MINUTE)
+        await watched_lone_cluster.observe(40 * MINUTE)
     finally:
         await lone.api.patch("nodes", "", node, {"spec": {"unschedulable": False}})
 
-    assert alone.posted == []
+    assert watched_lone_cluster.posted == []
 
 
 @soak
 @pytest.mark.xdist_group("lone")
 async def test_a_lost_node_with_thirty_pods_is_one_message(
-    lone: RealCluster, lone_namespace: str, alone: WatchedCluster
+    lone: RealCluster, lone_namespace: str, watched_lone_cluster: WatchedCluster
 ) -> None:
     """No node controller runs here, so the test marks the node and its pods as that would."""
     node = (await lone.api.list("pods", lone_namespace))[0]["spec"]["nodeName"]
@@ -165,12 +173,18 @@ async def test_a_lost_node_with_thirty_pods_is_one_message(
     await lone.runs(lone_namespace, *apps)
 
     async def mark(resource: str, space: str, name: str, ready: str) -> None:
-        status = {"conditions": [make_condition("Ready", ready, format_time(alone.clock.now() - alone.clock.by))]}
+        status = {
+            "conditions": [
+                make_condition(
+                    "Ready", ready, format_time(watched_lone_cluster.clock.now() - watched_lone_cluster.clock.by)
+                )
+            ]
+        }
         await lone.api.patch(resource, space, f"{name}/status", {"status": status})
 
     async def down() -> bool:
         return sum(
-            not one["status"].get("readyReplicas") for one in await lone.api.list("deployments.apps", lone_namespace)
+            not item["status"].get("readyReplicas") for item in await lone.api.list("deployments.apps", lone_namespace)
         ) >= len(apps)
 
     faults = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "demo-faults", "namespace": "kube-system"}}
@@ -182,18 +196,18 @@ async def test_a_lost_node_with_thirty_pods_is_one_message(
                 await mark("pods", lone_namespace, pod["metadata"]["name"], "False")
         await eventually(down, within=60)
         for _ in range(6):
-            await alone.observe(3 * MINUTE)
+            await watched_lone_cluster.observe(3 * MINUTE)
     finally:
         await lone.api.ensure({**faults, "data": {"nodes": ""}})
         await mark("nodes", "", node, "True")
 
-    (text,) = alone.texts()
+    (text,) = watched_lone_cluster.texts()
     assert f"node/{node}: node is not ready." in text
 
 
 @soak
 async def test_forty_broken_workloads_are_eleven_messages_at_most(
-    dev: RealCluster, web_namespace: str, seen: WatchedCluster
+    dev: RealCluster, web_namespace: str, watched_cluster: WatchedCluster
 ) -> None:
     async def waiting() -> bool:
         pods = await dev.api.list("pods", web_namespace)
@@ -206,13 +220,13 @@ async def test_forty_broken_workloads_are_eleven_messages_at_most(
         await dev.api.create(app)
         if number % 5 == 4:
             await eventually(waiting, within=60)
-            await seen.observe(3 * MINUTE if number == 4 else MINUTE / 6)
+            await watched_cluster.observe(3 * MINUTE if number == 4 else MINUTE / 6)
 
     assert (
         sum(
             incident.subject.place.namespace == web_namespace
-            for incident in (await seen.store.alerts.get_state(DEV)).incidents
+            for incident in (await watched_cluster.store.alerts.get_state(DEV)).incidents
         )
         == 40
     )
-    assert 0 < len(seen.texts()) <= 11
+    assert 0 < len(watched_cluster.texts()) <= 11

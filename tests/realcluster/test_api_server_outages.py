@@ -37,10 +37,10 @@ async def test_a_follow_outlives_its_api_server_and_ends_with_the_true_verdict(
     await bot.pipeline.wait_until_settled(request)
 
     # Meanwhile the controllers may have told that they could create no pods: that passes, and the verdict comes.
-    async def told() -> bool:
+    async def is_reported() -> bool:
         return verdict in answer.reply.headline
 
-    await eventually(told)
+    await eventually(is_reported)
 
 
 async def test_a_follow_whose_version_was_forgotten_meanwhile_ends_with_the_true_verdict(
@@ -48,9 +48,9 @@ async def test_a_follow_whose_version_was_forgotten_meanwhile_ends_with_the_true
 ) -> None:
     """410 in the middle: its line hangs, the cluster goes on, forgets, and only then the line breaks."""
     answer = await bot.says(f"deploy web v-slow -n {lone_namespace} --cluster {LONE}", settle=False)
-    await eventually(lambda: watched(lone, lone_namespace))
-    line.hold()
-    before = asked(lone, lone_namespace)
+    await eventually(lambda: has_watched(lone, lone_namespace))
+    line.stall_traffic()
+    before = list_request_verbs(lone, lone_namespace)
     await lone.compact_and_restart(lone_namespace)
     await line.cut()
 
@@ -59,19 +59,19 @@ async def test_a_follow_whose_version_was_forgotten_meanwhile_ends_with_the_true
 
     assert "v-slow rolled out" in answer.reply.headline
     assert before == ["list", "watch"]
-    await eventually(lambda: begun_anew(lone, lone_namespace))
+    await eventually(lambda: has_relisted(lone, lone_namespace))
 
 
-async def begun_anew(cluster: RealCluster, namespace: str) -> bool:
+async def has_relisted(cluster: RealCluster, namespace: str) -> bool:
     """Taken up where it was, refused as too old, and begun anew."""
-    return asked(cluster, namespace)[:5] == ["list", "watch", "watch", "list", "watch"]
+    return list_request_verbs(cluster, namespace)[:5] == ["list", "watch", "watch", "list", "watch"]
 
 
-async def watched(cluster: RealCluster, namespace: str) -> bool:
-    return "watch" in asked(cluster, namespace)
+async def has_watched(cluster: RealCluster, namespace: str) -> bool:
+    return "watch" in list_request_verbs(cluster, namespace)
 
 
-def asked(cluster: RealCluster, namespace: str) -> list[str]:
+def list_request_verbs(cluster: RealCluster, namespace: str) -> list[str]:
     """How the follow asked about its Deployment, by the API server's account."""
     return [
         line["verb"]

@@ -20,7 +20,7 @@ async def prod(tmp_path: Path) -> AsyncIterator[RealCluster]:
 
 
 @pytest.fixture
-async def there(prod: RealCluster) -> AsyncIterator[str]:
+async def prod_namespace(prod: RealCluster) -> AsyncIterator[str]:
     """A namespace in production in which the Deployment `web` runs `web:v1`."""
     name = await prod.namespace()
     await prod.runs(name, make_workload("deploy", replicas=3))
@@ -29,15 +29,15 @@ async def there(prod: RealCluster) -> AsyncIterator[str]:
 
 
 async def test_approved_request_runs_as_alice_with_rights_that_her_login_lacks(
-    prod: RealCluster, there: str, tmp_path: Path, ledger: InspectableLedger
+    prod: RealCluster, prod_namespace: str, tmp_path: Path, ledger: InspectableLedger
 ) -> None:
-    own = await prod.kubectl("alice", there).run("set image deployment/web web=web:v2", code=None)
+    own = await prod.kubectl("alice", prod_namespace).run("set image deployment/web web=web:v2", code=None)
     async with run_real_bot((prod,), tmp_path, ledger=ledger) as bot:
-        card = await bot.says(f"deploy web v2 in prod/{there}", by="alice")
+        card = await bot.says(f"deploy web v2 in prod/{prod_namespace}", by="alice")
         herself = await bot.clicks("Approve", by="alice")
-        untouched = await prod.api.get("deployments.apps", there, "web")
+        untouched = await prod.api.get("deployments.apps", prod_namespace, "web")
         done = await bot.clicks("Approve", by="bob")
-        answer = await bot.says(f"why web in prod/{there}", by="alice")
+        answer = await bot.says(f"why web in prod/{prod_namespace}", by="alice")
 
     assert "forbidden" in own.err.lower()
     assert "needs approval" in card.versions[0].headline

@@ -31,7 +31,7 @@ ASKED = [command for command in REGISTRY if list_required_rights(command)]
 POLICIES, DECISIONS = (10, 250) if os.environ.get("STEERSMAN_SOAK") else (1, 120)
 
 
-class Server:
+class AccessReviewer:
     """The API server's word on a person's rights, each right asked once."""
 
     def __init__(self, dev: RealCluster, policy: Policy) -> None:
@@ -39,13 +39,13 @@ class Server:
         self._policy = policy
         self._known: dict[tuple[str, Right, str], bool] = {}
 
-    async def allows(self, person: str, right: Right, namespace: str) -> bool:
+    async def is_allowed(self, person: str, right: Right, namespace: str) -> bool:
         key = person, right, "" if is_cluster_scoped(right) else namespace
         if not self._known.get(key):  # a no is asked again: rights that were just made may not have been heard of
-            self._known[key] = await self._ask(*key)
+            self._known[key] = await self._review_access(*key)
         return self._known[key]
 
-    async def _ask(self, person: str, right: Right, namespace: str) -> bool:
+    async def _review_access(self, person: str, right: Right, namespace: str) -> bool:
         at = Place(DEV, "")
         held = {grant.role for grant in self._policy.list_grants(person, at)}
         identity = self._policy.get_identity(Actor(person, person), DEV)
@@ -81,8 +81,8 @@ async def test_can_matches_the_policy_and_the_api_server(
     for space in NAMESPACES:
         await dev.api.create({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": f"{mark}-{space}"}})
     path = await create_account(dev, f"{mark}-{NAMESPACES[0]}", policy, REGISTRY)
-    server = Server(dev, policy)
-    await eventually(lambda: _granted_is_given(server, policy, mark), within=30)
+    server = AccessReviewer(dev, policy)
+    await eventually(lambda: _has_granted_rights(server, policy, mark), within=30)
 
     said_yes = 0
     async with run_real_bot((dev,), tmp_path, policy=policy, kubeconfig=path) as bot:
@@ -93,7 +93,7 @@ async def test_can_matches_the_policy_and_the_api_server(
 
             # Without a role at a place one may not even ask there: that is a no as well.
             both = is_granted(policy, person, command, place) and all(
-                [await server.allows(person, right, place.namespace) for right in list_required_rights(command)]
+                [await server.is_allowed(person, right, place.namespace) for right in list_required_rights(command)]
             )
             assert answer.reply.headline.startswith("Yes, you may ") == both, f"{person}: {answer.text}"
             assert both or answer.reply.headline.startswith(("No: ", "You may not ")), answer.text
@@ -104,7 +104,7 @@ async def test_can_matches_the_policy_and_the_api_server(
     assert DECISIONS / 12 < said_yes < DECISIONS * 11 / 12  # neither answer is the exception
 
 
-async def _granted_is_given(server: Server, policy: Policy, mark: str) -> bool:
+async def _has_granted_rights(server: AccessReviewer, policy: Policy, mark: str) -> bool:
     """Whether the server has heard of all rights, which suffice for everything that the policy grants."""
     places = [Place(DEV, f"{mark}-{space}") for space in NAMESPACES]
     wanted = {
@@ -116,6 +116,6 @@ async def _granted_is_given(server: Server, policy: Policy, mark: str) -> bool:
         for right in list_required_rights(command)
     }
     for person, right, namespace in wanted:
-        if not await server.allows(person, right, namespace):
+        if not await server.is_allowed(person, right, namespace):
             return False
     return True

@@ -8,19 +8,19 @@ from rigs.oracle.manifests import make_workload
 pytestmark = pytest.mark.real
 
 
-async def quota(dev: RealCluster, space: str, **hard: str) -> None:
+async def create_quota(dev: RealCluster, space: str, **hard: str) -> None:
     """Create a quota, and wait until the server has counted it."""
     manifest = {"apiVersion": "v1", "kind": "ResourceQuota", "metadata": {"name": "compute", "namespace": space}}
     await dev.api.create({**manifest, "spec": {"hard": hard}})
 
-    async def counted() -> bool:
+    async def is_counted() -> bool:
         return bool((await dev.api.get("resourcequotas", space, "compute"))["status"].get("used"))
 
-    await eventually(counted)
+    await eventually(is_counted)
 
 
 async def test_a_full_quota_is_one_cause_and_one_event(dev: RealCluster, web_namespace: str, bot: Bot) -> None:
-    await quota(dev, web_namespace, pods="3")
+    await create_quota(dev, web_namespace, pods="3")
     at = f"-n {web_namespace} --cluster {DEV}"
 
     answer = await bot.says(f"scale web 5 {at}")
@@ -34,7 +34,7 @@ async def test_a_full_quota_is_one_cause_and_one_event(dev: RealCluster, web_nam
 
 
 async def test_a_quota_that_asks_for_limits_is_not_called_full(dev: RealCluster, web_namespace: str, bot: Bot) -> None:
-    await quota(dev, web_namespace, **{"limits.cpu": "10"})
+    await create_quota(dev, web_namespace, **{"limits.cpu": "10"})
 
     answer = await bot.says(f"scale web 5 -n {web_namespace} --cluster {DEV}")
 
@@ -50,10 +50,10 @@ async def test_a_pod_behind_a_scheduling_gate_names_it(dev: RealCluster, bot: Bo
     await dev.api.create(manifest)
     at = f"-n {space} --cluster {DEV}"
 
-    async def told() -> bool:
+    async def is_reported() -> bool:
         return "the scheduling gate `example.com/queue` holds it back" in (await bot.says(f"status web {at}")).text
 
-    await eventually(told)
+    await eventually(is_reported)
     assert "it is held back by example.com/queue" in (await bot.says(f"logs web {at}")).reply.headline
     assert "1 SchedulingGated" in (await bot.says(f"pods web {at}")).reply.headline
 
@@ -65,10 +65,10 @@ async def test_scheduler_message_is_reduced_to_what_is_missing(dev: RealCluster,
     manifest["spec"]["template"]["spec"]["nodeSelector"] = {"disk": "ssd"}
     await dev.api.create(manifest)
 
-    async def told() -> bool:
+    async def is_reported() -> bool:
         text = (await bot.says(f"status web -n {space} --cluster {DEV}")).text
         return (
             "waits for a node: 0/2 nodes are available: 2 node(s) didn't match Pod's node affinity/selector.\n" in text
         )
 
-    await eventually(told)
+    await eventually(is_reported)

@@ -39,7 +39,7 @@ class Transcript:
     errors: str
 
 
-async def console(cluster: RealCluster, user: str, space: str, script: str, *options: str) -> Transcript:
+async def run_console(cluster: RealCluster, user: str, space: str, script: str, *options: str) -> Transcript:
     """Run the script as one of those who log in; its database lies where the cluster's test keeps its things."""
     env = os.environ | {
         "STEERSMAN_KUBECONFIG": str(cluster.kubeconfig(user, space)),
@@ -73,37 +73,37 @@ async def tour_space(dev: RealCluster) -> str:
 
 
 async def test_the_whole_tour(dev: RealCluster, tour_space: str) -> None:
-    transcript = await console(dev, "bob", tour_space, TOUR, "--yes")
+    transcript = await run_console(dev, "bob", tour_space, TOUR, "--yes")
 
-    said = transcript.answers
+    answers = transcript.answers
     assert transcript.code == 0, transcript.errors
-    assert "web" in said[""]
-    assert "- image: web:v1" in said["deploy web v2"]
-    assert "v2 rolled out" in said["deploy web v2"]
-    assert "3/3" in said["web"]
-    assert "image cannot be pulled; v2 still serves" in said["deploy web v-bad"]
-    assert "runs v2 again" in said["undo web"]
-    assert "v-bad" in said["rollout history web"]
-    assert "restarted" in said["restart web"]
-    assert "paused" in said["rollout pause web"]
-    assert "resumed" in said["rollout resume web"]
-    assert "5 replicas" in said["scale web 5"]
-    assert "progress deadline" in said["deploy late v-slow"]
-    assert "autoscaler" in said["scale scaled 9"].lower()
+    assert "web" in answers[""]
+    assert "- image: web:v1" in answers["deploy web v2"]
+    assert "v2 rolled out" in answers["deploy web v2"]
+    assert "3/3" in answers["web"]
+    assert "image cannot be pulled; v2 still serves" in answers["deploy web v-bad"]
+    assert "runs v2 again" in answers["undo web"]
+    assert "v-bad" in answers["rollout history web"]
+    assert "restarted" in answers["restart web"]
+    assert "paused" in answers["rollout pause web"]
+    assert "resumed" in answers["rollout resume web"]
+    assert "5 replicas" in answers["scale web 5"]
+    assert "progress deadline" in answers["deploy late v-slow"]
+    assert "autoscaler" in answers["scale scaled 9"].lower()
     assert (await dev.api.get("deployments.apps", tour_space, "web"))["status"]["readyReplicas"] == 5
 
 
 async def test_without_yes_a_script_changes_nothing(dev: RealCluster, web_namespace: str) -> None:
-    transcript = await console(dev, "bob", web_namespace, "/k8s deploy web v2\n")
+    transcript = await run_console(dev, "bob", web_namespace, "/k8s deploy web v2\n")
 
     assert "Not applied" in transcript.answers["deploy web v2"]
     assert (await dev.api.get("deployments.apps", web_namespace, "web"))["metadata"]["generation"] == 1
 
 
 async def test_the_console_writes_as_the_kubeconfigs_own_user(dev: RealCluster, web_namespace: str) -> None:
-    await console(dev, "bob", web_namespace, "/k8s deploy web v2\n/k8s scale web 2\n", "--yes")
+    await run_console(dev, "bob", web_namespace, "/k8s deploy web v2\n/k8s scale web 2\n", "--yes")
 
-    written = [
+    write_entries = [
         line
         for line in dev.audit()
         if line.get("objectRef", {}).get("namespace") == web_namespace
@@ -111,17 +111,17 @@ async def test_the_console_writes_as_the_kubeconfigs_own_user(dev: RealCluster, 
         and line["userAgent"].startswith("steersman/")
         and "dryRun=All" not in line["requestURI"]
     ]
-    kept = {
+    recorded_audit_ids = {
         audit for record in await read_audit_records(dev.folder / "console" / f"{DEV}.db") for audit in record.audit_ids
     }
 
-    assert [line["user"]["username"] for line in written] == ["bob", "bob"]
-    assert [line for line in written if "impersonatedUser" in line] == []
-    assert all(line["auditID"] in kept for line in written)
+    assert [line["user"]["username"] for line in write_entries] == ["bob", "bob"]
+    assert [line for line in write_entries if "impersonatedUser" in line] == []
+    assert all(line["auditID"] in recorded_audit_ids for line in write_entries)
 
 
 async def test_cluster_refusal_is_shown_in_the_console(dev: RealCluster, web_namespace: str) -> None:
-    transcript = await console(dev, "carol", web_namespace, "/k8s deploy web v2\n", "--yes")
+    transcript = await run_console(dev, "carol", web_namespace, "/k8s deploy web v2\n", "--yes")
 
     assert "patch deployments" in transcript.answers["deploy web v2"]
 

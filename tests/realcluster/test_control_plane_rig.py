@@ -20,7 +20,7 @@ from bot.demo.controllers.behaviour import BEHAVIOURS
 pytestmark = pytest.mark.real
 
 ROOT = Path(__file__).parents[2]
-SHOWN = {
+EXPECTED_STATUS = {
     "bad": {"ErrImagePull", "ImagePullBackOff"},
     "noconfig": {"CreateContainerConfigError"},
     "noready": {"Running"},
@@ -34,7 +34,7 @@ SHOWN = {
 READY = {"slow", "busy", "idle", ""}
 
 
-def pod(name: str, image: str, scheduler: str) -> Json:
+def make_pod(name: str, image: str, scheduler: str) -> Json:
     spec = {"schedulerName": scheduler, "containers": [{"name": "main", "image": image}]}
     return {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name}, "spec": spec}
 
@@ -44,14 +44,14 @@ async def test_control_plane_has_the_requested_version(dev: RealCluster) -> None
 
 
 def test_every_behaviour_tag_is_covered() -> None:
-    assert {behaviour.word for behaviour in BEHAVIOURS} | {""} == SHOWN.keys()
+    assert {behaviour.word for behaviour in BEHAVIOURS} | {""} == EXPECTED_STATUS.keys()
 
 
 @pytest.mark.parametrize("scheduler", ["default-scheduler", UNSCHEDULED])
 async def test_pods_behave_by_their_image_tag_with_nodes_and_without(dev: RealCluster, scheduler: str) -> None:
     space = await dev.namespace()
-    for word in SHOWN:
-        made = pod(f"pod-{word or 'usual'}", f"web:v-{word}" if word else "web:v1", scheduler)
+    for word in EXPECTED_STATUS:
+        made = make_pod(f"pod-{word or 'usual'}", f"web:v-{word}" if word else "web:v1", scheduler)
         await dev.api.create({**made, "metadata": {**made["metadata"], "namespace": space}})
 
     async def all_shown() -> bool:
@@ -60,18 +60,18 @@ async def test_pods_behave_by_their_image_tag_with_nodes_and_without(dev: RealCl
             name.removeprefix("pod-"): (ready, status) for name, ready, status, *_ in map(str.split, table.splitlines())
         }
         return all(
-            rows[word or "usual"][1] in shown and (rows[word or "usual"][0] == "1/1") is (word in READY)
-            for word, shown in SHOWN.items()
+            rows[word or "usual"][1] in expected_status and (rows[word or "usual"][0] == "1/1") is (word in READY)
+            for word, expected_status in EXPECTED_STATUS.items()
         )
 
     await eventually(all_shown)
     await dev.api.delete("pods", space, "pod-usual")
-    await eventually(lambda: gone(dev, space))
+    await eventually(lambda: is_pod_gone(dev, space))
     await dev.api.delete("namespaces", "", space)
 
 
-async def gone(dev: RealCluster, space: str) -> bool:
-    return "pod-usual" not in {one["metadata"]["name"] for one in await dev.api.list("pods", space)}
+async def is_pod_gone(dev: RealCluster, space: str) -> bool:
+    return "pod-usual" not in {listed_pod["metadata"]["name"] for listed_pod in await dev.api.list("pods", space)}
 
 
 @pytest.fixture

@@ -30,7 +30,7 @@ SECOND = {"tag": "v3", "replicas": 1, "level": "warn", "color": "green", "cpu": 
 THIRD = {"tag": "v4", "replicas": 2, "level": "error", "color": "gray", "cpu": "50m"}
 
 
-async def change(bot, space, line, *objects):
+async def make_change(bot, space, line, *objects):
     if objects:
         answer = await bot.applies(*objects, line=f"{line} -n {space}", by="bob")
     else:
@@ -72,15 +72,15 @@ async def change_between_runs(dev, bot, space, run_owner) -> list[str]:
     """Let the owner run three times with changes and undos in between, and return the replies to the changes."""
     await run_owner(make_objects(**FIRST))
     await read_values(dev, space)
-    replies = [(await change(bot, space, line)).text for line in CHANGES]
+    replies = [(await make_change(bot, space, line)).text for line in CHANGES]
     await run_owner(make_objects(**SECOND))
     assert await read_values(dev, space) == SECOND
 
     for line, undo in UNDONE:
-        await change(bot, space, line)
-        await change(bot, space, undo)
-    await change(bot, space, "apply", *make_objects(**{**SECOND, "color": "pink", "level": "all"})[:2])
-    await change(bot, space, "delete svc/web")
+        await make_change(bot, space, line)
+        await make_change(bot, space, undo)
+    await make_change(bot, space, "apply", *make_objects(**{**SECOND, "color": "pink", "level": "all"})[:2])
+    await make_change(bot, space, "delete svc/web")
     await run_owner(make_objects(**THIRD))
     assert await read_values(dev, space) == THIRD
     assert await dev.api.get("services", space, "web")
@@ -93,8 +93,8 @@ async def test_helm_upgrades_and_rolls_back_after_every_kind_of_change(dev, bot,
     release = await find_helm(major, dev.kubeconfig("admin", space), tmp_path)
 
     replies = await change_between_runs(dev, bot, space, release.upgrade)
-    await change(bot, space, "deploy web v7")
-    await change(bot, space, "scale web 3")
+    await make_change(bot, space, "deploy web v7")
+    await make_change(bot, space, "scale web 3")
     await release.run("rollback", "web", "2")
 
     assert await read_values(dev, space) == SECOND
@@ -122,7 +122,7 @@ async def test_helm_removes_and_replaces_fields_that_the_bot_has_changed(dev, bo
     await release.upgrade(make_objects())
     await read_values(dev, space)
     for line in ("env set web COLOR=blue", "Undo", "config set web LEVEL=debug"):
-        await change(bot, space, line)
+        await make_change(bot, space, line)
     config_map, web, *rest = make_objects()
     source = {"name": "COLOR", "valueFrom": {"configMapKeyRef": {"name": "web", "key": "COLOR"}}}
     web["spec"]["template"]["spec"]["containers"][0]["env"] = [source]
@@ -145,10 +145,10 @@ async def test_reply_warns_that_helm_will_fail_after_an_undo_restores_another_pr
         await release.upgrade(objects)
         await read_values(dev, space)
 
-    undone = await change(bot, space, "rollout undo web")
+    undone = await make_change(bot, space, "rollout undo web")
     with pytest.raises(AssertionError, match="more than 1 handler"):
         await release.upgrade(objects)
-    cured = await change(bot, space, "rollout undo web")
+    cured = await make_change(bot, space, "rollout undo web")
     await release.upgrade(objects)
 
     assert "The next run of Helm fails unless its source has `tcpSocket` too, in place of `httpGet`" in undone.text

@@ -26,7 +26,7 @@ GUILDS = ("guild-a", "guild-b", "guild-c")
 SECRETS = ("get", "list", "create", "update", "patch", "delete")
 
 
-def rule(groups: str, resources: list[str], verbs: list[str], names: list[str] | None = None) -> Json:
+def make_rule(groups: str, resources: list[str], verbs: list[str], names: list[str] | None = None) -> Json:
     return {
         "apiGroups": [groups],
         "resources": resources,
@@ -35,7 +35,7 @@ def rule(groups: str, resources: list[str], verbs: list[str], names: list[str] |
     }
 
 
-async def grant(dev: RealCluster, name: str, rules: list[Json], subject: Json) -> None:
+async def grant_rules(dev: RealCluster, name: str, rules: list[Json], subject: Json) -> None:
     """A ClusterRole of these rules for one subject."""
     meta = {"name": name}
     await dev.api.create({"apiVersion": f"{RBAC}/v1", "kind": "ClusterRole", "metadata": meta, "rules": rules})
@@ -44,7 +44,7 @@ async def grant(dev: RealCluster, name: str, rules: list[Json], subject: Json) -
     await dev.api.create({**binding, "roleRef": role, "subjects": [subject]})
 
 
-def account(name: str, namespace: str) -> Json:
+def make_account_subject(name: str, namespace: str) -> Json:
     return {"kind": "ServiceAccount", "name": name, "namespace": namespace}
 
 
@@ -52,7 +52,12 @@ async def test_all_five_groups_of_a_person_reach_the_server(
     dev: RealCluster, web_namespace: str, tmp_path: Path, ledger: InspectableLedger
 ) -> None:
     names = [f"steersman:{guild}" for guild in GUILDS]
-    await grant(dev, web_namespace, [rule("", ["groups"], ["impersonate"], names)], account("steersman", "steersman"))
+    await grant_rules(
+        dev,
+        web_namespace,
+        [make_rule("", ["groups"], ["impersonate"], names)],
+        make_account_subject("steersman", "steersman"),
+    )
     rules = make_policy_with_grants(*(Grant(("alice",), guild) for guild in GUILDS))
     rules = replace(rules, roles=(*rules.roles, *(Role(guild) for guild in GUILDS)))
 
@@ -62,7 +67,7 @@ async def test_all_five_groups_of_a_person_reach_the_server(
     async with run_real_bot((dev,), tmp_path, policy=rules, ledger=ledger) as bot:
         await eventually(done)  # the server's authorizer hears of the new right a moment later
 
-    known = await written(ledger)
+    known = await read_audit_ids(ledger)
     line = next(line for line in dev.audit() if line["auditID"] in known)
     assert line["user"]["username"] == BOT
     assert line["impersonatedUser"]["username"] == "alice"
@@ -70,7 +75,7 @@ async def test_all_five_groups_of_a_person_reach_the_server(
     assert set(line["impersonatedUser"]["groups"]) - {"system:authenticated"} == groups
 
 
-async def written(ledger: InspectableLedger) -> set[str]:
+async def read_audit_ids(ledger: InspectableLedger) -> set[str]:
     """The Audit-IDs under which the ledger says that something was written."""
     return {audit for record in await ledger.list_records() for audit in record.audit_ids}
 
@@ -99,8 +104,8 @@ async def test_the_bots_token_can_do_nothing_by_itself(dev: RealCluster, web_nam
         masters = {"Impersonate-User": "alice", "Impersonate-Group": "system:masters"}
         with pytest.raises(ApiRefusal, match="cannot impersonate"):
             await itself.ask("GET", "/api/v1/namespaces", headers=masters)
-    listed = (await dev.kubectl(BOT).run(f"auth can-i --list -n {web_namespace}")).out
-    rights = {line.split()[0] for line in listed.splitlines()[1:] if not line.split()[0].startswith(("[", "self"))}
+    rights_text = (await dev.kubectl(BOT).run(f"auth can-i --list -n {web_namespace}")).out
+    rights = {line.split()[0] for line in rights_text.splitlines()[1:] if not line.split()[0].startswith(("[", "self"))}
     assert rights <= {"users", "groups"}
 
 
@@ -112,15 +117,15 @@ async def courier(dev: RealCluster, web_namespace: str) -> tuple[Kubectl, Path]:
     people = ["alice", "steersman:viewer", "steersman:deployer"]
     to_read = [f"impersonate-on:user-info:{verb}" for verb in ("get", "list", "watch")]
     rules = [
-        rule("authentication.k8s.io", ["users", "groups"], ["impersonate:user-info"], people),
-        rule("apps", ["deployments", "replicasets", "statefulsets", "daemonsets"], to_read),
-        rule("", ["pods", "events"], to_read),
-        rule("autoscaling", ["horizontalpodautoscalers"], to_read),
-        rule("apps", ["deployments/scale"], [*to_read, "impersonate-on:user-info:patch"]),
+        make_rule("authentication.k8s.io", ["users", "groups"], ["impersonate:user-info"], people),
+        make_rule("apps", ["deployments", "replicasets", "statefulsets", "daemonsets"], to_read),
+        make_rule("", ["pods", "events"], to_read),
+        make_rule("autoscaling", ["horizontalpodautoscalers"], to_read),
+        make_rule("apps", ["deployments/scale"], [*to_read, "impersonate-on:user-info:patch"]),
         # Discovery is asked for as the person as well, and it is no resource.
         {"nonResourceURLs": ["/api", "/api/*", "/apis", "/apis/*"], "verbs": ["impersonate-on:user-info:get"]},
     ]
-    await grant(dev, f"courier-{web_namespace}", rules, account("courier", web_namespace))
+    await grant_rules(dev, f"courier-{web_namespace}", rules, make_account_subject("courier", web_namespace))
     asked = {"apiVersion": "authentication.k8s.io/v1", "kind": "TokenRequest", "spec": {"expirationSeconds": 3600}}
     made = await dev.api.ask("POST", f"/api/v1/namespaces/{web_namespace}/serviceaccounts/courier/token", asked)
     path = dev.folder / "courier.kubeconfig"
@@ -137,19 +142,19 @@ async def test_constrained_impersonation_allows_only_the_named_rights(
     kubectl, path = courier
     as_alice = "--as alice --as-group steersman:viewer --as-group steersman:deployer"
 
-    async def heard() -> bool:
+    async def is_authorized() -> bool:
         return (await kubectl.run(f"get deploy web {as_alice}", code=None)).code == 0
 
-    await eventually(heard)
+    await eventually(is_authorized)
     by_hand = await kubectl.run(f"set image deploy/web web=web:v2 {as_alice}", code=None)
-    alone = await kubectl.run("get deploy", code=None)
+    unimpersonated = await kubectl.run("get deploy", code=None)
     stranger = await kubectl.run("get deploy --as bob", code=None)
     async with run_real_bot((dev,), tmp_path, kubeconfig=path) as bot:
         scaled = await bot.says(f"scale web 4 -n {web_namespace}")
         refused = await bot.says(f"deploy web v2 -n {web_namespace}")
 
     assert "cannot impersonate-on:user-info:patch" in by_hand.err
-    assert "forbidden" in alone.err
+    assert "forbidden" in unimpersonated.err
     assert "forbidden" in stranger.err
     assert "4 replicas" in scaled.reply.headline
     assert "impersonate-on:user-info:patch" in refused.text
@@ -167,14 +172,14 @@ async def test_the_servers_audit_log_and_ours_agree_write_by_write_both_ways(
         await bot.says(f"scale web 0 -n {web_namespace}")
         await bot.clicks(label)
 
-    theirs = [line for line in writes(dev.audit(), web_namespace) if line["userAgent"].startswith("steersman/")]
-    ours = {audit: record for record in await ledger.list_records() for audit in record.audit_ids}
+    theirs = [line for line in list_writes(dev.audit(), web_namespace) if line["userAgent"].startswith("steersman/")]
+    records_by_audit_id = {audit: record for record in await ledger.list_records() for audit in record.audit_ids}
 
     # A write that met a conflict is sent again, under the same id.
-    assert {line["auditID"] for line in theirs} == set(ours)
-    assert len(ours) == 8
+    assert {line["auditID"] for line in theirs} == set(records_by_audit_id)
+    assert len(records_by_audit_id) == 8
     for write in theirs:
-        record = ours[write["auditID"]]
+        record = records_by_audit_id[write["auditID"]]
         action = await ledger.get_action(record.action)
         assert write["user"]["username"] == BOT
         assert write["impersonatedUser"]["username"] == record.actor.id
@@ -182,8 +187,8 @@ async def test_the_servers_audit_log_and_ours_agree_write_by_write_both_ways(
         assert {target.subresource for target in action.targets} == {write["objectRef"].get("subresource", "")}
         assert action.place.namespace == web_namespace
     carried_out = {line["auditID"] for line in theirs if line["responseStatus"]["code"] < 300}
-    assert carried_out == set(ours)
-    others = [line for line in writes(dev.audit(), web_namespace) if line not in theirs]
+    assert carried_out == set(records_by_audit_id)
+    others = [line for line in list_writes(dev.audit(), web_namespace) if line not in theirs]
     assert [line for line in others if line.get("impersonatedUser")] == []
     denied = [record for record in await ledger.list_records() if record.kind == "DENIED"]
     assert {record.actor.id for record in denied} == {"eve", "carol"}
@@ -196,19 +201,19 @@ async def test_kubernetes_system_identities_cannot_be_impersonated(
 ) -> None:
     """With the rights that `steersman rbac` prints, in both of their forms."""
     path = await create_account(
-        dev, web_namespace, policy_of(web_namespace), REGISTRY, constrained=bot_of == "constrained"
+        dev, web_namespace, make_policy(web_namespace), REGISTRY, constrained=bot_of == "constrained"
     )
     kubectl = Kubectl(path, dev.folder)
 
-    async def heard() -> bool:
+    async def is_authorized() -> bool:
         return (
             await kubectl.run(
                 f"get pods -n {web_namespace} --as zoe-{web_namespace} {ZOES.format(web_namespace)}", code=None
             )
         ).code == 0
 
-    await eventually(heard)
-    token = next(one["user"]["token"] for one in yaml.safe_load(path.read_text())["users"])
+    await eventually(is_authorized)
+    token = next(user_entry["user"]["token"] for user_entry in yaml.safe_load(path.read_text())["users"])
     async with login(dev.at.url, dev.at.ca_pem, token) as itself:
         for name in SYSTEM_USERS:
             with pytest.raises(ApiRefusal, match="403"):
@@ -280,7 +285,7 @@ SYSTEM_GROUPS = (
 )
 
 
-def policy_of(space: str) -> Policy:
+def make_policy(space: str) -> Policy:
     looks = f"looks-{space}"
     people = (Person("zoe", "zoe", f"zoe-{space}"),)
     return Policy(
@@ -288,7 +293,7 @@ def policy_of(space: str) -> Policy:
     )
 
 
-def writes(lines: list[Json], namespace: str) -> list[Json]:
+def list_writes(lines: list[Json], namespace: str) -> list[Json]:
     """What was written in a namespace, dry runs left out."""
     return [
         line

@@ -15,14 +15,14 @@ RESTRICTED = {"pod-security.kubernetes.io/enforce": "restricted", "pod-security.
 async def check_is_taken(dev: RealCluster, objects: list[dict[str, Any]]) -> None:
     """Let the server check every object, and the pod that the Deployment would make."""
     space = await dev.namespace(**RESTRICTED)
-    for one in objects:
-        one["metadata"]["namespace"] = space
-    spec = next(one for one in objects if one["kind"] == "Deployment")["spec"]["template"]["spec"]
+    for manifest in objects:
+        manifest["metadata"]["namespace"] = space
+    spec = next(manifest for manifest in objects if manifest["kind"] == "Deployment")["spec"]["template"]["spec"]
     pod = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "pod", "namespace": space}, "spec": spec}
 
-    for one in objects:
-        if one["kind"] == "ServiceAccount":  # a pod needs it; the rest is only checked
-            await dev.api.create(one)
+    for manifest in objects:
+        if manifest["kind"] == "ServiceAccount":  # a pod needs it; the rest is only checked
+            await dev.api.create(manifest)
     checked = yaml.safe_dump_all([*objects, pod])
     kubectl_output = await dev.kubectl().run(
         "apply --server-side --dry-run=server --validate=strict --filename -", text=checked

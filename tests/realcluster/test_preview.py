@@ -24,11 +24,11 @@ pytestmark = pytest.mark.real
 WEB = "deployments.apps"
 
 
-async def the_web(dev: RealCluster, space: str) -> Json:
+async def get_web_deployment(dev: RealCluster, space: str) -> Json:
     return await dev.api.get(WEB, space, "web")
 
 
-async def refusal(dev: RealCluster, step: ClusterWrite) -> SteersmanError:
+async def catch_dry_run_error(dev: RealCluster, step: ClusterWrite) -> SteersmanError:
     """What the dry run of a write says."""
     async with connect_to(dev) as doors:
         executor = Executor(doors, MemoryLockStore(), MemorySubscriptions(), MemoryAlerts(), SystemClock())
@@ -38,13 +38,13 @@ async def refusal(dev: RealCluster, step: ClusterWrite) -> SteersmanError:
 
 
 async def test_a_preview_changes_nothing(dev: RealCluster, web_namespace: str, bot: Bot) -> None:
-    before = await the_web(dev, web_namespace)
+    before = await get_web_deployment(dev, web_namespace)
 
     answer = await bot.says(f"scale web 0 -n {web_namespace}")
 
     assert "- replicas: 3" in answer.text
     assert "[Confirm]" in answer.text
-    after = await the_web(dev, web_namespace)
+    after = await get_web_deployment(dev, web_namespace)
     assert after["metadata"]["resourceVersion"] == before["metadata"]["resourceVersion"]
 
 
@@ -58,69 +58,69 @@ async def test_field_changed_in_between_is_refused_and_replanned(
     again = await bot.says(f"scale web 0 -n {web_namespace}")
 
     assert "no longer the one that was shown" in stale.reply.headline
-    assert (await the_web(dev, web_namespace))["spec"]["replicas"] == 5
+    assert (await get_web_deployment(dev, web_namespace))["spec"]["replicas"] == 5
     assert "- replicas: 5" in again.text
 
 
 @pytest.fixture
-async def careful(dev: RealCluster, tmp_path: Path) -> AsyncIterator[Bot]:
+async def confirming_bot(dev: RealCluster, tmp_path: Path) -> AsyncIterator[Bot]:
     async with run_real_bot((dev,), tmp_path, policy=with_confirmation(build_demo_policy())) as chat:
         yield chat
 
 
 async def test_a_status_that_changed_in_between_is_no_obstacle(
-    dev: RealCluster, web_namespace: str, careful: Bot
+    dev: RealCluster, web_namespace: str, confirming_bot: Bot
 ) -> None:
-    await careful.says(f"deploy web v2 -n {web_namespace}")
-    before = await the_web(dev, web_namespace)
+    await confirming_bot.says(f"deploy web v2 -n {web_namespace}")
+    before = await get_web_deployment(dev, web_namespace)
     pod = (await dev.api.list("pods", web_namespace))[0]["metadata"]["name"]
     await dev.api.delete("pods", web_namespace, pod)
 
     async def has_moved() -> bool:
-        now = await the_web(dev, web_namespace)
+        now = await get_web_deployment(dev, web_namespace)
         return bool(now["metadata"]["resourceVersion"] != before["metadata"]["resourceVersion"])
 
     await eventually(has_moved)
-    done = await careful.clicks("Confirm")
+    done = await confirming_bot.clicks("Confirm")
 
     assert "v2 rolled out" in done.reply.headline
 
 
 async def test_an_autoscaler_in_between_is_no_obstacle_to_a_deploy(
-    dev: RealCluster, web_namespace: str, careful: Bot
+    dev: RealCluster, web_namespace: str, confirming_bot: Bot
 ) -> None:
-    await careful.says(f"deploy web v2 -n {web_namespace}")
+    await confirming_bot.says(f"deploy web v2 -n {web_namespace}")
     await dev.api.patch(f"{WEB}", web_namespace, "web/scale", {"spec": {"replicas": 4}}, "application/merge-patch+json")
 
-    done = await careful.clicks("Confirm")
+    done = await confirming_bot.clicks("Confirm")
 
     assert "v2 rolled out" in done.reply.headline
-    assert (await the_web(dev, web_namespace))["spec"]["replicas"] == 4
+    assert (await get_web_deployment(dev, web_namespace))["spec"]["replicas"] == 4
 
 
 async def test_a_misspelt_field_is_reported_and_not_dropped(dev: RealCluster, web_namespace: str) -> None:
     target = ObjectRef(DEV, "apps/v1", "Deployment", "deployments", web_namespace, "web")
-    uid = str((await the_web(dev, web_namespace))["metadata"]["uid"])
+    uid = str((await get_web_deployment(dev, web_namespace))["metadata"]["uid"])
     step = ClusterWrite(target, Verb.PATCH, {"spec": {"replcias": 5}}, PatchType.STRATEGIC, expect_unchanged(uid, {}))
 
-    said = await refusal(dev, step)
+    dry_run_error = await catch_dry_run_error(dev, step)
 
-    assert isinstance(said, Invalid)
-    assert 'unknown field "spec.replcias"' in said.message
+    assert isinstance(dry_run_error, Invalid)
+    assert 'unknown field "spec.replcias"' in dry_run_error.message
 
 
 async def test_admission_policy_shows_in_the_preview(dev: RealCluster, web_namespace: str, bot: Bot) -> None:
-    await refusing(dev, web_namespace, "no release on a Friday")
-    before = await the_web(dev, web_namespace)
+    await refuse_other_images(dev, web_namespace, "no release on a Friday")
+    before = await get_web_deployment(dev, web_namespace)
 
     answer = await bot.says(f"deploy web v2 -n {web_namespace}")
 
     assert "no release on a Friday" in answer.text
     assert len(answer.versions) == 1, "nothing was begun"
-    assert (await the_web(dev, web_namespace))["metadata"]["generation"] == before["metadata"]["generation"]
+    assert (await get_web_deployment(dev, web_namespace))["metadata"]["generation"] == before["metadata"]["generation"]
 
 
-async def refusing(dev: RealCluster, space: str, why: str) -> None:
+async def refuse_other_images(dev: RealCluster, space: str, why: str) -> None:
     """Let the cluster refuse every image but v1 in a namespace, with these words, and wait until it does."""
     meta = {"name": space}
     image = "object.spec.template.spec.containers.all(one, one.image.endsWith(':v1'))"
@@ -162,18 +162,18 @@ async def test_quota_shows_in_the_preview(dev: RealCluster, web_namespace: str) 
     quota: Json = {"apiVersion": "v1", "kind": "ResourceQuota", "metadata": {"name": "few", "namespace": web_namespace}}
     await dev.api.create({**quota, "spec": {"hard": {"count/configmaps": "1"}}})
 
-    async def counted() -> bool:
-        found = await dev.api.get("resourcequotas", web_namespace, "few")
-        return bool(found.get("status", {}).get("used"))
+    async def is_counted() -> bool:
+        resource_quota = await dev.api.get("resourcequotas", web_namespace, "few")
+        return bool(resource_quota.get("status", {}).get("used"))
 
-    await eventually(counted)
+    await eventually(is_counted)
     target = ObjectRef(DEV, "v1", "ConfigMap", "configmaps", web_namespace, "more")
     body: Json = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "more", "namespace": web_namespace}}
 
-    said = await refusal(dev, ClusterWrite(target, Verb.CREATE, body, None, Absent()))
+    dry_run_error = await catch_dry_run_error(dev, ClusterWrite(target, Verb.CREATE, body, None, Absent()))
 
-    assert isinstance(said, Forbidden | Invalid)
-    assert "exceeded quota: few" in f"{said.message} {said.hint}"
+    assert isinstance(dry_run_error, Forbidden | Invalid)
+    assert "exceeded quota: few" in f"{dry_run_error.message} {dry_run_error.hint}"
 
 
 async def test_pod_security_label_shows_in_the_preview(dev: RealCluster, bot: Bot) -> None:
@@ -207,7 +207,7 @@ async def test_a_paused_deployment_says_so_and_rolls_nothing_out(
     refused = await bot.says(f"restart web -n {web_namespace}")
 
     assert "is paused" in answer.text
-    assert await images(dev, web_namespace) == ["web:v1"] * 3
+    assert await list_images(dev, web_namespace) == ["web:v1"] * 3
     assert "can't restart paused deployment (run rollout resume first)" in refused.text
 
 
@@ -226,5 +226,5 @@ async def test_a_finalizer_that_holds_a_pod_is_waited_for_and_named(
     await dev.api.patch("pods", web_namespace, held, {"metadata": {"finalizers": None}})
 
 
-async def images(dev: RealCluster, space: str) -> Sequence[str]:
+async def list_images(dev: RealCluster, space: str) -> Sequence[str]:
     return sorted(pod["spec"]["containers"][0]["image"] for pod in await dev.api.list("pods", space))

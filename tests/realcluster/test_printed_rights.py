@@ -24,7 +24,7 @@ pytestmark = pytest.mark.real
 REGISTRY = CommandRegistry.of(commands)
 
 
-def policy_of(space: str, mode: Mode) -> Policy:
+def make_policy(space: str, mode: Mode) -> Policy:
     """Zoe ships in one namespace and looks everywhere. The roles are this test's own: others use the cluster too."""
     ships, looks = f"ships-{space}", f"looks-{space}"
     return Policy(
@@ -42,23 +42,23 @@ def policy_of(space: str, mode: Mode) -> Policy:
 async def test_printed_rights_are_sufficient_and_minimal(
     dev: RealCluster, web_namespace: str, tmp_path: Path, mode: Mode, constrained: bool
 ) -> None:
-    policy = policy_of(web_namespace, mode)
+    policy = make_policy(web_namespace, mode)
     path = await create_account(dev, web_namespace, policy, REGISTRY, constrained=constrained)
 
     async with run_real_bot((dev,), tmp_path, policy=policy, kubeconfig=path) as bot:
 
-        async def heard() -> bool:
+        async def is_authorized() -> bool:
             """The server's authorizer learns of new rights a moment later."""
             return "Yes, you may" in (await bot.says(f"can deploy -n {web_namespace}", by="zoe")).text
 
-        await eventually(heard)
+        await eventually(is_authorized)
         here = await bot.says(f"can -n {web_namespace}", by="zoe")
         shipped = await bot.says(f"deploy web v2 -n {web_namespace}", by="zoe")
         kinds = await bot.says(f"get configmaps -n {web_namespace}", by="yan")
         denied = await bot.says(f"deploy web v1 -n {web_namespace}", by="yan")
-    async with run_real_bot((dev,), tmp_path, policy=wider(policy), kubeconfig=path) as bot:
+    async with run_real_bot((dev,), tmp_path, policy=widen_policy(policy), kubeconfig=path) as bot:
         forbidden = await bot.says(f"can deploy -n {web_namespace}", by="yan")
-    secrets = await as_zoe(Kubectl(path, dev.folder), policy, f"get secrets -n {web_namespace}")
+    secrets = await run_as_zoe(Kubectl(path, dev.folder), policy, f"get secrets -n {web_namespace}")
     stranger = await Kubectl(path, dev.folder).run("get pods --as stranger", code=None)
 
     (table,) = [part for part in here.reply.parts if isinstance(part, Table)]
@@ -73,13 +73,13 @@ async def test_printed_rights_are_sufficient_and_minimal(
     assert "forbidden" in stranger.err
 
 
-def wider(policy: Policy) -> Policy:
+def widen_policy(policy: Policy) -> Policy:
     """The same people and rights, but the policy lets everybody deploy: only the cluster is left to refuse."""
     looks, ships = policy.roles
     return replace(policy, roles=(replace(looks, commands=("deploy",)), ships))
 
 
-async def as_zoe(kubectl: Kubectl, policy: Policy, line: str) -> str:
+async def run_as_zoe(kubectl: Kubectl, policy: Policy, line: str) -> str:
     """What kubectl says to the bot's own login, speaking for zoe with all her groups."""
     groups = " ".join(f"--as-group steersman:{role.name}" for role in policy.roles)
     user = policy.people[0].user if policy.mode is Mode.PERSON else f"steersman:{policy.roles[-1].name}"
@@ -91,20 +91,20 @@ async def as_zoe(kubectl: Kubectl, policy: Policy, line: str) -> str:
 async def test_a_bot_with_the_printed_rights_starts_and_one_with_more_does_not(
     dev: RealCluster, web_namespace: str, mode: Mode, constrained: bool
 ) -> None:
-    path = await create_account(dev, web_namespace, policy_of(web_namespace, mode), REGISTRY, constrained=constrained)
-    spaces = list_named_namespaces(policy_of(web_namespace, mode))
+    path = await create_account(dev, web_namespace, make_policy(web_namespace, mode), REGISTRY, constrained=constrained)
+    spaces = list_named_namespaces(make_policy(web_namespace, mode))
     clusters = await connect({DEV: Kubeconfig(str(path), DEV)}, ConnectionOptions(SystemClock(), lambda: 0.0))
     try:
-        assert await refuse_overprivileged(clusters, spaces, allowed=False, on_finding=quiet) == ()
+        assert await refuse_overprivileged(clusters, spaces, allowed=False, on_finding=fail_on_finding) == ()
 
-        for kind, rule, said in TOO_MUCH:
+        for kind, rule, expected_text in TOO_MUCH:
             await dev.kubectl().run(f"create {kind} more -n {web_namespace} {rule}")
             await dev.kubectl().run(
                 f"create {kind}binding more -n {web_namespace} --{kind}=more --serviceaccount={web_namespace}:bot"
             )
-            told = await eventually_refused(clusters, spaces)
+            refusal_text = await wait_for_refusal(clusters, spaces)
             await dev.kubectl().run(f"delete {kind}binding/more {kind}/more -n {web_namespace}")
-            assert said.format(web_namespace) in told
+            assert expected_text.format(web_namespace) in refusal_text
             await eventually(lambda: is_in_order(clusters, spaces))
     finally:
         await clusters.close()
@@ -117,27 +117,27 @@ TOO_MUCH = (
 )
 
 
-def quiet(cluster: str, error: SteersmanError) -> None:
+def fail_on_finding(cluster: str, error: SteersmanError) -> None:
     raise AssertionError(f"{cluster}: {error.message}")
 
 
-async def eventually_refused(clusters: KubeClusters, spaces: frozenset[str]) -> str:
+async def wait_for_refusal(clusters: KubeClusters, spaces: frozenset[str]) -> str:
     """The words of the refusal; the server's authorizer learns of new rights a moment later."""
-    told: list[str] = []
+    messages: list[str] = []
 
     async def refused() -> bool:
         try:
-            await refuse_overprivileged(clusters, spaces, allowed=False, on_finding=quiet)
+            await refuse_overprivileged(clusters, spaces, allowed=False, on_finding=fail_on_finding)
         except Forbidden as error:
-            told.append(error.message)
-        return bool(told)
+            messages.append(error.message)
+        return bool(messages)
 
     await eventually(refused)
-    return told[-1]
+    return messages[-1]
 
 
 async def is_in_order(clusters: KubeClusters, spaces: frozenset[str]) -> bool:
     try:
-        return await refuse_overprivileged(clusters, spaces, allowed=False, on_finding=quiet) == ()
+        return await refuse_overprivileged(clusters, spaces, allowed=False, on_finding=fail_on_finding) == ()
     except Forbidden:
         return False

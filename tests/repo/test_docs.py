@@ -10,7 +10,7 @@ ARCHITECTURE = (ROOT / "docs/architecture.md").read_text()
 PROMISES = re.findall(r"^\| (\d+) \| (.+) \| (.+) \|$", PAGE, re.MULTILINE)
 
 
-def known_tests() -> set[str]:
+def list_test_names() -> set[str]:
     trees = (ast.parse(path.read_text()) for path in (ROOT / "tests").rglob("test_*.py"))
     functions = (node for tree in trees for node in tree.body)
     return {node.name for node in functions if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef)}
@@ -20,7 +20,7 @@ def test_every_test_that_is_named_exists() -> None:
     named = set(re.findall(r"`(test_\w+)`", PAGE))
 
     assert len(named) > 60
-    assert named - known_tests() == set()
+    assert named - list_test_names() == set()
 
 
 def test_every_invariant_of_the_architecture_names_a_test_that_exists() -> None:
@@ -28,7 +28,7 @@ def test_every_invariant_of_the_architecture_names_a_test_that_exists() -> None:
     named = set(re.findall(r"`(test_\w+)`", ARCHITECTURE))
 
     assert len(invariants) == 12
-    assert named - known_tests() == set()
+    assert named - list_test_names() == set()
 
 
 def test_every_path_of_the_architecture_exists() -> None:
@@ -54,8 +54,8 @@ def test_every_promise_is_numbered_and_proved() -> None:
 
 
 def test_promises_citing_a_real_server_have_a_real_cluster_test() -> None:
-    told = {name for _, _, proof in PROMISES for name in re.findall(r"`(test_\w+)` \(\*real\*", proof)}
+    real_cluster_tests = {name for _, _, proof in PROMISES for name in re.findall(r"`(test_\w+)` \(\*real\*", proof)}
     texts = [path.read_text() for path in (ROOT / "tests").rglob("test_*.py")]
     on_real = [text for text in texts if "pytest.mark.real" in text]
 
-    assert {name for name in told if not any(f"def {name}(" in text for text in on_real)} == set()
+    assert {name for name in real_cluster_tests if not any(f"def {name}(" in text for text in on_real)} == set()

@@ -108,17 +108,17 @@ def report(tmp_path_factory: pytest.TempPathFactory) -> dict[str, str]:
     for _, file, line in BREACHES:
         with (scratch / file).open("a") as source:
             source.write(f"\n{line}\n")
-    code, said = lint_imports(scratch)
-    assert code == 1, said
-    _, *sections = re.split(r"^(.+)\n-+\n", said, flags=re.MULTILINE)
+    code, output = lint_imports(scratch)
+    assert code == 1, output
+    _, *sections = re.split(r"^(.+)\n-+\n", output, flags=re.MULTILINE)
     return dict(zip(sections[::2], sections[1::2], strict=True))
 
 
 def test_source_tree_keeps_every_import_contract() -> None:
-    code, said = lint_imports(ROOT)
+    code, output = lint_imports(ROOT)
 
-    assert code == 0, said
-    assert f"Contracts: {len(CONTRACTS)} kept, 0 broken" in said
+    assert code == 0, output
+    assert f"Contracts: {len(CONTRACTS)} kept, 0 broken" in output
 
 
 @pytest.mark.parametrize(("contract", "file", "line"), BREACHES)
@@ -136,7 +136,7 @@ def test_every_contract_is_proved_by_a_breach() -> None:
     assert {contract for contract, _, _ in BREACHES} == set(CONTRACTS)
 
 
-def declared() -> set[str]:
+def list_declared_modules() -> set[str]:
     """Return the modules of the runtime dependencies.
 
     pydantic_core is how pydantic wants custom types to be written. tzdata is data that zoneinfo reads, not a module.
@@ -149,7 +149,7 @@ def declared() -> set[str]:
     } | {"pydantic_core"}
 
 
-def imported() -> set[str]:
+def list_imported_modules() -> set[str]:
     """The top-level modules that bot and commands import, the standard library's and their own left out."""
     nodes = [
         node
@@ -163,10 +163,10 @@ def imported() -> set[str]:
 
 
 def test_imports_match_the_declared_dependencies() -> None:
-    assert imported() == declared()
+    assert list_imported_modules() == list_declared_modules()
 
 
 def test_every_library_is_confined_to_its_modules() -> None:
     behind_doors = {module for contract in CONTRACTS.values() for module in contract.get("protected_modules", ())}
 
-    assert declared() <= behind_doors
+    assert list_declared_modules() <= behind_doors

@@ -13,31 +13,31 @@ PROJECT = tomllib.loads((ROOT / "pyproject.toml").read_text())
 LOCKS = ["requirements.lock", "requirements-dev.lock", "requirements-build.lock"]
 
 
-def locked(lock: str) -> dict[str, tuple[str, int]]:
+def parse_lock_file(lock: str) -> dict[str, tuple[str, int]]:
     """Each package's version and how many hashes stand under it; any line of another form fails."""
-    found: dict[str, tuple[str, int]] = {}
+    packages: dict[str, tuple[str, int]] = {}
     name = ""
     for line in (ROOT / lock).read_text().splitlines():
-        if pin := re.fullmatch(r"([a-z0-9.-]+)==([^ ]+)( ; [^\\]+)? \\", line):
-            name = canonicalize_name(pin[1])
-            found[name] = (pin[2], 0)
+        if requirement_match := re.fullmatch(r"([a-z0-9.-]+)==([^ ]+)( ; [^\\]+)? \\", line):
+            name = canonicalize_name(requirement_match[1])
+            packages[name] = (requirement_match[2], 0)
         elif re.fullmatch(r"    --hash=sha256:[0-9a-f]{64}( \\)?", line):
-            found[name] = (found[name][0], found[name][1] + 1)
+            packages[name] = (packages[name][0], packages[name][1] + 1)
         else:
             pytest.fail(f"{lock} holds more than pins and hashes: {line}")
-    return found
+    return packages
 
 
-def wanted(lines: list[str]) -> list[Requirement]:
+def parse_requirements(lines: list[str]) -> list[Requirement]:
     return [Requirement(line) for line in lines]
 
 
 @pytest.mark.parametrize("lock", LOCKS)
 def test_every_pin_has_a_hash(lock: str) -> None:
-    pins = locked(lock)
+    locked_versions = parse_lock_file(lock)
 
-    assert pins
-    assert not [name for name, (_, hashes) in pins.items() if hashes == 0]
+    assert locked_versions
+    assert not [name for name, (_, hashes) in locked_versions.items() if hashes == 0]
 
 
 @pytest.mark.parametrize("lock", LOCKS)
@@ -60,15 +60,15 @@ def test_a_lock_names_no_host_and_no_index(lock: str) -> None:
     ],
 )
 def test_project_requirements_are_locked_at_matching_versions(lock: str, lines: list[str]) -> None:
-    pins = locked(lock)
+    locked_versions = parse_lock_file(lock)
 
-    for requirement in wanted(lines):
-        version, _ = pins[canonicalize_name(requirement.name)]
+    for requirement in parse_requirements(lines):
+        version, _ = locked_versions[canonicalize_name(requirement.name)]
         assert requirement.specifier.contains(version), f"make lock: {requirement} is locked as {version}"
 
 
 def test_the_locks_agree_with_one_another() -> None:
-    development = locked("requirements-dev.lock")
+    development = parse_lock_file("requirements-dev.lock")
 
-    assert locked("requirements.lock").items() <= development.items()
-    assert locked("requirements-build.lock").items() <= development.items()
+    assert parse_lock_file("requirements.lock").items() <= development.items()
+    assert parse_lock_file("requirements-build.lock").items() <= development.items()

@@ -4,11 +4,11 @@ from scripts.user_sentences import find_sentences, list_all_sentences
 
 
 def test_the_list_holds_replies_help_and_messages_of_the_command_line() -> None:
-    found = "\n".join(list_all_sentences())
+    sentences = "\n".join(list_all_sentences())
 
-    assert "  Change the number of replicas.\n" in found
-    assert "  {name} already has {counted(now, 'replica')}\n" in found
-    assert len(found.splitlines()) > 1000
+    assert "  Change the number of replicas.\n" in sentences
+    assert "  {name} already has {counted(now, 'replica')}\n" in sentences
+    assert len(sentences.splitlines()) > 1000
 
 
 def test_a_comment_for_programmers_and_a_pattern_are_left_out() -> None:

@@ -21,7 +21,7 @@ chmod +x .venv/bin/*
 """
 
 
-def script(path: Path, text: str) -> None:
+def write_script(path: Path, text: str) -> None:
     path.parent.mkdir(exist_ok=True)
     path.write_text(text)
     path.chmod(0o755)
@@ -35,14 +35,14 @@ def clone(tmp_path: Path) -> Path:
         shutil.copy(ROOT / file, clone)
     # Only what make and its recipes need, so that an installed uv does not answer for the stand-in.
     for tool in ("sh", "make", "cat", "cksum", "tr", "rm", "mkdir", "chmod", "touch", "awk"):
-        found = shutil.which(tool)
-        assert found
+        tool_path = shutil.which(tool)
+        assert tool_path
         (clone / "bin").mkdir(exist_ok=True)
-        (clone / "bin" / tool).symlink_to(found)
+        (clone / "bin" / tool).symlink_to(tool_path)
     return clone
 
 
-def make(clone: Path, *arguments: str, stdin: str = "") -> subprocess.CompletedProcess[str]:
+def run_make(clone: Path, *arguments: str, stdin: str = "") -> subprocess.CompletedProcess[str]:
     return subprocess.run(
         ["make", "-s", *arguments],
         cwd=clone,
@@ -58,16 +58,16 @@ def make(clone: Path, *arguments: str, stdin: str = "") -> subprocess.CompletedP
 def test_help_lists_every_target() -> None:
     targets = set((re.search(r"^\.PHONY: (.+)$", (ROOT / "Makefile").read_text(), re.MULTILINE) or [""])[1].split())
 
-    shown = subprocess.run(["make", "-s", "help"], cwd=ROOT, capture_output=True, text=True, check=True).stdout
+    help_text = subprocess.run(["make", "-s", "help"], cwd=ROOT, capture_output=True, text=True, check=True).stdout
 
-    assert re.findall(r"^make ([\w-]+) +\S", shown, re.MULTILINE)
-    assert set(re.findall(r"^make ([\w-]+) +\S", shown, re.MULTILINE)) == targets
+    assert re.findall(r"^make ([\w-]+) +\S", help_text, re.MULTILINE)
+    assert set(re.findall(r"^make ([\w-]+) +\S", help_text, re.MULTILINE)) == targets
 
 
 def test_setup_neither_reads_stdin_nor_writes_stdout(clone: Path) -> None:
-    script(clone / "bin" / "uv", UV)
+    write_script(clone / "bin" / "uv", UV)
 
-    ran = make(clone, "demo", stdin="/k8s status myapp\n")
+    ran = run_make(clone, "demo", stdin="/k8s status myapp\n")
 
     assert ran.stdout == "ran: demo\n/k8s status myapp\n"
     assert "preparing .venv with uv" in ran.stderr
@@ -75,34 +75,34 @@ def test_setup_neither_reads_stdin_nor_writes_stdout(clone: Path) -> None:
 
 
 def test_second_run_installs_nothing(clone: Path) -> None:
-    script(clone / "bin" / "uv", UV)
-    make(clone, "demo")
+    write_script(clone / "bin" / "uv", UV)
+    run_make(clone, "demo")
     before = (clone / "calls").read_text()
 
-    ran = make(clone, "demo")
+    ran = run_make(clone, "demo")
 
     assert (clone / "calls").read_text() == before
     assert ran.stderr == ""
 
 
 def test_a_changed_lock_is_installed(clone: Path) -> None:
-    script(clone / "bin" / "uv", UV)
-    make(clone, "demo")
+    write_script(clone / "bin" / "uv", UV)
+    run_make(clone, "demo")
     before = (clone / "calls").read_text()
     with (clone / "requirements.lock").open("a") as lock:
         lock.write("# another\n")
 
-    make(clone, "demo")
+    run_make(clone, "demo")
 
     assert (clone / "calls").read_text() != before
 
 
 def test_a_set_up_that_fails_says_so_and_is_tried_again(clone: Path) -> None:
-    script(clone / "bin" / "uv", "#!/bin/sh\necho no network\nexit 1\n")
-    first = make(clone, "demo")
-    script(clone / "bin" / "uv", UV)
+    write_script(clone / "bin" / "uv", "#!/bin/sh\necho no network\nexit 1\n")
+    first = run_make(clone, "demo")
+    write_script(clone / "bin" / "uv", UV)
 
-    second = make(clone, "demo")
+    second = run_make(clone, "demo")
 
     assert first.returncode != 0
     assert "no network" in first.stderr
@@ -121,9 +121,9 @@ def test_a_set_up_that_fails_says_so_and_is_tried_again(clone: Path) -> None:
 )
 def test_unsuitable_python_is_named_in_one_sentence(clone: Path, python: str, sentence: str) -> None:
     if python:
-        script(clone / "bin" / "python3", f"#!/bin/sh\n{python}\n")
+        write_script(clone / "bin" / "python3", f"#!/bin/sh\n{python}\n")
 
-    ran = make(clone, "demo")
+    ran = run_make(clone, "demo")
 
     assert ran.returncode != 0
     assert sentence in ran.stderr

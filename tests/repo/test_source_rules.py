@@ -13,15 +13,15 @@ MODULES = sorted(path for package in ("bot", "commands") for path in (ROOT / pac
 PLACES_WITHOUT_A_MEANING = {"util", "utils", "helper", "helpers", "manager", "managers", "misc", "common", "service"}
 
 
-def name(path: Path) -> str:
+def format_path(path: Path) -> str:
     return str(path.relative_to(ROOT))
 
 
-@pytest.mark.parametrize("path", MODULES, ids=name)
+@pytest.mark.parametrize("path", MODULES, ids=format_path)
 def test_a_module_says_what_belongs_in_it(path: Path) -> None:
     sentence = (ast.get_docstring(ast.parse(path.read_text())) or "").partition("\n\n")[0]
 
-    assert sentence.endswith((".", ":")), f"{name(path)} needs a docstring whose first paragraph is a sentence"
+    assert sentence.endswith((".", ":")), f"{format_path(path)} needs a docstring whose first paragraph is a sentence"
 
 
 def test_no_module_has_a_catch_all_name() -> None:
@@ -35,7 +35,7 @@ def test_every_module_that_a_docstring_names_exists() -> None:
     existing = {path.name for folder in ("bot", "commands", "tests") for path in (ROOT / folder).rglob("*.py")}
 
     missing = {
-        f"{name(path)}: {named}"
+        f"{format_path(path)}: {named}"
         for path in MODULES
         for node in ast.walk(ast.parse(path.read_text()))
         if isinstance(node, documented)

@@ -19,11 +19,11 @@ def test_grouped(n):
 
 def test_a_group_runs_on_one_worker(tmp_path: Path) -> None:
     (tmp_path / "test_grouped.py").write_text(GROUPED)
-    told = subprocess.run(
+    result = subprocess.run(
         [sys.executable, "-m", "pytest", "-v", "-n", "2", "--dist", "loadgroup", "-p", "rigs.plugins.xdist_groups",
          "--disable-plugin-autoload", "-p", "xdist.plugin"],
         cwd=tmp_path, env=os.environ | {"PYTHONPATH": str(TESTS)}, capture_output=True, text=True, check=True,
     ).stdout  # fmt: skip
 
-    assert len(set(re.findall(r"\[(gw\d)\].*PASSED", told))) == 1, told
-    assert told.count("PASSED") == 8
+    assert len(set(re.findall(r"\[(gw\d)\].*PASSED", result))) == 1, result
+    assert result.count("PASSED") == 8

@@ -23,154 +23,164 @@ MINUTE = timedelta(minutes=1)
 
 
 @pytest.fixture
-async def seen(tmp_path: Path) -> AsyncIterator[WatchedCluster]:
+async def watched_cluster(tmp_path: Path) -> AsyncIterator[WatchedCluster]:
     async with run_small_world("cart", "myapp") as world, watch_world(world, tmp_path) as made:
         await made.subscribe()
         await made.observe()
         yield made
 
 
-async def deploy(seen: WatchedCluster, image: str, app: str = "myapp") -> None:
+async def deploy_image(watched_cluster: WatchedCluster, image: str, app: str = "myapp") -> None:
     """Set an image as kubectl does, and wait until its pods are in trouble or ready."""
-    store = seen.world.clusters["dev"].store
+    store = watched_cluster.world.clusters["dev"].store
     body = deep_copy(store.get("deployments.apps", "shop", app))
     body["spec"]["template"]["spec"]["containers"][0]["image"] = image
     admission.update(store, "deployments.apps", body)
 
-    def settled() -> bool:
+    def is_settled() -> bool:
         pods = [pod for pod in store.list("pods", "shop") if pod["spec"]["containers"][0]["image"] == image]
-        states = [one["state"] for pod in pods for one in pod["status"].get("containerStatuses") or ()]
+        states = [
+            container_status["state"]
+            for pod in pods
+            for container_status in pod["status"].get("containerStatuses") or ()
+        ]
         if "bad" in image or "crash" in image:
             return any(state.get("waiting", {}).get("reason", "").endswith("BackOff") for state in states)
         status = store.get("deployments.apps", "shop", app)["status"]
         return len(pods) == status.get("updatedReplicas") == status.get("readyReplicas") == status["replicas"] == 3
 
-    await eventually(settled)
+    await eventually(is_settled)
 
 
-async def crashing(seen: WatchedCluster) -> None:
-    store = seen.world.clusters["dev"].store
+async def wait_for_crash(watched_cluster: WatchedCluster) -> None:
+    store = watched_cluster.world.clusters["dev"].store
     await eventually(
         lambda: any(
-            one["restartCount"] >= 3 and "waiting" in one["state"]
+            container_status["restartCount"] >= 3 and "waiting" in container_status["state"]
             for pod in store.list("pods", "shop")
-            for one in pod["status"].get("containerStatuses") or ()
+            for container_status in pod["status"].get("containerStatuses") or ()
         )
     )
 
 
-async def look_until(seen: WatchedCluster, word: str, every: timedelta) -> None:
+async def observe_until(watched_cluster: WatchedCluster, word: str, every: timedelta) -> None:
     """Look up to five times: on a busy machine the watch of pods lags behind the cluster."""
     for _ in range(5):
-        await seen.observe(every)
-        if any(word in text for text in seen.texts()):
+        await watched_cluster.observe(every)
+        if any(word in text for text in watched_cluster.texts()):
             return
 
 
-async def test_a_broken_app_is_one_message_that_ends_well(seen: WatchedCluster) -> None:
-    await deploy(seen, "myapp:v-bad")
-    await seen.observe()
-    assert seen.texts() == []
+async def test_a_broken_app_is_one_message_that_ends_well(watched_cluster: WatchedCluster) -> None:
+    await deploy_image(watched_cluster, "myapp:v-bad")
+    await watched_cluster.observe()
+    assert watched_cluster.texts() == []
 
-    await seen.observe(3 * MINUTE)
-    (text,) = seen.texts()
+    await watched_cluster.observe(3 * MINUTE)
+    (text,) = watched_cluster.texts()
     assert text.startswith("[warn] dev/shop deploy/myapp: image cannot be pulled.")
     assert "[Undo]" in text
-    assert "the image changed from `myapp:v1` to `myapp:v-bad`" in seen.thread("~details")
+    assert "the image changed from `myapp:v1` to `myapp:v-bad`" in watched_cluster.thread("~details")
 
-    await deploy(seen, "myapp:v3")
-    await seen.observe()
-    await look_until(seen, "resolved", 6 * MINUTE)
-    (text,) = seen.texts()
+    await deploy_image(watched_cluster, "myapp:v3")
+    await watched_cluster.observe()
+    await observe_until(watched_cluster, "resolved", 6 * MINUTE)
+    (text,) = watched_cluster.texts()
     assert "deploy/myapp: resolved after" in text
 
 
-async def test_a_broken_app_that_a_person_scales_to_zero_ends_with_their_name(seen: WatchedCluster) -> None:
-    async with run_whole_bot(seen.world) as whole:
-        seen.observer = replace(seen.observer, ledger=whole.ledger)
-        await deploy(seen, "myapp:v-bad")
-        await seen.observe(3 * MINUTE)
+async def test_a_broken_app_that_a_person_scales_to_zero_ends_with_their_name(watched_cluster: WatchedCluster) -> None:
+    async with run_whole_bot(watched_cluster.world) as whole_bot:
+        watched_cluster.observer = replace(watched_cluster.observer, ledger=whole_bot.ledger)
+        await deploy_image(watched_cluster, "myapp:v-bad")
+        await watched_cluster.observe(3 * MINUTE)
 
-        await whole.bot.says("scale myapp 0", by="alice")
-        await whole.bot.clicks("Confirm", by="alice")
-        await seen.observe()
-        await seen.observe(6 * MINUTE)
+        await whole_bot.bot.says("scale myapp 0", by="alice")
+        await whole_bot.bot.clicks("Confirm", by="alice")
+        await watched_cluster.observe()
+        await watched_cluster.observe(6 * MINUTE)
 
-    (text,) = seen.texts()
+    (text,) = watched_cluster.texts()
     assert "deploy/myapp was scaled to 0 by @alice." in text
 
 
-async def test_a_cluster_that_does_not_answer_is_one_message_and_resolves_nothing(seen: WatchedCluster) -> None:
-    await deploy(seen, "myapp:v-bad")
-    await seen.observe(3 * MINUTE)
+async def test_a_cluster_that_does_not_answer_is_one_message_and_resolves_nothing(
+    watched_cluster: WatchedCluster,
+) -> None:
+    await deploy_image(watched_cluster, "myapp:v-bad")
+    await watched_cluster.observe(3 * MINUTE)
 
-    await seen.proxy.down()
+    await watched_cluster.proxy.down()
     for _ in range(4):
-        await seen.observe(5 * MINUTE)
-    broken, blind = seen.texts()
-    assert "image cannot be pulled" in broken
-    assert "cluster/dev: cluster cannot be read." in blind
+        await watched_cluster.observe(5 * MINUTE)
+    alert_text, outage_text = watched_cluster.texts()
+    assert "image cannot be pulled" in alert_text
+    assert "cluster/dev: cluster cannot be read." in outage_text
 
-    await seen.proxy.up()
-    await seen.observe()
-    await seen.observe(3 * MINUTE)
-    broken, blind = seen.texts()
-    assert "image cannot be pulled" in broken
-    assert "cluster/dev: resolved" in blind
+    await watched_cluster.proxy.up()
+    await watched_cluster.observe()
+    await watched_cluster.observe(3 * MINUTE)
+    alert_text, outage_text = watched_cluster.texts()
+    assert "image cannot be pulled" in alert_text
+    assert "cluster/dev: resolved" in outage_text
 
 
-async def test_another_process_goes_on_where_this_one_stopped(seen: WatchedCluster, tmp_path: Path) -> None:
-    await deploy(seen, "myapp:v-bad")
-    await seen.observe(3 * MINUTE)
-    before = len(seen.posted)
+async def test_another_process_goes_on_where_this_one_stopped(watched_cluster: WatchedCluster, tmp_path: Path) -> None:
+    await deploy_image(watched_cluster, "myapp:v-bad")
+    await watched_cluster.observe(3 * MINUTE)
+    before = len(watched_cluster.posted)
 
-    again = replace(seen.observer, _unreadable_since={}, _refused_routes=set())
+    again = replace(watched_cluster.observer, _unreadable_since={}, _refused_routes=set())
     await again.poll("dev")
 
-    assert await seen.store.outbox.claim_due(10) == ()
-    assert len(seen.posted) == before
+    assert await watched_cluster.store.outbox.claim_due(10) == ()
+    assert len(watched_cluster.posted) == before
 
 
-async def test_channel_is_paused_and_its_owner_notified_when_the_owner_loses_read_access(seen: WatchedCluster) -> None:
-    await deploy(seen, "myapp:v-bad")
-    policy = seen.people.policy
-    seen.people.set_policy(replace(policy, grants=()))
+async def test_channel_is_paused_and_its_owner_notified_when_the_owner_loses_read_access(
+    watched_cluster: WatchedCluster,
+) -> None:
+    await deploy_image(watched_cluster, "myapp:v-bad")
+    policy = watched_cluster.people.policy
+    watched_cluster.people.set_policy(replace(policy, grants=()))
 
-    await seen.observe(3 * MINUTE)
+    await watched_cluster.observe(3 * MINUTE)
 
-    (message,) = seen.posted
+    (message,) = watched_cluster.posted
     assert message.private
     assert message.actor == "alice"
     assert "I paused the alerts of a channel." in message.reply.headline
-    (route,) = await seen.store.alerts.list_settings()
+    (route,) = await watched_cluster.store.alerts.list_settings()
     assert "does not let @alice read all of dev/shop" in route.paused
 
 
-async def test_fault_is_noticed_at_once_and_reported_after_its_delay(seen: WatchedCluster) -> None:
+async def test_fault_is_noticed_at_once_and_reported_after_its_delay(watched_cluster: WatchedCluster) -> None:
     hasty = replace(
-        seen.observer, timing=AlertTiming().speed_up(100)
+        watched_cluster.observer, timing=AlertTiming().speed_up(100)
     )  # an image that cannot be pulled counts after 1.2 s
     async with run_in_background(hasty.run):
-        await deploy(seen, "myapp:v-bad")
+        await deploy_image(watched_cluster, "myapp:v-bad")
 
         async with asyncio.timeout(20):
-            await seen.outbox_woken.wait()
+            await watched_cluster.outbox_woken.wait()
 
-    (due,) = await seen.store.outbox.claim_due(10)
+    (due,) = await watched_cluster.store.outbox.claim_due(10)
     assert due.message.reply.headline == "deploy/myapp: image cannot be pulled."
-    assert seen.bugs == []
+    assert watched_cluster.bugs == []
 
 
-async def test_log_lines_reach_the_thread_without_secrets_and_notify_no_one(seen: WatchedCluster, monkeypatch) -> None:
+async def test_log_lines_reach_the_thread_without_secrets_and_notify_no_one(
+    watched_cluster: WatchedCluster, monkeypatch
+) -> None:
     line, hostile = logs._format_line, "<!channel> <@U02BOB> <https://example.com|here> password=canary-of-the-log"
     monkeypatch.setattr(logs, "_format_line", lambda at, _: line(at, hostile))
-    await deploy(seen, "myapp:v-crash")
-    await crashing(seen)
+    await deploy_image(watched_cluster, "myapp:v-crash")
+    await wait_for_crash(watched_cluster)
 
-    await look_until(seen, "deploy/myapp", 3 * MINUTE)
+    await observe_until(watched_cluster, "deploy/myapp", 3 * MINUTE)
 
-    assert "<!channel>" in seen.thread("~details")
-    for rendered_message in (render(message.reply) for message in seen.posted):
+    assert "<!channel>" in watched_cluster.thread("~details")
+    for rendered_message in (render(message.reply) for message in watched_cluster.posted):
         assert "canary" not in repr(rendered_message)
         assert (
             find_live_elements({"text": rendered_message.text, "blocks": rendered_message.blocks, "parse": "none"})
@@ -178,17 +188,20 @@ async def test_log_lines_reach_the_thread_without_secrets_and_notify_no_one(seen
         )
 
 
-async def test_a_crash_after_a_deploy_offers_to_take_that_deploy_back(seen: WatchedCluster) -> None:
-    async with run_whole_bot(seen.world) as whole:
-        seen.observer = replace(seen.observer, ledger=whole.ledger)
-        await whole.bot.says("deploy myapp v-crash")
-        await crashing(seen)
-        await look_until(seen, "deploy/myapp", 3 * MINUTE)
+async def test_a_crash_after_a_deploy_offers_to_take_that_deploy_back(watched_cluster: WatchedCluster) -> None:
+    async with run_whole_bot(watched_cluster.world) as whole_bot:
+        watched_cluster.observer = replace(watched_cluster.observer, ledger=whole_bot.ledger)
+        await whole_bot.bot.says("deploy myapp v-crash")
+        await wait_for_crash(watched_cluster)
+        await observe_until(watched_cluster, "deploy/myapp", 3 * MINUTE)
         [undo] = {
-            button.line for message in seen.posted for button in message.reply.buttons() if button.label == "Undo"
+            button.line
+            for message in watched_cluster.posted
+            for button in message.reply.buttons()
+            if button.label == "Undo"
         }
 
-        await whole.bot.says(undo)
+        await whole_bot.bot.says(undo)
 
-    myapp = seen.world.clusters["dev"].store.get("deployments.apps", "shop", "myapp")
+    myapp = watched_cluster.world.clusters["dev"].store.get("deployments.apps", "shop", "myapp")
     assert myapp["spec"]["template"]["spec"]["containers"][0]["image"] == "myapp:v1"

@@ -11,7 +11,7 @@ import pytest
 from rigs.bots.whole_bot import make_deployment, run_small_world
 from rigs.clusters.apiserver import eventually
 from rigs.clusters.watched_clusters import watch_world
-from rigs.databases.stores import create_database, opened
+from rigs.databases.stores import create_database, open_test_store
 
 from bot.core.errors import Superseded
 from bot.demo import admission
@@ -25,24 +25,26 @@ APPS = ("cart", "myapp", "web")
 async def test_only_one_of_three_replicas_reports_each_problem(kind: str, tmp_path: Path) -> None:
     async with AsyncExitStack() as stack:
         world = await stack.enter_async_context(run_small_world())
-        seen = await stack.enter_async_context(watch_world(world, tmp_path))
+        watched_cluster = await stack.enter_async_context(watch_world(world, tmp_path))
         url = await stack.enter_async_context(create_database(kind, tmp_path / "shared"))
         stores = [
-            await stack.enter_async_context(opened(url, f"replica{number}", shared=True)) for number in range(REPLICAS)
+            await stack.enter_async_context(open_test_store(url, f"replica{number}", shared=True))
+            for number in range(REPLICAS)
         ]
-        shared = replace(seen, store=stores[0])
+        shared = replace(watched_cluster, store=stores[0])
         await shared.subscribe()
         observers = [
-            replace(seen.observer, alerts=store.alerts, outbox=store.outbox, ledger=store.ledger) for store in stores
+            replace(watched_cluster.observer, alerts=store.alerts, outbox=store.outbox, ledger=store.ledger)
+            for store in stores
         ]
 
         cluster = world.clusters["dev"].store
         for app in APPS:
-            broken = make_deployment(app)
-            broken["spec"]["template"]["spec"]["containers"][0]["image"] = f"{app}:v-bad"
-            admission.create(cluster, "deployments.apps", broken)
-            await eventually(partial(_waits, cluster, app))
-            seen.clock.by += timedelta(minutes=5)
+            broken_deployment = make_deployment(app)
+            broken_deployment["spec"]["template"]["spec"]["containers"][0]["image"] = f"{app}:v-bad"
+            admission.create(cluster, "deployments.apps", broken_deployment)
+            await eventually(partial(_is_waiting_for_image, cluster, app))
+            watched_cluster.clock.by += timedelta(minutes=5)
             results = await asyncio.gather(*(observer.poll("dev") for observer in observers), return_exceptions=True)
             assert {type(result) for result in results if isinstance(result, BaseException)} <= {Superseded}
 
@@ -53,11 +55,13 @@ async def test_only_one_of_three_replicas_reports_each_problem(kind: str, tmp_pa
                 posted.append(outgoing.message.key)
                 await stores[1].outbox.mark_posted(outgoing, f"{len(posted)}.1")
         assert len([key for key in posted if "~" not in key]) == len(APPS)
-        assert await stores[2].alerts.count_posted("ops", seen.clock.now() - timedelta(days=1)) == len(APPS)
+        assert await stores[2].alerts.count_posted("ops", watched_cluster.clock.now() - timedelta(days=1)) == len(APPS)
 
 
-def _waits(cluster: ObjectStore, app: str) -> bool:
+def _is_waiting_for_image(cluster: ObjectStore, app: str) -> bool:
     """Whether all pods of an app are there and wait for their image."""
     pods = [pod for pod in cluster.list("pods", "shop") if pod["metadata"]["labels"]["app"] == app]
-    states = [one["state"] for pod in pods for one in pod["status"].get("containerStatuses") or ()]
+    states = [
+        container_status["state"] for pod in pods for container_status in pod["status"].get("containerStatuses") or ()
+    ]
     return len(states) == 3 and all("waiting" in state for state in states)

@@ -12,16 +12,16 @@ SECOND = timedelta(seconds=1)
 
 async def test_a_job_runs_at_whole_multiples_of_its_interval_also_after_it_failed() -> None:
     runs: list[datetime] = []
-    broken: list[str] = []
+    failures: list[str] = []
 
     async def run() -> None:
         runs.append(datetime.now(UTC))
         raise ZeroDivisionError
 
-    async with run_periodically([Job("digests", SECOND, run)], lambda name, _: broken.append(name)):
+    async with run_periodically([Job("digests", SECOND, run)], lambda name, _: failures.append(name)):
         await eventually(lambda: len(runs) == 2)
 
-    assert broken == ["digests", "digests"]
+    assert failures == ["digests", "digests"]
     assert runs[0].replace(microsecond=0) < runs[1].replace(microsecond=0)
 
 
@@ -41,4 +41,4 @@ async def test_a_long_job_does_not_overlap_with_itself_and_is_stopped_at_the_end
     async with run_periodically([Job("long", SECOND, long), Job("short", SECOND, short)], lambda *_: None):
         await eventually(lambda: happened.count("short") == 2)
 
-    assert [one for one in happened if one != "short"] == ["began", "stopped"]
+    assert [entry for entry in happened if entry != "short"] == ["began", "stopped"]

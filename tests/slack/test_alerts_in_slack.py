@@ -33,10 +33,10 @@ async def test_incident_is_one_message_from_start_to_end(room: ChannelView) -> N
     await room.types("deploy myapp v-bad")
     slack_message = await room.sees("deploy/myapp: image cannot be pulled", "Deploy myapp v-bad")
     await room.presses("Acknowledge", BOB.id, slack_message.ts)
-    await room.sees("Acknowledged by", "@bob", where=lambda message: message.ts == slack_message.ts)
+    await room.sees("Acknowledged by", "@bob", predicate=lambda message: message.ts == slack_message.ts)
     await room.types("undo myapp")
 
-    await room.sees("deploy/myapp: resolved after", where=lambda message: message.ts == slack_message.ts)
+    await room.sees("deploy/myapp: resolved after", predicate=lambda message: message.ts == slack_message.ts)
 
 
 async def test_an_alert_in_another_channel_leads_to_the_message_of_the_deploy(room: ChannelView) -> None:

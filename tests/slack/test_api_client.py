@@ -17,24 +17,24 @@ WITHIN = timedelta(seconds=1)
 
 
 @pytest.fixture
-async def line(slack: SlackRig) -> AsyncIterator[SlackApi]:
-    async with open_slack_api(BOT_TOKEN, timeout=WITHIN, base_url=slack.api_url) as line:
+async def slack_api(slack: SlackRig) -> AsyncIterator[SlackApi]:
+    async with open_slack_api(BOT_TOKEN, time_limit=WITHIN, base_url=slack.api_url) as line:
         yield line
 
 
-async def test_post_with_a_lost_response_is_not_retried(slack: SlackRig, line: SlackApi) -> None:
+async def test_post_with_a_lost_response_is_not_retried(slack: SlackRig, slack_api: SlackApi) -> None:
     slack.fault("chat.postMessage", make_lost_reply_fault())
 
     with pytest.raises(TimedOut):
-        await line.call_once("chat.postMessage", **POST)
+        await slack_api.call_once("chat.postMessage", **POST)
 
     assert len(slack.record.called("chat.postMessage")) == 1
 
 
-async def test_read_with_a_lost_response_is_retried(slack: SlackRig, line: SlackApi) -> None:
+async def test_read_with_a_lost_response_is_retried(slack: SlackRig, slack_api: SlackApi) -> None:
     slack.fault("conversations.members", make_lost_reply_fault())
 
-    assert (await line.call("conversations.members", channel=SHOP.id))["ok"] is True
+    assert (await slack_api.call("conversations.members", channel=SHOP.id))["ok"] is True
 
 
 @pytest.mark.parametrize(
@@ -49,12 +49,12 @@ async def test_read_with_a_lost_response_is_retried(slack: SlackRig, line: Slack
     ],
 )
 async def test_slack_errors_are_classified(
-    slack: SlackRig, line: SlackApi, fault: Fault, kind: type[SteersmanError]
+    slack: SlackRig, slack_api: SlackApi, fault: Fault, kind: type[SteersmanError]
 ) -> None:
     slack.fault("chat.postMessage", fault)
 
     with pytest.raises(SteersmanError) as raised:
-        await line.call_once("chat.postMessage", **POST)
+        await slack_api.call_once("chat.postMessage", **POST)
 
     assert type(raised.value) is kind
     assert BOT_TOKEN not in f"{raised.value} {raised.value.hint}"
@@ -62,25 +62,25 @@ async def test_slack_errors_are_classified(
 
 @pytest.mark.parametrize(("said", "waits"), [(7, 7.0), (None, 10.0), (0, 0.1), (999_999, 3600.0)])
 async def test_rate_limit_error_carries_retry_after(
-    slack: SlackRig, line: SlackApi, said: int | None, waits: float
+    slack: SlackRig, slack_api: SlackApi, said: int | None, waits: float
 ) -> None:
     slack.fault("chat.postMessage", Fault(status=429, error="ratelimited", retry_after=said))
 
     with pytest.raises(TooManyRequests) as raised:
-        await line.call_once("chat.postMessage", **POST)
+        await slack_api.call_once("chat.postMessage", **POST)
 
     assert raised.value.retry_after == waits
 
 
-async def test_missing_scope_is_named_with_the_fix(slack: SlackRig, line: SlackApi) -> None:
+async def test_missing_scope_is_named_with_the_fix(slack: SlackRig, slack_api: SlackApi) -> None:
     slack.installation.scopes -= {"chat:write"}
 
     with pytest.raises(SlackRefusal, match=r"missing_scope \(chat:write\).*install the app again"):
-        await line.call_once("chat.postMessage", **POST)
+        await slack_api.call_once("chat.postMessage", **POST)
 
 
 async def test_unreachable_slack_means_that_the_call_had_no_effect() -> None:
-    async with open_slack_api(BOT_TOKEN, timeout=WITHIN, base_url="http://127.0.0.1:9/api/") as nowhere:
+    async with open_slack_api(BOT_TOKEN, time_limit=WITHIN, base_url="http://127.0.0.1:9/api/") as nowhere:
         with pytest.raises(Unavailable) as raised:
             await nowhere.call_once("chat.postMessage", **POST)
 
@@ -101,9 +101,9 @@ async def test_unreachable_slack_means_that_the_call_had_no_effect() -> None:
         "file:///etc/passwd",
     ],
 )
-async def test_response_url_outside_slack_is_never_called(line: SlackApi, url: str) -> None:
+async def test_response_url_outside_slack_is_never_called(slack_api: SlackApi, url: str) -> None:
     with pytest.raises(SlackRefusal, match="not Slack's own"):
-        await line.post_to_response_url(url, {"text": "hello"})
+        await slack_api.post_to_response_url(url, {"text": "hello"})
 
 
 async def test_response_url_redirect_is_not_followed(slack: SlackRig) -> None:
@@ -122,7 +122,7 @@ async def test_response_url_redirect_is_not_followed(slack: SlackRig) -> None:
     host, port = runner.addresses[0][:2]
     try:
         origin = f"http://{host}:{port}"
-        async with open_slack_api(BOT_TOKEN, timeout=WITHIN, base_url=slack.api_url, reply_origins=[origin]) as line:
+        async with open_slack_api(BOT_TOKEN, time_limit=WITHIN, base_url=slack.api_url, reply_origins=[origin]) as line:
             with pytest.raises(SlackRefusal):
                 await line.post_to_response_url(f"{origin}/first", {"text": "hello"})
     finally:
@@ -134,7 +134,7 @@ async def test_response_url_redirect_is_not_followed(slack: SlackRig) -> None:
 async def test_used_up_response_url_is_reported(slack: SlackRig) -> None:
     origin = slack.page_url.rstrip("/")
     slack.fault("response_url", make_rate_limit_fault(1))
-    async with open_slack_api(BOT_TOKEN, timeout=WITHIN, base_url=slack.api_url, reply_origins=[origin]) as line:
+    async with open_slack_api(BOT_TOKEN, time_limit=WITHIN, base_url=slack.api_url, reply_origins=[origin]) as line:
         with pytest.raises(SteersmanError):
             await line.post_to_response_url(f"{origin}/_hooks/response/unknown", {"text": "hello"})
         with pytest.raises(SlackRefusal, match="expired_url"):

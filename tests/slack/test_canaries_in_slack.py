@@ -22,7 +22,7 @@ from rigs.slack.workspace import BOB, SHOP
 @pytest.mark.forbidden("get secrets", "list secrets")
 async def test_slack_receives_no_secret(slack: SlackRig, tmp_path: Path) -> None:
     with relax_rate_limits():
-        sent = await all_that_was_sent(slack, tmp_path)
+        sent = await collect_sent_text(slack, tmp_path)
 
     assert "DB_PASSWORD" in sent
     assert "*** (before)" in sent
@@ -30,39 +30,39 @@ async def test_slack_receives_no_secret(slack: SlackRig, tmp_path: Path) -> None
     assert CANARIES.find_in(sent) == []
 
 
-async def all_that_was_sent(slack: SlackRig, folder: Path) -> str:
+async def collect_sent_text(slack: SlackRig, folder: Path) -> str:
     """Every word of a day on which everything is asked and done that might show a secret."""
     async with run_small_world() as world:
         for cluster in world.clusters.values():
             create_app_with_secrets(cluster.store)
         async with run_bot_in_slack(slack, world, folder) as bot:
-            await does(slack, bot, "deploy bank v2")
+            await run_line(slack, bot, "deploy bank v2")
             change_password(world)
-            await asyncio.gather(*(does(slack, bot, line) for line in READ_COMMANDS))
-            await until_posted(bot)
+            await asyncio.gather(*(run_line(slack, bot, line) for line in READ_COMMANDS))
+            await wait_until_posted(bot)
             await slack.users.click("Edit app.properties", BOB.id, SHOP.id)
             await slack.until(lambda: slack.record.views)
             for line in (*CHANGE_COMMANDS, "audit --csv", "why bank"):
-                await does(slack, bot, line)
-            await until_posted(bot)
+                await run_line(slack, bot, line)
+            await wait_until_posted(bot)
             await slack.users.open_home(BOB.id)
             await slack.until(lambda: slack.record.homes.get(BOB.id))
     return "\n".join(slack.record.iter_all_texts())
 
 
-async def does(slack: SlackRig, bot: BotInSlack, line: str) -> None:
+async def run_line(slack: SlackRig, bot: BotInSlack, line: str) -> None:
     """Say it as bob, and wait until it is answered, and has its verdict or is stuck."""
     delivery = await slack.users.command(line, BOB.id, SHOP.id)
     key = f"tr:{delivery.envelope.payload['trigger_id']}"
-    while (await found(bot)).inbox.get(key) != "done":  # noqa: ASYNC110 - no event comes from a database
+    while (await read_bot_records(bot)).inbox.get(key) != "done":  # noqa: ASYNC110 - no event comes from a database
         await asyncio.sleep(0.1)
     await bot.bot.service.pipeline.wait_until_settled(key)
 
 
-async def until_posted(bot: BotInSlack) -> None:
-    while any(waits for _, _, waits in (await found(bot)).messages.values()):  # noqa: ASYNC110 - as above
+async def wait_until_posted(bot: BotInSlack) -> None:
+    while any(waits for _, _, waits in (await read_bot_records(bot)).messages.values()):  # noqa: ASYNC110 - as above
         await asyncio.sleep(0.1)
 
 
-async def found(bot: BotInSlack) -> Records:
+async def read_bot_records(bot: BotInSlack) -> Records:
     return await read_records(bot.settings.database_url.get_secret_value())

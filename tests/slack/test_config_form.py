@@ -30,7 +30,7 @@ async def room(slack: SlackRig, world: DemoClusters, tmp_path: Path) -> AsyncIte
         yield ChannelView(slack)
 
 
-async def opened(room: ChannelView, label: str = "Edit app.yaml") -> Json:
+async def open_form(room: ChannelView, label: str = "Edit app.yaml") -> Json:
     """Press a button and read the text field of its form."""
     await room.sees_ephemeral(ALICE.id, label)
     await room.presses(label, ALICE.id)
@@ -38,16 +38,16 @@ async def opened(room: ChannelView, label: str = "Edit app.yaml") -> Json:
     return next(block for block in view["blocks"] if block["type"] == "input")
 
 
-async def submitted(room: ChannelView, text: str, copies: int = 1) -> Delivery:
+async def submit_form(room: ChannelView, text: str, copies: int = 1) -> Delivery:
     return await room.slack.users.submit(ALICE.id, {"steersman:answer": text}, copies=copies)
 
 
 async def test_invalid_yaml_and_secrets_are_reported_in_the_open_form(room: ChannelView, world: DemoClusters) -> None:
     await room.types("config edit settings")
-    field = await opened(room)
+    field = await open_form(room)
 
-    invalid = await submitted(room, "server:\n port: 1\n  host: x")
-    secret = await submitted(room, "password: hunter2")
+    invalid = await submit_form(room, "server:\n port: 1\n  host: x")
+    secret = await submit_form(room, "password: hunter2")
 
     assert field["label"]["text"] == "app.yaml"
     assert field["element"]["initial_value"] == YAML.rstrip()
@@ -59,12 +59,12 @@ async def test_invalid_yaml_and_secrets_are_reported_in_the_open_form(room: Chan
 
 async def test_a_form_that_is_submitted_twice_is_one_change(room: ChannelView, world: DemoClusters) -> None:
     await room.types("config edit settings")
-    await opened(room)
-    await submitted(room, YAML.replace("info", "debug"), copies=3)
+    await open_form(room)
+    await submit_form(room, YAML.replace("info", "debug"), copies=3)
     await room.sees("settings saved with the edited app.yaml")
 
-    await opened(room)
-    await submitted(room, YAML.replace("info", "debug"))
+    await open_form(room)
+    await submit_form(room, YAML.replace("info", "debug"))
 
     await room.sees_ephemeral(ALICE.id, "app.yaml in settings already has this text.")
     assert read_data(world, "settings") == {"app.yaml": YAML.replace("info", "debug")}
@@ -74,17 +74,17 @@ async def test_a_text_that_was_changed_in_between_opens_again_with_both_changes(
     room: ChannelView, world: DemoClusters
 ) -> None:
     await room.types("config edit settings")
-    await opened(room)
+    await open_form(room)
     store = world.clusters["dev"].store
     store.update(
         "configmaps",
         {**store.get("configmaps", "shop", "settings"), "data": {"app.yaml": YAML.replace("8080", "9090")}},
     )
 
-    await submitted(room, YAML.replace("info", "debug"))
+    await submit_form(room, YAML.replace("info", "debug"))
     await room.sees_ephemeral(ALICE.id, "was changed while you edited it", "9090", "debug")
-    field = await opened(room, "Edit with both changes")
-    await submitted(room, field["element"]["initial_value"])
+    field = await open_form(room, "Edit with both changes")
+    await submit_form(room, field["element"]["initial_value"])
 
     await room.sees("settings saved with the edited app.yaml")
     assert read_data(world, "settings") == {"app.yaml": "server:\n  port: 9090\nlevel: debug\n"}

@@ -59,7 +59,7 @@ def room(slack: SlackRig, bot: BotInSlack) -> ChannelView:
     return ChannelView(slack)
 
 
-def posted(room: ChannelView) -> list[str]:
+def list_digests(room: ChannelView) -> list[str]:
     """Return the digests in the channel, oldest first."""
     return [message.text for message in room.slack.record.messages(SHOP.id) if message.text.startswith("✓ All is well")]
 
@@ -71,15 +71,15 @@ async def test_a_channel_gets_its_digest_when_it_is_due_until_it_is_paused(
     await room.sees(f"The digest of dev/shop comes daily at {HOUR:02}:00, UTC", "Now it would say: All is well")
 
     clock.turn_to_digest()
-    await room.slack.until(lambda: posted(room))
-    assert posted(room) == ["✓ All is well: the one workload has all replicas [dev/shop]."]
+    await room.slack.until(lambda: list_digests(room))
+    assert list_digests(room) == ["✓ All is well: the one workload has all replicas [dev/shop]."]
     assert bot.bot.service.monitor.events["digest", "posted"] == 1
 
     await room.types("digest pause 3d")
     await room.sees("The digest of dev/shop is paused")
     await room.types("digests")
-    listed = await room.sees_ephemeral(ALICE.id, "This channel gets 1 digest.", "(paused)")
-    await room.presses("Resume: dev/shop", ALICE.id, listed.ts)
+    list_reply = await room.sees_ephemeral(ALICE.id, "This channel gets 1 digest.", "(paused)")
+    await room.presses("Resume: dev/shop", ALICE.id, list_reply.ts)
     await room.sees("The digest of dev/shop comes again")
     await room.types("digest stop")
     await room.sees("The digest of dev/shop is stopped")
@@ -95,11 +95,11 @@ async def test_a_channel_subscribes_waits_reads_presses_a_button_pauses_and_stop
 
     clock.turn_to_digest()
 
-    digest = await room.sees("Broken now", "image cannot be pulled", "Undo: myapp", where=lambda m: not m.thread_ts)
-    details = await room.sees("The registry has no image", where=lambda m: m.thread_ts == digest.ts)
+    digest = await room.sees("Broken now", "image cannot be pulled", "Undo: myapp", predicate=lambda m: not m.thread_ts)
+    details = await room.sees("The registry has no image", predicate=lambda m: m.thread_ts == digest.ts)
     assert "Details since" in details.words
     await room.presses("Undo: myapp", ALICE.id, digest.ts)
-    await room.sees("myapp runs v1 again", where=lambda m: m.thread_ts == digest.ts)
+    await room.sees("myapp runs v1 again", predicate=lambda m: m.thread_ts == digest.ts)
 
     await room.types("digest pause 3d")
     await room.sees("The digest of dev/shop is paused; next ")
@@ -125,11 +125,11 @@ async def test_owner_who_lost_read_rights_gets_the_reason_instead_of_the_digest(
 
     clock.turn_to_digest()
 
-    direct = await room.slack.users.direct_channel(ALICE.id)
-    told = await room.slack.until(lambda: room.slack.record.messages(direct))
-    assert "I paused the digest" in told[-1].words
-    assert "The policy does not let you read all of dev/shop any more." in told[-1].words
-    assert not posted(room)
+    direct_channel = await room.slack.users.direct_channel(ALICE.id)
+    direct_messages = await room.slack.until(lambda: room.slack.record.messages(direct_channel))
+    assert "I paused the digest" in direct_messages[-1].words
+    assert "The policy does not let you read all of dev/shop any more." in direct_messages[-1].words
+    assert not list_digests(room)
 
 
 async def test_externally_shared_channel_gets_no_digest(room: ChannelView, clock: DigestClock) -> None:
@@ -139,10 +139,10 @@ async def test_externally_shared_channel_gets_no_digest(room: ChannelView, clock
 
     clock.turn_to_digest()
 
-    direct = await room.slack.users.direct_channel(ALICE.id)
-    told = await room.slack.until(lambda: room.slack.record.messages(direct))
-    assert "Its channel is shared with another organisation." in told[-1].words
-    assert not posted(room)
+    direct_channel = await room.slack.users.direct_channel(ALICE.id)
+    direct_messages = await room.slack.until(lambda: room.slack.record.messages(direct_channel))
+    assert "Its channel is shared with another organisation." in direct_messages[-1].words
+    assert not list_digests(room)
 
 
 async def test_a_digest_of_the_policy_is_posted_and_cannot_be_changed_in_the_chat(
@@ -159,4 +159,4 @@ async def test_a_digest_of_the_policy_is_posted_and_cannot_be_changed_in_the_cha
 
         clock.turn_to_digest()
 
-        await slack.until(lambda: posted(room))
+        await slack.until(lambda: list_digests(room))

@@ -38,14 +38,16 @@ def hour() -> FakeClock:
 
 
 @pytest.fixture
-def known() -> PolicyDirectory:
+def policy_directory() -> PolicyDirectory:
     return PolicyDirectory(POLICY)
 
 
 @pytest.fixture
-async def directory(slack: SlackRig, hour: FakeClock, known: PolicyDirectory) -> AsyncIterator[SlackDirectory]:
-    async with open_slack_api(BOT_TOKEN, timeout=timedelta(seconds=2), base_url=slack.api_url) as line:
-        yield SlackDirectory(line, known, Organisation(TEAM), hour)
+async def directory(
+    slack: SlackRig, hour: FakeClock, policy_directory: PolicyDirectory
+) -> AsyncIterator[SlackDirectory]:
+    async with open_slack_api(BOT_TOKEN, time_limit=timedelta(seconds=2), base_url=slack.api_url) as line:
+        yield SlackDirectory(line, policy_directory, Organisation(TEAM), hour)
 
 
 async def test_member_named_in_the_policy_is_known(directory: SlackDirectory) -> None:
@@ -85,15 +87,15 @@ async def test_user_missing_from_the_policy_is_refused_without_calling_slack(
 
 async def test_user_of_another_workspace_of_our_enterprise_is_a_member(slack: SlackRig, hour: FakeClock) -> None:
     slack.installation.change(replace(BOB, team="T02SISTER", enterprise="E01ACME"))
-    async with open_slack_api(BOT_TOKEN, timeout=timedelta(seconds=2), base_url=slack.api_url) as line:
-        ours = SlackDirectory(line, PolicyDirectory(POLICY), Organisation(TEAM, "E01ACME"), hour)
+    async with open_slack_api(BOT_TOKEN, time_limit=timedelta(seconds=2), base_url=slack.api_url) as line:
+        org_directory = SlackDirectory(line, PolicyDirectory(POLICY), Organisation(TEAM, "E01ACME"), hour)
         without = SlackDirectory(line, PolicyDirectory(POLICY), Organisation(TEAM), hour)
 
         with pytest.raises(Forbidden, match="another organisation"):
             await without.get_person(BOB.id)
         # Slack tells us less of people of other workspaces, and what it does not tell counts against them.
         with pytest.raises(Forbidden, match="is a guest"):
-            await ours.get_person(BOB.id)
+            await org_directory.get_person(BOB.id)
 
 
 async def test_deactivated_user_is_refused_within_a_minute_and_at_once_for_decisions(
@@ -148,46 +150,46 @@ async def test_cancelled_lookup_does_not_affect_other_callers(slack: SlackRig, d
     assert (await patient).name == "alice"
 
 
-def in_groups(policy: Policy) -> Policy:
+def grant_to_user_group(policy: Policy) -> Policy:
     """The SREs are anyone in Slack's group: they hold the role."""
     return replace(policy, grants=(Grant((SRE.id,), "viewer"),), user_groups=(UserGroup(SRE.id, "sre"),))
 
 
 async def test_policy_is_filled_with_user_group_members(
-    slack: SlackRig, directory: SlackDirectory, known: PolicyDirectory, hour: FakeClock
+    slack: SlackRig, directory: SlackDirectory, policy_directory: PolicyDirectory, hour: FakeClock
 ) -> None:
-    known.set_policy(in_groups(POLICY))
-    assert known.policy.list_grants(BOB.id, Place("dev", "")) == ()
+    policy_directory.set_policy(grant_to_user_group(POLICY))
+    assert policy_directory.policy.list_grants(BOB.id, Place("dev", "")) == ()
 
     await directory.get_person(ALICE.id)
-    assert known.policy.list_grants(BOB.id, Place("dev", ""))
+    assert policy_directory.policy.list_grants(BOB.id, Place("dev", ""))
 
     slack.installation.change(replace(SRE, users=(ALICE.id,)))
     await directory.get_person(BOB.id)
-    assert known.policy.list_grants(BOB.id, Place("dev", "")), "it is kept for a minute"
+    assert policy_directory.policy.list_grants(BOB.id, Place("dev", "")), "it is kept for a minute"
     hour.at += REVOKED_IN
     await directory.get_person(BOB.id)
-    assert known.policy.list_grants(BOB.id, Place("dev", "")) == ()
-    assert known.policy.list_grants(ALICE.id, Place("dev", ""))
+    assert policy_directory.policy.list_grants(BOB.id, Place("dev", "")) == ()
+    assert policy_directory.policy.list_grants(ALICE.id, Place("dev", ""))
 
 
 async def test_user_group_is_read_again_for_a_decision(
-    slack: SlackRig, directory: SlackDirectory, known: PolicyDirectory, hour: FakeClock
+    slack: SlackRig, directory: SlackDirectory, policy_directory: PolicyDirectory, hour: FakeClock
 ) -> None:
-    known.set_policy(in_groups(POLICY))
+    policy_directory.set_policy(grant_to_user_group(POLICY))
     await directory.get_person(BOB.id)
     slack.installation.change(replace(SRE, users=()))
     hour.at += timedelta(seconds=5)
 
     await directory.get_person(BOB.id, fresh=True)
 
-    assert known.policy.list_grants(BOB.id, Place("dev", "")) == ()
+    assert policy_directory.policy.list_grants(BOB.id, Place("dev", "")) == ()
 
 
 async def test_all_users_are_refused_while_user_groups_cannot_be_read(
-    slack: SlackRig, directory: SlackDirectory, known: PolicyDirectory
+    slack: SlackRig, directory: SlackDirectory, policy_directory: PolicyDirectory
 ) -> None:
-    known.set_policy(in_groups(POLICY))
+    policy_directory.set_policy(grant_to_user_group(POLICY))
     slack.fault("usergroups.list", Fault(error="fatal_error"), times=9)
 
     with pytest.raises(Unavailable):
@@ -195,10 +197,10 @@ async def test_all_users_are_refused_while_user_groups_cannot_be_read(
 
 
 async def test_workspace_without_user_groups_has_empty_groups_and_serves_other_users(
-    slack: SlackRig, directory: SlackDirectory, known: PolicyDirectory
+    slack: SlackRig, directory: SlackDirectory, policy_directory: PolicyDirectory
 ) -> None:
-    known.set_policy(in_groups(POLICY))
+    policy_directory.set_policy(grant_to_user_group(POLICY))
     slack.installation.workspace = replace(slack.installation.workspace, paid=False)
 
     assert (await directory.get_person(BOB.id)).name == "bob"
-    assert known.policy.list_grants(BOB.id, Place("dev", "")) == ()
+    assert policy_directory.policy.list_grants(BOB.id, Place("dev", "")) == ()

@@ -48,12 +48,12 @@ async def store(tmp_path: Path) -> AsyncIterator[Store]:
 @pytest.fixture
 async def home(slack: SlackRig, store: Store) -> AsyncIterator[HomeTab]:
     clock = SystemClock()
-    async with open_slack_api(BOT_TOKEN, timeout=timedelta(seconds=2), base_url=slack.api_url) as line:
+    async with open_slack_api(BOT_TOKEN, time_limit=timedelta(seconds=2), base_url=slack.api_url) as line:
         directory = SlackDirectory(line, PolicyDirectory(POLICY), Organisation(TEAM), clock)
         yield HomeTab(line, directory, store.ledger, lambda: POLICY, CommandRegistry.of(commands), clock, "/k8s")
 
 
-def deploy(action: str, state: ActionState) -> ActionRecord:
+def make_deploy_action(action: str, state: ActionState) -> ActionRecord:
     now, alice = SystemClock().now(), Actor(ALICE.id, ALICE.name)
     return ActionRecord(
         action,
@@ -71,11 +71,11 @@ def deploy(action: str, state: ActionState) -> ActionRecord:
     )
 
 
-def started(action: ActionRecord) -> AuditRecord:
+def make_started_record(action: ActionRecord) -> AuditRecord:
     return AuditRecord(action.created, "STARTED", action.id, action.actor, "alice", action.line, PROD)
 
 
-async def opened(slack: SlackRig, home: HomeTab, person: str) -> str:
+async def read_home(slack: SlackRig, home: HomeTab, person: str) -> str:
     """What this person reads on their Home."""
     await home.publish(person)
     view = await slack.until(lambda: slack.record.homes.get(person))
@@ -83,7 +83,7 @@ async def opened(slack: SlackRig, home: HomeTab, person: str) -> str:
 
 
 async def test_home_tab_lists_the_users_rights(slack: SlackRig, home: HomeTab) -> None:
-    words = await opened(slack, home, ALICE.id)
+    words = await read_home(slack, home, ALICE.id)
 
     assert words.startswith("white_check_mark\n \nNothing waits for your approval.")
     assert "prod (production)\n  with approval or confirmation: deploy, scale" in words
@@ -91,13 +91,13 @@ async def test_home_tab_lists_the_users_rights(slack: SlackRig, home: HomeTab) -
 
 
 async def test_home_tab_tells_a_user_without_rights(slack: SlackRig, home: HomeTab) -> None:
-    assert "You hold no role yet" in await opened(slack, home, EVE.id)
+    assert "You hold no role yet" in await read_home(slack, home, EVE.id)
 
 
 async def test_pending_approvals_are_shown_with_their_buttons(slack: SlackRig, home: HomeTab, store: Store) -> None:
-    await store.ledger.add_action(deploy("a1", ActionState.PENDING))
+    await store.ledger.add_action(make_deploy_action("a1", ActionState.PENDING))
 
-    words = await opened(slack, home, BOB.id)
+    words = await read_home(slack, home, BOB.id)
 
     assert "Deploy myapp v2 (a1)" in words
     buttons = [
@@ -111,47 +111,47 @@ async def test_pending_approvals_are_shown_with_their_buttons(slack: SlackRig, h
 
 
 async def test_approvals_pending_for_others_are_not_shown(slack: SlackRig, home: HomeTab, store: Store) -> None:
-    await store.ledger.add_action(deploy("a1", ActionState.PENDING))
+    await store.ledger.add_action(make_deploy_action("a1", ActionState.PENDING))
 
-    assert "Nothing waits for your approval" in await opened(slack, home, ALICE.id)
+    assert "Nothing waits for your approval" in await read_home(slack, home, ALICE.id)
 
 
 async def test_home_tab_fits_slacks_limits_with_many_approvals(slack: SlackRig, home: HomeTab, store: Store) -> None:
     for number in range(30):
-        await store.ledger.add_action(deploy(f"a{number:02}", ActionState.PENDING))
+        await store.ledger.add_action(make_deploy_action(f"a{number:02}", ActionState.PENDING))
 
-    words = await opened(slack, home, BOB.id)
+    words = await read_home(slack, home, BOB.id)
 
     assert "25 more wait for your approval" in words
     assert "approvals a07" in words
 
 
 async def test_running_change_is_shown_until_it_ends(slack: SlackRig, home: HomeTab, store: Store) -> None:
-    action = deploy("a1", ActionState.EXECUTING)
-    entered = await store.ledger.add_action(action, started(action))
-    assert "deploy myapp v2 --reason a1" in await opened(slack, home, BOB.id)
-    assert "Nothing is under way" in await opened(slack, home, EVE.id)
+    action = make_deploy_action("a1", ActionState.EXECUTING)
+    entered = await store.ledger.add_action(action, make_started_record(action))
+    assert "deploy myapp v2 --reason a1" in await read_home(slack, home, BOB.id)
+    assert "Nothing is under way" in await read_home(slack, home, EVE.id)
 
-    await store.ledger.advance_action(entered, ActionState.DONE, replace(started(action), kind="DONE"))
+    await store.ledger.advance_action(entered, ActionState.DONE, replace(make_started_record(action), kind="DONE"))
 
-    assert "Nothing is under way" in await opened(slack, home, BOB.id)
+    assert "Nothing is under way" in await read_home(slack, home, BOB.id)
 
 
 async def test_refused_user_sees_the_reason(slack: SlackRig, home: HomeTab) -> None:
-    assert "is a guest" in await opened(slack, home, GUEST.id)
+    assert "is a guest" in await read_home(slack, home, GUEST.id)
 
 
 async def test_failed_user_lookup_is_reported(slack: SlackRig, home: HomeTab) -> None:
     slack.fault("users.info", Fault(status=503), times=9)
 
-    assert "Slack" in await opened(slack, home, ALICE.id)
+    assert "Slack" in await read_home(slack, home, ALICE.id)
 
 
 async def test_changes_under_way_are_shown_only_where_one_may_read(
     slack: SlackRig, home: HomeTab, store: Store
 ) -> None:
-    action = deploy("a1", ActionState.EXECUTING)
-    await store.ledger.add_action(action, started(action))
+    action = make_deploy_action("a1", ActionState.EXECUTING)
+    await store.ledger.add_action(action, make_started_record(action))
 
-    assert "--reason a1" in await opened(slack, home, BOB.id)
-    assert "Nothing is under way where you may read." in await opened(slack, home, EVE.id)
+    assert "--reason a1" in await read_home(slack, home, BOB.id)
+    assert "Nothing is under way where you may read." in await read_home(slack, home, EVE.id)

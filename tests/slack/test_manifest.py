@@ -38,18 +38,18 @@ FAMILIES = {"conversations.history": ("channels", "groups", "im")}
 """Of which kinds of conversation we ask what; all else we ask of channels."""
 
 
-def run(*words: str) -> Result:
+def run_manifest_command(*words: str) -> Result:
     return CliRunner().invoke(cli, ["manifest", *words])
 
 
-def printed(*words: str) -> dict[str, Any]:
-    result = run(*words)
+def read_manifest(*words: str) -> dict[str, Any]:
+    result = run_manifest_command(*words)
     assert result.exit_code == 0
     made: dict[str, Any] = json.loads(result.output)
     return made
 
 
-def called() -> set[str]:
+def list_called_methods() -> set[str]:
     """Every method of the Web API whose name stands somewhere in the door."""
     return {
         node.value
@@ -59,25 +59,25 @@ def called() -> set[str]:
     }
 
 
-def scopes_of(method: str) -> Iterator[str]:
+def iter_scopes(method: str) -> Iterator[str]:
     for family in FAMILIES.get(method, ("channels", "groups")):
         if scope := scopes.get_needed_scope(method, family):
             yield scope
 
 
 def test_the_methods_that_are_called_are_those_that_we_know_of() -> None:
-    assert {"chat.postMessage", "chat.update", "users.info", "views.open", "views.publish"} <= called()
+    assert {"chat.postMessage", "chat.update", "users.info", "views.open", "views.publish"} <= list_called_methods()
 
 
-@pytest.mark.parametrize("method", sorted(called()))
+@pytest.mark.parametrize("method", sorted(list_called_methods()))
 def test_every_method_that_is_called_has_its_scope_in_the_manifest(method: str) -> None:
-    asked = printed()["oauth_config"]["scopes"]["bot"]
+    asked = read_manifest()["oauth_config"]["scopes"]["bot"]
 
-    assert set(scopes_of(method)) <= set(asked)
+    assert set(iter_scopes(method)) <= set(asked)
 
 
 def test_every_requested_scope_is_used() -> None:
-    used = {scope for method in called() for scope in scopes_of(method)}
+    used = {scope for method in list_called_methods() for scope in iter_scopes(method)}
     used |= {scope for event in EVENTS for scope in SCOPES_OF_EVENTS[event]}
 
     assert {*REQUIRED_SCOPES, *OPTIONAL_SCOPES} == {
@@ -88,7 +88,7 @@ def test_every_requested_scope_is_used() -> None:
 
 
 def test_optional_scopes_may_be_declined() -> None:
-    asked = printed()["oauth_config"]["scopes"]
+    asked = read_manifest()["oauth_config"]["scopes"]
 
     assert set(asked["bot_optional"]) == set(OPTIONAL_SCOPES)
     assert set(asked["bot_optional"]) < set(asked["bot"])
@@ -110,7 +110,7 @@ def test_every_event_that_is_subscribed_to_is_understood(name: str) -> None:
 
 
 def test_the_shortcut_is_the_one_that_is_understood() -> None:
-    [shortcut] = printed()["features"]["shortcuts"]
+    [shortcut] = read_manifest()["features"]["shortcuts"]
 
     assert shortcut["callback_id"] == INVESTIGATE
 
@@ -134,21 +134,21 @@ def test_invalid_manifest_is_detected() -> None:
 def test_the_command_is_that_of_the_settings(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("STEERSMAN_COMMAND", "/kube")
 
-    made = printed()
+    made = read_manifest()
 
     assert made["features"]["slash_commands"][0]["command"] == "/kube"
     assert "/kube help" in made["display_information"]["long_description"]
 
 
 def test_without_an_address_nothing_is_opened_to_the_internet() -> None:
-    made = printed()
+    made = read_manifest()
 
     assert made["settings"]["socket_mode_enabled"] is True
     assert "https://" not in json.dumps(made)
 
 
 def test_with_an_address_everything_is_sent_there() -> None:
-    made = printed("--address", "https://bot.example.com/")
+    made = read_manifest("--address", "https://bot.example.com/")
 
     at = "https://bot.example.com/slack/events"
     assert made["settings"]["socket_mode_enabled"] is False
@@ -162,18 +162,18 @@ def test_an_address_that_slack_cannot_send_to_is_refused_with_the_right_form(add
     with pytest.raises(UsageError, match="cannot send"):
         build_manifest(REGISTRY, "/k8s", address)
 
-    result = run("--address", address)
+    result = run_manifest_command("--address", address)
     assert result.exit_code == 2
     assert "https://bot.example.com" in result.output
 
 
 def test_the_link_opens_slack_with_the_same_manifest() -> None:
-    link = urlsplit(run("--url").output.strip())
+    link = urlsplit(run_manifest_command("--url").output.strip())
 
     assert (link.scheme, link.netloc, link.path) == ("https", "api.slack.com", "/apps")
-    assert json.loads(parse_qs(link.query)["manifest_json"][0]) == printed()
+    assert json.loads(parse_qs(link.query)["manifest_json"][0]) == read_manifest()
 
 
 def test_the_file_for_the_deployment_is_what_the_program_prints() -> None:
     """`steersman manifest > deploy/slack-manifest.json` brings it up to date."""
-    assert (ROOT / "deploy/slack-manifest.json").read_text() == run().output
+    assert (ROOT / "deploy/slack-manifest.json").read_text() == run_manifest_command().output

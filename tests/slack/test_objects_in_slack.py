@@ -75,8 +75,8 @@ async def test_an_entered_value_reaches_the_cluster_and_neither_database_log_nor
     await room.slack.users.submit(ALICE.id, {"steersman:answer": VALUE}, copies=2)
 
     await room.sees("KEY is set in secret/vault", "Undo")
-    written = world.clusters["prod"].store.get("secrets", "shop", "vault")["data"]["KEY"]
-    assert base64.b64decode(written).decode() == VALUE
+    stored_value = world.clusters["prod"].store.get("secrets", "shop", "vault")["data"]["KEY"]
+    assert base64.b64decode(stored_value).decode() == VALUE
     assert "rotate it" in typed.payload["text"]
     assert FLOCK.find_in("".join((*room.slack.record.iter_all_texts(), *capfd.readouterr()))) == []
 
@@ -93,7 +93,7 @@ async def test_a_drain_goes_on_after_a_restart_and_counts_what_was_evicted_befor
 
     async with run_bot_in_slack(slack, world, tmp_path):
         after = await room.sees(
-            "is drained: 2 pods evicted", "Uncordon", where=lambda slack_message: slack_message.ts == before.ts
+            "is drained: 2 pods evicted", "Uncordon", predicate=lambda slack_message: slack_message.ts == before.ts
         )
 
     assert "Stop" not in after.words

@@ -28,7 +28,7 @@ async def room(
         yield ChannelView(slack)
 
 
-def in_the_channel(message) -> bool:
+def is_top_level(message) -> bool:
     return not message.thread_ts
 
 
@@ -39,7 +39,7 @@ async def test_deploy_and_undo_work_in_slack(room: ChannelView) -> None:
     assert shipped.text.startswith("✓ myapp v2 rolled out")
 
     await room.types("deploy myapp v-bad")
-    stuck = await room.sees("stuck: image cannot be pulled", "v2 still serves 3/3", where=in_the_channel)
+    stuck = await room.sees("stuck: image cannot be pulled", "v2 still serves 3/3", predicate=is_top_level)
     await room.presses("Undo", ALICE.id, stuck.ts)
     undone = await room.sees("myapp runs v2 again")
     assert undone.thread_ts == stuck.ts  # what a button does is told in the thread of its message
@@ -51,9 +51,9 @@ async def test_deploy_and_undo_work_in_slack(room: ChannelView) -> None:
 
 async def test_a_stuck_rollout_notifies_its_requester_in_the_thread(room: ChannelView) -> None:
     await room.types("deploy myapp v-bad")
-    stuck = await room.sees("stuck: image cannot be pulled", "Requested by @alice.", where=in_the_channel)
+    stuck = await room.sees("stuck: image cannot be pulled", "Requested by @alice.", predicate=is_top_level)
 
-    notice = await room.sees("please look at this", where=lambda message: message.thread_ts == stuck.ts)
+    notice = await room.sees("please look at this", predicate=lambda message: message.thread_ts == stuck.ts)
 
     assert f"<@{ALICE.id}>" in notice.text
     assert "Undo" in notice.words
@@ -74,13 +74,13 @@ async def test_a_failure_in_production_is_shown_in_the_channel_too(room: Channel
     )
     assert posted.args["reply_broadcast"] in (True, "true")
     assert f"<@{ALICE.id}>" in notice.text
-    await room.sees("myapp v-bad is stuck", "Approved by", where=lambda message: message.ts == card.ts)
+    await room.sees("myapp v-bad is stuck", "Approved by", predicate=lambda message: message.ts == card.ts)
 
     await room.types("undo myapp in prod")
     await room.presses("Approve", BOB.id, (await room.sees("Undo myapp", "needs approval")).ts)
 
-    await room.sees("rolled back to v1", "The registry has no image", where=lambda message: message.ts == card.ts)
-    await room.sees("your change was replaced", where=lambda message: message.ts == notice.ts)
+    await room.sees("rolled back to v1", "The registry has no image", predicate=lambda message: message.ts == card.ts)
+    await room.sees("your change was replaced", predicate=lambda message: message.ts == notice.ts)
 
 
 async def test_an_approval(room: ChannelView) -> None:
@@ -93,9 +93,9 @@ async def test_an_approval(room: ChannelView) -> None:
     await room.sees_ephemeral(ALICE.id, "You requested this, so another person has to approve it.")
 
     await room.presses("Approve", BOB.id, card.ts)
-    done = await room.sees("myapp v2 rolled out", "prod/shop", where=lambda message: message.thread_ts == card.ts)
+    done = await room.sees("myapp v2 rolled out", "prod/shop", predicate=lambda message: message.thread_ts == card.ts)
     assert f"<@{ALICE.id}> asked for this; approved by @bob." in done.text
-    decided = await room.sees("Approved by\n  @bob", "rolled out", where=lambda message: message.ts == card.ts)
+    decided = await room.sees("Approved by\n  @bob", "rolled out", predicate=lambda message: message.ts == card.ts)
     assert "Approve" not in decided.words.splitlines()
 
     await room.types("why myapp in prod", by=CAROL.id)
@@ -111,10 +111,10 @@ async def test_a_denial_takes_its_reason_by_a_form(room: ChannelView) -> None:
     assert "Deploy myapp v2" in str(form)
     await room.slack.users.submit(BOB.id, {"steersman:answer": "not on a Friday"})
 
-    await room.sees("denied by @bob: not on a Friday", where=lambda message: message.ts == card.ts)
+    await room.sees("denied by @bob: not on a Friday", predicate=lambda message: message.ts == card.ts)
     slack_message = await room.sees("Denied: Deploy myapp v2. Nothing was changed.")
     assert f"<@{ALICE.id}>" in slack_message.text
-    assert "Approve" not in (await room.sees("denied by @bob", where=lambda m: m.ts == card.ts)).words.splitlines()
+    assert "Approve" not in (await room.sees("denied by @bob", predicate=lambda m: m.ts == card.ts)).words.splitlines()
 
 
 async def test_dangerous_change_is_confirmed_by_its_requester(room: ChannelView) -> None:
@@ -126,7 +126,7 @@ async def test_dangerous_change_is_confirmed_by_its_requester(room: ChannelView)
     await room.presses("Confirm", ALICE.id, card.ts)
 
     await room.sees("myapp has 0 replicas")
-    decided = await room.sees("myapp has 0 replicas", where=lambda m: m.ts == card.ts)
+    decided = await room.sees("myapp has 0 replicas", predicate=lambda m: m.ts == card.ts)
     assert "Confirm" not in decided.words.splitlines()
 
 
@@ -143,22 +143,22 @@ async def test_mention_in_a_thread_means_the_threads_app(room: ChannelView) -> N
     await room.types("deploy myapp v2 to prod")
     card = await room.sees("Deploy myapp v2 needs approval")
     await room.presses("Approve", BOB.id, card.ts)
-    await room.sees("myapp v2 rolled out", where=lambda message: message.thread_ts == card.ts)
+    await room.sees("myapp v2 rolled out", predicate=lambda message: message.thread_ts == card.ts)
 
     await room.slack.users.mention("status", CAROL.id, SHOP.id, thread_ts=card.ts)
 
-    answer = await room.sees("successfully rolled out", where=lambda message: message.thread_ts == card.ts)
+    answer = await room.sees("successfully rolled out", predicate=lambda message: message.thread_ts == card.ts)
     assert "prod/shop" in answer.words
     assert not answer.seen_by
 
 
 async def test_an_answer_for_one_person_is_shared_with_the_channel(room: ChannelView) -> None:
     await room.types("versions myapp")
-    alone = await room.sees_ephemeral(ALICE.id, "myapp runs v1 everywhere.", "Share")
+    ephemeral = await room.sees_ephemeral(ALICE.id, "myapp runs v1 everywhere.", "Share")
 
-    await room.presses("Share", ALICE.id, alone.ts)
+    await room.presses("Share", ALICE.id, ephemeral.ts)
 
-    shared = await room.sees("myapp runs v1 everywhere.", where=lambda message: not message.seen_by)
+    shared = await room.sees("myapp runs v1 everywhere.", predicate=lambda message: not message.seen_by)
     assert "Share" not in shared.words.splitlines()
 
 

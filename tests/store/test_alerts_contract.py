@@ -23,13 +23,13 @@ def me(stores: Stores) -> StoreView:
     return stores.of("me")
 
 
-async def read(view: StoreView, name: str) -> Setting:
+async def read_setting(view: StoreView, name: str) -> Setting:
     current = (await view.alerts.get(name)).setting
     assert current is not None
     return current
 
 
-def crashing(name: str = "web") -> Incident:
+def make_crash_incident(name: str = "web") -> Incident:
     values = (("restarts", "17"),)
     finding = AlertFinding("crash-loop", Severity.CRITICAL, "crashes", "It crashes.", "logs web", NOW, HOUR, values)
     post = IncidentPost("C1", "alert-1@C1", NOW, Severity.CRITICAL, content_hash="f")
@@ -39,7 +39,7 @@ def crashing(name: str = "web") -> Incident:
 async def test_a_setting_is_read_back_whole_by_every_process(stores: Stores, me: StoreView) -> None:
     await me.alerts.apply(build_put_write(ROUTE), "a1")
 
-    stored = await read(me, "r1")
+    stored = await read_setting(me, "r1")
 
     assert replace(stored, version=0) == replace(ROUTE, mention=stored.mention)
     assert await stores.of("other").alerts.list_settings() == (stored,)
@@ -52,12 +52,12 @@ async def test_the_same_action_again_changes_nothing(stores: Stores, me: StoreVi
 
     await stores.of("heir").alerts.apply(build_put_write(ROUTE), "a1")
 
-    assert (await read(me, "r1")).version == 1
+    assert (await read_setting(me, "r1")).version == 1
 
 
 async def test_only_one_concurrent_setting_update_succeeds(stores: Stores, me: StoreView) -> None:
     await me.alerts.apply(build_put_write(ROUTE), "a1")
-    stored = await read(me, "r1")
+    stored = await read_setting(me, "r1")
     writes = [build_put_write(replace(stored, owner=BOB), stored), build_delete_write(stored)]
 
     results = await asyncio.gather(
@@ -70,13 +70,13 @@ async def test_only_one_concurrent_setting_update_succeeds(stores: Stores, me: S
 
 async def test_an_ended_setting_is_gone_and_can_be_made_again(me: StoreView) -> None:
     await me.alerts.apply(build_put_write(ROUTE), "a1")
-    stored = await read(me, "r1")
+    stored = await read_setting(me, "r1")
 
     await me.alerts.apply(build_delete_write(stored), "a2")
 
     assert await me.alerts.list_settings() == ()
     await me.alerts.apply(build_put_write(ROUTE), "a3")
-    assert (await read(me, "r1")).version > stored.version
+    assert (await read_setting(me, "r1")).version > stored.version
     with pytest.raises(Stale):
         await me.alerts.apply(build_delete_write(stored), "a4")
 
@@ -96,7 +96,7 @@ async def test_a_silence_is_over_at_its_time_and_another_may_begin(stores: Store
 
 async def test_incidents_are_read_back_whole_by_every_process(stores: Stores, me: StoreView) -> None:
     assert await me.alerts.get_state("dev") == AlertState("dev")
-    state = AlertState("dev", (crashing(),), first_observed=NOW)
+    state = AlertState("dev", (make_crash_incident(),), first_observed=NOW)
 
     await me.alerts.save_state(state, [])
 
@@ -113,7 +113,9 @@ async def test_only_one_process_announces_an_incident(stores: Stores, me: StoreV
 
     results = await asyncio.gather(
         *(
-            view.alerts.save_state(replace(state, incidents=(crashing(f"web-{number}"),)), [message(key=f"m{number}")])
+            view.alerts.save_state(
+                replace(state, incidents=(make_crash_incident(f"web-{number}"),)), [message(key=f"m{number}")]
+            )
             for number, view in enumerate(views)
         ),
         return_exceptions=True,
@@ -148,7 +150,7 @@ async def test_values_of_a_newer_version_are_left_alone(sql: SqlStores) -> None:
         for table, row in (("alert_settings", "id = 'r1'"), ("alert_states", "cluster = 'dev'")):
             await transaction.exec_driver_sql(f"UPDATE {table} SET content = '{{}}' WHERE {row}")  # noqa: S608 - ours
 
-    assert [one.id for one in await me.alerts.list_settings()] == ["r2"]
+    assert [alert_setting.id for alert_setting in await me.alerts.list_settings()] == ["r2"]
     with pytest.raises(StoreUnavailable, match="does not understand"):
         await me.alerts.get("r1")
     with pytest.raises(StoreUnavailable, match="does not understand"):

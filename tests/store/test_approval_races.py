@@ -20,7 +20,7 @@ PROCESSES = 4
 DRIFTS = 1_000 if SOAK else 60
 
 
-class Case:
+class ApprovalRace:
     """One action, seen by several processes."""
 
     def __init__(self, sql: SqlStores, number: int, quorum: int = 1) -> None:
@@ -37,10 +37,10 @@ class Case:
         ]
         self.action = ""
 
-    async def asked(self) -> None:
+    async def request_change(self) -> None:
         self.action = await self.rooms[0].request_change()
 
-    async def clicked(self, lines: Sequence[tuple[str, str]]) -> None:
+    async def click_at_once(self, lines: Sequence[tuple[str, str]]) -> None:
         """Everybody at once, each in some process."""
         await asyncio.gather(
             *(
@@ -49,20 +49,22 @@ class Case:
             )
         )
 
-    async def state(self) -> ActionState:
+    async def read_state(self) -> ActionState:
         return (await self.rooms[0].ledger.get_action(self.action)).state
 
 
 @pytest.mark.parametrize("quorum", [1, 2])
 async def test_only_one_of_many_concurrent_clicks_decides(sql: SqlStores, quorum: int) -> None:
     seeded = random.Random(quorum)  # noqa: S311 - a test that can be repeated
-    cases = [Case(sql, number, quorum) for number in range(ACTIONS)]
+    cases = [ApprovalRace(sql, number, quorum) for number in range(ACTIONS)]
     became: Counter[ActionState] = Counter()
     for case in cases:
-        await case.asked()
+        await case.request_change()
         words = [(seeded.choice(["approve"] * 6 + ["deny"]), seeded.choice(APPROVERS)) for _ in range(CLICKS - 1)]
-        await case.clicked([*words, ("cancel", "alice")] if seeded.random() < 0.3 else [*words, ("approve", "bob")])
-        state = await case.state()
+        await case.click_at_once(
+            [*words, ("cancel", "alice")] if seeded.random() < 0.3 else [*words, ("approve", "bob")]
+        )
+        state = await case.read_state()
         became[state] += 1
         votes = (await case.rooms[0].ledger.get_action(case.action)).votes
         assert state is not ActionState.DONE or len({vote.actor.id for vote in votes}) == quorum == len(votes)
@@ -82,36 +84,36 @@ async def test_only_one_of_many_concurrent_clicks_decides(sql: SqlStores, quorum
 
 
 async def test_late_approver_sees_the_decision(sql: SqlStores) -> None:
-    for number, (verb, by, ending) in enumerate((("cancel", "alice", "Cancelled"), ("deny", "bob", "Denied"))):
-        case = Case(sql, number)
-        await case.asked()
+    for number, (verb, by, final_word) in enumerate((("cancel", "alice", "Cancelled"), ("deny", "bob", "Denied"))):
+        case = ApprovalRace(sql, number)
+        await case.request_change()
 
-        said = await asyncio.gather(*(room.says(f"{verb} {case.action} --reason why", by=by) for room in case.rooms))
+        answers = await asyncio.gather(*(room.says(f"{verb} {case.action} --reason why", by=by) for room in case.rooms))
 
-        told = Counter(answer.reply.headline for answer in said)
-        already = f"{ending.lower()} already ({ending.lower()} by @{by}: why)"
-        assert told == {
-            f"{ending}: Change myapp to v2. Nothing was changed.": 1,
+        headline_counts = Counter(answer.reply.headline for answer in answers)
+        already = f"{final_word.lower()} already ({final_word.lower()} by @{by}: why)"
+        assert headline_counts == {
+            f"{final_word}: Change myapp to v2. Nothing was changed.": 1,
             f"Change myapp to v2: this is {already}.": PROCESSES - 1,
         }
 
 
 async def test_denial_is_not_lost_to_a_concurrent_vote(sql: SqlStores) -> None:
     for number in range(ACTIONS):
-        case = Case(sql, number, quorum=2)
-        await case.asked()
+        case = ApprovalRace(sql, number, quorum=2)
+        await case.request_change()
 
-        await case.clicked([("approve", APPROVERS[0]), ("deny", APPROVERS[1])])
+        await case.click_at_once([("approve", APPROVERS[0]), ("deny", APPROVERS[1])])
 
-        assert await case.state() is ActionState.DENIED
+        assert await case.read_state() is ActionState.DENIED
 
 
 async def test_action_never_runs_if_its_object_drifts_before_or_during_the_decision(sql: SqlStores) -> None:
     """A third of the drifts happen before the click, the others in the middle of it."""
     seeded = random.Random(7)  # noqa: S311 - a test that can be repeated
     for number in range(DRIFTS):
-        case = Case(sql, number)
-        await case.asked()
+        case = ApprovalRace(sql, number)
+        await case.request_change()
         after = 0 if number % 3 == 0 else seeded.randrange(1, 40)
 
         async def drifts(turns: int = after, thing: FakeObject = case.thing) -> None:
@@ -122,27 +124,27 @@ async def test_action_never_runs_if_its_object_drifts_before_or_during_the_decis
 
         if after == 0:
             await drifts()
-        await asyncio.gather(case.clicked([("approve", "bob")]), *([drifts()] if after else []))
+        await asyncio.gather(case.click_at_once([("approve", "bob")]), *([drifts()] if after else []))
         wrote_onto_drift = case.thing.writes and case.thing.image == "myapp:v2" and case.thing.version > 2
         assert not wrote_onto_drift
-        assert await case.state() in (ActionState.STALE, ActionState.DONE)
-        assert (await case.state() is ActionState.DONE) == bool(case.thing.writes)
+        assert await case.read_state() in (ActionState.STALE, ActionState.DONE)
+        assert (await case.read_state() is ActionState.DONE) == bool(case.thing.writes)
         if after == 0:
-            assert await case.state() is ActionState.STALE
+            assert await case.read_state() is ActionState.STALE
 
 
 async def test_unrelated_change_does_not_invalidate_an_approval(sql: SqlStores) -> None:
     seeded = random.Random(8)  # noqa: S311 - a test that can be repeated
     for number in range(DRIFTS):
-        case = Case(sql, number)
-        await case.asked()
-        beside: dict[str, int | str] = seeded.choice([{"replicas": 7}, {"ready": 0}, {"note": "argocd"}])
+        case = ApprovalRace(sql, number)
+        await case.request_change()
+        concurrent_change: dict[str, int | str] = seeded.choice([{"replicas": 7}, {"ready": 0}, {"note": "argocd"}])
 
-        async def wobbles(fields: dict[str, int | str] = beside, thing: FakeObject = case.thing) -> None:
+        async def wobbles(fields: dict[str, int | str] = concurrent_change, thing: FakeObject = case.thing) -> None:
             for _ in range(8):
                 await asyncio.sleep(0)
                 thing.changes(**fields)
 
-        await asyncio.gather(case.clicked([("approve", "bob")]), wobbles())
-        assert await case.state() is ActionState.DONE
+        await asyncio.gather(case.click_at_once([("approve", "bob")]), wobbles())
+        assert await case.read_state() is ActionState.DONE
         assert len(case.thing.writes) == 1

@@ -3,7 +3,7 @@
 import pytest
 from rigs.databases.pgbouncer import needs_pgbouncer, run_pgbouncer
 from rigs.databases.postgres import get_shared_server, run_own_server
-from rigs.databases.stores import opened
+from rigs.databases.stores import open_test_store
 from rigs.fakes.store_values import record
 
 from bot.core.errors import StoreUnavailable
@@ -13,7 +13,7 @@ pytestmark = [pytest.mark.postgres, needs_pgbouncer]
 
 async def test_server_outage_behind_the_pooler_is_reported_and_recovered_from() -> None:
     with run_own_server() as server, run_pgbouncer(server, query_wait_timeout=1) as front:
-        async with opened(front.url()) as store:
+        async with open_test_store(front.url()) as store:
             await store.ledger.append_record(record("BEFORE"))
             server.stop()
             for _ in range(3):  # the connection that breaks, the wait for a server, the refusal of a new client
@@ -44,7 +44,7 @@ async def test_pooler_refusal_is_reported(settings: dict[str, object], database:
         run_pgbouncer(await get_shared_server(), **settings) as front,
         pytest.raises(StoreUnavailable, match=sentence) as refused,
     ):
-        async with opened(front.url(database)):
+        async with open_test_store(front.url(database)):
             pass
 
     assert cure in refused.value.hint
@@ -52,5 +52,5 @@ async def test_pooler_refusal_is_reported(settings: dict[str, object], database:
 
 async def test_wrong_password_is_reported_behind_the_pooler() -> None:
     with run_pgbouncer(await get_shared_server()) as front, pytest.raises(StoreUnavailable, match="refuses the login"):
-        async with opened(front.url().replace(front.password, "wrong")):
+        async with open_test_store(front.url().replace(front.password, "wrong")):
             pass

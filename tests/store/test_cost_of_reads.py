@@ -14,36 +14,36 @@ from bot.core.ledger import ActionState, AuditQuery
 from bot.store.audit import AuditChain
 
 OLD = replace(record("OLD", "old"), at=NOW - timedelta(days=9))
-FOUND = [replace(record("FOUND", f"a{number}"), actor=BOB) for number in range(20)]
+MATCHING_RECORDS = [replace(record("FOUND", f"a{number}"), actor=BOB) for number in range(20)]
 
 
-async def the_last_hour(stores: SqlStores) -> int:
+async def read_last_hour(stores: SqlStores) -> int:
     return len([entry async for entry in AuditChain(stores.database).iter_entries(AuditQuery(since=NOW))])
 
 
-async def one_person(stores: SqlStores) -> int:
+async def read_one_person(stores: SqlStores) -> int:
     return len(await stores.of("me").ledger.list_records(AuditQuery(actor="bob", whole_actions=True)))
 
 
-async def one_action(stores: SqlStores) -> int:
+async def read_one_action(stores: SqlStores) -> int:
     return 20 * len(await stores.of("me").ledger.list_records(AuditQuery(action="a7")))
 
 
-async def the_last_day(stores: SqlStores) -> int:
+async def read_last_day(stores: SqlStores) -> int:
     return len(await stores.of("me").ledger.list_records(AuditQuery(since=NOW - timedelta(days=1), whole_actions=True)))
 
 
-@pytest.mark.parametrize("read", [the_last_hour, one_person, one_action, the_last_day])
+@pytest.mark.parametrize("read", [read_last_hour, read_one_person, read_one_action, read_last_day])
 async def test_records_are_found_in_a_long_audit_as_in_a_short_one(
     sqlite_url: str, read: Callable[[SqlStores], Awaitable[int]]
 ) -> None:
     async def cost() -> int:
         with count_query_steps(stores.database) as step_counter:
-            assert await read(stores) == len(FOUND)
+            assert await read(stores) == len(MATCHING_RECORDS)
         return step_counter.tens
 
     async with open_sql_stores(sqlite_url) as stores:
-        await append_records(stores.database, [OLD] * 20 + FOUND)
+        await append_records(stores.database, [OLD] * 20 + MATCHING_RECORDS)
         short = await cost()
         await append_records(stores.database, [OLD] * 5_000)
 

@@ -11,7 +11,7 @@ from typing import Final
 
 import pytest
 from alembic import command
-from rigs.databases.stores import create_database, opened
+from rigs.databases.stores import create_database, open_test_store
 from rigs.fakes.store_values import ALICE, BOB, MYAPP, NOW, SHOP
 from sqlalchemy import text
 from sqlalchemy.ext.asyncio import AsyncConnection
@@ -45,40 +45,42 @@ async def test_a_database_of_an_earlier_format_opens_whole(
     kind: str, version: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async with create_database(kind, tmp_path, migrated=False) as url:
-        with closing(sqlite3.connect(tmp_path / "written.db")) as written:
-            written.executescript(FORMATS[version].read_text())
-            written.execute("UPDATE actions SET lease_until = 1 WHERE lease_until > 1")  # its process has died since
-            written.commit()
+        with closing(sqlite3.connect(tmp_path / "written.db")) as old_database:
+            old_database.executescript(FORMATS[version].read_text())
+            old_database.execute(
+                "UPDATE actions SET lease_until = 1 WHERE lease_until > 1"
+            )  # its process has died since
+            old_database.commit()
             if kind == "sqlite":
                 path = Path(url.removeprefix("sqlite:///"))
                 path.parent.mkdir()
                 with closing(sqlite3.connect(path)) as file:
-                    written.backup(file)
+                    old_database.backup(file)
             else:
                 with monkeypatch.context() as patch:
-                    await copy_to_server(written, url, version, patch)
+                    await copy_to_server(old_database, url, version, patch)
 
-        async with opened(url) as store:
+        async with open_test_store(url) as store:
             assert "upgraded; a copy from before is in" in store.database
-            await holds_what_was_written(store, version)
+            await assert_data_preserved(store, version)
 
 
-async def copy_to_server(written: sqlite3.Connection, url: str, version: str, patch: pytest.MonkeyPatch) -> None:
+async def copy_to_server(old_database: sqlite3.Connection, url: str, version: str, patch: pytest.MonkeyPatch) -> None:
     """Make the tables of a format on a server, and fill them with the rows of a file."""
     upgrade = command.upgrade
     patch.setattr(schema, "HEAD", version)
     patch.setattr(command, "upgrade", lambda config, _: upgrade(config, version))
-    async with opened(url) as store, store.audit.database.write() as transaction:
+    async with open_test_store(url) as store, store.audit.database.write() as transaction:
         await transaction.execute(text("DELETE FROM chain_head"))
-        names = {str(name) for (name,) in written.execute("SELECT name FROM sqlite_schema WHERE type = 'table'")}
+        names = {str(name) for (name,) in old_database.execute("SELECT name FROM sqlite_schema WHERE type = 'table'")}
         for table in ("actions", *sorted(names - {"actions", "alembic_version"})):
-            await copy_table(written, transaction, table)
+            await copy_table(old_database, transaction, table)
 
 
-async def copy_table(written: sqlite3.Connection, transaction: AsyncConnection, table: str) -> None:
+async def copy_table(old_database: sqlite3.Connection, transaction: AsyncConnection, table: str) -> None:
     # Without those that the database makes from others.
-    columns = [name for (name,) in written.execute("SELECT name FROM pragma_table_info(?)", [table])]
-    rows = written.execute(f"SELECT {', '.join(columns)} FROM {table}")  # noqa: S608 - ours
+    columns = [name for (name,) in old_database.execute("SELECT name FROM pragma_table_info(?)", [table])]
+    rows = old_database.execute(f"SELECT {', '.join(columns)} FROM {table}")  # noqa: S608 - ours
     insert = f"INSERT INTO {table} ({', '.join(columns)}) VALUES ({', '.join(f':{name}' for name in columns)})"  # noqa: S608 - ours
     for row in rows:
         await transaction.execute(text(insert), dict(zip(columns, row, strict=True)))
@@ -87,7 +89,7 @@ async def copy_table(written: sqlite3.Connection, transaction: AsyncConnection, 
         await transaction.execute(text(counter))
 
 
-async def holds_what_was_written(store: Store, version: str) -> None:
+async def assert_data_preserved(store: Store, version: str) -> None:
     ledger = store.ledger
     done = await ledger.get_action("a1")
     assert (done.state, done.actor, done.result, done.targets) == (ActionState.DONE, ALICE, "rolled out", (MYAPP,))
@@ -148,7 +150,7 @@ async def test_a_record_that_was_overwritten_keeps_no_database_from_opening(sqli
         file.executescript(FORMATS[max(FORMATS)].read_text())
         file.executescript("DROP TRIGGER audit_no_update; UPDATE audit SET content = 'not json' WHERE seq = 2")
 
-    async with opened(sqlite_url) as store:
+    async with open_test_store(sqlite_url) as store:
         altered = [entry.seq for entry in await store.audit.list_entries() if entry.record.kind == ALTERED]
 
     assert altered == [2]

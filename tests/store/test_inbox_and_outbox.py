@@ -53,8 +53,8 @@ async def test_cancelled_caller_does_not_affect_other_requests(me: StoreView) ->
     callers = [asyncio.create_task(me.inbox.accept([request(f"r{n:02}")])) for n in range(30)]
     await callers[0]
     await asyncio.sleep(0)  # the second now carries the requests of all
-    for caller in callers[1::3]:
-        caller.cancel()
+    for task in callers[1::3]:
+        task.cancel()
     results = await asyncio.gather(*callers, return_exceptions=True)
 
     assert not [result for n, result in enumerate(results) if n % 3 != 1 and isinstance(result, BaseException)]
@@ -173,9 +173,9 @@ async def test_channel_is_posted_in_order_and_blocks_no_other(me: StoreView, you
 
 
 async def test_private_message_neither_waits_for_nor_blocks_others(me: StoreView) -> None:
-    whisper = replace(message("only you", "r2"), private=True)
-    for one in (message("x", "r1"), whisper, replace(whisper, key="r3"), message("y", "r4")):
-        await me.outbox.post(one)
+    private_message = replace(message("only you", "r2"), private=True)
+    for item in (message("x", "r1"), private_message, replace(private_message, key="r3"), message("y", "r4")):
+        await me.outbox.post(item)
 
     assert [out.message.key for out in await me.outbox.claim_due(9)] == ["r1", "r2", "r3"]
 
@@ -314,11 +314,11 @@ async def test_request_abandoned_before_its_write_is_not_written_later(me: Store
     """Whoever gave up was told to say it again."""
     callers = [asyncio.create_task(me.inbox.accept([request(f"r{n}")])) for n in range(5)]
     await asyncio.sleep(0)
-    for caller in callers[1:]:
-        caller.cancel()
-    given_up = [isinstance(one, BaseException) for one in await asyncio.gather(*callers, return_exceptions=True)]
+    for task in callers[1:]:
+        task.cancel()
+    given_up = [isinstance(item, BaseException) for item in await asyncio.gather(*callers, return_exceptions=True)]
 
     await me.inbox.accept([request("later")])
 
-    written = {request.id for request in await me.inbox.claim(99)}
-    assert written == {"later", *(f"r{n}" for n, gone in enumerate(given_up) if not gone)}
+    claimed_ids = {request.id for request in await me.inbox.claim(99)}
+    assert claimed_ids == {"later", *(f"r{n}" for n, gone in enumerate(given_up) if not gone)}

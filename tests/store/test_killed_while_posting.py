@@ -7,7 +7,7 @@ from rigs.bots.child import run_child
 from rigs.databases.stores import MORE_THAN_A_LEASE, open_sql_stores
 from rigs.fakes.store_values import ALICE, SHOP
 
-from bot.core.outbox import Message
+from bot.core.outbox import OutgoingMessage
 from bot.core.plan import Absent
 from bot.core.reply import Reply
 from bot.core.schedules.schedule import Schedule
@@ -17,11 +17,11 @@ from bot.runtime.wiring import SystemClock
 
 POSTS = """
 import asyncio, sys
-from rigs.databases.stores import opened
+from rigs.databases.stores import open_test_store
 from bot.runtime.wiring import SystemClock
-from bot.core.outbox import Message
+from bot.core.outbox import OutgoingMessage
 from bot.core.reply import Reply
-from bot.core.schedules.slot_poster import Rendered, SlotPoster
+from bot.core.schedules.slot_poster import RenderedSlot, SlotPoster
 from bot.store.subscriptions import SqlSubscriptions
 
 url, stage = sys.argv[1:]
@@ -39,20 +39,20 @@ class Watched(SqlSubscriptions):
 
 async def render(slot):
     await reached("claimed")
-    return Rendered([Message(slot.key, "C1", "alice", Reply("All is well."))])
+    return RenderedSlot([OutgoingMessage(slot.key, "C1", "alice", Reply("All is well."))])
 
 async def main():
-    async with opened(url, "the killed one") as store:
+    async with open_test_store(url, "the killed one") as store:
         subscriptions = Watched(store.audit.database)
-        poster = SlotPoster(subscriptions, render, SystemClock(), said=lambda: None, report=print)
+        poster = SlotPoster(subscriptions, render, SystemClock(), wake_outbox=lambda: None, report=print)
         await poster.post_due()
 
 asyncio.run(main())
 """
 
 
-async def render(slot: Slot) -> RenderedSlot:
-    return RenderedSlot([Message(slot.key, "C1", "alice", Reply("All is well."))])
+async def render_slot(slot: Slot) -> RenderedSlot:
+    return RenderedSlot([OutgoingMessage(slot.key, "C1", "alice", Reply("All is well."))])
 
 
 @pytest.mark.parametrize("stage", ["claimed", "rendered", "posted"])
@@ -70,7 +70,9 @@ async def test_a_slot_whose_process_is_killed_is_posted_once(url: str, stage: st
     async with open_sql_stores(url) as stores:
         await stores.pass_time(4 * MORE_THAN_A_LEASE)
         heir = stores.of("heir")
-        poster = SlotPoster(heir.subscriptions, render, SystemClock(), wake_outbox=lambda: None, report=lambda *_: None)
+        poster = SlotPoster(
+            heir.subscriptions, render_slot, SystemClock(), wake_outbox=lambda: None, report=lambda *_: None
+        )
         await poster.post_due()
         await poster.post_due()
         messages = await heir.outbox.claim_due(9)

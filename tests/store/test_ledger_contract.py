@@ -88,7 +88,7 @@ async def test_state_change_from_a_stale_state_is_refused(me: StoreView) -> None
 
 async def test_an_action_moves_along_its_edges_only(me: StoreView) -> None:
     for state in ActionState:
-        brought = await brought_to(me, state)
+        brought = await create_action_in_state(me, state)
         for to in ActionState:
             if not can_transition(state, to):
                 with pytest.raises(Stale):
@@ -96,7 +96,7 @@ async def test_an_action_moves_along_its_edges_only(me: StoreView) -> None:
         assert await me.ledger.get_action(brought.id) == brought
 
 
-async def brought_to(me: StoreView, state: ActionState) -> ActionRecord:
+async def create_action_in_state(me: StoreView, state: ActionState) -> ActionRecord:
     """An action in this state."""
     if state in INITIAL_STATES:
         return await me.ledger.add_action(action(state, state))
@@ -277,18 +277,18 @@ async def test_the_changes_of_an_object_are_those_that_wrote_to_it_its_scale_inc
 
 
 async def test_rollout_outcomes_are_listed_per_workload_newest_last(me: StoreView) -> None:
-    told = [
+    expected_records = [
         RevisionRecord("u1", "rs-1", revision_outcome, NOW, ALICE, "a1")
         for revision_outcome in (RevisionOutcome.HEALTHY_BEFORE, RevisionOutcome.ROLLED_OUT)
     ]
-    for revision_record in (*told, RevisionRecord("u2", "rs-1", RevisionOutcome.FAILED, NOW)):
+    for revision_record in (*expected_records, RevisionRecord("u2", "rs-1", RevisionOutcome.FAILED, NOW)):
         await me.ledger.record_revision(revision_record)
 
-    fates = await me.ledger.list_revision_records("u1")
+    revision_records = await me.ledger.list_revision_records("u1")
 
-    assert fates == tuple(told)
-    assert find_last_revision_record(fates, "rs-1") == told[-1]
-    assert find_last_revision_record(fates, "rs-9") is None
+    assert revision_records == tuple(expected_records)
+    assert find_last_revision_record(revision_records, "rs-1") == expected_records[-1]
+    assert find_last_revision_record(revision_records, "rs-9") is None
     assert await me.ledger.list_revision_records("u9") == ()
 
 

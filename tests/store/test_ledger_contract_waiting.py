@@ -16,7 +16,9 @@ def me(stores: Stores) -> StoreView:
     return stores.of("me")
 
 
-async def waiting(me: StoreView, name: str, seconds: float, state: ActionState = ActionState.PENDING) -> ActionRecord:
+async def add_waiting_action(
+    me: StoreView, name: str, seconds: float, state: ActionState = ActionState.PENDING
+) -> ActionRecord:
     """An action that waits for so long, by the clock of the database."""
     expires = await me.ledger.now() + timedelta(seconds=seconds)
     return await me.ledger.add_action(replace(action(name, state), request=f"r-{name}", expires=expires))
@@ -28,7 +30,7 @@ async def test_actions_that_wait_too_long_are_found_oldest_first(me: StoreView, 
         ("a2", 300, ActionState.WAITING),
         ("a3", 3_000, ActionState.PENDING),
     ):
-        await waiting(me, name, seconds, state)
+        await add_waiting_action(me, name, seconds, state)
     await me.ledger.add_action(replace(action("a4"), expires=await me.ledger.now()))
     assert await me.ledger.list_overdue(9) == ()
 
@@ -40,7 +42,7 @@ async def test_actions_that_wait_too_long_are_found_oldest_first(me: StoreView, 
 
 
 async def test_expired_action_can_be_ended_but_not_voted_for_or_started(me: StoreView, stores: Stores) -> None:
-    pending = await waiting(me, "a1", 60)
+    pending = await add_waiting_action(me, "a1", 60)
     await stores.pass_time(61)
 
     for to in (ActionState.PENDING, ActionState.EXECUTING):
@@ -52,23 +54,25 @@ async def test_expired_action_can_be_ended_but_not_voted_for_or_started(me: Stor
 
 async def test_one_of_two_concurrent_votes_must_retry(stores: Stores) -> None:
     mine, others = stores.of("me"), stores.of("other")
-    pending = await waiting(mine, "a1", 60)
+    pending = await add_waiting_action(mine, "a1", 60)
     vote = Vote(BOB, NOW)
 
     voted = await mine.ledger.advance_action(replace(pending, votes=(vote,)), ActionState.PENDING, record("APPROVED"))
 
     with pytest.raises(Stale, match="at the same moment"):
         await others.ledger.advance_action(replace(pending, votes=(vote,)), ActionState.EXECUTING, record())
-    seen = await others.ledger.get_action("a1")
-    assert seen == voted
-    assert seen.votes == (vote,)
-    begun = await others.ledger.advance_action(seen, ActionState.EXECUTING, record(), before=record("APPROVED"))
+    stored_action = await others.ledger.get_action("a1")
+    assert stored_action == voted
+    assert stored_action.votes == (vote,)
+    begun = await others.ledger.advance_action(
+        stored_action, ActionState.EXECUTING, record(), before=record("APPROVED")
+    )
     assert begun.state is ActionState.EXECUTING
     assert [line.kind for line in await mine.ledger.list_records()] == ["APPROVED", "APPROVED", "STARTED"]
 
 
 async def test_decided_action_reports_its_state_to_later_callers(me: StoreView) -> None:
-    pending = await waiting(me, "a1", 60)
+    pending = await add_waiting_action(me, "a1", 60)
     await me.ledger.advance_action(pending, ActionState.DENIED, record("DENIED"))
 
     with pytest.raises(Stale, match="already denied"):

@@ -42,7 +42,9 @@ async def now(me: StoreView) -> datetime:
     return await me.ledger.now()
 
 
-def lock(now: datetime, owner: Actor = ALICE, *queue: Actor, name: str = "myapp", place: Place = SHOP) -> ChangeLock:
+def make_lock(
+    now: datetime, owner: Actor = ALICE, *queue: Actor, name: str = "myapp", place: Place = SHOP
+) -> ChangeLock:
     waiting = tuple(QueueEntry(actor, "my turn", HOUR) for actor in queue)
     why = "Größe \0 und \ud800 halb"
     return ChangeLock(
@@ -50,24 +52,24 @@ def lock(now: datetime, owner: Actor = ALICE, *queue: Actor, name: str = "myapp"
     )
 
 
-def freeze(now: datetime, place: Place = SHOP, week: WeeklyWindow | None = None) -> ChangeLock:
+def make_freeze(now: datetime, place: Place = SHOP, week: WeeklyWindow | None = None) -> ChangeLock:
     name = make_freeze_id(place, now, now + HOUR, ALICE)
     return ChangeLock(name, LockKind.FREEZE, place, "", ALICE, "sale", now, now + HOUR, zone="Europe/Berlin", week=week)
 
 
-async def locked(view: StoreView, hold: ChangeLock, action: str = "a1") -> ChangeLock:
-    await view.locks.apply(build_put_write(hold, Absent()), action)
-    return next(change_lock for change_lock in await view.locks.list_active() if change_lock.id == hold.id)
+async def put_lock(view: StoreView, new_lock: ChangeLock, action: str = "a1") -> ChangeLock:
+    await view.locks.apply(build_put_write(new_lock, Absent()), action)
+    return next(change_lock for change_lock in await view.locks.list_active() if change_lock.id == new_lock.id)
 
 
-def owners(standing: Sequence[ChangeLock]) -> list[str]:
-    return [change_lock.owner.name for change_lock in standing]
+def list_owners(active_locks: Sequence[ChangeLock]) -> list[str]:
+    return [change_lock.owner.name for change_lock in active_locks]
 
 
 async def test_stored_lock_is_read_back_whole(me: StoreView, now: datetime) -> None:
-    wanted = lock(now, ALICE, BOB)
+    wanted = make_lock(now, ALICE, BOB)
 
-    change_lock = await locked(me, wanted)
+    change_lock = await put_lock(me, wanted)
 
     assert replace(change_lock, version=0) == wanted
     stored_lock = await me.locks.get(wanted.id)
@@ -81,9 +83,9 @@ async def test_empty_store_has_no_locks(me: StoreView) -> None:
 
 async def test_locks_are_listed_for_the_requested_clusters_widest_first(me: StoreView, now: datetime) -> None:
     for number, change_lock in enumerate(
-        (lock(now), lock(now, place=PROD), freeze(now, Place("dev", "")), freeze(now))
+        (make_lock(now), make_lock(now, place=PROD), make_freeze(now, Place("dev", "")), make_freeze(now))
     ):
-        await locked(me, change_lock, f"a{number}")
+        await put_lock(me, change_lock, f"a{number}")
 
     assert [(str(change_lock.place), change_lock.name) for change_lock in await me.locks.list_active(["dev"])] == [
         ("dev", ""),
@@ -101,7 +103,7 @@ async def test_only_one_concurrent_lock_attempt_succeeds(stores: Stores, now: da
         results = await asyncio.gather(
             *(
                 stores.of(f"p{number % 4}").locks.apply(
-                    build_put_write(lock(now, person, name=f"app{round_}"), Absent()), f"a{round_}.{number}"
+                    build_put_write(make_lock(now, person, name=f"app{round_}"), Absent()), f"a{round_}.{number}"
                 )
                 for number, person in enumerate(people)
             ),
@@ -116,7 +118,7 @@ async def test_only_one_concurrent_lock_attempt_succeeds(stores: Stores, now: da
 
 
 async def test_only_one_concurrent_lock_update_succeeds(stores: Stores, now: datetime) -> None:
-    change_lock = await locked(stores.of("me"), lock(now))
+    change_lock = await put_lock(stores.of("me"), make_lock(now))
     people = [Actor(f"U{number}", f"p{number}") for number in range(8)]
 
     results = await asyncio.gather(
@@ -137,7 +139,7 @@ async def test_only_one_concurrent_lock_update_succeeds(stores: Stores, now: dat
 
 
 async def test_repeated_action_does_nothing_although_its_lock_exists(stores: Stores, now: datetime) -> None:
-    write = build_put_write(lock(now), Absent(), from_now=True)
+    write = build_put_write(make_lock(now), Absent(), from_now=True)
     await stores.of("dead").locks.apply(write, "a1")
     [first] = await stores.of("me").locks.list_active()
 
@@ -147,7 +149,7 @@ async def test_repeated_action_does_nothing_although_its_lock_exists(stores: Sto
 
 
 async def test_a_lock_that_was_lifted_is_free_and_says_who_lifted_it(me: StoreView, now: datetime) -> None:
-    change_lock = await locked(me, lock(now))
+    change_lock = await put_lock(me, make_lock(now))
 
     await me.locks.apply(build_delete_write(change_lock), "a2")
     await me.locks.apply(build_delete_write(change_lock), "a2")
@@ -155,25 +157,25 @@ async def test_a_lock_that_was_lifted_is_free_and_says_who_lifted_it(me: StoreVi
     assert await me.locks.list_active() == ()
     stored_lock = await me.locks.get(change_lock.id)
     assert (stored_lock.lock, stored_lock.action) == (None, "a2")
-    again = await locked(me, lock(now, BOB), "a3")
+    again = await put_lock(me, make_lock(now, BOB), "a3")
     assert again.version > change_lock.version
 
 
 async def test_stale_unlock_does_not_lift_a_newer_lock(me: StoreView, now: datetime) -> None:
-    old = await locked(me, lock(now))
+    old = await put_lock(me, make_lock(now))
     await me.locks.apply(build_delete_write(old), "a2")
-    await locked(me, lock(now), "a3")
+    await put_lock(me, make_lock(now), "a3")
 
     with pytest.raises(Stale):
         await me.locks.apply(build_delete_write(old), "a4")
 
-    assert owners(await me.locks.list_active()) == ["Alice"]
+    assert list_owners(await me.locks.list_active()) == ["Alice"]
 
 
 async def test_a_lock_expires_by_itself_and_passes_through_its_queue(
     stores: Stores, me: StoreView, now: datetime
 ) -> None:
-    change_lock = await locked(me, lock(now, ALICE, BOB))
+    change_lock = await put_lock(me, make_lock(now, ALICE, BOB))
 
     await stores.pass_time(1.5 * HOUR.total_seconds())
     passed_on = await me.locks.list_active()
@@ -181,13 +183,13 @@ async def test_a_lock_expires_by_itself_and_passes_through_its_queue(
         await me.locks.apply(build_delete_write(change_lock), "a2")
     await stores.pass_time(HOUR.total_seconds())
 
-    assert owners(passed_on) == ["Bob"]
+    assert list_owners(passed_on) == ["Bob"]
     assert await me.locks.list_active() == ()
-    assert owners([await locked(me, lock(await me.ledger.now(), ALICE), "a3")]) == ["Alice"]
+    assert list_owners([await put_lock(me, make_lock(await me.ledger.now(), ALICE), "a3")]) == ["Alice"]
 
 
 async def test_lock_passed_through_its_queue_can_be_updated(stores: Stores, me: StoreView, now: datetime) -> None:
-    await locked(me, lock(now, ALICE, BOB))
+    await put_lock(me, make_lock(now, ALICE, BOB))
     await stores.pass_time(1.5 * HOUR.total_seconds())
     [bobs] = await me.locks.list_active()
 
@@ -198,7 +200,7 @@ async def test_lock_passed_through_its_queue_can_be_updated(stores: Stores, me: 
 
 
 async def test_immediate_lock_starts_by_the_database_clock(me: StoreView, now: datetime) -> None:
-    wrong = lock(now - timedelta(hours=3))  # a replica whose clock is slow
+    wrong = make_lock(now - timedelta(hours=3))  # a replica whose clock is slow
 
     await me.locks.apply(build_put_write(wrong, Absent(), from_now=True), "a1")
 
@@ -210,7 +212,7 @@ async def test_immediate_lock_starts_by_the_database_clock(me: StoreView, now: d
 async def test_a_weekly_freeze_comes_again_for_ever(stores: Stores, me: StoreView, now: datetime) -> None:
     week = WeeklyWindow(0, 60)
     since, until = week.find_window(ZoneInfo("Europe/Berlin"), now)
-    await locked(me, replace(freeze(now, week=week), since=since, until=until))
+    await put_lock(me, replace(make_freeze(now, week=week), since=since, until=until))
 
     await stores.pass_time(timedelta(weeks=10).total_seconds())
 
@@ -221,7 +223,7 @@ async def test_a_weekly_freeze_comes_again_for_ever(stores: Stores, me: StoreVie
 async def test_future_freeze_is_listed_before_it_begins_and_expires(
     stores: Stores, me: StoreView, now: datetime
 ) -> None:
-    await locked(me, freeze(now + HOUR))
+    await put_lock(me, make_freeze(now + HOUR))
 
     assert len(await me.locks.list_active()) == 1
     await stores.pass_time(3 * HOUR.total_seconds())
@@ -230,7 +232,7 @@ async def test_future_freeze_is_listed_before_it_begins_and_expires(
 
 async def test_lock_of_a_newer_version_blocks_everyone(sql: SqlStores) -> None:
     me = sql.of("me")
-    change_lock = await locked(me, lock(await me.ledger.now()))
+    change_lock = await put_lock(me, make_lock(await me.ledger.now()))
     async with sql.database.write() as transaction:
         await transaction.execute(update(locks).values(content='{"of": "tomorrow"}'))
 

@@ -4,7 +4,7 @@ import asyncio
 
 import pytest
 from rigs.databases.postgres import get_shared_server, run_own_server, run_standby
-from rigs.databases.stores import open_sql_stores, opened
+from rigs.databases.stores import open_sql_stores, open_test_store
 from rigs.fakes.store_values import record
 from sqlalchemy.exc import DBAPIError
 from sqlalchemy.ext.asyncio import AsyncConnection
@@ -72,7 +72,7 @@ async def test_server_without_free_connections_is_reported(postgres_url: str) ->
     await server.sql(f"CREATE ROLE {guest} LOGIN PASSWORD '{server.password}' CONNECTION LIMIT 0")
     try:
         with pytest.raises(StoreUnavailable, match="has no connection left") as refused:
-            async with opened(postgres_url.replace("//steersman:", f"//{guest}:")):
+            async with open_test_store(postgres_url.replace("//steersman:", f"//{guest}:")):
                 pass
     finally:
         await server.sql(f"DROP ROLE {guest}")
@@ -84,10 +84,10 @@ async def test_the_store_follows_to_the_standby_that_takes_over() -> None:
     with run_own_server() as primary, run_standby(primary) as standby:
         hosts = f"host=127.0.0.1:{primary.port}&host=127.0.0.1:{standby.port}"
         login = f"steersman:{primary.password}"
-        async with opened(f"postgresql://{login}@/postgres?{hosts}&target_session_attrs=read-write") as store:
+        async with open_test_store(f"postgresql://{login}@/postgres?{hosts}&target_session_attrs=read-write") as store:
             await store.ledger.append_record(record("BEFORE"))
-            [[written]] = await primary.sql("SELECT pg_current_wal_lsn()")
-            await standby.until(f"pg_last_wal_replay_lsn() >= '{written}'")
+            [[wal_position]] = await primary.sql("SELECT pg_current_wal_lsn()")
+            await standby.until(f"pg_last_wal_replay_lsn() >= '{wal_position}'")
             primary.stop()
             with pytest.raises(StoreUnavailable, match=f"postgres on 127.0.0.1:{primary.port} or 127.0.0.1"):
                 await store.ledger.append_record(record("LOST"))

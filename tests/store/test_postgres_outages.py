@@ -7,7 +7,7 @@ import pytest
 from rigs.bots.child import run_child
 from rigs.clusters.apiserver import eventually
 from rigs.databases.postgres import get_shared_server, run_own_server
-from rigs.databases.stores import open_sql_stores, opened
+from rigs.databases.stores import open_sql_stores, open_test_store
 from rigs.fakes.store_values import action, record, request
 
 from bot.core.errors import StoreUnavailable
@@ -23,7 +23,7 @@ WAIT_FOR_A_LOCK = (
 async def test_read_only_server_is_reported(postgres_url: str) -> None:
     name = postgres_url.rpartition("/")[2]
     await (await get_shared_server()).sql(f"ALTER DATABASE {name} SET default_transaction_read_only = on")
-    async with opened(postgres_url) as store:
+    async with open_test_store(postgres_url) as store:
         with pytest.raises(StoreUnavailable, match="the server is read-only") as refused:
             await store.ledger.append_record(record())
 
@@ -31,7 +31,7 @@ async def test_read_only_server_is_reported(postgres_url: str) -> None:
 
 
 async def test_lock_timeout_is_reported_and_recovered_from(postgres_url: str) -> None:
-    async with open_sql_stores(postgres_url) as holder, opened(postgres_url, within=0.5) as store:
+    async with open_sql_stores(postgres_url) as holder, open_test_store(postgres_url, within=0.5) as store:
         async with holder.database.write() as transaction:
             await transaction.exec_driver_sql("LOCK TABLE audit")
             with pytest.raises(StoreUnavailable, match="did not answer in time"):
@@ -42,7 +42,7 @@ async def test_lock_timeout_is_reported_and_recovered_from(postgres_url: str) ->
 
 
 async def test_cancelled_wait_leaves_a_working_connection(postgres_url: str) -> None:
-    async with open_sql_stores(postgres_url) as holder, opened(postgres_url) as store:
+    async with open_sql_stores(postgres_url) as holder, open_test_store(postgres_url) as store:
         async with holder.database.write() as transaction:
             await transaction.exec_driver_sql("LOCK TABLE audit")
             waiting = [asyncio.create_task(store.ledger.append_record(record("LOST"))) for _ in range(8)]
@@ -57,10 +57,10 @@ async def test_cancelled_wait_leaves_a_working_connection(postgres_url: str) -> 
 
 FREEZES_WITH_THE_CHAIN = """
 import asyncio, sys, time
-from rigs.databases.stores import opened
+from rigs.databases.stores import open_test_store
 
 async def main():
-    async with opened(sys.argv[1], "frozen", within=1) as store, store.audit.database.write() as transaction:
+    async with open_test_store(sys.argv[1], "frozen", within=1) as store, store.audit.database.write() as transaction:
         await transaction.exec_driver_sql("SELECT * FROM chain_head FOR UPDATE")
         print("held", flush=True)
         time.sleep(60)
@@ -70,7 +70,7 @@ asyncio.run(main())
 
 
 async def test_frozen_process_does_not_block_the_others(postgres_url: str) -> None:
-    async with run_child(FREEZES_WITH_THE_CHAIN, postgres_url) as frozen, opened(postgres_url) as store:
+    async with run_child(FREEZES_WITH_THE_CHAIN, postgres_url) as frozen, open_test_store(postgres_url) as store:
         assert await frozen.line() == "held"
         frozen.process.send_signal(signal.SIGSTOP)
 
@@ -104,7 +104,7 @@ async def test_a_server_that_is_killed_under_load_loses_nothing_that_was_confirm
     with run_own_server() as server:
         await server.sql("CREATE DATABASE steersman")
         url = server.url("steersman")
-        async with opened(url) as store:
+        async with open_test_store(url) as store:
             loads = [asyncio.create_task(load(store, worker)) for worker in range(8)]
             for end in (server.kill, server.kill, server.stop):
                 await more_of(confirmed, 20)
@@ -117,7 +117,7 @@ async def test_a_server_that_is_killed_under_load_loses_nothing_that_was_confirm
             ends = await asyncio.gather(*loads, return_exceptions=True)
 
         assert all(isinstance(end, asyncio.CancelledError) for end in ends)
-        async with opened(url) as store:
+        async with open_test_store(url) as store:
             lines = await store.ledger.list_records()
             begun = [line.action for line in lines]
             assert confirmed <= set(begun)

@@ -4,7 +4,7 @@ import asyncio
 
 import pytest
 from rigs.databases.postgres import get_shared_server
-from rigs.databases.stores import opened
+from rigs.databases.stores import open_test_store
 from rigs.fakes.store_values import record
 
 from bot.core.errors import StoreUnavailable
@@ -21,7 +21,7 @@ async def set_for_all(url: str, setting: str) -> None:
 @pytest.mark.parametrize("level", ["repeatable read", "serializable"])
 async def test_writers_at_once_need_no_retries_whatever_isolation_is_usual_there(postgres_url: str, level: str) -> None:
     await set_for_all(postgres_url, f"default_transaction_isolation = '{level}'")
-    async with opened(postgres_url, "one") as store, opened(postgres_url, "two") as two:
+    async with open_test_store(postgres_url, "one") as store, open_test_store(postgres_url, "two") as two:
         await asyncio.gather(*(store.ledger.append_record(record()) for store in (store, two) * 20))
 
         assert len(await store.ledger.list_records()) == 40
@@ -29,7 +29,7 @@ async def test_writers_at_once_need_no_retries_whatever_isolation_is_usual_there
 
 async def test_a_database_that_is_read_only_for_a_while_is_written_again_without_a_restart(postgres_url: str) -> None:
     # Providers do so while the disk is nearly full; after a failover the connections may lead to the former primary.
-    async with opened(postgres_url) as store:
+    async with open_test_store(postgres_url) as store:
         await store.ledger.append_record(record("BEFORE"))
         await set_for_all(postgres_url, "default_transaction_read_only = on")
         await end_all_sessions(postgres_url)
@@ -52,7 +52,7 @@ async def test_text_is_kept_in_a_database_without_an_encoding_and_by_a_session_w
     for made, session in (("SQL_ASCII", "SQL_ASCII"), ("UTF8", "LATIN1")):
         async with server.database(migrated=False, encoding=made) as url:
             await set_for_all(url, f"client_encoding = {session}")
-            async with opened(url) as store:
+            async with open_test_store(url) as store:
                 await store.ledger.append_record(record("Größe 🚀"))
 
                 assert [line.kind for line in await store.ledger.list_records()] == ["Größe 🚀"]
@@ -61,7 +61,7 @@ async def test_text_is_kept_in_a_database_without_an_encoding_and_by_a_session_w
 async def test_a_new_database_that_cannot_keep_all_text_is_refused_at_the_start() -> None:
     async with (await get_shared_server()).database(migrated=False, encoding="LATIN1") as url:
         with pytest.raises(StoreUnavailable, match="its encoding is not UTF8") as refused:
-            async with opened(url):
+            async with open_test_store(url):
                 pass
 
     assert "createdb --encoding=UTF8" in refused.value.hint
@@ -71,7 +71,7 @@ async def test_user_without_a_schema_is_reported() -> None:
     async with (await get_shared_server()).database(migrated=False) as url:
         await set_for_all(url, "search_path = ''")
         with pytest.raises(StoreUnavailable, match="has no schema") as refused:
-            async with opened(url):
+            async with open_test_store(url):
                 pass
 
     assert "search_path" in refused.value.hint
@@ -79,7 +79,7 @@ async def test_user_without_a_schema_is_reported() -> None:
 
 async def test_lock_timeout_setting_is_reported(postgres_url: str) -> None:
     await set_for_all(postgres_url, "lock_timeout = 50")
-    async with opened(postgres_url) as holder, opened(postgres_url) as store:
+    async with open_test_store(postgres_url) as holder, open_test_store(postgres_url) as store:
         async with holder.audit.database.write() as transaction:
             await transaction.exec_driver_sql("LOCK TABLE audit")
             with pytest.raises(StoreUnavailable, match="is locked by another session") as locked:
@@ -90,13 +90,13 @@ async def test_lock_timeout_setting_is_reported(postgres_url: str) -> None:
 
 
 async def test_idle_transaction_timeout_is_reported_and_recovered_from(postgres_url: str) -> None:
-    async with opened(postgres_url, within=1) as store:
+    async with open_test_store(postgres_url, within=1) as store:
         with pytest.raises(StoreUnavailable, match="ended a transaction that took too long"):
-            await stand_still(store)
+            await stall_transaction(store)
         await store.ledger.append_record(record())
 
 
-async def stand_still(store: Store) -> None:
+async def stall_transaction(store: Store) -> None:
     async with store.audit.database.write(no_deadline=True) as transaction:
         session = (await transaction.exec_driver_sql("SELECT pg_backend_pid()")).scalar_one()
         await (await get_shared_server()).until(f"NOT EXISTS (SELECT FROM pg_stat_activity WHERE pid = {session})")
@@ -104,7 +104,7 @@ async def stand_still(store: Store) -> None:
 
 
 async def test_a_session_that_was_ended_while_it_was_idle_is_replaced(postgres_url: str) -> None:
-    async with opened(postgres_url) as store:
+    async with open_test_store(postgres_url) as store:
         await store.ledger.append_record(record("BEFORE"))
         await end_all_sessions(postgres_url)
         await store.ledger.append_record(record("AFTER"))

@@ -23,7 +23,7 @@ TABLES = (inbox, outbox, buttons)
 MONTH = timedelta(days=30)
 
 
-async def count(sql: SqlStores) -> dict[str, int]:
+async def count_rows(sql: SqlStores) -> dict[str, int]:
     async with sql.database.read() as connection:
         return {
             table.name: (await connection.execute(select(func.count()).select_from(table))).scalar_one()
@@ -31,7 +31,7 @@ async def count(sql: SqlStores) -> dict[str, int]:
         }
 
 
-async def all_grow_old(sql: SqlStores) -> None:
+async def age_all_rows(sql: SqlStores) -> None:
     async with sql.database.write() as transaction:
         for table in TABLES:
             await transaction.execute(update(table).values(touched=table.c.touched - 40 * 86_400_000_000))
@@ -47,21 +47,21 @@ async def test_only_old_finished_data_is_deleted(sql: SqlStores) -> None:
         await store.outbox.mark_posted(outgoing, "h1")
     await store.outbox.post(message("waits", "m2"))
     await store.ledger.store_buttons((Button("Undo", "undo myapp"),), "m1")
-    await all_grow_old(sql)
+    await age_all_rows(sql)
     await store.inbox.accept([request("new")])
     await store.ledger.store_buttons((Button("Undo", "undo cart"),), "m3")
 
     gone = await store.prune(MONTH)
 
     assert gone == 3
-    assert await count(sql) == {"inbox": 2, "outbox": 1, "buttons": 1, "actions": 1, "audit": 1}
+    assert await count_rows(sql) == {"inbox": 2, "outbox": 1, "buttons": 1, "actions": 1, "audit": 1}
     assert await store.prune(MONTH) == 0
 
 
 async def test_an_old_button_that_is_shown_again_is_as_new(sql: SqlStores) -> None:
     store = build_store(sql.database, outbox=True)
     (stored,) = await store.ledger.store_buttons((Button("Undo", "undo myapp"),), "m1")
-    await all_grow_old(sql)
+    await age_all_rows(sql)
     await store.ledger.store_buttons((Button("Undo", "undo myapp"),), "m1")
 
     assert await store.prune(MONTH) == 0
@@ -85,7 +85,7 @@ async def test_pruning_continues_over_several_transactions(sql: SqlStores) -> No
         await store.inbox.accept([request(f"r{number}") for number in range(start, start + 500)])
     async with sql.database.write() as transaction:
         await transaction.execute(update(inbox).values(state="done"))
-    await all_grow_old(sql)
+    await age_all_rows(sql)
 
     assert await store.prune(MONTH) == 2_500
 
@@ -117,4 +117,4 @@ async def test_ended_alert_data_is_deleted_and_active_data_stays(sql: SqlStores)
     await sql.pass_time(40 * 86_400)
 
     assert await store.prune(MONTH) == 2
-    assert [one.id for one in await store.alerts.list_settings()] == ["r1"]
+    assert [alert_setting.id for alert_setting in await store.alerts.list_settings()] == ["r1"]

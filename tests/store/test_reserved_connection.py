@@ -4,7 +4,7 @@ import asyncio
 from pathlib import Path
 
 import pytest
-from rigs.databases.stores import create_database, opened
+from rigs.databases.stores import create_database, open_test_store
 
 from bot.core.inbox import Request
 from bot.store.database import MAX_CONNECTIONS
@@ -13,7 +13,7 @@ from bot.store.database import MAX_CONNECTIONS
 @pytest.mark.parametrize("kind", [pytest.param("postgres", marks=pytest.mark.postgres), "sqlite"])
 async def test_a_command_is_accepted_while_other_work_waits_for_connections(kind: str, tmp_path: Path) -> None:
     request, busy, done = Request("r1", "alice", "shop", "pods"), asyncio.Event(), asyncio.Event()
-    async with create_database(kind, tmp_path) as url, opened(url) as store, asyncio.TaskGroup() as work:
+    async with create_database(kind, tmp_path) as url, open_test_store(url) as store, asyncio.TaskGroup() as task_group:
 
         async def read_slowly() -> None:
             async with store.audit.database.read():
@@ -21,7 +21,7 @@ async def test_a_command_is_accepted_while_other_work_waits_for_connections(kind
                 await done.wait()
 
         for _ in range(2 * MAX_CONNECTIONS):
-            work.create_task(read_slowly())
+            task_group.create_task(read_slowly())
         await busy.wait()
 
         accepted = await store.inbox.accept([request])

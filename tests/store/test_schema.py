@@ -11,7 +11,7 @@ from alembic.migration import MigrationContext
 from alembic.script import ScriptDirectory
 from rigs.bots.child import run_child
 from rigs.databases.postgres import get_shared_server
-from rigs.databases.stores import MORE_THAN_A_LEASE, SqlStores, open_sql_stores, opened
+from rigs.databases.stores import MORE_THAN_A_LEASE, SqlStores, open_sql_stores, open_test_store
 from rigs.fakes.store_values import action, message, record, request
 from sqlalchemy import Connection, text
 from sqlalchemy.util import await_only
@@ -34,7 +34,7 @@ async def test_migrations_match_the_table_definitions(sql: SqlStores) -> None:
 def test_the_newest_migration_is_the_one_that_the_program_looks_for() -> None:
     config = Config()
     config.set_main_option("script_location", str(MIGRATIONS))
-    revisions = [one.revision for one in ScriptDirectory.from_config(config).walk_revisions()]
+    revisions = [migration.revision for migration in ScriptDirectory.from_config(config).walk_revisions()]
 
     assert revisions[0] == schema.HEAD
     assert revisions == sorted(revisions, reverse=True)
@@ -42,10 +42,10 @@ def test_the_newest_migration_is_the_one_that_the_program_looks_for() -> None:
 
 STARTS = """
 import asyncio, sys
-from rigs.databases.stores import opened
+from rigs.databases.stores import open_test_store
 
 async def main():
-    async with opened(sys.argv[1]):
+    async with open_test_store(sys.argv[1]):
         print("alembic" in sys.modules)
 
 asyncio.run(main())
@@ -64,24 +64,24 @@ async def test_a_usual_start_does_not_even_load_the_migrations(sqlite_url: str) 
 @pytest.mark.postgres
 async def test_only_one_concurrent_start_migrates_an_empty_server() -> None:
     async def start(owner: str) -> None:
-        async with opened(url, owner) as store:
+        async with open_test_store(url, owner) as store:
             await store.ledger.append_record(record(owner))
 
     async with (await get_shared_server()).database(migrated=False) as url:
         await asyncio.gather(*(start(f"p{n}") for n in range(6)))
 
-        async with opened(url) as store:
+        async with open_test_store(url) as store:
             assert len(await store.ledger.list_records()) == 6
 
 
 async def test_only_one_process_migrates_a_new_shared_file(sqlite_url: str) -> None:
     async def start(owner: str) -> None:
-        async with opened(sqlite_url, owner, shared=True) as store:
+        async with open_test_store(sqlite_url, owner, shared=True) as store:
             await store.ledger.append_record(record(owner))
 
     await asyncio.gather(*(start(f"p{n}") for n in range(6)))
 
-    async with opened(sqlite_url) as store:
+    async with open_test_store(sqlite_url) as store:
         assert len(await store.ledger.list_records()) == 6
 
 
@@ -96,10 +96,10 @@ async def test_a_migration_that_breaks_off_leaves_nothing_behind(
     with monkeypatch.context() as patch:
         patch.setattr(schema, "_run_migrations", breaks_off)
         with pytest.raises(StoreUnavailable, match="disk is full"):
-            async with opened(sqlite_url):
+            async with open_test_store(sqlite_url):
                 pass
 
-    async with opened(sqlite_url) as store:
+    async with open_test_store(sqlite_url) as store:
         assert await store.ledger.list_records() == ()
 
 
@@ -114,7 +114,7 @@ async def test_a_migration_may_take_longer_than_any_deadline_and_the_others_wait
         upgrade(connection)
 
     async def start(owner: str) -> None:
-        async with opened(new_url, owner, shared=True, within=1) as store:
+        async with open_test_store(new_url, owner, shared=True, within=1) as store:
             await store.ledger.append_record(record(owner))
 
     upgrade = schema._run_migrations
@@ -126,7 +126,7 @@ async def test_a_migration_may_take_longer_than_any_deadline_and_the_others_wait
 
     await asyncio.gather(start("p1"), start("p2"))
 
-    async with opened(new_url) as store:
+    async with open_test_store(new_url) as store:
         assert len(await store.ledger.list_records()) == 2
 
 
@@ -142,7 +142,7 @@ async def test_a_migration_does_not_wait_for_long_for_a_table_that_another_sessi
         async with stores.database.write() as transaction:
             await transaction.execute(text("SELECT * FROM audit"))
             with pytest.raises(StoreUnavailable, match="is locked by another session"):
-                async with opened(postgres_url, within=1):
+                async with open_test_store(postgres_url, within=1):
                     pass
 
 
@@ -152,7 +152,7 @@ async def test_a_newer_schema_is_refused_by_writers_and_readers(url: str) -> Non
 
     for readonly in (False, True):
         with pytest.raises(StoreUnavailable, match="made by a newer version of Steersman") as refused:
-            async with opened(url, readonly=readonly):
+            async with open_test_store(url, readonly=readonly):
                 pass
         assert "Run that version" in refused.value.hint
 
@@ -162,12 +162,12 @@ async def test_an_older_schema_is_not_touched_by_a_reader(url: str) -> None:
         await transaction.execute(text("UPDATE alembic_version SET version_num = '0000'"))
 
     with pytest.raises(StoreUnavailable, match="has no tables of this version yet"):
-        async with opened(url, readonly=True):
+        async with open_test_store(url, readonly=True):
             pass
 
 
 async def test_a_reader_reads_while_the_bot_runs_and_writes_nothing(url: str) -> None:
-    async with opened(url) as store, opened(url, readonly=True) as reader:
+    async with open_test_store(url) as store, open_test_store(url, readonly=True) as reader:
         await store.ledger.append_record(record("SEEN"))
 
         assert [line.kind for line in await reader.ledger.list_records()] == ["SEEN"]

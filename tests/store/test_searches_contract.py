@@ -44,8 +44,8 @@ async def test_whole_actions_are_found_by_a_word_or_by_who_took_part(me: StoreVi
         )
     await me.ledger.append_record(replace(record("DENIED", ""), actor=BOB, line="deploy cart v2"))
 
-    async def kinds(span: AuditQuery) -> str:
-        return " ".join(line.kind for line in await me.ledger.list_records(span))
+    async def kinds(audit_query: AuditQuery) -> str:
+        return " ".join(line.kind for line in await me.ledger.list_records(audit_query))
 
     assert await kinds(AuditQuery(actor="BOB")) == "APPROVED DENIED"
     assert await kinds(AuditQuery(actor="Bob", whole_actions=True)) == "ASKED APPROVED DONE DENIED"
@@ -60,8 +60,8 @@ async def test_records_are_found_by_time_place_and_person_and_the_newest_come(me
         line = replace(line, actor=BOB if minute % 2 else ALICE)
         await me.ledger.append_record(replace(line, place=Place("prod" if minute > 3 else "dev", f"n{minute % 3}")))
 
-    async def kinds(span: AuditQuery) -> str:
-        return " ".join(line.kind for line in await me.ledger.list_records(span))
+    async def kinds(audit_query: AuditQuery) -> str:
+        return " ".join(line.kind for line in await me.ledger.list_records(audit_query))
 
     def at(minute: int) -> timedelta:
         return timedelta(minutes=minute)

@@ -42,12 +42,12 @@ class StoreMachine(RuleBasedStateMachine):
         self.runner = asyncio.Runner()
         self.stack = AsyncExitStack()
         self.model = MemoryStores()
-        self.seen: list[ActionRecord] = []
+        self.known_actions: list[ActionRecord] = []
         self.taken: list[OutgoingMessage] = []
         self.begun = 0
-        self.runner.run(self.open())
+        self.runner.run(self.open_stores())
 
-    async def open(self) -> None:
+    async def open_stores(self) -> None:
         url = await self.stack.enter_async_context(create_database(self.kind, self.folder / uuid4().hex))
         self.sql = await self.stack.enter_async_context(open_sql_stores(url))
 
@@ -55,7 +55,7 @@ class StoreMachine(RuleBasedStateMachine):
         self.runner.run(self.stack.aclose())
         self.runner.close()
 
-    def does(self, owner: str, step: Callable[[StoreView], Awaitable[object]]) -> object:
+    def run_step(self, owner: str, step: Callable[[StoreView], Awaitable[object]]) -> object:
         """The outcome of a step, which is the same in both: what it returns, or the kind of its refusal."""
 
         async def outcome(view: StoreView) -> object:
@@ -71,22 +71,22 @@ class StoreMachine(RuleBasedStateMachine):
         assert got == expected
         for value in got if isinstance(got, tuple) else (got,):
             if isinstance(value, ActionRecord):
-                self.seen.append(value)
+                self.known_actions.append(value)
             if isinstance(value, OutgoingMessage):
                 self.taken.append(value)
         return got
 
     @rule(owner=owners, some=st.lists(keys, max_size=3))
     def accept(self, owner: str, some: list[str]) -> None:
-        self.does(owner, lambda view: view.inbox.accept([request(key) for key in some]))
+        self.run_step(owner, lambda view: view.inbox.accept([request(key) for key in some]))
 
     @rule(owner=owners, limit=limits)
     def claim(self, owner: str, limit: int) -> None:
-        self.does(owner, lambda view: view.inbox.claim(limit))
+        self.run_step(owner, lambda view: view.inbox.claim(limit))
 
     @rule(owner=owners, key=keys, how=st.sampled_from(["renew", "finish", "give_back"]))
-    def settle(self, owner: str, key: str, how: str) -> None:
-        self.does(
+    def settle_request(self, owner: str, key: str, how: str) -> None:
+        self.run_step(
             owner, lambda view: view.inbox.renew_leases([key]) if how == "renew" else getattr(view.inbox, how)(key)
         )
 
@@ -95,49 +95,55 @@ class StoreMachine(RuleBasedStateMachine):
         self.begun += 1
         name = f"a{self.begun}"
         begun = action(name, state, MYAPP, request=key)
-        self.does(
+        self.run_step(
             owner, lambda view: view.ledger.add_action(begun, record("BEGUN", name), [message(name, key or name)])
         )
 
-    @precondition(lambda self: self.seen)
+    @precondition(lambda self: self.known_actions)
     @rule(owner=owners, at=which, to=st.sampled_from(ActionState), key=keys | st.none())
     def advance(self, owner: str, at: int, to: ActionState, key: str | None) -> None:
-        seen = self.seen[-1 - at % len(self.seen)]
+        known_action = self.known_actions[-1 - at % len(self.known_actions)]
         if key is not None:
-            seen = replace(seen, request=key)
-        told = [message(f"{seen.id} {to}", seen.request or seen.id)]
-        self.does(owner, lambda view: view.ledger.advance_action(seen, to, record(to, seen.id), told))
+            known_action = replace(known_action, request=key)
+        messages = [message(f"{known_action.id} {to}", known_action.request or known_action.id)]
+        self.run_step(
+            owner, lambda view: view.ledger.advance_action(known_action, to, record(to, known_action.id), messages)
+        )
 
-    @precondition(lambda self: self.seen)
+    @precondition(lambda self: self.known_actions)
     @rule(owner=owners, at=which, how=st.sampled_from(["confirm_lease", "release", "renew"]))
-    def keep(self, owner: str, at: int, how: str) -> None:
-        seen = self.seen[-1 - at % len(self.seen)]
-        self.does(
+    def keep_action(self, owner: str, at: int, how: str) -> None:
+        known_action = self.known_actions[-1 - at % len(self.known_actions)]
+        self.run_step(
             owner,
-            lambda view: view.ledger.renew_leases([seen.id]) if how == "renew" else getattr(view.ledger, how)(seen),
+            lambda view: (
+                view.ledger.renew_leases([known_action.id])
+                if how == "renew"
+                else getattr(view.ledger, how)(known_action)
+            ),
         )
 
     @rule(owner=owners, limit=limits)
     def orphans(self, owner: str, limit: int) -> None:
-        self.does(owner, lambda view: view.ledger.claim_orphans(limit))
+        self.run_step(owner, lambda view: view.ledger.claim_orphans(limit))
 
     @rule(owner=owners, key=keys, text=st.sampled_from(["x", "y"]), private=st.booleans())
     def post(self, owner: str, key: str, text: str, private: bool) -> None:
-        said = replace(message(text, key, "C0" if key == "r0" else "C1"), private=private)
-        self.does(owner, lambda view: view.outbox.post(said))
+        new_message = replace(message(text, key, "C0" if key == "r0" else "C1"), private=private)
+        self.run_step(owner, lambda view: view.outbox.post(new_message))
 
     @rule(owner=owners, limit=limits)
     def due(self, owner: str, limit: int) -> None:
-        self.does(owner, lambda view: view.outbox.claim_due(limit))
+        self.run_step(owner, lambda view: view.outbox.claim_due(limit))
 
     @precondition(lambda self: self.taken)
     @rule(owner=owners, at=which, well=st.booleans(), retry=st.sampled_from([0, 1.5 * LEASE]))
     def delivered(self, owner: str, at: int, well: bool, retry: float) -> None:
         out = self.taken[-1 - at % len(self.taken)]
         if well:
-            self.does(owner, lambda view: view.outbox.mark_posted(out, f"ts of {out.message.key}"))
+            self.run_step(owner, lambda view: view.outbox.mark_posted(out, f"ts of {out.message.key}"))
         else:
-            self.does(owner, lambda view: view.outbox.mark_failed(out, retry))
+            self.run_step(owner, lambda view: view.outbox.mark_failed(out, retry))
 
     @rule()
     def time_passes(self) -> None:
@@ -147,8 +153,8 @@ class StoreMachine(RuleBasedStateMachine):
 
     @invariant()
     def both_remember_the_same(self) -> None:
-        self.does("p", lambda view: view.ledger.list_records())
-        self.does("p", lambda view: view.ledger.list_changes(MYAPP))
+        self.run_step("p", lambda view: view.ledger.list_records())
+        self.run_step("p", lambda view: view.ledger.list_changes(MYAPP))
 
 
 @pytest.mark.parametrize("kind", ["sqlite", pytest.param("postgres", marks=pytest.mark.postgres)])

@@ -39,19 +39,19 @@ STORED = {
 NAMES = Path(__file__).with_name("stored_names.txt")
 
 
-def list_stored_names(path, annotation, seen):
+def list_stored_names(path, annotation, visited):
     """Yield each place under `annotation` with the tags, keys or values that are written there; each class once."""
     classes = [member for member in get_args(annotation) if dataclasses.is_dataclass(member)]
     if len(classes) > 1 and get_origin(annotation) in (Union, UnionType):
         tags = {vars(member).get("STORED_TAG", member.__name__): member for member in classes}
         yield path, list(tags)
         for tag, member in tags.items():
-            yield from list_stored_names(f"{path}.{tag}", member, seen)
+            yield from list_stored_names(f"{path}.{tag}", member, visited)
     for member in get_args(annotation):
-        yield from list_stored_names(path, member, seen)
-    if not isinstance(annotation, type) or annotation in seen:
+        yield from list_stored_names(path, member, visited)
+    if not isinstance(annotation, type) or annotation in visited:
         return
-    seen.add(annotation)
+    visited.add(annotation)
     if issubclass(annotation, Enum):
         yield path, [str(member.value).replace(" ", "+") for member in annotation]
     elif dataclasses.is_dataclass(annotation):
@@ -59,12 +59,12 @@ def list_stored_names(path, annotation, seen):
         yield path, list(fields)
         for key, field in fields.items():
             hint = get_type_hints(annotation)[field.name] if isinstance(field.type, str) else field.type
-            yield from list_stored_names(f"{path}.{key}", hint, seen)
+            yield from list_stored_names(f"{path}.{key}", hint, visited)
 
 
 def test_stored_names_are_those_of_the_list() -> None:
-    seen = set()
-    places = [place for root, kind in STORED.items() for place in list_stored_names(root, kind, seen)]
+    visited = set()
+    places = [place for root, kind in STORED.items() for place in list_stored_names(root, kind, visited)]
 
     lines = [f"{path}: {' '.join(names)}" for path, names in places]
 

@@ -39,10 +39,10 @@ TYPES = {
 def test_a_stored_value_loads_and_keeps_every_field(name: str) -> None:
     stored = [line["value"] for line in map(json.loads, LINES) if line["kind"] == name]
 
-    written = [encode(decode(TYPES[name], value)) for value in stored]
+    encoded = [encode(decode(TYPES[name], value)) for value in stored]
 
     assert stored
-    assert written == stored, "mark a new field as ADDED: replicas of the earlier version refuse it"
+    assert encoded == stored, "mark a new field as ADDED: replicas of the earlier version refuse it"
 
 
 def test_the_fields_of_the_audit_stay_as_they_are_because_its_hashes_are_made_of_them() -> None:

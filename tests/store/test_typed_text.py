@@ -17,34 +17,34 @@ SECRET = uuid4().hex
 TYPED = replace(request("r1"), text=f"config set myapp DB_PASSWORD={SECRET}", route="here")
 
 
-async def rows(sql: SqlStores) -> list[str]:
+async def read_inbox_contents(sql: SqlStores) -> list[str]:
     async with sql.database.read() as connection:
         return list((await connection.execute(select(inbox.c.content))).scalars())
 
 
-async def finish(store: Store) -> None:
+async def finish_request(store: Store) -> None:
     await store.inbox.finish("r1")
 
 
-async def take_over(store: Store) -> None:
+async def start_action(store: Store) -> None:
     await store.ledger.add_action(action(request="r1"), record())
 
 
-async def deny(store: Store) -> None:
+async def deny_request(store: Store) -> None:
     await store.ledger.append_record(record("DENIED", ""), "r1")
 
 
-@pytest.mark.parametrize("answer", [finish, take_over, deny])
+@pytest.mark.parametrize("answer", [finish_request, start_action, deny_request])
 async def test_an_answered_line_is_deleted_and_its_route_stays(sql: SqlStores, answer) -> None:
     store = build_store(sql.database, outbox=True)
     await store.inbox.accept([TYPED])
     await store.inbox.claim(1)
-    assert SECRET in "".join(await rows(sql))
+    assert SECRET in "".join(await read_inbox_contents(sql))
 
     await answer(store)
 
-    [kept] = await rows(sql)
-    assert loads(Request, kept) == replace(TYPED, text="")
+    [stored_content] = await read_inbox_contents(sql)
+    assert loads(Request, stored_content) == replace(TYPED, text="")
     assert await store.inbox.get_route("r1") == "here"
     assert await store.inbox.accept([TYPED]) == ()
 
@@ -65,7 +65,7 @@ async def test_the_value_of_a_form_is_not_stored_and_its_request_is_claimed_alre
     first, second = await store.inbox.accept_claimed(TYPED), await store.inbox.accept_claimed(TYPED)
 
     assert (first, second) == (True, False)
-    assert SECRET not in "".join(await rows(sql))
+    assert SECRET not in "".join(await read_inbox_contents(sql))
     assert await store.inbox.claim(1) == ()
     await store.inbox.release("r1")
     assert await store.inbox.claim(1) == (replace(TYPED, text=""),)

@@ -5,7 +5,7 @@ from dataclasses import replace
 from bot.core.actions.full_change import build_full_change_button
 from bot.core.actions.resume_state import ResumeState
 from bot.core.ledger import ActionRecord, ActionState
-from bot.core.masking import hidden
+from bot.core.masking import redact
 from bot.core.outbox import Message
 from bot.core.people import Actor
 from bot.core.policy.engine import NeedsApproval
@@ -130,4 +130,4 @@ def _read_change_parts(record: ActionRecord) -> tuple[Part, ...]:
 
 def _redact_diff(diff: Diff) -> Diff:
     """Hide what the version that stored a change did not know to be a secret."""
-    return replace(diff, lines=tuple((sign, hidden(line)) for sign, line in diff.lines))
+    return replace(diff, lines=tuple((sign, redact(line)) for sign, line in diff.lines))

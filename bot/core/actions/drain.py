@@ -24,7 +24,7 @@ from bot.core.diagnosis.blocked_drain import (
     warn_of_unscheduled_pods,
 )
 from bot.core.errors import BudgetExhausted, Forbidden, Invalid, NotFound, Refused, Stale, StoreUnavailable, Unavailable
-from bot.core.following.follower import OnEnding, OnUpdate
+from bot.core.following.follower import OnResult, OnUpdate
 from bot.core.following.progress import FollowResult, ObjectState, Phase, ProgressUpdate
 from bot.core.json_values import compute_digest, get_path
 from bot.core.ledger import AuditQuery, AuditRecord, Ledger
@@ -67,7 +67,7 @@ class NodeDrain:
     _block_reasons: dict[str, str] = field(default_factory=dict)
 
     async def follow(
-        self, writes: tuple[TrackedWrite, ...], on_update: OnUpdate, on_ending: OnEnding
+        self, writes: tuple[TrackedWrite, ...], on_update: OnUpdate, on_result: OnResult
     ) -> tuple[FollowResult, ...]:
         """Evict until the pods are gone, the drain is stopped, or `total` has passed.
 
@@ -85,7 +85,7 @@ class NodeDrain:
             if state.outcome is not None:
                 tone = Tone.GOOD if state.outcome is RolloutOutcome.ROLLED_OUT else Tone.WARN
                 follow_result = FollowResult(tracked_write, state.outcome, state.text, None, "")
-                await on_ending(follow_result)
+                await on_result(follow_result)
                 await on_update(ProgressUpdate(Phase.ENDED, f"{state.text}.", tone, state.parts))
                 return (follow_result,)
             if (

@@ -3,13 +3,13 @@
 from dataclasses import replace
 
 from bot.core.ledger import ActionRecord
-from bot.core.masking import collect_secrets, hidden, redact_line, remove_secrets
+from bot.core.masking import collect_secrets, redact, redact_line, remove_secrets
 
 
 def redact_action(action: ActionRecord) -> ActionRecord:
     """Return an action without the secrets in its words. It is for showing: its line can no longer be planned."""
     line, summary, result = action.line, action.summary, action.result
-    if hidden(line) != line and (redacted_line := redact_line(line)) != line:
+    if redact(line) != line and (redacted_line := redact_line(line)) != line:
         secrets = collect_secrets(line)  # a summary cuts long values, which can take away what gives them away
-        line, summary, result = hidden(redacted_line), remove_secrets(summary, secrets), remove_secrets(result, secrets)
-    return replace(action, line=line, summary=hidden(summary), result=hidden(result))
+        line, summary, result = redact(redacted_line), remove_secrets(summary, secrets), remove_secrets(result, secrets)
+    return replace(action, line=line, summary=redact(summary), result=redact(result))

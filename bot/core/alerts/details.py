@@ -12,7 +12,7 @@ from bot.core.errors import NotFound, SteersmanError
 from bot.core.following.messages import describe_cause
 from bot.core.ledger import LedgerReader
 from bot.core.lock_messages import format_lock_place
-from bot.core.masking import hidden
+from bot.core.masking import redact
 from bot.core.objects.lookup import PermittedReads
 from bot.core.objects.managed_fields import OWN_FIELD_MANAGER, list_edits
 from bot.core.pod import Event
@@ -92,4 +92,4 @@ async def read_incident_details(incident: Incident, reader: Reader, now: datetim
 def _format_events(events: list[Event], now: datetime) -> Iterator[str]:
     for event in events:
         times = f" ({event.count} times)" if event.count > 1 else ""
-        yield f"{format_ago(event.last, now)}, {event.reason}: {hidden(trim_message(event.message))}{times}"
+        yield f"{format_ago(event.last, now)}, {event.reason}: {redact(trim_message(event.message))}{times}"

@@ -1,4 +1,4 @@
-"""Compute the next state of a cluster's incidents from one observation (a `Observation`). Pure.
+"""Compute the next state of a cluster's incidents from one observation. Pure.
 
 The same look again changes nothing, so a restart is silent.
 """

@@ -14,7 +14,7 @@ from bot.core.diagnosis.stuck_rollout import Cause, diagnose_rollout, find_block
 from bot.core.errors import SteersmanError
 from bot.core.fan_out import gather_both
 from bot.core.json_values import get_path
-from bot.core.masking import collect_secrets, hidden, remove_secrets
+from bot.core.masking import collect_secrets, redact, remove_secrets
 from bot.core.objects.diff import diff_objects
 from bot.core.objects.log_lines import keep_newest_lines
 from bot.core.objects.lookup import PermittedReads
@@ -278,7 +278,7 @@ async def _read_log_tail(
         log = await reads.get(reader.pods.read_logs(workload.place.namespace, request), "")
     except SteersmanError:
         return ""  # the container was replaced meanwhile: report the cause without its log
-    return keep_newest_lines(remove_secrets(hidden(log.rstrip()), secrets), _MAX_LOG_LENGTH).rstrip()
+    return keep_newest_lines(remove_secrets(redact(log.rstrip()), secrets), _MAX_LOG_LENGTH).rstrip()
 
 
 def _is_owned_pod(workload: Workload, revisions: Sequence[Revision], pod: Pod) -> bool:

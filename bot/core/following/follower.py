@@ -13,7 +13,7 @@ from bot.core.workload import Revision
 
 OnUpdate: TypeAlias = Callable[[ProgressUpdate], Awaitable[None]]
 """Shows the message; the next one replaces it."""
-OnEnding: TypeAlias = Callable[[FollowResult], Awaitable[None]]
+OnResult: TypeAlias = Callable[[FollowResult], Awaitable[None]]
 """Takes the result of one write as soon as it is known, while other writes may still be followed."""
 RecordOutcome: TypeAlias = Callable[[TrackedWrite, str, RevisionOutcome, int], Awaitable[None]]
 """Records the outcome of a revision (its stable name) in one run (its number)."""
@@ -23,11 +23,11 @@ class Follower(Protocol):
     """One phase of following: a rollout, a Job, a deletion or a drain."""
 
     async def follow(
-        self, writes: tuple[TrackedWrite, ...], on_update: OnUpdate, on_ending: OnEnding
+        self, writes: tuple[TrackedWrite, ...], on_update: OnUpdate, on_result: OnResult
     ) -> tuple[FollowResult, ...]:
         """Follow the writes, and return their results. A write passes the phase with the outcome ROLLED_OUT.
 
-        Each result goes to `on_ending` before it is shown. Exceptions from the callbacks propagate.
+        Each result goes to `on_result` before it is shown. Exceptions from the callbacks propagate.
         """
         ...
 

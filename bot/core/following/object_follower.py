@@ -12,7 +12,7 @@ from bot.core.cluster import Reader
 from bot.core.errors import Forbidden, NotFound, SteersmanError
 from bot.core.following.claim_expansion import assess_claim
 from bot.core.following.deletion import assess_deletion
-from bot.core.following.follower import OnEnding, OnUpdate
+from bot.core.following.follower import OnResult, OnUpdate
 from bot.core.following.job_run import assess_deleted_job, assess_job
 from bot.core.following.progress import FollowResult, ObjectState, Phase, ProgressUpdate
 from bot.core.json_values import Json, get_path
@@ -47,7 +47,7 @@ class ObjectFollower:
     total: timedelta
 
     async def follow(
-        self, writes: tuple[TrackedWrite, ...], on_update: OnUpdate, on_ending: OnEnding
+        self, writes: tuple[TrackedWrite, ...], on_update: OnUpdate, on_result: OnResult
     ) -> tuple[FollowResult, ...]:
         """Follow the first write to its ending; `on_update` gets each new state."""
         reader, tracked_write = self.reader, writes[0]
@@ -79,7 +79,7 @@ class ObjectFollower:
 
         recording = asyncio.create_task(record_states())
         try:
-            return await _follow_states(poll, tracked_write, on_update, on_ending, self.clock, self.total, changed)
+            return await _follow_states(poll, tracked_write, on_update, on_result, self.clock, self.total, changed)
         finally:
             recording.cancel()
             await asyncio.gather(recording, return_exceptions=True)
@@ -96,7 +96,7 @@ class DeletionFollower:
     """From the plan, because the answer to a deletion need not have it."""
 
     async def follow(
-        self, writes: tuple[TrackedWrite, ...], on_update: OnUpdate, on_ending: OnEnding
+        self, writes: tuple[TrackedWrite, ...], on_update: OnUpdate, on_result: OnResult
     ) -> tuple[FollowResult, ...]:
         """Wait until the object of the first write is gone, as `kubectl delete` does."""
         tracked_write = replace(writes[0], uid=self.uid)
@@ -107,14 +107,14 @@ class DeletionFollower:
                 return await assess_deletion(self.reader, ref, manifest, elapsed)
             return ObjectState(f"{ref} is deleted", RolloutOutcome.ROLLED_OUT)
 
-        return await _follow_states(poll, tracked_write, on_update, on_ending, self.clock, self.total, asyncio.Event())
+        return await _follow_states(poll, tracked_write, on_update, on_result, self.clock, self.total, asyncio.Event())
 
 
 async def _follow_states(
     poll: Callable[[timedelta], Awaitable[ObjectState]],
     tracked_write: TrackedWrite,
     on_update: OnUpdate,
-    on_ending: OnEnding,
+    on_result: OnResult,
     clock: Clock,
     time_limit: timedelta,
     changed: asyncio.Event,
@@ -136,7 +136,7 @@ async def _follow_states(
             )
         if state.outcome is not None:
             follow_result = FollowResult(tracked_write, state.outcome, state.text, None, "")
-            await on_ending(follow_result)
+            await on_result(follow_result)
             await on_update(
                 ProgressUpdate(Phase.ENDED, f"{state.text}.", _TONES.get(state.outcome, Tone.WARN), state.parts)
             )

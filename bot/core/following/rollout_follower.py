@@ -9,7 +9,7 @@ from typing import Final
 
 from bot.core.clock import Clock, clamp_pause, sleep_or_wake
 from bot.core.cluster import Reader
-from bot.core.following.follower import OnEnding, OnUpdate, RecordOutcome
+from bot.core.following.follower import OnResult, OnUpdate, RecordOutcome
 from bot.core.following.messages import build_progress_message
 from bot.core.following.progress import FollowResult, Phase, ProgressUpdate
 from bot.core.following.rollout_watcher import ChangedBy, FollowLimits, RolloutWatcher
@@ -36,7 +36,7 @@ class RolloutFollower:
     done: str
 
     async def follow(
-        self, writes: tuple[TrackedWrite, ...], on_update: OnUpdate, on_ending: OnEnding
+        self, writes: tuple[TrackedWrite, ...], on_update: OnUpdate, on_result: OnResult
     ) -> tuple[FollowResult, ...]:
         """Watch each write until its verdict. Return one Ending each, in the same order.
 
@@ -51,7 +51,7 @@ class RolloutFollower:
                 tracked_write,
                 clock=self.clock,
                 record_outcome=self.remember,
-                on_ending=on_ending,
+                on_result=on_result,
                 changed_by=self.changed_by,
                 limits=self.limits,
                 done=self.done if single else "",

@@ -14,7 +14,7 @@ from bot.core.cluster import Gone, Reader
 from bot.core.diagnosis.rollout_snapshot import RolloutSnapshot, take_snapshot
 from bot.core.diagnosis.stuck_rollout import Cause
 from bot.core.errors import Forbidden, RefusedBy, SteersmanError
-from bot.core.following.follower import OnEnding, RecordOutcome
+from bot.core.following.follower import OnResult, RecordOutcome
 from bot.core.following.messages import describe_outcome
 from bot.core.following.progress import FollowResult, Phase, RolloutProgress
 from bot.core.ledger import RevisionOutcome
@@ -65,7 +65,7 @@ class RolloutWatcher:
         *,
         clock: Clock,
         record_outcome: RecordOutcome,
-        on_ending: OnEnding,
+        on_result: OnResult,
         changed_by: ChangedBy,
         limits: FollowLimits,
         done: str,
@@ -77,7 +77,7 @@ class RolloutWatcher:
         self._reader = reader
         self._clock = clock
         self._record_outcome = record_outcome
-        self._on_ending = on_ending
+        self._on_ending = on_result
         self._changed_by = changed_by
         self._limits = limits
         self._done = done

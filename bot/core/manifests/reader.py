@@ -12,7 +12,7 @@ from bot.core.json_values import Json, JsonValue, get_mapping, get_strings
 from bot.core.manifests.fields import BOOKKEEPING
 from bot.core.manifests.kinds import APPLIED_KINDS, AppliedKind, suggest_alternative
 from bot.core.manifests.pasted import explain_error, refuse_odd_spaces, remove_fences
-from bot.core.masking import MASK, hidden, is_object_copy, redact_json
+from bot.core.masking import MASK, is_object_copy, redact, redact_json
 from bot.core.plan import ObjectRef
 
 LIMITS: Final = YamlLimits(size=128 * 1024, depth=32, nodes=10_000)
@@ -103,7 +103,7 @@ def read_contents(text: str) -> ParsedManifests:
             None,
         )
         if kind is None:
-            title = _truncate(hidden(str(get_mapping(value, "metadata").get("name", "without a name"))))
+            title = _truncate(redact(str(get_mapping(value, "metadata").get("name", "without a name"))))
             skipped.append(
                 SkippedObject(
                     _truncate(api_version),
@@ -126,7 +126,7 @@ def read_contents(text: str) -> ParsedManifests:
             raise _build_refusal(manifest.line, f"There are more than {_MOST_OBJECTS} objects.", "Apply them in parts.")
         manifests[key] = manifest
     for number, line in enumerate(text.splitlines(), 1):  # the text is stored as it was written, comments included
-        if (comment := line.partition("#")[2]) != hidden(comment):
+        if (comment := line.partition("#")[2]) != redact(comment):
             raise _build_refusal(number, "This comment looks like a secret.", "Remove it.")
     if skipped and (secret_line or not manifests):
         raise _refuse_skipped(skipped, secret_line if manifests else 0)

@@ -16,7 +16,7 @@ from bot.core.masking.objects import (
     redact_json,
     redact_object,
 )
-from bot.core.masking.text import MASK, contains_secret, find_secret_spans, hidden, redact_value
+from bot.core.masking.text import MASK, contains_secret, find_secret_spans, redact, redact_value
 from bot.core.masking.values import is_secret
 
 __all__ = [
@@ -25,10 +25,10 @@ __all__ = [
     "contains_secret",
     "find_secret_spans",
     "has_secrets",
-    "hidden",
     "is_object_copy",
     "is_secret",
     "is_secret_name",
+    "redact",
     "redact_command",
     "redact_json",
     "redact_line",

@@ -3,7 +3,7 @@
 from typing import Final
 
 from bot.core.errors import UsageError
-from bot.core.masking.text import MASK, hidden, redact_value
+from bot.core.masking.text import MASK, redact, redact_value
 from bot.core.text.tokenizer import Token, normalize_text, quote, tokenize
 
 _PLACE_WORDS: Final = frozenset({"in", "on", "to"})
@@ -28,16 +28,16 @@ def redact_line(line: str) -> str:
             redacted.append(quote(text) if token.quoted else text)
     # Some secrets take two words: `--password x`. A value in quotes or after `=` was judged already.
     if has_secret:
-        return hidden(" ".join(redacted))
+        return redact(" ".join(redacted))
     blanked = " ".join(_blank_value(token) for token in tokens)
-    return line if hidden(blanked) == blanked else _cut_at_secret(blanked)
+    return line if redact(blanked) == blanked else _cut_at_secret(blanked)
 
 
 def _redact_word(token: Token) -> str:
     name, equals, value = token.text.partition("=")
     if equals and not any(mark in name for mark in " ?@"):
-        return f"{hidden(name)}={redact_value(name, value)}"
-    return hidden(token.text)
+        return f"{redact(name)}={redact_value(name, value)}"
+    return redact(token.text)
 
 
 def _blank_value(token: Token) -> str:
@@ -48,5 +48,5 @@ def _blank_value(token: Token) -> str:
 def _cut_at_secret(line: str) -> str:
     """Return a line whose words are not clear up to its first secret, or all of it if it has none."""
     text = normalize_text(line)
-    redacted = hidden(text)
+    redacted = redact(text)
     return line if redacted == text else redacted[: redacted.index(MASK) + len(MASK)]

@@ -14,14 +14,14 @@ _SHORTEST: Final = 5  # `pw=ab`
 _LOWER: Final = str.maketrans(string.ascii_uppercase, string.ascii_lowercase)
 
 
-def hidden(text: str) -> str:
+def redact(text: str) -> str:
     """Redact the secrets in a text: `password=…`, credentials in URLs, tokens, private keys."""
     return redact_and_collect(text, set())
 
 
 def redact_value(name: str, value: str) -> str:
     """Redact a setting's value: all of it if it is a secret, else the secrets in it."""
-    return MASK if is_secret(name, value) else hidden(value)
+    return MASK if is_secret(name, value) else redact(value)
 
 
 def contains_secret(name: str, value: str) -> bool:

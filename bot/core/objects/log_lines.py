@@ -2,7 +2,7 @@
 
 from typing import Final
 
-from bot.core.masking import hidden
+from bot.core.masking import redact
 
 _LONGEST: Final = 1_000
 
@@ -25,4 +25,4 @@ def keep_newest_lines(log: str, max_length: int) -> str:
 
 
 def _truncate_line(line: str) -> str:
-    return f"{hidden(line[: 2 * _LONGEST])[:_LONGEST]}… ({len(line):,} characters)"
+    return f"{redact(line[: 2 * _LONGEST])[:_LONGEST]}… ({len(line):,} characters)"

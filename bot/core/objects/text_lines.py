@@ -5,7 +5,7 @@ from collections.abc import Iterator, Sequence
 from bot.core.config.files.changes import diff_lines
 from bot.core.config.files.lines import BREAK
 from bot.core.json_values import JsonValue
-from bot.core.masking import hidden
+from bot.core.masking import redact
 from bot.core.plan import FieldChange
 
 
@@ -19,17 +19,17 @@ def diff_text_lines(path: str, before: str | None, after: str | None) -> Iterato
     """Yield a change for each group of neighbouring lines. Their texts begin with a line break (`is_line_block`)."""
     if before is None or after is None:
         blocks = [
-            None if side is None else _join_line_block(BREAK.split(hidden(side).rstrip("\r\n")))
+            None if side is None else _join_line_block(BREAK.split(redact(side).rstrip("\r\n")))
             for side in (before, after)
         ]
         yield FieldChange(path, *blocks)
         return
     rows, redacted = (
         (BREAK.split(before), BREAK.split(after)),
-        (BREAK.split(hidden(before)), BREAK.split(hidden(after))),
+        (BREAK.split(redact(before)), BREAK.split(redact(after))),
     )
     if [len(each) for each in rows] != [len(each) for each in redacted]:  # a private key has become one line
-        before, after, rows = hidden(before), hidden(after), redacted
+        before, after, rows = redact(before), redact(after), redacted
     if before == after:
         yield FieldChange(path, "\n*** (before)", "\n*** (after)")
         return

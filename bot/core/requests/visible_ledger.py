@@ -19,7 +19,7 @@ _WITHHELD: Final = "details withheld: it also changes places that you may not se
 
 
 @dataclass(frozen=True, slots=True)
-class VisibleLedger:
+class VisibleLedger(LedgerReader):
     """A `LedgerReader` of the places that a person may read, and of the actions that they asked for or decide on."""
 
     ledger: LedgerReader

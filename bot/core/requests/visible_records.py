@@ -35,7 +35,7 @@ def restrict_records(context: Context, policy: Policy, command: Command) -> Cont
 
 
 @dataclass(frozen=True, slots=True)
-class _VisibleLocks:
+class _VisibleLocks(LockReader):
     locks: LockReader
     visibility: Visibility
 
@@ -48,7 +48,7 @@ class _VisibleLocks:
 
 
 @dataclass(frozen=True, slots=True)
-class _VisibleSubscriptions:
+class _VisibleSubscriptions(SubscriptionsReader):
     subscriptions: SubscriptionsReader
     visibility: Visibility
 
@@ -62,7 +62,7 @@ class _VisibleSubscriptions:
 
 
 @dataclass(frozen=True, slots=True)
-class _VisibleAlerts:
+class _VisibleAlerts(AlertsReader):
     alerts: AlertsReader
     visibility: Visibility
 
@@ -94,7 +94,7 @@ class _VisibleAlerts:
 
 
 @dataclass(frozen=True, slots=True)
-class _VisibleSamples:
+class _VisibleSamples(SamplesReader):
     samples: SamplesReader
     visibility: Visibility
 

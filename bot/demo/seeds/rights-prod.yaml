@@ -1,4 +1,4 @@
-# Rights on prod for the demo's policy, as tests/rigs/demo_rights.py writes them.
+# Rights on prod for the demo's policy, as scripts/demo_rights.py writes them.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

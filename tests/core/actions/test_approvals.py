@@ -15,12 +15,12 @@ from bot.core.policy.engine import Policy
 from bot.core.policy.rules import ApprovalRule, BreakGlassRule, Gate
 
 
-def council(policy: Policy | None = None, **more: object) -> ApprovalRig:
+def make_rig(policy: Policy | None = None, **more: object) -> ApprovalRig:
     return ApprovalRig(FakeObject(), policy or make_approval_policy(), clock=SimulatedClock(), **more)
 
 
 async def test_the_card_says_who_asked_for_what_who_decides_and_until_when() -> None:
-    room = council()
+    room = make_rig()
 
     card = (await room.says("change myapp --reason 'the cart is broken'")).text
 
@@ -37,7 +37,7 @@ async def test_the_card_says_who_asked_for_what_who_decides_and_until_when() -> 
 
 
 async def test_approved_action_runs_as_the_requester_and_names_the_approver() -> None:
-    room = council()
+    room = make_rig()
     await room.request_change()
 
     answer = await room.clicks("Approve", by="bob")
@@ -54,7 +54,7 @@ async def test_approved_action_runs_as_the_requester_and_names_the_approver() ->
 
 @pytest.mark.parametrize("who", ["alice", "alice-2"])
 async def test_requester_cannot_approve_their_own_request_under_any_account(who: str) -> None:
-    room = council(make_approval_policy(approval_rule=ApprovalRule((*APPROVERS, "alice"))))
+    room = make_rig(make_approval_policy(approval_rule=ApprovalRule((*APPROVERS, "alice"))))
     await room.request_change(by="alice")
 
     answer = await room.clicks("Approve", by=who)
@@ -65,14 +65,14 @@ async def test_requester_cannot_approve_their_own_request_under_any_account(who:
 
 
 async def test_request_from_a_second_account_cannot_be_approved_from_the_first() -> None:
-    room = council(make_approval_policy(approval_rule=ApprovalRule((*APPROVERS, "alice"))))
+    room = make_rig(make_approval_policy(approval_rule=ApprovalRule((*APPROVERS, "alice"))))
     await room.request_change(by="alice-2")
 
     assert "another person has to approve it" in (await room.clicks("Approve", by="alice")).text
 
 
 async def test_non_approver_cannot_approve_and_sees_who_can() -> None:
-    room = council()
+    room = make_rig()
     await room.request_change()
 
     answer = await room.clicks("Approve", by="carol")
@@ -83,7 +83,7 @@ async def test_non_approver_cannot_approve_and_sees_who_can() -> None:
 
 
 async def test_quorum_counts_each_approver_once_and_the_last_vote_runs_the_action() -> None:
-    room = council(make_approval_policy(quorum=2))
+    room = make_rig(make_approval_policy(quorum=2))
     await room.request_change()
 
     first = await room.clicks("Approve", by="bob")
@@ -102,7 +102,7 @@ async def test_quorum_counts_each_approver_once_and_the_last_vote_runs_the_actio
 
 
 async def test_every_gate_that_asks_must_be_satisfied() -> None:
-    room = council(
+    room = make_rig(
         make_approval_policy(Gate(approval_rule=ApprovalRule(("bob",))), Gate(approval_rule=ApprovalRule(("erin",))))
     )
     await room.request_change()
@@ -115,7 +115,7 @@ async def test_every_gate_that_asks_must_be_satisfied() -> None:
 
 
 async def test_a_denial_needs_a_reason_and_ends_it_for_both() -> None:
-    room = council()
+    room = make_rig()
     action = await room.request_change()
 
     without_reason = await room.clicks("Deny", by="bob")
@@ -132,7 +132,7 @@ async def test_a_denial_needs_a_reason_and_ends_it_for_both() -> None:
 
 
 async def test_only_an_approver_can_deny() -> None:
-    room = council()
+    room = make_rig()
     await room.request_change()
 
     assert "not among those who may approve" in (await room.clicks("Deny", by="carol", filled="no")).text
@@ -140,7 +140,7 @@ async def test_only_an_approver_can_deny() -> None:
 
 
 async def test_only_the_requester_cancels() -> None:
-    room = council()
+    room = make_rig()
     action = await room.request_change()
 
     refused = await room.says(f"cancel {action}", by="bob")
@@ -153,10 +153,10 @@ async def test_only_the_requester_cancels() -> None:
 
 async def test_break_glass_overrides_a_lock_too() -> None:
     now = datetime.now(UTC)
-    holds, carol = MemoryLockStore(), Actor("carol", "carol")
+    lock_store, carol = MemoryLockStore(), Actor("carol", "carol")
     lock = ChangeLock("", LockKind.LOCK, PROD, "myapp", carol, "moving the database", now, now + timedelta(hours=1))
-    room = council(replace(make_approval_policy(break_glass=[BreakGlassRule(("alice",))]), gates=()), locks=holds)
-    await holds.apply(build_put_write(lock, Absent()), "l1")
+    room = make_rig(replace(make_approval_policy(break_glass=[BreakGlassRule(("alice",))]), gates=()), locks=lock_store)
+    await lock_store.apply(build_put_write(lock, Absent()), "l1")
 
     answer = await room.says("change myapp --break-glass 'the site is down'")
 
@@ -165,7 +165,7 @@ async def test_break_glass_overrides_a_lock_too() -> None:
 
 
 async def test_a_reason_that_the_policy_wants_is_asked_for() -> None:
-    room = council(make_approval_policy(approval_rule=ApprovalRule(APPROVERS, reason=True)))
+    room = make_rig(make_approval_policy(approval_rule=ApprovalRule(APPROVERS, reason=True)))
 
     asked = await room.says("change myapp")
     assert "want to know why" in asked.text
@@ -175,7 +175,7 @@ async def test_a_reason_that_the_policy_wants_is_asked_for() -> None:
 
 
 async def test_request_with_too_few_possible_approvers_is_denied_at_once() -> None:
-    room = council(make_approval_policy(approval_rule=ApprovalRule(("alice", "bob"), quorum=2)))
+    room = make_rig(make_approval_policy(approval_rule=ApprovalRule(("alice", "bob"), quorum=2)))
 
     answer = await room.says("change myapp")
 
@@ -209,7 +209,7 @@ async def test_on_call_goes_back_to_the_last_good_revision_alone_where_the_polic
 
 
 async def test_emergency_change_runs_at_once_is_announced_and_needs_a_review() -> None:
-    room = council(make_approval_policy(break_glass=[BreakGlassRule(("alice",))]))
+    room = make_rig(make_approval_policy(break_glass=[BreakGlassRule(("alice",))]))
 
     answer = await room.says("change myapp --break-glass 'the site is down'")
     kinds = [record.kind for record in await room.ledger.list_records()]
@@ -232,7 +232,7 @@ async def test_emergency_change_runs_at_once_is_announced_and_needs_a_review() -
 
 
 async def test_emergency_change_without_the_right_is_refused_with_the_next_step() -> None:
-    room = council(make_approval_policy(break_glass=[BreakGlassRule(("carol",))]))
+    room = make_rig(make_approval_policy(break_glass=[BreakGlassRule(("carol",))]))
 
     answer = await room.says("change myapp --break-glass 'the site is down'")
 
@@ -242,7 +242,7 @@ async def test_emergency_change_without_the_right_is_refused_with_the_next_step(
 
 
 async def test_emergency_flag_is_unused_if_nothing_blocks_the_change() -> None:
-    room = council(replace(make_approval_policy(break_glass=[BreakGlassRule(("alice",))]), gates=()))
+    room = make_rig(replace(make_approval_policy(break_glass=[BreakGlassRule(("alice",))]), gates=()))
 
     answer = await room.says("change myapp --break-glass 'hurry'")
 
@@ -251,22 +251,22 @@ async def test_emergency_flag_is_unused_if_nothing_blocks_the_change() -> None:
 
 
 async def test_approvals_lists_requests_to_decide_and_own_requests() -> None:
-    room = council()
+    room = make_rig()
     action = await room.request_change("change myapp v5", by="carol")
     await room.request_change("change myapp v6", by="alice")
 
     both = (await room.says("approvals", by="dave")).text
     hers = (await room.says("approvals", by="carol")).text
     none = (await room.says("approvals", by="alice-2")).text
-    one = (await room.says(f"approvals {action}", by="dave")).text
+    detail_text = (await room.says(f"approvals {action}", by="dave")).text
     foreign = (await room.says(f"approvals {action}", by="alice")).text
 
     assert "2 wait for you." in both
     assert "Nothing waits for you, 1 of yours waits for others." in hers
     assert "Change myapp to v5" in hers
     assert "1 of yours" in none
-    assert "+ image: myapp:v5" in one
-    assert "[Approve] [Deny]" in one
+    assert "+ image: myapp:v5" in detail_text
+    assert "[Approve] [Deny]" in detail_text
     assert "No action" in foreign
 
 

@@ -28,13 +28,13 @@ WITHIN = timedelta(minutes=10)
 PEOPLE = ("alice", "alice-2", "bob", "dave", "carol")
 
 
-def rules(quorum: int) -> Policy:
+def make_quorum_policy(quorum: int) -> Policy:
     """alice is among the approvers, under whatever account: it must not help her."""
     return make_approval_policy(approval_rule=ApprovalRule(("alice", "bob", "dave"), quorum=quorum, within=WITHIN))
 
 
 @dataclass
-class Room:
+class PendingActionModel:
     """One action that waits, and all that may happen to it. Steps are told apart by their names."""
 
     quorum: int
@@ -42,17 +42,17 @@ class Room:
     def __post_init__(self) -> None:
         self.thing = FakeObject()
         self.memory = SharedMemory()
-        self.policy = rules(self.quorum)
+        self.policy = make_quorum_policy(self.quorum)
         ledger = MemoryLedger(self.memory)
         self.council = ApprovalRig(self.thing, self.policy, ledger=ledger, clock=SimulatedClock())
         self.action = ""
         self.drifted = False
         self.left = False  # bob left the group
 
-    async def begins(self) -> None:
+    async def begin_action(self) -> None:
         self.action = await self.council.request_change()
 
-    async def takes(self, step: str) -> None:
+    async def take_step(self, step: str) -> None:
         verb, _, who = step.partition(" ")
         match verb:
             case "approve" | "cancel":
@@ -95,10 +95,10 @@ class Room:
             assert len(votes) >= self.quorum
             assert [line.kind for line in records].count("STARTED") == 1
             assert record.state is ActionState.DONE
-        endings = [
+        final_records = [
             line for line in records if line.kind in {state.value.upper() for state in ActionState if state.is_final}
         ]
-        assert sum(line.kind != "DENIED" or line.detail.startswith("denied") for line in endings) <= 1
+        assert sum(line.kind != "DENIED" or line.detail.startswith("denied") for line in final_records) <= 1
 
 
 STEPS = (
@@ -118,28 +118,28 @@ STEPS = (
 @pytest.mark.parametrize("quorum", [1, 2])
 async def test_approval_rules_are_kept_by_every_step_from_every_state(quorum: int) -> None:
     """Breadth first over all distinct states: each is reached by its shortest way, and every step is taken from it."""
-    seen: set[tuple[object, ...]] = set()
+    visited_states: set[tuple[object, ...]] = set()
     ends: set[ActionState] = set()
     waiting: list[tuple[str, ...]] = [()]
     while waiting:
-        way = waiting.pop(0)
+        step_sequence = waiting.pop(0)
         room = None
         for step in STEPS:
             if room is None:
-                room = Room(quorum)
-                await room.begins()
-                for taken in way:
-                    await room.takes(taken)
+                room = PendingActionModel(quorum)
+                await room.begin_action()
+                for taken in step_sequence:
+                    await room.take_step(taken)
             before = await room.state()
-            await room.takes(step)
+            await room.take_step(step)
             after = await room.state()
             ends.add((await room.record()).state)
-            _moves(before, after)
+            _check_transition(before, after)
             if after != before or step == "beside":  # otherwise the room serves the next step too
                 room = None
-            if after not in seen:
-                seen.add(after)
-                waiting.append((*way, step))
+            if after not in visited_states:
+                visited_states.add(after)
+                waiting.append((*step_sequence, step))
     assert {
         ActionState.PENDING,
         ActionState.DONE,
@@ -148,10 +148,10 @@ async def test_approval_rules_are_kept_by_every_step_from_every_state(quorum: in
         ActionState.EXPIRED,
         ActionState.STALE,
     } <= ends
-    assert len(seen) > 40
+    assert len(visited_states) > 40
 
 
-def _moves(before: tuple[object, ...], after: tuple[object, ...]) -> None:
+def _check_transition(before: tuple[object, ...], after: tuple[object, ...]) -> None:
     """What one step may not do: leave an ending, or begin after expiry, a drift, or the loss of a vote."""
     state, _, drifted, _, late, writes = before
     assert isinstance(state, ActionState)
@@ -163,40 +163,40 @@ def _moves(before: tuple[object, ...], after: tuple[object, ...]) -> None:
         assert not drifted
 
 
-class AnyOrder(RuleBasedStateMachine):
+class ApprovalStateMachine(RuleBasedStateMachine):
     """Steps at random, on one action after the other."""
 
     @initialize(quorum=st.integers(1, 2))
-    def begins(self, quorum: int) -> None:
+    def begin_action(self, quorum: int) -> None:
         self.loop = asyncio.new_event_loop()
-        self.room = Room(quorum)
-        self.run(self.room.begins)
+        self.room = PendingActionModel(quorum)
+        self.run(self.room.begin_action)
 
     @rule(step=st.sampled_from(STEPS))
-    def takes(self, step: str) -> None:
+    def take_step(self, step: str) -> None:
         before = self.loop.run_until_complete(self.room.state())
-        self.run(lambda: self.room.takes(step))
-        _moves(before, self.loop.run_until_complete(self.room.state()))
+        self.run(lambda: self.room.take_step(step))
+        _check_transition(before, self.loop.run_until_complete(self.room.state()))
 
     @rule(steps=st.lists(st.sampled_from([step for step in STEPS if step.partition(" ")[2]]), min_size=2, max_size=6))
-    def takes_at_once(self, steps: list[str]) -> None:
+    def take_steps_at_once(self, steps: list[str]) -> None:
         async def together() -> None:
-            await asyncio.gather(*(self.room.takes(step) for step in steps))
+            await asyncio.gather(*(self.room.take_step(step) for step in steps))
 
         self.run(together)
 
     @invariant()
-    def holds(self) -> None:
+    def check_invariants(self) -> None:
         self.run(self.room.check)
 
-    def run(self, work: Callable[[], object]) -> None:
-        self.loop.run_until_complete(work())
+    def run(self, operation: Callable[[], object]) -> None:
+        self.loop.run_until_complete(operation())
 
     def teardown(self) -> None:
         self.loop.close()
 
 
-TestAnyOrder = AnyOrder.TestCase
+TestAnyOrder = ApprovalStateMachine.TestCase
 TestAnyOrder.settings = settings(
     max_examples=2_000 if SOAK else 40, stateful_step_count=50, deadline=None, derandomize=not SOAK
 )

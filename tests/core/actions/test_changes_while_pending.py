@@ -26,13 +26,13 @@ from bot.core.policy.engine import Policy
 from bot.core.policy.rules import ApprovalRule, BreakGlassRule, Gate, Grant
 
 
-def council(policy: Policy | None = None, **more: object) -> ApprovalRig:
+def make_rig(policy: Policy | None = None, **more: object) -> ApprovalRig:
     return ApprovalRig(FakeObject(), policy or make_approval_policy(), clock=SimulatedClock(), **more)
 
 
 async def test_undecided_request_expires_by_the_database_clock() -> None:
     memory, clock = SharedMemory(), SimulatedClock()
-    room = council(
+    room = make_rig(
         make_approval_policy(approval_rule=ApprovalRule(APPROVERS, within=timedelta(minutes=10))),
         ledger=MemoryLedger(memory),
     )
@@ -50,13 +50,13 @@ async def test_undecided_request_expires_by_the_database_clock() -> None:
     assert late.reply.headline == "Change myapp to v2: this request has expired."
     assert (await room.ledger.get_action(action)).state is ActionState.EXPIRED
     assert "nobody decided in time" in room.card()
-    told = as_text(room.recorder.messages["r1~expired"][-1])
-    assert "@alice asked for it; it waited for @bob, @dave or @erin." in told
+    expiry_text = as_text(room.recorder.messages["r1~expired"][-1])
+    assert "@alice asked for it; it waited for @bob, @dave or @erin." in expiry_text
     assert room.fake_object.writes == []
 
 
 async def test_an_approver_who_left_the_group_meanwhile_does_not_approve() -> None:
-    room = council()
+    room = make_rig()
     await room.request_change()
     room.set_policy(without_approver(make_approval_policy(), "bob"))
 
@@ -68,7 +68,7 @@ async def test_an_approver_who_left_the_group_meanwhile_does_not_approve() -> No
 
 
 async def test_vote_is_dropped_when_its_approver_leaves_the_group() -> None:
-    room = council(make_approval_policy(quorum=2))
+    room = make_rig(make_approval_policy(quorum=2))
     await room.request_change()
     await room.clicks("Approve", by="bob")
     room.set_policy(without_approver(make_approval_policy(quorum=2), "bob"))
@@ -80,7 +80,7 @@ async def test_vote_is_dropped_when_its_approver_leaves_the_group() -> None:
 
 
 async def test_request_does_not_run_after_the_requester_loses_the_right() -> None:
-    room = council()
+    room = make_rig()
     action = await room.request_change()
     rules = make_approval_policy()
     room.set_policy(replace(rules, grants=(Grant(("carol", *APPROVERS), "deployer"),)))
@@ -94,7 +94,7 @@ async def test_request_does_not_run_after_the_requester_loses_the_right() -> Non
 
 
 async def test_requester_reruns_a_request_that_no_longer_needs_approval() -> None:
-    room = council()
+    room = make_rig()
     action = await room.request_change()
     room.set_policy(replace(make_approval_policy(), gates=()))
 
@@ -109,7 +109,7 @@ async def test_requester_reruns_a_request_that_no_longer_needs_approval() -> Non
 
 
 async def test_a_change_of_what_was_planned_makes_it_stale_and_shows_what_it_would_be_now() -> None:
-    room = council()
+    room = make_rig()
     action = await room.request_change()
     room.fake_object.changes(image="myapp:v9")
 
@@ -123,7 +123,7 @@ async def test_a_change_of_what_was_planned_makes_it_stale_and_shows_what_it_wou
 
 
 async def test_unrelated_change_keeps_the_request_valid() -> None:
-    room = council()
+    room = make_rig()
     await room.request_change()
     room.fake_object.changes(replicas=9, ready=1, note="somebody's")
 
@@ -133,7 +133,7 @@ async def test_unrelated_change_keeps_the_request_valid() -> None:
 
 
 async def test_a_cluster_that_is_down_at_the_approval_counts_nothing_and_it_waits_on() -> None:
-    room = council()
+    room = make_rig()
     action = await room.request_change()
     room.fake_object.fails = Unavailable("prod cannot be reached.")
 
@@ -152,22 +152,22 @@ async def test_a_cluster_that_is_down_at_the_approval_counts_nothing_and_it_wait
 
 async def test_request_keeps_waiting_if_its_app_was_locked_meanwhile() -> None:
     now = datetime.now(UTC)
-    holds, carol = MemoryLockStore(), Actor("carol", "carol")
+    lock_store, carol = MemoryLockStore(), Actor("carol", "carol")
     lock = ChangeLock("", LockKind.LOCK, PROD, "myapp", carol, "moving the database", now, now + timedelta(hours=1))
-    room = council(locks=holds)
+    room = make_rig(locks=lock_store)
     action = await room.request_change()
-    await holds.apply(build_put_write(lock, Absent()), "l1")
+    await lock_store.apply(build_put_write(lock, Absent()), "l1")
 
     answer = await room.clicks("Approve", by="bob")
-    anew = await room.says("change myapp v3", by="alice")
+    new_answer = await room.says("change myapp v3", by="alice")
 
     assert "not now. myapp in prod/shop is locked by @carol until" in answer.text
     assert "@bob would have approved, but not now: myapp in prod/shop is locked by @carol" in room.card()
     assert (await room.ledger.get_action(action)).state is ActionState.PENDING
-    assert "is locked by @carol" in anew.reply.headline
+    assert "is locked by @carol" in new_answer.reply.headline
     assert room.fake_object.writes == []
-    [change_lock] = await holds.list_active()
-    await holds.apply(build_delete_write(change_lock), "l2")
+    [change_lock] = await lock_store.list_active()
+    await lock_store.apply(build_delete_write(change_lock), "l2")
 
     await room.clicks("Approve", by="bob")
     assert len(room.fake_object.writes) == 1
@@ -175,7 +175,7 @@ async def test_request_keeps_waiting_if_its_app_was_locked_meanwhile() -> None:
 
 async def test_a_vote_by_what_turns_out_to_be_an_account_of_the_requester_counts_no_more() -> None:
     rules = make_approval_policy(quorum=2)
-    room = council(rules)
+    room = make_rig(rules)
     await room.request_change()
     await room.clicks("Approve", by="bob")
     alice, _, *others = rules.people
@@ -189,7 +189,7 @@ async def test_a_vote_by_what_turns_out_to_be_an_account_of_the_requester_counts
 
 async def test_request_that_became_dangerous_does_not_run_on_earlier_votes() -> None:
     two = Gate(from_risk=Risk.DANGER, approval_rule=ApprovalRule(APPROVERS, quorum=2), reason="It is precious.")
-    room = council(make_approval_policy(Gate(approval_rule=ApprovalRule(APPROVERS), reason="It is production."), two))
+    room = make_rig(make_approval_policy(Gate(approval_rule=ApprovalRule(APPROVERS), reason="It is production."), two))
     action = await room.request_change()
     room.fake_object.changes(precious=True)
 
@@ -201,7 +201,7 @@ async def test_request_that_became_dangerous_does_not_run_on_earlier_votes() -> 
 
 
 async def test_dropped_vote_is_not_listed_among_the_approvals() -> None:
-    room = council(make_approval_policy(quorum=2))
+    room = make_rig(make_approval_policy(quorum=2))
     action = await room.request_change()
     await room.clicks("Approve", by="bob")
     room.set_policy(without_approver(make_approval_policy(quorum=2), "bob"))
@@ -216,7 +216,7 @@ async def test_dropped_vote_is_not_listed_among_the_approvals() -> None:
 
 async def test_on_call_acts_alone_also_where_too_few_others_could_agree() -> None:
     approval_rule = ApprovalRule(("bob", "dave"), quorum=2, undo_alone=("dave",))
-    room = council(
+    room = make_rig(
         make_approval_policy(approval_rule=approval_rule, break_glass=[BreakGlassRule(("dave",))]), action=None
     )
 
@@ -237,7 +237,7 @@ async def test_on_call_acts_alone_also_where_too_few_others_could_agree() -> Non
 
 
 async def test_a_card_that_waits_for_days_says_until_which_day() -> None:
-    room = council(make_approval_policy(approval_rule=ApprovalRule(APPROVERS, within=timedelta(days=7))))
+    room = make_rig(make_approval_policy(approval_rule=ApprovalRule(APPROVERS, within=timedelta(days=7))))
 
     await room.request_change()
 

@@ -30,17 +30,17 @@ from bot.core.plan import Absent, ClusterWrite, ObjectRef, PatchType, Plan, Risk
 ALICE = Impersonated("alice")
 REF = ObjectRef("dev", "apps/v1", "Deployment", "deployments", "shop", "myapp")
 ANNOTATION = "steersman.dev/action-id"
-STAMPS = (WriteIds("a1", "audit-1"),)
+WRITE_IDS = (WriteIds("a1", "audit-1"),)
 
 
 @dataclass
-class OneObject:
+class SingleObjectCluster:
     """A cluster with one object. `before_send` runs first at every write: it may change the object or raise."""
 
     manager = "steersman"
     manifest: dict[str, Any]
-    before_send: list[Callable[["OneObject"], None]] = field(default_factory=list)
-    after_send: list[Callable[["OneObject"], None]] = field(default_factory=list)
+    before_send: list[Callable[["SingleObjectCluster"], None]] = field(default_factory=list)
+    after_send: list[Callable[["SingleObjectCluster"], None]] = field(default_factory=list)
     sent: list[str] = field(default_factory=list)
     identities: list[Identity] = field(default_factory=list)
     exists: bool = True
@@ -79,30 +79,30 @@ class OneObject:
         return WriteResult(after, ("deprecated",))
 
 
-def cluster(**faults: Any) -> OneObject:
-    return OneObject(
+def make_cluster(**faults: Any) -> SingleObjectCluster:
+    return SingleObjectCluster(
         {"kind": "Deployment", "metadata": {"uid": "u1", "resourceVersion": "1"}, "spec": {"image": "v1"}}, **faults
     )
 
 
-def plan(manifest: Json, image: str = "v2") -> Plan:
+def make_plan(manifest: Json, image: str = "v2") -> Plan:
     write = ClusterWrite(
         REF, Verb.PATCH, {"spec": {"image": image}}, PatchType.MERGE, expect_unchanged("u1", manifest, "spec.image")
     )
     return Plan("Deploy", (write,), Risk.CHANGE)
 
 
-def executor(backend: OneObject, clock: FakeClock | None = None) -> Executor:
+def make_executor(backend: SingleObjectCluster, clock: FakeClock | None = None) -> Executor:
     return Executor(
         cast("Clusters", backend), MemoryLockStore(), MemorySubscriptions(), MemoryAlerts(), clock or FakeClock()
     )
 
 
-async def held(step: int, signature: str) -> None:
+async def keep_lease(step: int, signature: str) -> None:
     """The work is ours."""
 
 
-def bump(backend: OneObject, **spec: str) -> None:
+def write_concurrently(backend: SingleObjectCluster, **spec: str) -> None:
     """Somebody else writes: a status by default, the spec if one is given."""
     metadata = {
         **backend.manifest["metadata"],
@@ -111,17 +111,17 @@ def bump(backend: OneObject, **spec: str) -> None:
     backend.manifest = {**backend.manifest, "metadata": metadata, "spec": spec or backend.manifest["spec"]}
 
 
-def failing(error: SteersmanError) -> Callable[[OneObject], None]:
-    def fail(_: OneObject) -> None:
+def make_failing_hook(error: SteersmanError) -> Callable[[SingleObjectCluster], None]:
+    def fail(_: SingleObjectCluster) -> None:
         raise error
 
     return fail
 
 
 async def test_preview_changes_nothing_and_lists_fields_and_warnings() -> None:
-    backend = cluster()
+    backend = make_cluster()
 
-    preview = await executor(backend).preview(plan(backend.manifest), ALICE)
+    preview = await make_executor(backend).preview(make_plan(backend.manifest), ALICE)
 
     assert [(field.path, field.before, field.after) for field in preview.changes[0].fields] == [
         ("spec.image", "v1", "v2")
@@ -132,9 +132,9 @@ async def test_preview_changes_nothing_and_lists_fields_and_warnings() -> None:
 
 
 async def test_a_write_is_stamped_and_sent_as_the_person() -> None:
-    backend = cluster()
+    backend = make_cluster()
 
-    steps = await executor(backend).run(plan(backend.manifest), ALICE, STAMPS, held)
+    steps = await make_executor(backend).run(make_plan(backend.manifest), ALICE, WRITE_IDS, keep_lease)
 
     assert backend.manifest["metadata"]["annotations"] == {ANNOTATION: "a1"}
     assert (steps[0].uid, steps[0].generation, backend.sent) == ("u1", 2, ["audit-1"])
@@ -142,20 +142,20 @@ async def test_a_write_is_stamped_and_sent_as_the_person() -> None:
 
 
 async def test_status_update_in_between_is_ignored() -> None:
-    backend = cluster(before_send=[bump, bump])
+    backend = make_cluster(before_send=[write_concurrently, write_concurrently])
     clock = FakeClock()
 
-    await executor(backend, clock).run(plan(backend.manifest), ALICE, STAMPS, held)
+    await make_executor(backend, clock).run(make_plan(backend.manifest), ALICE, WRITE_IDS, keep_lease)
 
     assert backend.sent == ["audit-1"]
     assert len(clock.slept) == 2
 
 
 async def test_concurrent_change_of_the_same_field_is_never_overwritten() -> None:
-    backend = cluster(before_send=[lambda it: bump(it, image="v7")])
+    backend = make_cluster(before_send=[lambda it: write_concurrently(it, image="v7")])
 
     with pytest.raises(Interrupted) as stopped:
-        await executor(backend).run(plan(backend.manifest), ALICE, STAMPS, held)
+        await make_executor(backend).run(make_plan(backend.manifest), ALICE, WRITE_IDS, keep_lease)
 
     assert isinstance(stopped.value.cause, Stale)
     assert backend.sent == []
@@ -163,66 +163,68 @@ async def test_concurrent_change_of_the_same_field_is_never_overwritten() -> Non
 
 
 async def test_recreated_object_with_the_same_name_counts_as_a_different_object() -> None:
-    backend = cluster()
-    decided = plan(backend.manifest)
+    backend = make_cluster()
+    decided = make_plan(backend.manifest)
     backend.manifest["metadata"]["uid"] = "u2"
 
     with pytest.raises(Interrupted, match="made again"):
-        await executor(backend).run(decided, ALICE, STAMPS, held)
+        await make_executor(backend).run(decided, ALICE, WRITE_IDS, keep_lease)
 
 
 async def test_an_object_that_is_gone_is_stale_and_one_that_is_there_is_not_created_over() -> None:
-    backend = cluster()
-    decided = plan(backend.manifest)
+    backend = make_cluster()
+    decided = make_plan(backend.manifest)
     absent = Plan("Create", (ClusterWrite(REF, Verb.CREATE, {"spec": {}}, None, Absent()),), Risk.CHANGE)
 
     with pytest.raises(Interrupted, match="exists already"):
-        await executor(backend).run(absent, ALICE, STAMPS, held)
+        await make_executor(backend).run(absent, ALICE, WRITE_IDS, keep_lease)
 
     backend.exists = False
     with pytest.raises(Interrupted, match="gone"):
-        await executor(backend).run(decided, ALICE, STAMPS, held)
+        await make_executor(backend).run(decided, ALICE, WRITE_IDS, keep_lease)
     assert backend.sent == []
 
 
 async def test_a_busy_server_is_asked_again_when_it_says() -> None:
     clock = FakeClock()
-    backend = cluster(before_send=[failing(TooManyRequests("Busy.", retry_after=7))])
+    backend = make_cluster(before_send=[make_failing_hook(TooManyRequests("Busy.", retry_after=7))])
 
-    await executor(backend, clock).run(plan(backend.manifest), ALICE, STAMPS, held)
+    await make_executor(backend, clock).run(make_plan(backend.manifest), ALICE, WRITE_IDS, keep_lease)
 
     assert clock.slept == [7]
     assert len(backend.sent) == 1
 
 
 async def test_applied_write_with_a_lost_response_counts_as_done_once() -> None:
-    backend = cluster(after_send=[failing(TimedOut("No answer."))])
+    backend = make_cluster(after_send=[make_failing_hook(TimedOut("No answer."))])
 
-    steps = await executor(backend).run(plan(backend.manifest), ALICE, STAMPS, held)
+    steps = await make_executor(backend).run(make_plan(backend.manifest), ALICE, WRITE_IDS, keep_lease)
 
     assert steps[0].generation == 2
     assert len(backend.sent) == 1
 
 
 async def test_unapplied_write_with_a_lost_response_is_reported_as_uncertain() -> None:
-    backend = cluster(before_send=[failing(TimedOut("No answer."))])
+    backend = make_cluster(before_send=[make_failing_hook(TimedOut("No answer."))])
 
     with pytest.raises(Interrupted) as stopped:
-        await executor(backend).run(plan(backend.manifest), ALICE, STAMPS, held)
+        await make_executor(backend).run(make_plan(backend.manifest), ALICE, WRITE_IDS, keep_lease)
 
     assert stopped.value.unsure
     assert backend.sent == []
 
 
 async def test_steps_after_a_failure_are_skipped_and_earlier_steps_are_reported() -> None:
-    backend = cluster(before_send=[lambda _: None, failing(Unavailable("It is down."))])
-    first = plan(backend.manifest).steps[0]
+    backend = make_cluster(before_send=[lambda _: None, make_failing_hook(Unavailable("It is down."))])
+    first = make_plan(backend.manifest).steps[0]
     second = ClusterWrite(
         REF, Verb.PATCH, {"spec": {"image": "v3"}}, PatchType.MERGE, expect_unchanged("u1", {}, "spec.nothing")
     )
 
     with pytest.raises(Interrupted) as stopped:
-        await executor(backend).run(Plan("Two", (first, second, second), Risk.CHANGE), ALICE, STAMPS * 3, held)
+        await make_executor(backend).run(
+            Plan("Two", (first, second, second), Risk.CHANGE), ALICE, WRITE_IDS * 3, keep_lease
+        )
 
     assert len(stopped.value.done) == 1
     assert len(backend.sent) == 1
@@ -230,13 +232,13 @@ async def test_steps_after_a_failure_are_skipped_and_earlier_steps_are_reported(
 
 
 async def test_process_that_lost_the_action_writes_nothing() -> None:
-    backend = cluster()
+    backend = make_cluster()
 
-    async def lost(step: int, signature: str) -> None:
+    async def lose_lease(step: int, signature: str) -> None:
         raise Superseded("Another process does it.")
 
     with pytest.raises(Superseded):
-        await executor(backend).run(plan(backend.manifest), ALICE, STAMPS, lost)
+        await make_executor(backend).run(make_plan(backend.manifest), ALICE, WRITE_IDS, lose_lease)
 
     assert backend.sent == []
 
@@ -244,51 +246,53 @@ async def test_process_that_lost_the_action_writes_nothing() -> None:
 # -- taken up again after a crash --------------------------------------------------------------------------------------
 
 
-async def resume(
-    backend: OneObject, decided: Plan, *, barred: Refused | None = None, sent: tuple[str, ...] = ("",)
+async def resume_plan(
+    backend: SingleObjectCluster, decided: Plan, *, refusal: Refused | None = None, sent: tuple[str, ...] = ("",)
 ) -> tuple[AppliedStep, ...]:
     async def overtaken(target: ObjectRef) -> bool:
         raise AssertionError("an object that bears a signature speaks for itself")
 
-    return await executor(backend).resume(decided, ALICE, STAMPS, held, Resumption(barred, sent, overtaken))
+    return await make_executor(backend).resume(
+        decided, ALICE, WRITE_IDS, keep_lease, Resumption(refusal, sent, overtaken)
+    )
 
 
 async def test_write_applied_before_a_crash_is_not_repeated() -> None:
-    backend = cluster()
-    decided = plan(backend.manifest)
-    await executor(backend).run(decided, ALICE, STAMPS, held)
+    backend = make_cluster()
+    decided = make_plan(backend.manifest)
+    await make_executor(backend).run(decided, ALICE, WRITE_IDS, keep_lease)
 
-    (step,) = await resume(backend, decided)
+    (step,) = await resume_plan(backend, decided)
 
     assert step.manifest == backend.manifest
     assert backend.sent == ["audit-1"]
 
 
 async def test_write_not_applied_before_a_crash_runs_on_resume() -> None:
-    backend = cluster()
+    backend = make_cluster()
 
-    await resume(backend, plan(backend.manifest))
+    await resume_plan(backend, make_plan(backend.manifest))
 
     assert backend.sent == ["audit-1"]
 
 
 async def test_unapplied_write_that_is_no_longer_permitted_does_not_run() -> None:
-    backend = cluster()
+    backend = make_cluster()
 
     with pytest.raises(Interrupted) as stopped:
-        await resume(backend, plan(backend.manifest), barred=Refused("It is frozen."))
+        await resume_plan(backend, make_plan(backend.manifest), refusal=Refused("It is frozen."))
 
     assert stopped.value.cause.message == "It is frozen."
     assert backend.sent == []
 
 
 async def test_object_changed_by_another_writer_is_stale_and_not_overwritten() -> None:
-    backend = cluster()
-    decided = plan(backend.manifest)
-    bump(backend, image="v7")
+    backend = make_cluster()
+    decided = make_plan(backend.manifest)
+    write_concurrently(backend, image="v7")
 
     with pytest.raises(Interrupted) as stopped:
-        await resume(backend, decided)
+        await resume_plan(backend, decided)
 
     assert isinstance(stopped.value.cause, Stale)
     assert not stopped.value.unsure
@@ -296,74 +300,74 @@ async def test_object_changed_by_another_writer_is_stale_and_not_overwritten() -
 
 
 async def test_write_overwritten_by_another_action_is_uncertain() -> None:
-    backend = cluster()
-    decided = plan(backend.manifest)
-    bump(backend, image="v7")
+    backend = make_cluster()
+    decided = make_plan(backend.manifest)
+    write_concurrently(backend, image="v7")
     backend.manifest["metadata"]["annotations"] = {ANNOTATION: "a2"}
 
     with pytest.raises(Interrupted) as stopped:
-        await resume(backend, decided)
+        await resume_plan(backend, decided)
 
     assert stopped.value.unsure
     assert backend.sent == []
 
 
 async def test_write_undone_by_another_action_is_not_repeated() -> None:
-    backend = cluster()
-    decided = plan(backend.manifest)
+    backend = make_cluster()
+    decided = make_plan(backend.manifest)
     backend.manifest["metadata"]["annotations"] = {ANNOTATION: "a2"}  # the image is the one that it was decided from
 
     with pytest.raises(Interrupted) as stopped:
-        await resume(backend, decided)
+        await resume_plan(backend, decided)
 
     assert stopped.value.unsure
     assert backend.sent == []
 
 
 async def test_unchanged_signature_means_the_write_was_not_applied() -> None:
-    backend = cluster()
-    decided = plan(backend.manifest)
+    backend = make_cluster()
+    decided = make_plan(backend.manifest)
     backend.manifest["metadata"]["annotations"] = {ANNOTATION: "a2"}
 
-    await resume(backend, decided, sent=("a2",))
+    await resume_plan(backend, decided, sent=("a2",))
 
     assert backend.sent == ["audit-1"]
 
 
 async def test_unsent_write_is_known_not_to_be_applied() -> None:
-    backend = cluster()
-    decided = plan(backend.manifest)
+    backend = make_cluster()
+    decided = make_plan(backend.manifest)
     backend.manifest["metadata"]["annotations"] = {ANNOTATION: "a2"}
 
-    await resume(backend, decided, sent=())
+    await resume_plan(backend, decided, sent=())
 
     assert backend.sent == ["audit-1"]
 
 
 async def test_write_sent_by_a_dead_process_may_arrive_late() -> None:
-    backend = cluster()
-    decided = plan(backend.manifest)
+    backend = make_cluster()
+    decided = make_plan(backend.manifest)
     read, looks = backend.read, 0
 
     async def late(target: ObjectRef) -> Json:
         nonlocal looks
         looks += 1
         if looks == 2:  # after the first look, before the write
-            bump(backend, image="v2")
-            backend.manifest["metadata"]["annotations"] = {ANNOTATION: STAMPS[0].action}
+            write_concurrently(backend, image="v2")
+            backend.manifest["metadata"]["annotations"] = {ANNOTATION: WRITE_IDS[0].action}
         return await read(target)
 
     backend.read = late
 
-    (step,) = await resume(backend, decided)
+    (step,) = await resume_plan(backend, decided)
 
     assert step.manifest == backend.manifest
     assert backend.sent == []
 
 
 async def test_a_cluster_that_comes_back_late_is_waited_for() -> None:
-    backend = cluster()
-    decided = plan(backend.manifest)
+    backend = make_cluster()
+    decided = make_plan(backend.manifest)
     away = 5
 
     async def sometimes(target: ObjectRef) -> Json:
@@ -375,14 +379,14 @@ async def test_a_cluster_that_comes_back_late_is_waited_for() -> None:
 
     backend.read = sometimes
 
-    await resume(backend, decided)
+    await resume_plan(backend, decided)
 
     assert backend.sent == ["audit-1"]
 
 
 async def test_outcome_stays_unknown_if_the_cluster_stays_unreachable() -> None:
-    backend = cluster()
-    decided = plan(backend.manifest)
+    backend = make_cluster()
+    decided = make_plan(backend.manifest)
 
     async def never(target: ObjectRef) -> Json:
         raise Unavailable("It is down.")
@@ -390,6 +394,6 @@ async def test_outcome_stays_unknown_if_the_cluster_stays_unreachable() -> None:
     backend.read = never
 
     with pytest.raises(Interrupted) as stopped:
-        await resume(backend, decided)
+        await resume_plan(backend, decided)
 
     assert stopped.value.unsure

@@ -20,22 +20,22 @@ from bot.core.plan import ClusterWrite, ObjectRef, PatchType, Plan, Preview, Ris
 
 ALICE = Impersonated("alice")
 REF = ObjectRef("dev", "apps/v1", "Deployment", "deployments", "shop", "bank")
-HIDDEN = "hunter2-and-more"
+SECRET_VALUE = "hunter2-and-more"
 IMAGE = "spec.template.spec.containers[name=bank].image"
-STAMPS = (WriteIds("a1", "audit-1"),)
+WRITE_IDS = (WriteIds("a1", "audit-1"),)
 
 
-def body(*env: Json) -> Json:
+def make_patch_body(*env: Json) -> Json:
     return {"spec": {"template": {"spec": {"containers": [{"name": "bank", "image": "bank:v1", "env": list(env)}]}}}}
 
 
-class OneObject:
+class SingleObjectCluster:
     """A cluster with one object, which takes no write."""
 
     manager = "steersman"
 
     def __init__(self) -> None:
-        self.manifest: dict[str, Any] = {"metadata": {"uid": "u1"}, **body()}
+        self.manifest: dict[str, Any] = {"metadata": {"uid": "u1"}, **make_patch_body()}
 
     def get_writer(self, cluster: str, identity: Identity) -> Writer:
         return cast("Writer", self)
@@ -47,13 +47,13 @@ class OneObject:
         raise AssertionError(f"{write.body} was sent")
 
 
-def work(manifest: Json, change: Json) -> ResumeState:
+def make_resume_state(manifest: Json, change: Json) -> ResumeState:
     write = ClusterWrite(REF, Verb.PATCH, change, PatchType.STRATEGIC, expect_unchanged("u1", manifest, IMAGE))
-    return ResumeState(Proposal(Plan("Undo bank", (write,), Risk.CHANGE), Preview(())), STAMPS)
+    return ResumeState(Proposal(Plan("Undo bank", (write,), Risk.CHANGE), Preview(())), WRITE_IDS)
 
 
-async def resumed(cluster: OneObject, resume_state: ResumeState) -> None:
-    async def held(step: int, signature: str) -> None:
+async def resume_action(cluster: SingleObjectCluster, resume_state: ResumeState) -> None:
+    async def keep_lease(step: int, signature: str) -> None:
         return None
 
     async def overtaken(target: ObjectRef) -> bool:
@@ -62,56 +62,58 @@ async def resumed(cluster: OneObject, resume_state: ResumeState) -> None:
     executor = Executor(
         cast("Clusters", cluster), MemoryLockStore(), MemorySubscriptions(), MemoryAlerts(), FakeClock()
     )
-    await executor.resume(resume_state.proposal.plan, ALICE, STAMPS, held, Resumption(None, ("",), overtaken))
+    await executor.resume(resume_state.proposal.plan, ALICE, WRITE_IDS, keep_lease, Resumption(None, ("",), overtaken))
 
 
 def test_a_change_without_secrets_is_kept_whole() -> None:
-    plain = work(OneObject().manifest, body({"name": "COLOR", "value": "blue"}))
+    plain = make_resume_state(SingleObjectCluster().manifest, make_patch_body({"name": "COLOR", "value": "blue"}))
 
     assert ResumeState.from_json(plain.to_json()) == plain
 
 
 def test_change_containing_a_secret_is_stored_without_its_body() -> None:
-    kept = work(OneObject().manifest, body({"name": "DB_PASSWORD", "value": HIDDEN})).to_json()
+    stored_json = make_resume_state(
+        SingleObjectCluster().manifest, make_patch_body({"name": "DB_PASSWORD", "value": SECRET_VALUE})
+    ).to_json()
 
-    assert HIDDEN not in kept
-    (step,) = ResumeState.from_json(kept).proposal.plan.steps
+    assert SECRET_VALUE not in stored_json
+    (step,) = ResumeState.from_json(stored_json).proposal.plan.steps
     assert (step.target, step.body) == (REF, {})
 
 
 async def test_applied_secret_change_is_recognised_after_a_restart() -> None:
-    cluster = OneObject()
+    cluster = SingleObjectCluster()
     resume_state = ResumeState.from_json(
-        work(cluster.manifest, body({"name": "DB_PASSWORD", "value": HIDDEN})).to_json()
+        make_resume_state(cluster.manifest, make_patch_body({"name": "DB_PASSWORD", "value": SECRET_VALUE})).to_json()
     )
     cluster.manifest["metadata"]["annotations"] = {"steersman.dev/action-id": "a1"}
 
-    await resumed(cluster, resume_state)
+    await resume_action(cluster, resume_state)
 
     assert get_path(cluster.manifest, "metadata.uid") == "u1"
 
 
 async def test_unapplied_secret_change_is_not_run_after_a_restart() -> None:
-    cluster = OneObject()
+    cluster = SingleObjectCluster()
     resume_state = ResumeState.from_json(
-        work(cluster.manifest, body({"name": "DB_PASSWORD", "value": HIDDEN})).to_json()
+        make_resume_state(cluster.manifest, make_patch_body({"name": "DB_PASSWORD", "value": SECRET_VALUE})).to_json()
     )
 
     with pytest.raises(Interrupted, match="changes with secrets are not stored") as stopped:
-        await resumed(cluster, resume_state)
+        await resume_action(cluster, resume_state)
 
     assert isinstance(stopped.value.cause, Refused)
     assert stopped.value.hint == "Run the command again."
 
 
 async def test_secret_change_is_stale_if_another_writer_changed_the_object() -> None:
-    cluster = OneObject()
+    cluster = SingleObjectCluster()
     resume_state = ResumeState.from_json(
-        work(cluster.manifest, body({"name": "DB_PASSWORD", "value": HIDDEN})).to_json()
+        make_resume_state(cluster.manifest, make_patch_body({"name": "DB_PASSWORD", "value": SECRET_VALUE})).to_json()
     )
     cluster.manifest["spec"]["template"]["spec"]["containers"][0]["image"] = "bank:v9"
 
     with pytest.raises(Interrupted) as stopped:
-        await resumed(cluster, resume_state)
+        await resume_action(cluster, resume_state)
 
     assert isinstance(stopped.value.cause, Stale)

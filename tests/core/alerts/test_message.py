@@ -19,35 +19,35 @@ from bot.core.reply import Link
 from bot.demo.faults import set_faults
 
 
-def running(*names: str) -> ObservedCluster:
-    seen = ObservedCluster()
+def make_running_cluster(*names: str) -> ObservedCluster:
+    observed = ObservedCluster()
     for name in names:
-        create_app(seen.cluster, name, f"{name}:v1")
-    seen.cluster.wait(HOUR)
-    return seen
+        create_app(observed.cluster, name, f"{name}:v1")
+    observed.cluster.wait(HOUR)
+    return observed
 
 
-def texts(seen: ObservedCluster, channel: str = "ops") -> list[str]:
+def list_message_texts(observed: ObservedCluster, channel: str = "ops") -> list[str]:
     """Return the messages of a channel as they are now."""
     keys = dict.fromkeys(
         notification.key
-        for notification in seen.notifications
+        for notification in observed.notifications
         if isinstance(notification, IncidentCard) and notification.channel == channel
     )
-    return [as_text(render_card(seen.newest(key), seen.cluster.now)) for key in keys]
+    return [as_text(render_card(observed.newest(key), observed.cluster.now)) for key in keys]
 
 
 def test_a_message_has_the_cause_the_change_before_it_and_buttons_that_are_commands() -> None:
-    seen = running("web")
-    seen.alerts()
-    seen.observe()
-    seen.cluster.image(DEPLOYMENTS, "web", "web:v-bad")
-    seen.advance(3 * MINUTE)
-    (card,) = seen.messages
+    observed = make_running_cluster("web")
+    observed.alerts()
+    observed.observe()
+    observed.cluster.image(DEPLOYMENTS, "web", "web:v-bad")
+    observed.advance(3 * MINUTE)
+    (card,) = observed.messages
 
-    change = PrecedingChange(seen.cluster.now - timedelta(minutes=3), "@alice: Deploy web v-bad")
+    change = PrecedingChange(observed.cluster.now - timedelta(minutes=3), "@alice: Deploy web v-bad")
     incident_view = replace(card.incidents[0], incident=replace(card.incidents[0].incident, change=change))
-    reply = render_card(replace(card, incidents=(incident_view,)), seen.cluster.now)
+    reply = render_card(replace(card, incidents=(incident_view,)), observed.cluster.now)
 
     assert as_text(reply) == (
         "[warn] lab/shop deploy/web: image cannot be pulled.\n"
@@ -60,136 +60,136 @@ def test_a_message_has_the_cause_the_change_before_it_and_buttons_that_are_comma
 
 
 def test_alert_links_to_the_change_message_in_another_channel() -> None:
-    seen = running("web")
-    seen.alerts("ops")
-    seen.alerts("team")
-    seen.observe()
-    seen.change = PrecedingChange(seen.cluster.now, "@alice: Deploy web v-bad", "team", "request1")
-    seen.cluster.image(DEPLOYMENTS, "web", "web:v-bad")
-    seen.advance(3 * MINUTE)
+    observed = make_running_cluster("web")
+    observed.alerts("ops")
+    observed.alerts("team")
+    observed.observe()
+    observed.change = PrecedingChange(observed.cluster.now, "@alice: Deploy web v-bad", "team", "request1")
+    observed.cluster.image(DEPLOYMENTS, "web", "web:v-bad")
+    observed.advance(3 * MINUTE)
 
-    ops, team = (render_card(card, seen.cluster.now) for card in seen.messages)
+    ops, team = (render_card(card, observed.cluster.now) for card in observed.messages)
 
     assert [part.key for part in ops.parts if isinstance(part, Link)] == ["request1"]
     assert [part.key for part in team.parts if isinstance(part, Link)] == []
 
 
 def test_a_resolved_message_says_how_long_it_took_and_offers_nothing() -> None:
-    seen = running("web")
-    seen.alerts()
-    seen.observe()
-    seen.cluster.image(DEPLOYMENTS, "web", "web:v-bad")
-    seen.advance(10 * MINUTE)
-    seen.cluster.image(DEPLOYMENTS, "web", "web:v2")
-    seen.advance(10 * MINUTE)
+    observed = make_running_cluster("web")
+    observed.alerts()
+    observed.observe()
+    observed.cluster.image(DEPLOYMENTS, "web", "web:v-bad")
+    observed.advance(10 * MINUTE)
+    observed.cluster.image(DEPLOYMENTS, "web", "web:v2")
+    observed.advance(10 * MINUTE)
 
-    assert texts(seen) == [
+    assert list_message_texts(observed) == [
         "[good] lab/shop deploy/web: resolved after 13 m.\nIt was: image cannot be pulled\nSince: 10:00 UTC"
     ]
-    (line,) = seen.lines
-    assert render_thread_update(line, seen.cluster.now).headline == "deploy/web: resolved after 13 m."
+    (line,) = observed.lines
+    assert render_thread_update(line, observed.cluster.now).headline == "deploy/web: resolved after 13 m."
 
 
 def test_a_broken_workload_that_is_scaled_to_zero_is_not_called_resolved() -> None:
-    seen = running("web")
-    seen.alerts()
-    seen.observe()
-    seen.cluster.image(DEPLOYMENTS, "web", "web:v-bad")
-    seen.advance(10 * MINUTE)
+    observed = make_running_cluster("web")
+    observed.alerts()
+    observed.observe()
+    observed.cluster.image(DEPLOYMENTS, "web", "web:v-bad")
+    observed.advance(10 * MINUTE)
     scaled = {"manager": "kubectl", "operation": "Update", "subresource": "scale", "time": "2026-11-23T10:10:00Z"}
     fields = {"fieldsV1": {"f:spec": {"f:replicas": {}}}}
-    seen.cluster.change(DEPLOYMENTS, "web", metadata={"managedFields": [scaled | fields]}, replicas=0)
-    seen.advance(10 * MINUTE)
+    observed.cluster.change(DEPLOYMENTS, "web", metadata={"managedFields": [scaled | fields]}, replicas=0)
+    observed.advance(10 * MINUTE)
 
-    (text,) = texts(seen)
+    (text,) = list_message_texts(observed)
     assert text.startswith(
         "[plain] lab/shop deploy/web was scaled to 0 by kubectl scale.\nIt was: image cannot be pulled"
     )
-    (line,) = seen.lines
-    assert render_thread_update(line, seen.cluster.now).headline == "deploy/web was scaled to 0 by kubectl scale."
+    (line,) = observed.lines
+    assert render_thread_update(line, observed.cluster.now).headline == "deploy/web was scaled to 0 by kubectl scale."
 
-    seen.cluster.change(DEPLOYMENTS, "web", replicas=3)
-    seen.advance(10 * MINUTE)
-    (text,) = texts(seen)
+    observed.cluster.change(DEPLOYMENTS, "web", replicas=3)
+    observed.advance(10 * MINUTE)
+    (text,) = list_message_texts(observed)
     assert "deploy/web: image cannot be pulled" in text
 
 
 def test_a_broken_workload_that_is_deleted_is_not_called_resolved() -> None:
-    seen = running("web")
-    seen.alerts()
-    seen.observe()
-    seen.cluster.image(DEPLOYMENTS, "web", "web:v-bad")
-    seen.advance(10 * MINUTE)
+    observed = make_running_cluster("web")
+    observed.alerts()
+    observed.observe()
+    observed.cluster.image(DEPLOYMENTS, "web", "web:v-bad")
+    observed.advance(10 * MINUTE)
 
-    seen.cluster.delete(DEPLOYMENTS, "web")
+    observed.cluster.delete(DEPLOYMENTS, "web")
     for resource in (SETS, PODS):
-        for one in seen.cluster.store.list(resource, "shop"):
-            seen.cluster.delete(resource, one["metadata"]["name"])
-    seen.advance(10 * MINUTE)
+        for manifest in observed.cluster.store.list(resource, "shop"):
+            observed.cluster.delete(resource, manifest["metadata"]["name"])
+    observed.advance(10 * MINUTE)
 
-    (text,) = texts(seen)
+    (text,) = list_message_texts(observed)
     assert text.startswith("[plain] lab/shop deploy/web was deleted.")
 
 
 def test_incident_shows_its_assignee() -> None:
-    seen = running("web")
-    seen.alerts()
-    seen.observe()
-    seen.cluster.image(DEPLOYMENTS, "web", "web:v-bad")
-    seen.advance(5 * MINUTE)
-    owner = seen.settings[0].owner
-    seen.settings.append(Acknowledgement(seen.open[0].id, Place("lab", "shop"), owner, seen.cluster.now))
+    observed = make_running_cluster("web")
+    observed.alerts()
+    observed.observe()
+    observed.cluster.image(DEPLOYMENTS, "web", "web:v-bad")
+    observed.advance(5 * MINUTE)
+    owner = observed.settings[0].owner
+    observed.settings.append(Acknowledgement(observed.open[0].id, Place("lab", "shop"), owner, observed.cluster.now))
 
-    seen.observe()
+    observed.observe()
 
-    reply = render_card(seen.newest(seen.messages[0].key), seen.cluster.now)
+    reply = render_card(observed.newest(observed.messages[0].key), observed.cluster.now)
     assert "Acknowledged by: @alice" in as_text(reply)
     assert "Acknowledge" not in get_labels(reply.buttons())
 
 
 def test_namespace_channel_gets_no_alert_of_another_namespace() -> None:
-    seen = running("web")
+    observed = make_running_cluster("web")
     other = {"metadata": {"name": "vault"}}
-    seen.cluster.create("namespaces", other, namespace="")
+    observed.cluster.create("namespaces", other, namespace="")
     labelled = {"app": "ledger"}
     pods = {"metadata": {"labels": labelled}, "spec": {"containers": [{"name": "main", "image": "ledger:v1"}]}}
     body = {"metadata": {"name": "ledger"}, "spec": {"replicas": 6, "selector": {"matchLabels": labelled}}}
-    seen.cluster.create(DEPLOYMENTS, {**body, "spec": {**body["spec"], "template": pods}}, namespace="vault")
-    seen.cluster.wait(MINUTE)
-    seen.alerts("shop", "shop")
-    seen.alerts("ops")
-    seen.observe()
+    observed.cluster.create(DEPLOYMENTS, {**body, "spec": {**body["spec"], "template": pods}}, namespace="vault")
+    observed.cluster.wait(MINUTE)
+    observed.alerts("shop", "shop")
+    observed.alerts("ops")
+    observed.observe()
 
-    set_faults(seen.cluster.store, nodes=["lab-worker-1"])
-    seen.advance(HOUR)
+    set_faults(observed.cluster.store, nodes=["lab-worker-1"])
+    observed.advance(HOUR)
 
-    assert "vault deploy/ledger" in texts(seen, "ops")[0]
-    (text,) = texts(seen, "shop")
+    assert "vault deploy/ledger" in list_message_texts(observed, "ops")[0]
+    (text,) = list_message_texts(observed, "shop")
     assert "deploy/web" in text
     assert "vault" not in text
     assert "ledger" not in text
 
 
 def test_no_secret_of_an_event_or_a_status_reaches_a_message() -> None:
-    seen = running("web")
-    seen.alerts()
-    seen.observe()
-    seen.cluster.image(DEPLOYMENTS, "web", "web:v-bad")
+    observed = make_running_cluster("web")
+    observed.alerts()
+    observed.observe()
+    observed.cluster.image(DEPLOYMENTS, "web", "web:v-bad")
     login = "https://bob:canary-two@registry.example.com"  # pragma: allowlist secret
-    said = f"login refused: password=canary-one {login} Bearer canary-three-of-three"
+    leaky_text = f"login refused: password=canary-one {login} Bearer canary-three-of-three"
 
-    def poison(found: Objects) -> None:
-        for pod in found["pods"]:
+    def poison(objects: Objects) -> None:
+        for pod in objects["pods"]:
             for status in pod["status"].get("containerStatuses") or ():
                 if waiting := status["state"].get("waiting"):
-                    waiting["message"] = said
-        for event in found["events"]:
-            event["message"] = said
+                    waiting["message"] = leaky_text
+        for event in objects["events"]:
+            event["message"] = leaky_text
 
-    seen.edit = poison
-    seen.advance(HOUR)
+    observed.edit = poison
+    observed.advance(HOUR)
 
-    (text,) = texts(seen)
+    (text,) = list_message_texts(observed)
     assert "deploy/web: " in text
     assert "canary" not in text
-    assert "canary" not in codec.dumps(seen.state)
+    assert "canary" not in codec.dumps(observed.state)

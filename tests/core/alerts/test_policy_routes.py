@@ -36,7 +36,7 @@ async def test_the_channels_of_the_file_get_their_alerts_and_lose_them_with_it(p
     for _ in range(2):  # any replica may do it again
         await sync_policy_routes(policy, alerts, NOW)
 
-    [declared] = [one for one in await alerts.list_settings() if one.id != "r1"]
+    [declared] = [setting for setting in await alerts.list_settings() if setting.id != "r1"]
     assert isinstance(declared, AlertRoute)
     assert (declared.channel, declared.place, declared.declared) == ("C0SHOPDEV", Place("dev", "shop"), True)
     assert (declared.min_severity, declared.mention, declared.version) == (Severity.WARNING, "oncall", 1)
@@ -44,7 +44,7 @@ async def test_the_channels_of_the_file_get_their_alerts_and_lose_them_with_it(p
     await sync_policy_routes(critical, alerts, NOW)
     assert (await alerts.get(declared.id)).setting == replace(declared, min_severity=Severity.CRITICAL, version=2)
     await sync_policy_routes(replace(policy, alerts=()), alerts, NOW)
-    assert [one.id for one in await alerts.list_settings()] == ["r1"]
+    assert [setting.id for setting in await alerts.list_settings()] == ["r1"]
 
 
 def test_a_group_of_people_is_mentioned_by_its_people(policy: Policy) -> None:

@@ -58,7 +58,7 @@ class TestLines:
 
 
 @dataclass
-class Watched:
+class GrowingChain:
     """A chain that grows when the test says so, and a clock that moves with every sleep."""
 
     seq: int = 0
@@ -104,13 +104,13 @@ class Watched:
         self.lines.append(line)
 
     def checkpointer(self, often: CheckpointSchedule = OFTEN) -> Checkpointer:
-        def report(where: str, error: Exception) -> None:
+        def report(location: str, error: Exception) -> None:
             self.reported.append(error)
 
         return Checkpointer(self.head, lambda statement: f"signed {len(statement)}", self.emit, self, report, often)
 
 
-async def during(watched: Watched, looks: int) -> None:
+async def run_checkpointer(watched: GrowingChain, looks: int) -> None:
     """So many looks, and no proper stop: what is new at the end stays unsigned."""
     async with watched.checkpointer().run_in_background():
         await watched.after(looks)
@@ -120,25 +120,25 @@ async def during(watched: Watched, looks: int) -> None:
 
 class TestWhenOneIsDue:
     async def test_an_audit_without_records_is_not_sealed(self) -> None:
-        watched = Watched()
+        watched = GrowingChain()
 
-        await during(watched, 50)
+        await run_checkpointer(watched, 50)
 
         assert watched.lines == []
 
     async def test_many_new_records_are_sealed_at_once(self) -> None:
-        watched = Watched(seq=10)
+        watched = GrowingChain(seq=10)
 
-        await during(watched, 1)
+        await run_checkpointer(watched, 1)
 
         assert watched.sealed == [10]
 
     async def test_few_are_sealed_when_it_is_time_and_then_not_again(self) -> None:
-        watched = Watched(seq=3)
+        watched = GrowingChain(seq=3)
 
-        await during(watched, 19)
+        await run_checkpointer(watched, 19)
         early = list(watched.lines)
-        await during(watched, 60)
+        await run_checkpointer(watched, 60)
 
         assert early == []
         assert watched.sealed == [3]
@@ -147,7 +147,7 @@ class TestWhenOneIsDue:
         assert sealed.signature.startswith("signed")
 
     async def test_a_store_that_is_away_is_asked_again(self) -> None:
-        watched = Watched(seq=10, fails=True)
+        watched = GrowingChain(seq=10, fails=True)
 
         async with watched.checkpointer().run_in_background():
             await watched.after(3)
@@ -157,7 +157,7 @@ class TestWhenOneIsDue:
             assert watched.sealed == [10]
 
     async def test_a_log_that_cannot_be_written_is_reported_and_tried_again(self) -> None:
-        watched = Watched(seq=10, closed=True)
+        watched = GrowingChain(seq=10, closed=True)
 
         async with watched.checkpointer().run_in_background():
             await watched.after(2)
@@ -168,7 +168,7 @@ class TestWhenOneIsDue:
         assert watched.sealed == [10]
 
     async def test_the_stop_seals_what_is_new_however_little_and_once(self) -> None:
-        watched = Watched(seq=1)
+        watched = GrowingChain(seq=1)
         checkpointer = watched.checkpointer()
 
         async with checkpointer.run_in_background():
@@ -179,7 +179,7 @@ class TestWhenOneIsDue:
         assert watched.sealed == [1]
 
     async def test_hanging_store_does_not_delay_shutdown(self) -> None:
-        watched = Watched(seq=1, hangs=True)
+        watched = GrowingChain(seq=1, hangs=True)
 
         async with (
             asyncio.timeout(5),

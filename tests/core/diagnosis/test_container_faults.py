@@ -30,7 +30,7 @@ NOT_FOUND = (
 )
 
 
-def cause(
+def diagnose_pods(
     *pods: Pod, events: tuple[Event, ...] = (), changes: tuple[FieldChange, ...] = CHANGED, of: Workload | None = None
 ) -> Cause:
     cause = diagnose_rollout(of or make_workload(BAD), NEW, pods, events, now=NOW, since=BEGAN, changes=changes)
@@ -38,32 +38,34 @@ def cause(
     return cause
 
 
-def waiting(reason: str, message: str = "", image: str = BAD) -> Pod:
+def make_waiting_pod(reason: str, message: str = "", image: str = BAD) -> Pod:
     return make_pod("myapp-2-a", make_container(image, waiting=(reason, message)))
 
 
 def test_a_missing_image_is_certain_and_names_the_changed_field() -> None:
-    found = cause(
-        waiting("ImagePullBackOff", 'Back-off pulling image "myapp:v-bad"'),
+    diagnosis = diagnose_pods(
+        make_waiting_pod("ImagePullBackOff", 'Back-off pulling image "myapp:v-bad"'),
         events=(make_event("myapp-2-a", "Failed", NOT_FOUND), make_event("myapp-2-a", "Failed", "Error: ErrImagePull")),
     )
 
-    assert found.certain
-    assert found.fault.title == "image cannot be pulled"
-    assert found.fault.explanation == "The registry has no image `myapp:v-bad`."
-    assert found.fault.evidence == "docker.io/library/myapp:v-bad: not found"
-    assert found.blame == "the image changed from `myapp:v2` to `myapp:v-bad`"
-    assert (found.fault.pod, found.fault.container, found.fault.log) == ("myapp-2-a", "web", None)
+    assert diagnosis.certain
+    assert diagnosis.fault.title == "image cannot be pulled"
+    assert diagnosis.fault.explanation == "The registry has no image `myapp:v-bad`."
+    assert diagnosis.fault.evidence == "docker.io/library/myapp:v-bad: not found"
+    assert diagnosis.blame == "the image changed from `myapp:v2` to `myapp:v-bad`"
+    assert (diagnosis.fault.pod, diagnosis.fault.container, diagnosis.fault.log) == ("myapp-2-a", "web", None)
 
 
 def test_a_newer_kubelet_tells_the_answer_in_the_waiting_state_itself() -> None:
-    found = cause(waiting("ImagePullBackOff", f'Back-off pulling image "{BAD}": ErrImagePull: {NOT_FOUND}'))
+    diagnosis = diagnose_pods(
+        make_waiting_pod("ImagePullBackOff", f'Back-off pulling image "{BAD}": ErrImagePull: {NOT_FOUND}')
+    )
 
-    assert found.fault.explanation == "The registry has no image `myapp:v-bad`."
+    assert diagnosis.fault.explanation == "The registry has no image `myapp:v-bad`."
 
 
 def test_the_first_failed_pull_is_enough_where_the_registry_is_clear() -> None:
-    assert cause(waiting("ErrImagePull", NOT_FOUND)).certain
+    assert diagnose_pods(make_waiting_pod("ErrImagePull", NOT_FOUND)).certain
 
 
 @pytest.mark.parametrize(
@@ -78,7 +80,7 @@ def test_the_first_failed_pull_is_enough_where_the_registry_is_clear() -> None:
     ],
 )
 def test_a_registry_that_hiccups_once_is_a_hint_and_twice_is_certain(answer: str, sentence: str) -> None:
-    once, twice = (cause(waiting(reason, answer)) for reason in ("ErrImagePull", "ImagePullBackOff"))
+    once, twice = (diagnose_pods(make_waiting_pod(reason, answer)) for reason in ("ErrImagePull", "ImagePullBackOff"))
 
     assert (once.certain, twice.certain) == (False, True)
     assert once.fault.explanation == twice.fault.explanation == sentence
@@ -105,16 +107,16 @@ def test_a_registry_that_hiccups_once_is_a_hint_and_twice_is_certain(answer: str
     ],
 )
 def test_registry_answer_is_explained(reason: str, message: str, sentence: str) -> None:
-    found = cause(waiting(reason, message))
+    diagnosis = diagnose_pods(make_waiting_pod(reason, message))
 
-    assert found.certain
-    assert found.fault.explanation == sentence
+    assert diagnosis.certain
+    assert diagnosis.fault.explanation == sentence
 
 
 def test_an_image_whose_name_sounds_like_an_answer_is_not_taken_for_one() -> None:
-    found = cause(waiting("ErrImagePull", 'failed to pull "not found": boom', image="not found"))
+    diagnosis = diagnose_pods(make_waiting_pod("ErrImagePull", 'failed to pull "not found": boom', image="not found"))
 
-    assert found.fault.explanation == "The image `not found` cannot be pulled."
+    assert diagnosis.fault.explanation == "The image `not found` cannot be pulled."
 
 
 @pytest.mark.parametrize(
@@ -128,20 +130,24 @@ def test_an_image_whose_name_sounds_like_an_answer_is_not_taken_for_one() -> Non
 )
 def test_missing_configuration_is_certain(message: str, title: str) -> None:
     path = "spec.template.spec.containers[name=web].envFrom"
-    found = cause(waiting("CreateContainerConfigError", message), changes=(FieldChange(path, None, []),))
+    diagnosis = diagnose_pods(
+        make_waiting_pod("CreateContainerConfigError", message), changes=(FieldChange(path, None, []),)
+    )
 
-    assert found.certain
-    assert found.fault.title == title
-    assert found.fault.explanation == f"Container `web` cannot start: {message}."
-    assert found.blame == "where the variables come from was added"
+    assert diagnosis.certain
+    assert diagnosis.fault.title == title
+    assert diagnosis.fault.explanation == f"Container `web` cannot start: {message}."
+    assert diagnosis.blame == "where the variables come from was added"
 
 
 def test_a_container_that_cannot_be_started_is_certain_at_its_first_try() -> None:
     message = (
         'failed to create shim: OCI runtime create failed: exec: "serve": executable file not found in $PATH: unknown'
     )
-    by_state = cause(waiting("RunContainerError", message))
-    by_end = cause(make_pod("myapp-2-a", make_container(BAD, terminated=Terminated("StartError", 128, message, NOW))))
+    by_state = diagnose_pods(make_waiting_pod("RunContainerError", message))
+    by_end = diagnose_pods(
+        make_pod("myapp-2-a", make_container(BAD, terminated=Terminated("StartError", 128, message, NOW)))
+    )
 
     assert by_state.certain
     assert by_end.certain
@@ -151,8 +157,8 @@ def test_a_container_that_cannot_be_started_is_certain_at_its_first_try() -> Non
 
 
 def test_the_first_crash_is_a_hint_and_the_second_is_certain() -> None:
-    first = cause(make_pod("myapp-2-a", make_container(BAD, terminated=CRASHED)))
-    second = cause(make_pod("myapp-2-a", make_container(BAD, restarts=1, terminated=CRASHED)))
+    first = diagnose_pods(make_pod("myapp-2-a", make_container(BAD, terminated=CRASHED)))
+    second = diagnose_pods(make_pod("myapp-2-a", make_container(BAD, restarts=1, terminated=CRASHED)))
 
     assert (first.certain, second.certain) == (False, True)
     assert second.fault.explanation == "Container `web` crashed 2 times; its last exit code is 1."
@@ -160,20 +166,24 @@ def test_the_first_crash_is_a_hint_and_the_second_is_certain() -> None:
 
 def test_a_crash_loop_reads_the_log_of_the_run_before() -> None:
     looping = make_container(BAD, restarts=2, waiting=("CrashLoopBackOff", "back-off 20s"), last=CRASHED)
-    found = cause(make_pod("myapp-2-a", looping))
+    diagnosis = diagnose_pods(make_pod("myapp-2-a", looping))
 
-    assert found.certain
-    assert found.fault.reason == "CrashLoopBackOff"
-    assert found.fault.log is not None
-    assert (found.fault.log.pod, found.fault.log.container, found.fault.log.previous) == ("myapp-2-a", "web", True)
-    assert found.blame == "the image changed from `myapp:v2` to `myapp:v-bad`"
+    assert diagnosis.certain
+    assert diagnosis.fault.reason == "CrashLoopBackOff"
+    assert diagnosis.fault.log is not None
+    assert (diagnosis.fault.log.pod, diagnosis.fault.log.container, diagnosis.fault.log.previous) == (
+        "myapp-2-a",
+        "web",
+        True,
+    )
+    assert diagnosis.blame == "the image changed from `myapp:v2` to `myapp:v-bad`"
 
 
 def test_the_log_of_a_run_that_has_just_ended_is_still_the_current_one() -> None:
-    found = cause(make_pod("myapp-2-a", make_container(BAD, restarts=1, terminated=CRASHED)))
+    diagnosis = diagnose_pods(make_pod("myapp-2-a", make_container(BAD, restarts=1, terminated=CRASHED)))
 
-    assert found.fault.log is not None
-    assert not found.fault.log.previous
+    assert diagnosis.fault.log is not None
+    assert not diagnosis.fault.log.previous
 
 
 def test_crashes_of_long_ago_do_not_explain_a_container_that_runs() -> None:
@@ -185,10 +195,14 @@ def test_crashes_of_long_ago_do_not_explain_a_container_that_runs() -> None:
 
 def test_out_of_memory_names_the_limit_and_needs_the_kubelets_reason() -> None:
     killed = Terminated("OOMKilled", 137, "", NOW)
-    found = cause(make_pod("myapp-2-a", make_container(BAD, restarts=2, waiting=("CrashLoopBackOff", ""), last=killed)))
-    otherwise = cause(make_pod("myapp-2-a", make_container(BAD, restarts=2, last=Terminated("Error", 137, "", NOW))))
+    diagnosis = diagnose_pods(
+        make_pod("myapp-2-a", make_container(BAD, restarts=2, waiting=("CrashLoopBackOff", ""), last=killed))
+    )
+    otherwise = diagnose_pods(
+        make_pod("myapp-2-a", make_container(BAD, restarts=2, last=Terminated("Error", 137, "", NOW)))
+    )
 
-    assert found.fault.explanation == (
+    assert diagnosis.fault.explanation == (
         "Container `web` was killed 3 times for using more than its memory limit of 128Mi (OOMKilled)."
     )
     assert "memory" not in otherwise.fault.explanation
@@ -200,14 +214,14 @@ def test_a_changed_memory_limit_is_blamed_before_the_image() -> None:
     killed = Terminated("OOMKilled", 137, "", NOW)
     looping = make_pod("myapp-2-a", make_container(BAD, restarts=1, waiting=("CrashLoopBackOff", ""), last=killed))
 
-    assert cause(looping, changes=(*CHANGED, limit)).blame == (
+    assert diagnose_pods(looping, changes=(*CHANGED, limit)).blame == (
         "the resources (`limits.memory`) changed from `512Mi` to `128Mi`, and "
         "the image changed from `myapp:v2` to `myapp:v-bad`"
     )
 
 
 def test_a_liveness_probe_that_kills_is_named_rather_than_the_exit_code() -> None:
-    found = cause(
+    diagnosis = diagnose_pods(
         make_pod("myapp-2-a", make_container(BAD, restarts=2, last=Terminated("Error", 137, "", NOW))),
         events=(
             make_event("myapp-2-a", "Unhealthy", "Liveness probe failed: HTTP probe failed with statuscode: 500"),
@@ -215,12 +229,12 @@ def test_a_liveness_probe_that_kills_is_named_rather_than_the_exit_code() -> Non
         ),
     )
 
-    assert found.certain
-    assert found.fault.title == "liveness probe kills the container"
+    assert diagnosis.certain
+    assert diagnosis.fault.title == "liveness probe kills the container"
 
 
 def test_failing_init_container_is_reported_before_the_waiting_container() -> None:
-    found = cause(
+    diagnosis = diagnose_pods(
         make_pod(
             "myapp-2-a",
             make_container(BAD, waiting=("PodInitializing", "")),
@@ -228,9 +242,9 @@ def test_failing_init_container_is_reported_before_the_waiting_container() -> No
         )
     )
 
-    assert found.fault.title == "init container fails"
-    assert found.fault.explanation == "Init container `migrate` crashed 2 times; its last exit code is 1."
-    assert found.blame == ""  # the image of another container explains nothing here
+    assert diagnosis.fault.title == "init container fails"
+    assert diagnosis.fault.explanation == "Init container `migrate` crashed 2 times; its last exit code is 1."
+    assert diagnosis.blame == ""  # the image of another container explains nothing here
 
 
 def test_an_init_container_that_has_done_its_work_is_no_fault() -> None:
@@ -245,67 +259,69 @@ def test_an_init_container_that_has_done_its_work_is_no_fault() -> None:
 
 def test_a_restart_that_fails_points_outside_the_object() -> None:
     path = 'spec.template.metadata.annotations."kubectl.kubernetes.io/restartedAt"'
-    found = cause(waiting("ErrImagePull", NOT_FOUND), changes=(FieldChange(path, None, "2026"),))
+    diagnosis = diagnose_pods(make_waiting_pod("ErrImagePull", NOT_FOUND), changes=(FieldChange(path, None, "2026"),))
 
-    assert found.blame == "nothing but a restart, so look outside it: the registry, the configuration, the nodes"
+    assert diagnosis.blame == "nothing but a restart, so look outside it: the registry, the configuration, the nodes"
 
 
 def test_a_changed_variable_is_named_without_its_value() -> None:
     path = "spec.template.spec.containers[name=web].env[name=DB_PASSWORD].value"
-    found = cause(
+    diagnosis = diagnose_pods(
         make_pod("myapp-2-a", make_container(BAD, restarts=1, terminated=CRASHED)),
         changes=(FieldChange(path, "hunter2", "hunter3"),),
     )
 
-    assert found.blame == "the variable `DB_PASSWORD` changed"
+    assert diagnosis.blame == "the variable `DB_PASSWORD` changed"
 
 
 def test_a_certain_fault_goes_before_a_hint_and_equal_ones_are_counted() -> None:
-    found = cause(
+    diagnosis = diagnose_pods(
         make_pod("myapp-2-a", make_container(BAD, terminated=CRASHED)),
         make_pod("myapp-2-b", make_container(BAD, waiting=("ErrImagePull", NOT_FOUND))),
         make_pod("myapp-2-c", make_container(BAD, waiting=("ImagePullBackOff", NOT_FOUND))),
     )
 
-    assert (found.fault.pod, found.similar_pods) == ("myapp-2-b", 1)
+    assert (diagnosis.fault.pod, diagnosis.similar_pods) == ("myapp-2-b", 1)
 
 
 def test_pods_that_leave_and_containers_that_are_ready_explain_nothing() -> None:
     leaving = make_pod("myapp-2-a", make_container(BAD, waiting=("ErrImagePull", NOT_FOUND)), deleting=True)
-    well = make_pod("myapp-2-b", make_container(BAD, ready=True, restarts=4, last=CRASHED), ready=True)
+    healthy_pod = make_pod("myapp-2-b", make_container(BAD, ready=True, restarts=4, last=CRASHED), ready=True)
 
-    assert diagnose_rollout(make_workload(BAD, replicas=1), NEW, [leaving, well], (), now=NOW, since=BEGAN) is None
+    assert (
+        diagnose_rollout(make_workload(BAD, replicas=1), NEW, [leaving, healthy_pod], (), now=NOW, since=BEGAN) is None
+    )
 
 
 def test_a_long_text_of_the_cluster_is_cut() -> None:
-    found = cause(waiting("CreateContainerConfigError", "x" * 5000))
+    diagnosis = diagnose_pods(make_waiting_pod("CreateContainerConfigError", "x" * 5000))
 
-    assert len(found.fault.explanation) < 400
-    assert found.fault.evidence.endswith("…")
+    assert len(diagnosis.fault.explanation) < 400
+    assert diagnosis.fault.evidence.endswith("…")
 
 
 @pytest.mark.parametrize("reason", ["PreStartHookError", "PreCreateHookError", "a reason that nobody has heard of"])
 def test_every_reason_for_a_failed_container_start_is_reported(reason: str) -> None:
     """The kubelet writes any error of a start as the reason, in whatever words."""
-    found = cause(waiting(reason, "the device plugin gave no answer"))
+    diagnosis = diagnose_pods(make_waiting_pod(reason, "the device plugin gave no answer"))
 
-    assert found.certain
-    assert found.fault.explanation == "Container `web` cannot be started: the device plugin gave no answer."
+    assert diagnosis.certain
+    assert diagnosis.fault.explanation == "Container `web` cannot be started: the device plugin gave no answer."
 
 
 @pytest.mark.parametrize("reason", ["", "ContainerCreating", "PodInitializing", "RestartingAllContainers"])
 def test_a_container_that_is_on_its_way_has_no_fault(reason: str) -> None:
-    assert diagnose_rollout(make_workload(BAD), NEW, [waiting(reason)], (), now=NOW, since=BEGAN) is None
+    assert diagnose_rollout(make_workload(BAD), NEW, [make_waiting_pod(reason)], (), now=NOW, since=BEGAN) is None
 
 
 def test_made_up_exit_code_of_a_lost_container_is_not_shown() -> None:
     """A kubelet that was away writes 137 for a run whose end it did not see."""
-    lost = Terminated("ContainerStatusUnknown", 137, "The container could not be located", None)
-    found = cause(make_pod("myapp-2-a", make_container(BAD, restarts=1, last=lost)))
+    unknown_termination = Terminated("ContainerStatusUnknown", 137, "The container could not be located", None)
+    diagnosis = diagnose_pods(make_pod("myapp-2-a", make_container(BAD, restarts=1, last=unknown_termination)))
 
-    assert found.fault.title == "container was lost"
-    assert "137" not in found.fault.explanation
-    assert (found.fault.log, found.blame) == (None, "")
+    assert diagnosis.fault.title == "container was lost"
+    assert "137" not in diagnosis.fault.explanation
+    assert (diagnosis.fault.log, diagnosis.blame) == (None, "")
 
 
 def test_containers_that_are_restarted_together_have_not_crashed() -> None:
@@ -331,7 +347,7 @@ def test_the_image_of_a_volume_is_named_and_not_the_containers_own(reason: str, 
     """The kubelet reports both under the same reasons."""
     own = FieldChange(IMAGE_PATH, "myapp:v1", "myapp:v2")
     volume = FieldChange("spec.template.spec.volumes[name=data].image.reference", "example/data:v8", DATA)
-    found = cause(
+    diagnosis = diagnose_pods(
         make_pod(
             "myapp-2-a", make_container("myapp:v2", waiting=(reason, message), volumes=("example/other:v1", DATA))
         ),
@@ -339,9 +355,9 @@ def test_the_image_of_a_volume_is_named_and_not_the_containers_own(reason: str, 
         changes=(own, volume),
     )
 
-    assert found.fault.title == "image of a volume cannot be pulled"
-    assert found.fault.explanation == f"The registry has no image `{DATA}`."
-    assert found.blame == "a volume (`data.image.reference`) changed from `example/data:v8` to `example/data:v9`"
+    assert diagnosis.fault.title == "image of a volume cannot be pulled"
+    assert diagnosis.fault.explanation == f"The registry has no image `{DATA}`."
+    assert diagnosis.blame == "a volume (`data.image.reference`) changed from `example/data:v8` to `example/data:v9`"
 
 
 def test_a_container_with_image_volumes_may_lack_its_own_image() -> None:
@@ -349,10 +365,10 @@ def test_a_container_with_image_volumes_may_lack_its_own_image() -> None:
     mounting = make_pod(
         "myapp-2-a", make_container(BAD, waiting=("ErrImagePull", NOT_FOUND), volumes=(DATA, "myapp:v-bad-2"))
     )
-    found = cause(mounting, changes=(volume, *CHANGED))
+    diagnosis = diagnose_pods(mounting, changes=(volume, *CHANGED))
 
-    assert found.fault.title == "image cannot be pulled"
-    assert found.blame == "the image changed from `myapp:v2` to `myapp:v-bad`"
+    assert diagnosis.fault.title == "image cannot be pulled"
+    assert diagnosis.blame == "the image changed from `myapp:v2` to `myapp:v-bad`"
 
 
 def test_a_sidecar_that_crashes_is_called_one_and_a_healthy_one_is_no_fault() -> None:
@@ -360,7 +376,9 @@ def test_a_sidecar_that_crashes_is_called_one_and_a_healthy_one_is_no_fault() ->
     broken = make_container(
         "log:1", name="log", sidecar=True, restarts=2, waiting=("CrashLoopBackOff", ""), last=CRASHED
     )
-    found = cause(make_pod("myapp-2-a", make_container(BAD, waiting=("PodInitializing", "")), healthy, broken))
+    diagnosis = diagnose_pods(
+        make_pod("myapp-2-a", make_container(BAD, waiting=("PodInitializing", "")), healthy, broken)
+    )
 
-    assert found.fault.title == "sidecar crashes"
-    assert found.fault.explanation == "Sidecar `log` crashed 3 times; its last exit code is 1."
+    assert diagnosis.fault.title == "sidecar crashes"
+    assert diagnosis.fault.explanation == "Sidecar `log` crashed 3 times; its last exit code is 1."

@@ -18,27 +18,27 @@ QUOTA = (
 )
 
 
-def cause(
+def diagnose_workload(
     of: Workload, *pods: Pod, events: tuple[Event, ...] = (), changes: tuple[FieldChange, ...] = ()
 ) -> Cause | None:
     return diagnose_rollout(of, NEW, pods, events, now=BEGAN + timedelta(seconds=20), since=BEGAN, changes=changes)
 
 
-def refused(message: str) -> Workload:
+def make_refused_workload(message: str) -> Workload:
     return make_workload(conditions=[Condition("ReplicaFailure", "True", "FailedCreate", message)])
 
 
 def test_a_full_quota_is_certain_and_blames_the_number_of_replicas() -> None:
-    found = cause(refused(QUOTA), changes=(FieldChange("spec.replicas", 3, 10),))
+    diagnosis = diagnose_workload(make_refused_workload(QUOTA), changes=(FieldChange("spec.replicas", 3, 10),))
 
-    assert found is not None
-    assert found.certain
-    assert found.fault.title == "quota is full"
-    assert found.fault.explanation == (
+    assert diagnosis is not None
+    assert diagnosis.certain
+    assert diagnosis.fault.title == "quota is full"
+    assert diagnosis.fault.explanation == (
         "The namespace's quota allows no more pods: exceeded quota: compute, requested: requests.cpu=500m, "
         "used: requests.cpu=2, limited: requests.cpu=2."
     )
-    assert found.blame == "the number of replicas changed from `3` to `10`"
+    assert diagnosis.blame == "the number of replicas changed from `3` to `10`"
 
 
 @pytest.mark.parametrize(
@@ -67,20 +67,20 @@ def test_a_full_quota_is_certain_and_blames_the_number_of_replicas() -> None:
     ],
 )
 def test_every_refusal_has_a_message(message: str, title: str) -> None:
-    found = cause(refused(message))
+    diagnosis = diagnose_workload(make_refused_workload(message))
 
-    assert found is not None
-    assert (found.certain, found.fault.title) == (True, title)
+    assert diagnosis is not None
+    assert (diagnosis.certain, diagnosis.fault.title) == (True, title)
 
 
 def test_a_condition_about_an_older_revisions_pods_is_not_ours() -> None:
-    assert cause(refused(QUOTA.replace("myapp-2", "myapp-1"))) is None
+    assert diagnose_workload(make_refused_workload(QUOTA.replace("myapp-2", "myapp-1"))) is None
 
 
 def test_refusal_is_not_reported_if_all_pods_exist() -> None:
     pods = [make_pod(f"myapp-2-{name}", ready=True) for name in "abc"]
 
-    assert cause(refused(QUOTA), *pods) is None
+    assert diagnose_workload(make_refused_workload(QUOTA), *pods) is None
 
 
 def test_the_kinds_without_the_condition_tell_it_by_events() -> None:
@@ -89,27 +89,29 @@ def test_the_kinds_without_the_condition_tell_it_by_events() -> None:
     made = make_event("myapp", "SuccessfulCreate", "create Pod myapp-0", kind="StatefulSet", at=4)
     before = make_event("myapp", "FailedCreate", QUOTA, kind="StatefulSet", at=-60)
 
-    found = cause(sts, events=(failed,))
-    assert found is not None
-    assert found.fault.title == "quota is full"
-    assert cause(sts, events=(failed, made)) is None
-    assert cause(sts, events=(before,)) is None
+    diagnosis = diagnose_workload(sts, events=(failed,))
+    assert diagnosis is not None
+    assert diagnosis.fault.title == "quota is full"
+    assert diagnose_workload(sts, events=(failed, made)) is None
+    assert diagnose_workload(sts, events=(before,)) is None
 
 
 def test_cause_stays_the_same_until_its_text_changes() -> None:
-    found = cause(refused(QUOTA))
+    diagnosis = diagnose_workload(make_refused_workload(QUOTA))
 
-    assert found is not None
-    assert found.is_same_as(replace(found, output="lines", similar_pods=3))
-    assert not found.is_same_as(None)
-    assert not found.is_same_as(cause(refused('pods "myapp-2-x" is forbidden: because')))
+    assert diagnosis is not None
+    assert diagnosis.is_same_as(replace(diagnosis, output="lines", similar_pods=3))
+    assert not diagnosis.is_same_as(None)
+    assert not diagnosis.is_same_as(diagnose_workload(make_refused_workload('pods "myapp-2-x" is forbidden: because')))
 
 
 def test_an_image_change_is_not_blamed_for_a_quota() -> None:
-    found = cause(refused(QUOTA), changes=(FieldChange(IMAGE_PATH, "myapp:v1", "myapp:v2"),))
+    diagnosis = diagnose_workload(
+        make_refused_workload(QUOTA), changes=(FieldChange(IMAGE_PATH, "myapp:v1", "myapp:v2"),)
+    )
 
-    assert found is not None
-    assert found.blame == ""
+    assert diagnosis is not None
+    assert diagnosis.blame == ""
 
 
 @pytest.mark.parametrize(
@@ -125,23 +127,26 @@ def test_an_image_change_is_not_blamed_for_a_quota() -> None:
     ],
 )
 def test_a_quota_is_not_always_full(reason: str, title: str, certain: bool) -> None:
-    found = cause(refused(f'pods "myapp-2-x" is forbidden: {reason}'))
+    diagnosis = diagnose_workload(make_refused_workload(f'pods "myapp-2-x" is forbidden: {reason}'))
 
-    assert found is not None
-    assert (found.fault.title, found.certain) == (title, certain)
-    assert found.fault.explanation.endswith(f": {reason}.")
+    assert diagnosis is not None
+    assert (diagnosis.fault.title, diagnosis.certain) == (title, certain)
+    assert diagnosis.fault.explanation.endswith(f": {reason}.")
 
 
 def test_a_name_with_the_word_quota_says_nothing_about_a_quota() -> None:
     message = 'pods "myapp-2-quota" is forbidden: violates PodSecurity "restricted:latest": privileged'
-    found = cause(refused(message))
+    diagnosis = diagnose_workload(make_refused_workload(message))
 
-    assert found is not None
-    assert found.fault.title == "pods are refused by Pod Security"
+    assert diagnosis is not None
+    assert diagnosis.fault.title == "pods are refused by Pod Security"
 
 
 def test_each_attempt_has_a_new_name_and_is_the_same_cause() -> None:
-    first, second = (cause(refused(QUOTA.replace("myapp-2-x", name))) for name in ("myapp-2-x7k2p", "myapp-2-9bqzt"))
+    first, second = (
+        diagnose_workload(make_refused_workload(QUOTA.replace("myapp-2-x", name)))
+        for name in ("myapp-2-x7k2p", "myapp-2-9bqzt")
+    )
 
     assert first is not None
     assert first == second
@@ -149,15 +154,15 @@ def test_each_attempt_has_a_new_name_and_is_the_same_cause() -> None:
 
 def test_a_quota_on_storage_stops_the_claims_of_a_stateful_set() -> None:
     """Its controller tells it in a sentence of its own before the API server's."""
-    said = (
+    event_message = (
         "create Claim data-db-0 for Pod db-0 in StatefulSet db failed error: persistentvolumeclaims "
         '"data-db-0" is forbidden: exceeded quota: storage, requested: requests.storage=5Gi'
     )
-    failed = make_event("myapp", "FailedCreate", said, kind="StatefulSet", at=3)
-    found = cause(make_workload(kind=WorkloadKind.STATEFUL_SET), events=(failed,))
+    failed = make_event("myapp", "FailedCreate", event_message, kind="StatefulSet", at=3)
+    diagnosis = diagnose_workload(make_workload(kind=WorkloadKind.STATEFUL_SET), events=(failed,))
 
-    assert found is not None
-    assert found.fault.explanation == (
+    assert diagnosis is not None
+    assert diagnosis.fault.explanation == (
         "The namespace's quota allows no more volume claims: exceeded quota: storage, requested: requests.storage=5Gi."
     )
 
@@ -166,12 +171,17 @@ def test_a_long_name_is_cut_in_the_names_of_pods() -> None:
     name = f"{'a-long-name-' * 6}5d8f7c6b9"
     message = QUOTA.replace("myapp-2-x", f"{name[:58]}x7k2p")
 
-    assert diagnose_rollout(refused(message), replace(NEW, name=name), (), (), now=BEGAN, since=BEGAN) is not None
+    assert (
+        diagnose_rollout(make_refused_workload(message), replace(NEW, name=name), (), (), now=BEGAN, since=BEGAN)
+        is not None
+    )
 
 
 def test_two_workloads_that_fail_on_one_quota_have_one_cause() -> None:
-    first, second = (cause(refused(QUOTA.replace("500m", amount))) for amount in ("500m", "50m"))
-    other = cause(refused(QUOTA.replace("compute", "storage")))
+    first, second = (
+        diagnose_workload(make_refused_workload(QUOTA.replace("500m", amount))) for amount in ("500m", "50m")
+    )
+    other = diagnose_workload(make_refused_workload(QUOTA.replace("compute", "storage")))
 
     assert first is not None
     assert second is not None
@@ -182,7 +192,7 @@ def test_two_workloads_that_fail_on_one_quota_have_one_cause() -> None:
 
 def test_a_restart_is_no_reason_for_a_full_quota() -> None:
     path = 'spec.template.metadata.annotations."kubectl.kubernetes.io/restartedAt"'
-    found = cause(refused(QUOTA), changes=(FieldChange(path, None, "2026"),))
+    diagnosis = diagnose_workload(make_refused_workload(QUOTA), changes=(FieldChange(path, None, "2026"),))
 
-    assert found is not None
-    assert found.blame == ""
+    assert diagnosis is not None
+    assert diagnosis.blame == ""

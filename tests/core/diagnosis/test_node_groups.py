@@ -46,7 +46,7 @@ NodeGroups:
 """
 
 
-def told(*events) -> str:
+def describe_cause(*events) -> str:
     waits = make_pod("myapp-2-a", unschedulable="0/3 nodes are available: 3 Insufficient cpu.", phase="Pending")
     now = BEGAN + timedelta(seconds=70)
     cause = diagnose_rollout(make_workload(), make_revision(2, "myapp:v2"), (waits,), events, now=now, since=BEGAN)
@@ -57,7 +57,7 @@ def told(*events) -> str:
 def test_node_that_is_not_added_is_reported_with_the_reason() -> None:
     why = "pod didn't trigger scale-up: 1 max node group size reached, 2 Insufficient cpu"
 
-    sentence = told(make_event("myapp-2-a", "NotTriggerScaleUp", why))
+    sentence = describe_cause(make_event("myapp-2-a", "NotTriggerScaleUp", why))
 
     assert "the cluster autoscaler adds none (1 node group at the maximum size, 2 Insufficient cpu)" in sentence
 
@@ -66,16 +66,18 @@ def test_newest_autoscaler_event_counts() -> None:
     stays = make_event("myapp-2-a", "NotTriggerScaleUp", "pod didn't trigger scale-up: ")
     grows = make_event("myapp-2-a", "TriggeredScaleUp", "pod triggered scale-up: [{workers-a 3->4 (max: 5)}]")
 
-    assert "the cluster autoscaler adds one" in told(stays, grows)
-    assert "the cluster autoscaler adds none:" in told(grows, stays)
-    assert "autoscaler" not in told()
+    assert "the cluster autoscaler adds one" in describe_cause(stays, grows)
+    assert "the cluster autoscaler adds none:" in describe_cause(grows, stays)
+    assert "autoscaler" not in describe_cause()
 
 
 @pytest.mark.parametrize("status", [YAML, OLDER], ids=["yaml", "older text"])
 def test_the_published_status_tells_which_groups_may_grow(status: str) -> None:
-    said = "Node groups: `workers-a` 5 of 5 nodes (full), `workers-b` 2 of 10 nodes (its last attempt to grow failed)."
+    expected_text = (
+        "Node groups: `workers-a` 5 of 5 nodes (full), `workers-b` 2 of 10 nodes (its last attempt to grow failed)."
+    )
 
-    assert describe_node_groups(status) == said
+    assert describe_node_groups(status) == expected_text
 
 
 @pytest.mark.parametrize("status", ["", "name:", "- name: a\n  maxSize: x", "\0"])

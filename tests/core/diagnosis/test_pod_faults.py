@@ -16,7 +16,7 @@ NO_CPU = (
 )
 
 
-def cause(
+def diagnose_workload(
     of: Workload, *pods: Pod, events: tuple[Event, ...] = (), after: float = 20, changes: tuple[FieldChange, ...] = ()
 ) -> Cause | None:
     now = BEGAN + timedelta(seconds=after)
@@ -27,19 +27,21 @@ def cause(
     ("after", "certain", "title"), [(20, False, "waiting for a node"), (61, True, "no node takes")]
 )
 def test_a_pod_without_a_node_is_given_a_minute(after: float, certain: bool, title: str) -> None:
-    found = cause(make_workload(), make_pod("myapp-2-a", unschedulable=NO_CPU, phase="Pending"), after=after)
+    diagnosis = diagnose_workload(
+        make_workload(), make_pod("myapp-2-a", unschedulable=NO_CPU, phase="Pending"), after=after
+    )
 
-    assert found is not None
-    assert found.certain is certain
-    assert found.fault.title.startswith(title)
-    assert found.fault.explanation == "Pod myapp-2-a waits for a node: 0/3 nodes are available: 3 Insufficient cpu."
+    assert diagnosis is not None
+    assert diagnosis.certain is certain
+    assert diagnosis.fault.title.startswith(title)
+    assert diagnosis.fault.explanation == "Pod myapp-2-a waits for a node: 0/3 nodes are available: 3 Insufficient cpu."
 
 
 def test_a_node_that_the_autoscaler_adds_is_waited_for_longer() -> None:
     growing = (make_event("myapp-2-a", "TriggeredScaleUp", "pod triggered scale-up"),)
     lonely = make_pod("myapp-2-a", unschedulable=NO_CPU, phase="Pending")
 
-    soon, late = (cause(make_workload(), lonely, events=growing, after=after) for after in (120, 301))
+    soon, late = (diagnose_workload(make_workload(), lonely, events=growing, after=after) for after in (120, 301))
 
     assert soon is not None
     assert late is not None
@@ -48,12 +50,12 @@ def test_a_node_that_the_autoscaler_adds_is_waited_for_longer() -> None:
 
 
 def test_a_pod_that_waits_for_its_claim_says_so() -> None:
-    found = cause(
+    diagnosis = diagnose_workload(
         make_workload(), make_pod("myapp-2-a", unschedulable="pod has unbound immediate PersistentVolumeClaims.")
     )
 
-    assert found is not None
-    assert found.fault.title == "waiting for a volume"
+    assert diagnosis is not None
+    assert diagnosis.fault.title == "waiting for a volume"
 
 
 MISSING = 'MountVolume.SetUp failed for volume "config" : configmap "myapp-config" not found'
@@ -73,11 +75,11 @@ def test_a_volume_is_waited_for_as_long_as_it_may_come(reason: str, message: str
     creating = make_pod("myapp-2-a", make_container(waiting=("ContainerCreating", "")), phase="Pending")
     events = (make_event("myapp-2-a", reason, message, at=after - 1, first=1),)
 
-    found = cause(make_workload(), creating, events=events, after=after)
+    diagnosis = diagnose_workload(make_workload(), creating, events=events, after=after)
 
-    assert found is not None
-    assert (found.fault.title, found.certain) == ("volume cannot be mounted", certain)
-    assert message in found.fault.explanation
+    assert diagnosis is not None
+    assert (diagnosis.fault.title, diagnosis.certain) == ("volume cannot be mounted", certain)
+    assert message in diagnosis.fault.explanation
 
 
 @pytest.mark.parametrize(
@@ -91,16 +93,23 @@ def test_a_volume_is_waited_for_as_long_as_it_may_come(reason: str, message: str
 def test_non_volume_fault_is_not_called_a_volume_fault(reason: str, title: str) -> None:
     creating = make_pod("myapp-2-a", make_container(waiting=("ContainerCreating", "")), phase="Pending")
 
-    found = cause(make_workload(), creating, events=(make_event("myapp-2-a", reason, "no addresses left"),))
+    diagnosis = diagnose_workload(
+        make_workload(), creating, events=(make_event("myapp-2-a", reason, "no addresses left"),)
+    )
 
-    assert found is not None
-    assert found.fault.title == title
+    assert diagnosis is not None
+    assert diagnosis.fault.title == title
 
 
 def test_trouble_with_volumes_is_over_once_the_container_runs() -> None:
     running = make_pod("myapp-2-a", make_container())
 
-    assert cause(make_workload(), running, events=(make_event("myapp-2-a", "FailedMount", MISSING),), after=200) is None
+    assert (
+        diagnose_workload(
+            make_workload(), running, events=(make_event("myapp-2-a", "FailedMount", MISSING),), after=200
+        )
+        is None
+    )
 
 
 def test_a_failing_readiness_probe_is_a_hint_after_a_while_and_never_certain() -> None:
@@ -109,14 +118,14 @@ def test_a_failing_readiness_probe_is_a_hint_after_a_while_and_never_certain() -
     changes = (FieldChange("spec.template.spec.containers[name=web].readinessProbe.httpGet.path", "/ready", "/nope"),)
     unready = make_pod("myapp-2-a", make_container())
 
-    assert cause(make_workload(), unready, events=events, after=5) is None
-    found = cause(make_workload(), unready, events=events, after=300, changes=changes)
-    assert found is not None
-    assert not found.certain
-    assert found.fault.explanation == (
+    assert diagnose_workload(make_workload(), unready, events=events, after=5) is None
+    diagnosis = diagnose_workload(make_workload(), unready, events=events, after=300, changes=changes)
+    assert diagnosis is not None
+    assert not diagnosis.certain
+    assert diagnosis.fault.explanation == (
         "Container `web` runs, but its readiness probe fails: HTTP probe failed with statuscode: 503."
     )
-    assert found.blame == "the readiness probe (`httpGet.path`) changed from `/ready` to `/nope`"
+    assert diagnosis.blame == "the readiness probe (`httpGet.path`) changed from `/ready` to `/nope`"
 
 
 def test_events_of_an_earlier_pod_of_the_same_name_are_not_its_own() -> None:
@@ -124,7 +133,7 @@ def test_events_of_an_earlier_pod_of_the_same_name_are_not_its_own() -> None:
     young = make_pod("myapp-0", make_container(), created=BEGAN + timedelta(seconds=60))
 
     assert (
-        cause(
+        diagnose_workload(
             make_workload(kind=WorkloadKind.STATEFUL_SET),
             young,
             events=(make_event("myapp-0", "Unhealthy", message),),
@@ -135,11 +144,11 @@ def test_events_of_an_earlier_pod_of_the_same_name_are_not_its_own() -> None:
 
 
 def test_an_evicted_pod_and_a_long_init_container_are_hints() -> None:
-    evicted = cause(make_workload(), make_pod("myapp-2-a", phase="Failed", reason="Evicted"))
+    evicted = diagnose_workload(make_workload(), make_pod("myapp-2-a", phase="Failed", reason="Evicted"))
     working = make_pod(
         "myapp-2-a", make_container(waiting=("PodInitializing", "")), make_container(name="migrate", init=True)
     )
-    long = cause(make_workload(), working, after=60)
+    long = diagnose_workload(make_workload(), working, after=60)
 
     assert evicted is not None
     assert long is not None
@@ -151,21 +160,21 @@ def test_an_evicted_pod_and_a_long_init_container_are_hints() -> None:
 def test_a_pod_that_just_starts_has_no_fault() -> None:
     starting = make_pod("myapp-2-a", make_container(waiting=("ContainerCreating", "")), phase="Pending")
 
-    assert cause(make_workload(), starting) is None
+    assert diagnose_workload(make_workload(), starting) is None
 
 
 def test_broken_pod_of_an_older_revision_blocks_an_ordered_stateful_set() -> None:
     broken = make_pod("db-1", make_container("postgres:bad", waiting=("ImagePullBackOff", "not found")))
-    well = make_pod("db-0", ready=True)
+    healthy_pod = make_pod("db-0", ready=True)
     in_order = make_workload(kind=WorkloadKind.STATEFUL_SET)
     parallel = make_workload(kind=WorkloadKind.STATEFUL_SET, spec={"podManagementPolicy": "Parallel"})
 
-    cause = find_blocking_pod(in_order, [well, broken], (), now=BEGAN)
+    cause = find_blocking_pod(in_order, [healthy_pod, broken], (), now=BEGAN)
 
     assert cause is not None
     assert (cause.certain, cause.inherited) == (True, True)
     assert cause.fault.hint == "Run `kubectl delete pod db-1 -n shop`: it comes back with the new version."
-    assert find_blocking_pod(in_order, [well], (), now=BEGAN) is None
+    assert find_blocking_pod(in_order, [healthy_pod], (), now=BEGAN) is None
     assert find_blocking_pod(parallel, [broken], (), now=BEGAN) is None
     assert find_blocking_pod(make_workload(), [broken], (), now=BEGAN) is None
 
@@ -195,32 +204,36 @@ def test_scheduler_message_is_reduced_to_what_is_missing(after: str) -> None:
     missing = (
         "0/3 nodes are available: 1 node(s) had untolerated taint {node.kubernetes.io/not-ready: }, 2 Insufficient cpu"
     )
-    found = cause(make_workload(), make_pod("myapp-2-a", unschedulable=f"{missing}.{after}", phase="Pending", node=""))
+    diagnosis = diagnose_workload(
+        make_workload(), make_pod("myapp-2-a", unschedulable=f"{missing}.{after}", phase="Pending", node="")
+    )
 
-    assert found is not None
-    assert found.fault.explanation == f"Pod myapp-2-a waits for a node: {missing}."
+    assert diagnosis is not None
+    assert diagnosis.fault.explanation == f"Pod myapp-2-a waits for a node: {missing}."
 
 
 def test_a_pod_behind_a_scheduling_gate_names_the_gate() -> None:
     held = make_pod(
         "myapp-2-a", make_container(), phase="Pending", node="", scheduling_gates=("kueue.x-k8s.io/admission",)
     )
-    found = cause(make_workload(), held, after=600)
+    diagnosis = diagnose_workload(make_workload(), held, after=600)
 
-    assert found is not None
-    assert not found.certain
-    assert found.fault.explanation == (
+    assert diagnosis is not None
+    assert not diagnosis.certain
+    assert diagnosis.fault.explanation == (
         "Pod myapp-2-a is not scheduled yet: the scheduling gate `kueue.x-k8s.io/admission` holds it back."
     )
 
 
 def test_a_pod_whose_containers_are_ready_may_wait_for_a_readiness_gate() -> None:
     message = 'the status of pod readiness gate "target-health.example.com/web" is not "True", but False'
-    found = cause(make_workload(), make_pod("myapp-2-a", make_container(ready=True), readiness_gates=message), after=60)
+    diagnosis = diagnose_workload(
+        make_workload(), make_pod("myapp-2-a", make_container(ready=True), readiness_gates=message), after=60
+    )
 
-    assert found is not None
-    assert found.fault.title == "a readiness gate is not met"
-    assert found.fault.explanation == f"All containers of pod myapp-2-a are ready, but the pod is not: {message}."
+    assert diagnosis is not None
+    assert diagnosis.fault.title == "a readiness gate is not met"
+    assert diagnosis.fault.explanation == f"All containers of pod myapp-2-a are ready, but the pod is not: {message}."
 
 
 def test_a_native_sidecar_runs_on_and_is_not_waited_for() -> None:
@@ -229,29 +242,31 @@ def test_a_native_sidecar_runs_on_and_is_not_waited_for() -> None:
     starting = make_container(name="proxy", sidecar=True)
     waiting = make_container(waiting=("PodInitializing", ""))
 
-    assert cause(make_workload(), make_pod("myapp-2-a", make_container(), serving), after=600) is None
-    found = cause(make_workload(), make_pod("myapp-2-a", waiting, starting), after=600)
-    assert found is not None
-    assert found.fault.explanation == "Sidecar `proxy` of myapp-2-a has not started yet."
+    assert diagnose_workload(make_workload(), make_pod("myapp-2-a", make_container(), serving), after=600) is None
+    diagnosis = diagnose_workload(make_workload(), make_pod("myapp-2-a", waiting, starting), after=600)
+    assert diagnosis is not None
+    assert diagnosis.fault.explanation == "Sidecar `proxy` of myapp-2-a has not started yet."
 
 
 def test_failing_probe_of_a_sidecar_is_reported() -> None:
     proxy = make_container(name="proxy", sidecar=True, started=True)
     failing = make_event("myapp-2-a", "Unhealthy", "Readiness probe failed: no route", container="proxy")
-    found = cause(
+    diagnosis = diagnose_workload(
         make_workload(), make_pod("myapp-2-a", make_container(ready=True), proxy), events=(failing,), after=60
     )
 
-    assert found is not None
-    assert found.fault.explanation == "Sidecar `proxy` runs, but its readiness probe fails: no route."
+    assert diagnosis is not None
+    assert diagnosis.fault.explanation == "Sidecar `proxy` runs, but its readiness probe fails: no route."
 
 
 def test_an_evicted_pod_says_why_and_its_containers_say_nothing() -> None:
-    lost = make_container(terminated=Terminated("ContainerStatusUnknown", 137, "", None), restarts=2)
+    lost_container = make_container(terminated=Terminated("ContainerStatusUnknown", 137, "", None), restarts=2)
     why = "The node was low on resource: memory."
-    found = cause(make_workload(), make_pod("myapp-2-a", lost, phase="Failed", reason="Evicted", message=why))
+    diagnosis = diagnose_workload(
+        make_workload(), make_pod("myapp-2-a", lost_container, phase="Failed", reason="Evicted", message=why)
+    )
 
-    assert found is not None
-    assert found.fault.explanation == (
+    assert diagnosis is not None
+    assert diagnosis.fault.explanation == (
         "Pod myapp-2-a ended (Evicted: The node was low on resource: memory). Its controller creates another."
     )

@@ -26,29 +26,29 @@ from bot.slack.render.render import render
 PARSER = CommandParser(CommandRegistry.of(commands))
 
 
-def said(reply: Reply | None) -> str:
+def format_wrapped(reply: Reply | None) -> str:
     """Return all the words, in lines that are not too long for this file."""
     return "\n".join(fill(line, 110) for line in format_reply(reply).rstrip("\n").split("\n")) if reply else ""
 
 
-def main(name: str) -> str:
-    return said(build_digest(SITUATIONS[name]()).main)
+def render_main(name: str) -> str:
+    return format_wrapped(build_digest(SITUATIONS[name]()).main)
 
 
-def details(name: str) -> str:
-    return said(build_digest(SITUATIONS[name]()).details)
+def render_details(name: str) -> str:
+    return format_wrapped(build_digest(SITUATIONS[name]()).details)
 
 
 def test_a_green_day_is_one_line() -> None:
-    assert main("green") == snapshot("lab/shop  All is well: all 3 workloads have all replicas.")
-    assert details("green") == ""
+    assert render_main("green") == snapshot("lab/shop  All is well: all 3 workloads have all replicas.")
+    assert render_details("green") == ""
 
 
 def test_changes_of_a_green_day_are_counted_and_listed_in_the_thread() -> None:
-    assert main("busy and green") == snapshot(
+    assert render_main("busy and green") == snapshot(
         "lab/shop  All is well: all 3 workloads have all replicas. 2 changes since Sun 11:00 Europe/Berlin."
     )
-    assert details("busy and green") == snapshot("""\
+    assert render_details("busy and green") == snapshot("""\
 lab/shop  Details since Sun 11:00 Europe/Berlin
 
 Changed
@@ -58,7 +58,7 @@ Changed
 
 
 def test_digest_lists_outages_first_then_worsened_and_resolved_problems() -> None:
-    assert main("one app down") == snapshot("""\
+    assert render_main("one app down") == snapshot("""\
 lab/shop  2 problems, 1 of them critical. 3 of 4 workloads have all replicas.
 
 Broken now
@@ -80,7 +80,7 @@ Status: payments: `status deploy/payments --cluster lab -n shop`
 Undo: cart: `undo deploy/cart --exactly deploy/cart:06f5f2a030 --cluster lab -n shop`
 Changes: `changes 24h --cluster lab -n shop`\
 """)
-    assert details("one app down") == snapshot("""\
+    assert render_details("one app down") == snapshot("""\
 lab/shop  Details since Sun 14:00 Europe/Berlin
 
 Broken now
@@ -101,7 +101,7 @@ Changed
 
 
 def test_a_lost_node_is_one_problem_with_what_it_takes_down() -> None:
-    assert main("node lost") == snapshot("""\
+    assert render_main("node lost") == snapshot("""\
 lab/shop  1 critical problem. 0 of 5 workloads have all replicas.
 
 Broken now
@@ -112,7 +112,7 @@ Since Sun 11:20 Europe/Berlin.
 Show: lab-worker-1: `show node/lab-worker-1 --cluster lab`
 Changes: `changes 24h --cluster lab -n shop`\
 """)
-    assert details("node lost") == snapshot("""\
+    assert render_details("node lost") == snapshot("""\
 lab/shop  Details since Sun 11:20 Europe/Berlin
 
 Broken now
@@ -122,7 +122,7 @@ Broken now
 
 
 def test_quota_and_certificate_are_reported_before_they_break_something() -> None:
-    assert main("quota full") == snapshot("""\
+    assert render_main("quota full") == snapshot("""\
 lab/shop  No problem now, 2 coming up. 3 of 3 workloads have all replicas.
 
 Coming up
@@ -138,7 +138,7 @@ Changes: `changes 24h --cluster lab -n shop`\
 
 
 def test_a_week_is_compared_with_the_one_before() -> None:
-    assert main("week") == snapshot("""\
+    assert render_main("week") == snapshot("""\
 lab/shop  All is well: all 3 workloads have all replicas.
 
 Week over week
@@ -175,11 +175,11 @@ def test_autoscaler_at_its_maximum_for_most_of_the_day_is_reported_afterwards() 
 
     reply = build_digest(with_history(lab, build_report(lab), problems=tuple(some))).main
 
-    assert "Coming up\n• `deploy/api`: autoscaler was at its maximum for 14 h\n\nSince" in said(reply)
+    assert "Coming up\n• `deploy/api`: autoscaler was at its maximum for 14 h\n\nSince" in format_wrapped(reply)
 
 
 def test_a_cluster_that_does_not_answer_is_named() -> None:
-    assert main("unreachable") == snapshot("""\
+    assert render_main("unreachable") == snapshot("""\
 lab/shop  I could not read lab, so I do not know how it is.
 
 lab cannot be reached: the connection was refused.\
@@ -187,7 +187,7 @@ lab cannot be reached: the connection was refused.\
 
 
 def test_the_first_digest_says_that_there_is_no_history() -> None:
-    assert main("first day") == snapshot("""\
+    assert render_main("first day") == snapshot("""\
 lab/shop  1 critical problem. 3 of 4 workloads have all replicas.
 
 Broken now
@@ -201,7 +201,7 @@ Changes: `changes 24h --cluster lab -n shop`\
 
 
 def test_first_problems_are_listed_and_the_rest_counted() -> None:
-    assert main("large") == snapshot("""\
+    assert render_main("large") == snapshot("""\
 lab  20 critical problems. 480 of 500 workloads have all replicas.
 
 Broken now
@@ -241,7 +241,7 @@ def test_a_list_that_may_not_be_read_is_named_and_the_digest_is_not_green() -> N
     reply = build_digest(build_report(lab, health=compute_health(partly, lab.now, {NAMESPACE}))).main
 
     assert reply.tone is Tone.PLAIN
-    assert "Not checked, for lack of rights: nodes." in said(reply)
+    assert "Not checked, for lack of rights: nodes." in format_wrapped(reply)
 
 
 def test_alerts_are_listed_with_who_takes_care_of_them_and_counted() -> None:
@@ -256,7 +256,7 @@ def test_alerts_are_listed_with_who_takes_care_of_them_and_counted() -> None:
 
     recorded_report = build_report(lab, alerts=(incident_view, cared, quiet), alert_message_count=21)
 
-    assert said(build_digest(recorded_report).main) == snapshot("""\
+    assert format_wrapped(build_digest(recorded_report).main) == snapshot("""\
 lab/shop  All is well: all 3 workloads have all replicas.
 
 Alerts

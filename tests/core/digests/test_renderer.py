@@ -32,33 +32,33 @@ PROD = Place("prod", "shop")
 
 
 @dataclass
-class Closed:
+class FailingClusters:
     """A cluster that answers every question with one failure; `asks` is what access reviews end in."""
 
     fails: SteersmanError
     asks: SteersmanError | None = None
     cluster: str = "prod"
 
-    def reader(self, cluster: str, identity: object, reach: object) -> Reader:
+    def get_reader(self, cluster: str, identity: object, reach: object) -> Reader:
         return cast(Reader, self)
 
     @property
-    def objects(self) -> "Closed":
+    def objects(self) -> "FailingClusters":
         return self
 
     @property
-    def workloads(self) -> "Closed":
+    def workloads(self) -> "FailingClusters":
         return self
 
     @property
-    def pods(self) -> "Closed":
+    def pods(self) -> "FailingClusters":
         return self
 
     @property
-    def events(self) -> "Closed":
+    def events(self) -> "FailingClusters":
         return self
 
-    async def can(self, *_: object) -> Access:
+    async def review_access(self, *_: object) -> Access:
         if self.asks:
             raise self.asks
         return Access(allowed=True, reason="")
@@ -69,26 +69,26 @@ class Closed:
     async def list_compact(self, *_: object) -> None:
         raise self.fails
 
-    async def each(self, *_: object) -> None:
+    async def map_objects(self, *_: object) -> None:
         raise self.fails
 
 
 @dataclass
-class Desk:
+class RendererRig:
     """Where one slot is rendered."""
 
-    clusters: Closed
-    objection: str = ""
+    clusters: FailingClusters
+    channel_refusal: str = ""
     logged: list[tuple[str, str]] = field(default_factory=list)
     owner: str = "alice"
     places: tuple[Place, ...] = (PROD,)
 
-    async def renders(self, *, declared: bool = False, late: timedelta = timedelta()) -> tuple[list[Reply], bool]:
+    async def render_slot(self, *, declared: bool = False, late: timedelta = timedelta()) -> tuple[list[Reply], bool]:
         policy = build_demo_policy()
         people = PolicyDirectory(replace(policy, grants=(*policy.grants, Grant(("eve",), "viewer", ("prod",)))))
 
-        async def objection(channel: str) -> str:
-            return self.objection
+        async def check_channel(channel: str) -> str:
+            return self.channel_refusal
 
         renderer = DigestRenderer(
             policy=lambda: people.policy,
@@ -100,15 +100,15 @@ class Desk:
             alerts=MemoryAlerts(),
             registry=CommandRegistry.of(commands),
             clock=cast("object", self),
-            check_channel=objection,
+            check_channel=check_channel,
             log=lambda name, why: self.logged.append((name, why)),
             observer=OBSERVER_IDENTITY,
         )
         owner = Actor("", "policy.yaml") if declared else Actor(self.owner, self.owner)
-        about = encode_scope(DigestScope(self.places), declared=declared)
+        encoded_scope = encode_scope(DigestScope(self.places), declared=declared)
         schedule = parse_schedule("daily 9:00")
         subscription = Subscription(
-            "s1", "C1", owner, PROD, about, schedule, created=NOW, since=NOW - timedelta(days=1)
+            "s1", "C1", owner, PROD, encoded_scope, schedule, created=NOW, since=NOW - timedelta(days=1)
         )
         rendered = await renderer(Slot(subscription, NOW, late))
         return [message.reply for message in rendered.messages], rendered.pause is not None
@@ -123,7 +123,7 @@ DENIED = Forbidden("No.", refused_by=RefusedBy.CLUSTER)
 
 @pytest.mark.parametrize("asks", [None, SILENT])
 async def test_a_cluster_that_does_not_answer_is_named_and_the_digest_goes_on(asks: SteersmanError | None) -> None:
-    (reply,), paused = await Desk(Closed(SILENT, asks)).renders()
+    (reply,), paused = await RendererRig(FailingClusters(SILENT, asks)).render_slot()
 
     assert reply.tone is Tone.BAD
     assert "I could not read prod, so I do not know how it is." in format_reply(reply)
@@ -132,7 +132,7 @@ async def test_a_cluster_that_does_not_answer_is_named_and_the_digest_goes_on(as
 
 
 async def test_rights_that_the_observer_lacks_are_named_with_how_to_apply_them() -> None:
-    (reply,), paused = await Desk(Closed(DENIED)).renders()
+    (reply,), paused = await RendererRig(FailingClusters(DENIED)).render_slot()
 
     assert "The workloads and pods of prod/shop may not be listed." in format_reply(reply)
     assert "`steersman rbac --cluster prod` prints the rights to apply." in format_reply(reply)
@@ -140,31 +140,33 @@ async def test_rights_that_the_observer_lacks_are_named_with_how_to_apply_them()
 
 
 async def test_a_digest_that_comes_late_says_so() -> None:
-    (reply,), _ = await Desk(Closed(SILENT)).renders(late=timedelta(minutes=25))
+    (reply,), _ = await RendererRig(FailingClusters(SILENT)).render_slot(late=timedelta(minutes=25))
 
     assert "This digest is 25 m late" in format_reply(reply)
 
 
 async def test_a_channel_that_is_not_ours_any_more_pauses_the_digest() -> None:
-    (reply,), paused = await Desk(Closed(SILENT), "Its channel is archived.").renders()
+    (reply,), paused = await RendererRig(FailingClusters(SILENT), "Its channel is archived.").render_slot()
 
     assert paused
     assert "Its channel is archived." in format_reply(reply)
 
 
 async def test_an_owner_who_may_not_read_one_of_several_places_any_more_gets_none_of_them() -> None:
-    (reply,), paused = await Desk(Closed(SILENT), owner="eve", places=(PROD, Place("dev", "shop"))).renders()
+    (reply,), paused = await RendererRig(
+        FailingClusters(SILENT), owner="eve", places=(PROD, Place("dev", "shop"))
+    ).render_slot()
 
     assert paused
     assert "The policy does not let you read all of dev/shop any more." in format_reply(reply)
 
 
 async def test_policy_digest_has_no_owner_so_its_problem_is_logged() -> None:
-    desk = Desk(Closed(SILENT), "Its channel is archived.")
+    desk = RendererRig(FailingClusters(SILENT), "Its channel is archived.")
 
-    told, paused = await desk.renders(declared=True)
+    digest, paused = await desk.render_slot(declared=True)
 
-    assert (told, paused) == ([], False)
+    assert (digest, paused) == ([], False)
     assert desk.logged == [("s1", "Its channel is archived.")]
 
 

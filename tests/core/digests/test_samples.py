@@ -15,25 +15,25 @@ from bot.core.samples import Counts, SampledHour
 EVERY = 5 * MINUTE
 
 
-def sample(lab: VirtualCluster, before: SampledHour | None = None, found: Objects | None = None) -> SampledHour:
-    made = add_sample(before, build_snapshot(found or copy_objects(lab.store)), lab.now)
+def take_sample(lab: VirtualCluster, before: SampledHour | None = None, objects: Objects | None = None) -> SampledHour:
+    made = add_sample(before, build_snapshot(objects or copy_objects(lab.store)), lab.now)
     assert made is not None
     return made
 
 
-def restarted(found: Objects, name: str, times: int, reason: str = "Error") -> Objects:
+def set_restarts(objects: Objects, name: str, times: int, reason: str = "Error") -> Objects:
     """Let the first container of an app have restarted so often by now."""
-    pod = next(pod for pod in found["pods"] if pod["metadata"]["name"].startswith(f"{name}-"))
+    pod = next(pod for pod in objects["pods"] if pod["metadata"]["name"].startswith(f"{name}-"))
     ended = {"terminated": {"reason": reason, "exitCode": 137}}
     pod["status"]["containerStatuses"][0] |= {"restartCount": times, "lastState": ended}
-    return found
+    return objects
 
 
 # -- one sample --------------------------------------------------------------------------------------------------------
 
 
 def test_a_calm_cluster_is_a_few_numbers() -> None:
-    hour = sample(make_healthy_cluster("api", "web"))
+    hour = take_sample(make_healthy_cluster("api", "web"))
 
     assert hour.samples == 1
     assert hour.namespaces == {NAMESPACE: Counts(desired=6, ready=6)}
@@ -43,8 +43,8 @@ def test_a_calm_cluster_is_a_few_numbers() -> None:
 
 def test_restarts_count_from_the_sample_before() -> None:
     lab = make_healthy_cluster("api", "web")
-    first = sample(lab, found=restarted(copy_objects(lab.store), "api", 7))
-    second = sample(lab, first, restarted(copy_objects(lab.store), "api", 9, "OOMKilled"))
+    first = take_sample(lab, objects=set_restarts(copy_objects(lab.store), "api", 7))
+    second = take_sample(lab, first, set_restarts(copy_objects(lab.store), "api", 9, "OOMKilled"))
 
     assert not first.workloads  # nobody knows when those seven were
     assert second.workloads == {f"{NAMESPACE}/deploy/api": Counts(desired=3, ready=3, restarts=2, oom_kills=1)}
@@ -52,11 +52,11 @@ def test_restarts_count_from_the_sample_before() -> None:
 
 def test_a_new_pod_begins_at_zero() -> None:
     lab = make_healthy_cluster("api")
-    first = sample(lab)
+    first = take_sample(lab)
     create_app(lab, "web", "web:v1")
     lab.wait(60)
 
-    second = sample(lab, first, restarted(copy_objects(lab.store), "web", 4))
+    second = take_sample(lab, first, set_restarts(copy_objects(lab.store), "web", 4))
 
     assert second.workloads[f"{NAMESPACE}/deploy/web"].restarts == 4
 
@@ -65,11 +65,11 @@ def test_samples_of_one_hour_are_one_row_and_the_next_hour_starts_a_new_one() ->
     lab = make_healthy_cluster("api")
     create_app(lab, "web", "web:v-bad")
     lab.wait(1200)
-    first = sample(lab)
+    first = take_sample(lab)
     lab.wait(EVERY.total_seconds())
-    second = sample(lab, first)
+    second = take_sample(lab, first)
     lab.wait(3600)
-    third = sample(lab, second)
+    third = take_sample(lab, second)
 
     assert (second.samples, third.samples) == (2, 1)
     assert second.namespaces == {NAMESPACE: Counts(desired=12, ready=6)}
@@ -89,7 +89,7 @@ def test_a_cluster_whose_pods_may_not_be_read_gives_no_sample() -> None:
 def test_revision_that_ran_well_is_reported_when_it_is_replaced() -> None:
     lab = make_healthy_cluster("api")
     (old,) = {pod["metadata"]["ownerReferences"][0]["name"] for pod in lab.pods()}
-    before = sample(lab)
+    before = take_sample(lab)
     assert list(find_replaced_revisions(before, build_snapshot(copy_objects(lab.store)))) == []
 
     lab.image(DEPLOYMENTS, "api", "api:v-bad")
@@ -97,14 +97,14 @@ def test_revision_that_ran_well_is_reported_when_it_is_replaced() -> None:
 
     uid = lab.get(DEPLOYMENTS, "api")["metadata"]["uid"]
     assert list(find_replaced_revisions(before, build_snapshot(copy_objects(lab.store)))) == [(uid, old)]
-    broken = sample(lab, before)
+    broken = take_sample(lab, before)
     assert uid not in broken.healthy_revisions
 
 
 # -- two days ----------------------------------------------------------------------------------------------------------
 
 
-def compared(lab: VirtualCluster, days: int = 2, **today: object) -> Trends | None:
+def compute_sample_trends(lab: VirtualCluster, days: int = 2, **today: object) -> Trends | None:
     return compute_trends(
         make_samples(lab.now, days, **today), lab.now - DAY, lab.now, lambda namespace, _: namespace == NAMESPACE
     )
@@ -115,7 +115,7 @@ def test_without_samples_there_is_nothing_to_tell() -> None:
 
 
 def test_one_day_is_not_compared_with_nothing() -> None:
-    trends = compared(VirtualCluster(), days=1)
+    trends = compute_sample_trends(VirtualCluster(), days=1)
 
     assert trends is not None
     assert trends.before is None
@@ -125,7 +125,9 @@ def test_one_day_is_not_compared_with_nothing() -> None:
 def test_increase_in_restarts_is_reported_only_if_significant() -> None:
     name = f"{NAMESPACE}/deploy/api"
 
-    few, many = (compared(VirtualCluster(), workloads={name: Counts(restarts=restarts)}) for restarts in (2, 31))
+    few, many = (
+        compute_sample_trends(VirtualCluster(), workloads={name: Counts(restarts=restarts)}) for restarts in (2, 31)
+    )
 
     assert few is not None
     assert many is not None
@@ -137,9 +139,9 @@ def test_increase_in_restarts_is_reported_only_if_significant() -> None:
 
 def test_missing_samples_are_left_out_and_reported_as_coverage() -> None:
     lab = VirtualCluster()
-    kept = [hour for hour in make_samples(lab.now) if not lab.now - 13 * HOUR <= hour.hour < lab.now - HOUR]
+    stored_hours = [hour for hour in make_samples(lab.now) if not lab.now - 13 * HOUR <= hour.hour < lab.now - HOUR]
 
-    trends = compute_trends(kept, lab.now - DAY, lab.now, lambda *_: True)
+    trends = compute_trends(stored_hours, lab.now - DAY, lab.now, lambda *_: True)
 
     assert trends is not None
     assert trends.now.coverage == Fraction(1, 2)
@@ -147,10 +149,10 @@ def test_missing_samples_are_left_out_and_reported_as_coverage() -> None:
 
 
 def test_other_namespaces_are_not_reported() -> None:
-    kept = make_samples(VirtualCluster().now, workloads={"payments/deploy/api": Counts(restarts=31)})
+    stored_hours = make_samples(VirtualCluster().now, workloads={"payments/deploy/api": Counts(restarts=31)})
 
     trends = compute_trends(
-        kept,
+        stored_hours,
         VirtualCluster().now - timedelta(days=1),
         VirtualCluster().now,
         lambda namespace, _: namespace == NAMESPACE,

@@ -17,7 +17,7 @@ from bot.demo.policy import build_demo_policy
 
 
 @pytest.fixture
-async def whole() -> AsyncIterator[WholeBot]:
+async def whole_bot() -> AsyncIterator[WholeBot]:
     """Eve may read one namespace of dev."""
     policy = build_demo_policy()
     policy = replace(policy, grants=(*policy.grants, Grant(("eve",), "viewer", ("dev",), ("data",))))
@@ -25,10 +25,12 @@ async def whole() -> AsyncIterator[WholeBot]:
         yield made
 
 
-async def test_a_digest_of_an_app_tells_nothing_of_its_neighbours(whole: WholeBot) -> None:
-    await whole.bot.says("deploy cart v-bad")
+async def test_a_digest_of_an_app_tells_nothing_of_its_neighbours(whole_bot: WholeBot) -> None:
+    await whole_bot.bot.says("deploy cart v-bad")
 
-    of_all, of_cart, of_myapp = [await whole.bot.says(line) for line in ("digest", "digest cart", "digest for myapp")]
+    of_all, of_cart, of_myapp = [
+        await whole_bot.bot.says(line) for line in ("digest", "digest cart", "digest for myapp")
+    ]
 
     assert "`deploy/cart`: image cannot be pulled" in of_all.text
     assert "Deploy cart v-bad" in of_all.text
@@ -37,62 +39,62 @@ async def test_a_digest_of_an_app_tells_nothing_of_its_neighbours(whole: WholeBo
     assert of_myapp.text == "[good] myapp in dev/shop All is well: the one workload has all replicas."
 
 
-async def test_a_digest_of_two_clusters_names_the_one_that_needs_attention(whole: WholeBot) -> None:
-    assert (await whole.bot.says("digest on dev and prod")).reply.headline == "All is well at 2 places."
-    await whole.bot.says("deploy cart v-bad on dev")
+async def test_a_digest_of_two_clusters_names_the_one_that_needs_attention(whole_bot: WholeBot) -> None:
+    assert (await whole_bot.bot.says("digest on dev and prod")).reply.headline == "All is well at 2 places."
+    await whole_bot.bot.says("deploy cart v-bad on dev")
 
-    answer = await whole.bot.says("digest on prod and dev")
+    answer = await whole_bot.bot.says("digest on prod and dev")
 
     assert answer.reply.place == "prod/shop and dev/shop"
     assert answer.reply.headline == "1 of 2 places needs attention."
     assert "dev/shop: 1 problem" in answer.text
     assert "prod/shop: All is well: all 2 workloads have all replicas." in answer.text
-    alone = await whole.bot.clicks("Show dev/shop")
-    assert (alone.reply.place, alone.reply.tone) == ("dev/shop", answer.reply.tone)
-    assert "dev/shop: Changed" in (await whole.bot.says("digest on dev and prod --details")).text
+    namespace_answer = await whole_bot.bot.clicks("Show dev/shop")
+    assert (namespace_answer.reply.place, namespace_answer.reply.tone) == ("dev/shop", answer.reply.tone)
+    assert "dev/shop: Changed" in (await whole_bot.bot.says("digest on dev and prod --details")).text
 
 
-async def test_changes_by_other_tools_are_reported_too(whole: WholeBot) -> None:
-    store = whole.world.clusters["dev"].store
+async def test_changes_by_other_tools_are_reported_too(whole_bot: WholeBot) -> None:
+    store = whole_bot.world.clusters["dev"].store
     cart = store.get("deployments.apps", "shop", "cart")
     changed = {**cart, "spec": {**cart["spec"], "replicas": 4}}
     by = FieldManager("kubectl-edit", "Update", "apps/v1", time=format_time(store.now))
     admission.update(store, "deployments.apps", changed, manager=by)
 
-    assert "kubectl edit: changed deploy/cart" in (await whole.bot.says("digest --details")).text
+    assert "kubectl edit: changed deploy/cart" in (await whole_bot.bot.says("digest --details")).text
 
 
-async def test_a_week_has_the_deploys_that_failed(whole: WholeBot) -> None:
+async def test_a_week_has_the_deploys_that_failed(whole_bot: WholeBot) -> None:
     for line in ("deploy cart v2", "deploy cart v-bad", "undo cart"):
-        await whole.bot.says(line)
-    await eventually(lambda: ActionState.FAILED in whole.ledger.states)
+        await whole_bot.bot.says(line)
+    await eventually(lambda: ActionState.FAILED in whole_bot.ledger.states)
 
-    answer = await whole.bot.says("digest --week")
+    answer = await whole_bot.bot.says("digest --week")
 
     assert "Failed deploys\n`cart`: 1 of 2 deploys" in answer.text
 
 
-async def test_unreachable_cluster_is_named_along_with_the_others(whole: WholeBot) -> None:
-    await whole.prod.down()
+async def test_unreachable_cluster_is_named_along_with_the_others(whole_bot: WholeBot) -> None:
+    await whole_bot.prod.down()
 
-    answer = await whole.bot.says("digest on dev and prod")
+    answer = await whole_bot.bot.says("digest on dev and prod")
 
     assert answer.reply.tone is Tone.BAD
     assert "prod/shop: I could not read prod, so I do not know how it is." in answer.text
     assert "dev/shop: All is well" in answer.text
 
 
-async def test_a_digest_of_several_places_is_set_up_changed_and_brought_back(whole: WholeBot) -> None:
-    await whole.bot.says("digest daily 9:00 for myapp on dev and prod")
-    await whole.bot.says("digest daily 9:00")
-    assert "There are several digests of dev/shop here." in (await whole.bot.says("digest stop")).text
+async def test_a_digest_of_several_places_is_set_up_changed_and_brought_back(whole_bot: WholeBot) -> None:
+    await whole_bot.bot.says("digest daily 9:00 for myapp on dev and prod")
+    await whole_bot.bot.says("digest daily 9:00")
+    assert "There are several digests of dev/shop here." in (await whole_bot.bot.says("digest stop")).text
 
-    stopped = await whole.bot.clicks("myapp in dev/shop and prod/shop")
+    stopped = await whole_bot.bot.clicks("myapp in dev/shop and prod/shop")
 
     assert "The digest of myapp in dev/shop and prod/shop is stopped" in stopped.text
-    back = await whole.bot.clicks("Undo")
+    back = await whole_bot.bot.clicks("Undo")
     assert "The digest of myapp in dev/shop and prod/shop comes daily at 09:00" in back.text
-    assert "This channel gets 2 digests." in (await whole.bot.says("digests")).text
+    assert "This channel gets 2 digests." in (await whole_bot.bot.says("digests")).text
 
 
 @pytest.mark.parametrize(
@@ -103,12 +105,12 @@ async def test_a_digest_of_several_places_is_set_up_changed_and_brought_back(who
         ("digest nosuch daily 9:00", "There is no app `nosuch` in dev/shop."),
     ],
 )
-async def test_a_place_or_an_app_that_is_not_there_is_named(whole: WholeBot, line: str, answer: str) -> None:
-    assert answer in (await whole.bot.says(line)).text
+async def test_a_place_or_an_app_that_is_not_there_is_named(whole_bot: WholeBot, line: str, answer: str) -> None:
+    assert answer in (await whole_bot.bot.says(line)).text
 
 
 @pytest.mark.forbidden("impersonate users")
-async def test_a_further_place_needs_the_same_right(whole: WholeBot) -> None:
-    answer = await whole.bot.says("digest in data and shop", by="eve")
+async def test_a_further_place_needs_the_same_right(whole_bot: WholeBot) -> None:
+    answer = await whole_bot.bot.says("digest in data and shop", by="eve")
 
     assert "You may not see anything in dev/shop." in answer.text

@@ -52,7 +52,7 @@ ERRORS = st.sampled_from(
 
 
 @st.composite
-def pods(draw: st.DrawFn) -> tuple[Pod, ...]:
+def draw_pods(draw: st.DrawFn) -> tuple[Pod, ...]:
     owners = draw(st.lists(st.sampled_from(["myapp-1", "myapp-2", "myapp", "other"]), max_size=4))
     return tuple(
         make_pod(
@@ -67,7 +67,7 @@ def pods(draw: st.DrawFn) -> tuple[Pod, ...]:
 
 
 @st.composite
-def states(draw: st.DrawFn, kind: WorkloadKind) -> Workload:
+def draw_workload(draw: st.DrawFn, kind: WorkloadKind) -> Workload:
     generation = draw(st.integers(1, 4))
     return make_workload(
         draw(st.sampled_from(["myapp:v1", "myapp:v2", "myapp:v2", "myapp:v2"])),
@@ -84,32 +84,32 @@ def states(draw: st.DrawFn, kind: WorkloadKind) -> Workload:
 
 
 @st.composite
-def histories(draw: st.DrawFn) -> tuple[WorkloadKind, dict[float, Frame]]:
+def draw_history(draw: st.DrawFn) -> tuple[WorkloadKind, dict[float, Frame]]:
     """Frames at growing times; some readings fail; the last state may stay for ever."""
     kind = draw(st.sampled_from(list(WorkloadKind)))
     known = tuple(make_revision(number, f"myapp:v{number}", kind=kind) for number in (1, 2))
     at, frames = 0.0, {}
     for _ in range(draw(st.integers(1, 6))):
-        seen: Workload | Gone | SteersmanError = draw(
-            st.one_of(states(kind), states(kind), states(kind), st.builds(Gone), ERRORS)
+        observed: Workload | Gone | SteersmanError = draw(
+            st.one_of(draw_workload(kind), draw_workload(kind), draw_workload(kind), st.builds(Gone), ERRORS)
         )
         failing = draw(st.one_of(st.none(), st.none(), ERRORS))
         frames[at] = Frame(
-            seen, known[: draw(st.integers(0, 2))], failing or draw(pods()), get=draw(st.none() | ERRORS)
+            observed, known[: draw(st.integers(0, 2))], failing or draw(draw_pods()), get=draw(st.none() | ERRORS)
         )
-        if not isinstance(seen, Workload):
+        if not isinstance(observed, Workload):
             break
         at += draw(st.floats(0.1, 90))
     return kind, frames
 
 
-def shown_at_the_end(story: FollowRecord) -> Workload:
+def get_last_workload(story: FollowRecord) -> Workload:
     assert isinstance(story.play.last_yielded, Workload)
     return story.play.last_yielded
 
 
 @settings(max_examples=1_000 if SOAK else 70, deadline=None)
-@given(histories())
+@given(draw_history())
 def test_every_history_ends_once_and_rolled_out_means_what_kubectl_means(
     history: tuple[WorkloadKind, dict[float, Frame]],
 ) -> None:
@@ -123,14 +123,14 @@ def test_every_history_ends_once_and_rolled_out_means_what_kubectl_means(
     assert [update.phase.value for update in story.updates].count("ended") == 1
     assert story.times[-1] <= LIMITS.total.total_seconds() + 10
     if story.only.outcome is RolloutOutcome.ROLLED_OUT:
-        seen = shown_at_the_end(story)
+        observed = get_last_workload(story)
         # kubectl does not judge a rollout by deletion: it is over once every pod has the new template.
-        by_deletion = seen.strategy.type == "OnDelete" and seen.status.updated >= seen.replicas
-        assert by_deletion or compute_rollout_status(seen).rolled_out
+        by_deletion = observed.strategy.type == "OnDelete" and observed.status.updated >= observed.replicas
+        assert by_deletion or compute_rollout_status(observed).rolled_out
     if story.only.outcome is RolloutOutcome.FAILED:
-        seen = shown_at_the_end(story)
+        observed = get_last_workload(story)
         assert (
-            not compute_rollout_status(seen).rolled_out or seen.generation < tracked_write.generation
+            not compute_rollout_status(observed).rolled_out or observed.generation < tracked_write.generation
         )  # a state of before the write counts not
         assert story.last.tone is Tone.BAD
     for update in story.updates:
@@ -139,7 +139,7 @@ def test_every_history_ends_once_and_rolled_out_means_what_kubectl_means(
 
 
 @settings(max_examples=500 if SOAK else 40, deadline=None)
-@given(histories(), st.sampled_from(list(WorkloadKind)))
+@given(draw_history(), st.sampled_from(list(WorkloadKind)))
 def test_complete_state_ends_rolled_out_after_any_history(
     history: tuple[WorkloadKind, dict[float, Frame]], kind: WorkloadKind
 ) -> None:

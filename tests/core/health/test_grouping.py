@@ -29,8 +29,8 @@ from bot.demo.controllers.delays import Delays
 NOW = datetime(2026, 11, 23, 9, 0, tzinfo=UTC)
 
 
-def groups(found: Objects, now: datetime) -> tuple[ProblemGroup, ...]:
-    return group_problems(assess_cluster(build_snapshot(found), now))
+def find_groups(objects: Objects, now: datetime) -> tuple[ProblemGroup, ...]:
+    return group_problems(assess_cluster(build_snapshot(objects), now))
 
 
 @pytest.mark.parametrize("cluster", ["dev", "prod"])
@@ -52,7 +52,7 @@ def test_a_failed_rollout_is_one_entry_with_its_cause_first() -> None:
     lab.image(DEPLOYMENTS, "web", "myapp:v-bad")
     lab.wait(700)
 
-    (group,) = groups(copy_objects(lab.store), lab.now)
+    (group,) = find_groups(copy_objects(lab.store), lab.now)
 
     assert [problem.rule for problem in group.problems] == [Rule.IMAGE_PULL, Rule.ROLLOUT_STUCK]
     assert group.severity is Severity.WARNING
@@ -63,16 +63,16 @@ def test_pending_problem_is_reported_only_to_explain_an_active_one() -> None:
     lab = VirtualCluster()
     lab.create(DEPLOYMENTS, make_workload("myapp:v-noready", replicas=3))
     lab.wait(700)
-    found = copy_objects(lab.store)
-    (group,) = groups(found, lab.now)
+    objects = copy_objects(lab.store)
+    (group,) = find_groups(objects, lab.now)
     assert [problem.rule for problem in group.problems] == [Rule.NOT_READY, Rule.ROLLOUT_STUCK]
 
-    found["deployments"][0]["status"]["conditions"] = []
+    objects["deployments"][0]["status"]["conditions"] = []
     counts = {"expectedPods": 3, "currentHealthy": 3, "desiredHealthy": 3, "disruptionsAllowed": 0}
     selector = {"matchLabels": {"app": "web"}}
     meta = {"name": "web", "namespace": "shop"}
-    found["poddisruptionbudgets"] = [{"metadata": meta, "spec": {"selector": selector}, "status": counts}]
-    (group,) = groups(found, lab.now)
+    objects["poddisruptionbudgets"] = [{"metadata": meta, "spec": {"selector": selector}, "status": counts}]
+    (group,) = find_groups(objects, lab.now)
     assert [problem.rule for problem in group.problems] == [Rule.BUDGET_BLOCKS_DRAINS]
 
 
@@ -81,13 +81,13 @@ def test_a_lost_node_is_one_entry_with_the_workloads_that_it_takes_down() -> Non
     for number in range(10):
         create_app(lab, f"app{number}", "myapp:v1", replicas=3 if number else 1)
     lab.wait(3600)
-    found = copy_objects(lab.store)
-    node = next(pod["spec"]["nodeName"] for pod in found["pods"] if pod["metadata"]["name"].startswith("app0-"))
-    lose_node(found, node, lab.now)
+    objects = copy_objects(lab.store)
+    node = next(pod["spec"]["nodeName"] for pod in objects["pods"] if pod["metadata"]["name"].startswith("app0-"))
+    lose_node(objects, node, lab.now)
 
     # The only pod of app0 counts after two minutes, the node alone after five: the entry is the node's from the start.
-    (early,) = groups(found, lab.now + 2 * MINUTE)
-    (late,) = groups(found, lab.now + HOUR)
+    (early,) = find_groups(objects, lab.now + 2 * MINUTE)
+    (late,) = find_groups(objects, lab.now + HOUR)
 
     assert early.subject.label == late.subject.label == f"node/{node}"
     assert early.main.rule is Rule.NODE_NOT_READY
@@ -101,10 +101,10 @@ def test_a_workload_with_a_fault_of_its_own_is_not_blamed_on_a_lost_node() -> No
     create_app(lab, "web", "myapp:v1")
     create_app(lab, "broken", "myapp:v-bad")
     lab.wait(3600)
-    found = copy_objects(lab.store)
-    lose_node(found, found["nodes"][0]["metadata"]["name"], lab.now)
+    objects = copy_objects(lab.store)
+    lose_node(objects, objects["nodes"][0]["metadata"]["name"], lab.now)
 
-    labels = {group.subject.label for group in groups(found, lab.now + HOUR)}
+    labels = {group.subject.label for group in find_groups(objects, lab.now + HOUR)}
 
     assert labels == {"node/lab-worker-1", "deploy/broken"}
 
@@ -114,13 +114,13 @@ def test_workloads_that_fail_on_one_registry_are_one_entry() -> None:
     for name in ("api", "cart", "web"):
         create_app(lab, name, f"registry.example.com/{name}:v-bad")
     lab.wait(300)
-    found = copy_objects(lab.store)
-    for pod in found["pods"]:
+    objects = copy_objects(lab.store)
+    for pod in objects["pods"]:
         waiting = pod["status"]["containerStatuses"][0]["state"]["waiting"]
         waiting |= {"reason": "ErrImagePull", "message": "dial tcp 192.0.2.1:443: i/o timeout"}
-    found["events"] = []
+    objects["events"] = []
 
-    (group,) = groups(found, lab.now)
+    (group,) = find_groups(objects, lab.now)
 
     assert group.subject.label == "registry/registry.example.com"
     assert group.main.sentence.startswith("api, cart, web have the same problem with registry registry.example.com.")
@@ -133,7 +133,7 @@ def test_three_wrong_images_are_three_faults_and_not_their_registry() -> None:
         create_app(lab, name, f"registry.example.com/{name}:v-bad")
     lab.wait(300)
 
-    assert len(groups(copy_objects(lab.store), lab.now)) == 3
+    assert len(find_groups(copy_objects(lab.store), lab.now)) == 3
 
 
 def test_the_worst_comes_first() -> None:
@@ -144,7 +144,7 @@ def test_the_worst_comes_first() -> None:
     lab.image(DEPLOYMENTS, "a", "myapp:v-bad")
     lab.wait(300)
 
-    problem_groups = groups(copy_objects(lab.store), lab.now)
+    problem_groups = find_groups(copy_objects(lab.store), lab.now)
 
     assert [(group.subject.name, group.severity.name) for group in problem_groups] == [
         ("b", "CRITICAL"),
@@ -155,7 +155,7 @@ def test_the_worst_comes_first() -> None:
 # -- what is not known, and what is not to be told ---------------------------------------------------------------------
 
 
-def broken() -> tuple[ClusterSnapshot, datetime]:
+def make_broken_snapshot() -> tuple[ClusterSnapshot, datetime]:
     lab = VirtualCluster()
     create_app(lab, "web", "myapp:v-bad")
     lab.wait(300)
@@ -163,9 +163,9 @@ def broken() -> tuple[ClusterSnapshot, datetime]:
 
 
 def test_a_list_that_could_not_be_read_is_named_with_every_rule_that_needs_it() -> None:
-    seen, now = broken()
+    snapshot, now = make_broken_snapshot()
 
-    unassessed = assess_cluster(replace(seen, nodes=None, events=None), now).unassessed
+    unassessed = assess_cluster(replace(snapshot, nodes=None, events=None), now).unassessed
 
     assert unassessed[Rule.NODE_NOT_READY] == ("nodes",)
     assert unassessed[Rule.PODS_REFUSED] == ("events",)
@@ -181,13 +181,13 @@ def test_a_cluster_that_could_not_be_read_is_neither_broken_nor_healthy() -> Non
 
 @pytest.mark.parametrize("name", [field.name for field in fields(ClusterSnapshot) if field.name != "cluster"])
 def test_no_missing_list_makes_up_a_problem(name: str) -> None:
-    seen, now = broken()
+    snapshot, now = make_broken_snapshot()
 
-    lists = {field.name: getattr(seen, field.name) for field in fields(seen)}
+    lists = {field.name: getattr(snapshot, field.name) for field in fields(snapshot)}
     partly = assess_cluster(ClusterSnapshot(**{**lists, name: None}), now)
 
     assert {problem.rule for problem in partly.problems} <= {
-        problem.rule for problem in assess_cluster(seen, now).problems
+        problem.rule for problem in assess_cluster(snapshot, now).problems
     }
 
 
@@ -201,19 +201,19 @@ def test_an_annotation_of_a_workload_or_its_namespace_switches_rules_off(asked: 
     create_app(lab, "web", "myapp:v-bad")
     lab.wait(150)
     for resource in ("deployments", "namespaces"):
-        found = copy_objects(lab.store)
-        found[resource][0]["metadata"]["annotations"] = {"steersman.dev/ignore": asked}
+        objects = copy_objects(lab.store)
+        objects[resource][0]["metadata"]["annotations"] = {"steersman.dev/ignore": asked}
 
-        assert (Rule.IMAGE_PULL not in find_problems(found, lab.now)) is silent
+        assert (Rule.IMAGE_PULL not in find_problems(objects, lab.now)) is silent
 
 
 def test_a_channel_sees_its_namespaces_and_the_nodes_only() -> None:
     lab = VirtualCluster()
     create_app(lab, "web", "myapp:v-bad")
     lab.wait(300)
-    found = copy_objects(lab.store)
-    lose_node(found, "lab-worker-1", lab.now - HOUR)
-    assessment = assess_cluster(build_snapshot(found), lab.now)
+    objects = copy_objects(lab.store)
+    lose_node(objects, "lab-worker-1", lab.now - HOUR)
+    assessment = assess_cluster(build_snapshot(objects), lab.now)
 
     elsewhere = assessment.filter_by_namespaces(["pay"])
 
@@ -225,9 +225,9 @@ def test_secrets_in_the_words_of_a_cluster_are_hidden() -> None:
     lab = VirtualCluster()
     create_app(lab, "web", "myapp:v-bad")
     lab.wait(300)
-    found = copy_objects(lab.store)
-    for pod in found["pods"]:
+    objects = copy_objects(lab.store)
+    for pod in objects["pods"]:
         waiting = pod["status"]["containerStatuses"][0]["state"]["waiting"]
         waiting |= {"reason": "RunContainerError", "message": "exec: DB_PASSWORD=hunter22 failed"}
 
-    assert "hunter22" not in str(assess_cluster(build_snapshot(found), lab.now))
+    assert "hunter22" not in str(assess_cluster(build_snapshot(objects), lab.now))

@@ -16,7 +16,7 @@ SECRET = "apiVersion: v1\nkind: Secret\nmetadata: {name: keys}\n"  # pragma: all
 JOB = "apiVersion: batch/v1\nkind: Job\nmetadata: {name: once}\nspec:\n"
 
 
-def refusal(text: str) -> str:
+def read_refusal(text: str) -> str:
     with pytest.raises(Refused) as refused:
         read_manifests(text)
     return f"{refused.value.message} {refused.value.hint}"
@@ -84,10 +84,10 @@ def test_words_without_quotes_mean_what_kubectl_takes_them_for() -> None:
     ],
 )
 def test_invalid_manifest_is_refused_with_its_line(text: str, says: str) -> None:
-    said = refusal(text)
+    refusal_text = read_refusal(text)
 
-    assert says in said
-    assert "hunter2" not in said
+    assert says in refusal_text
+    assert "hunter2" not in refusal_text
 
 
 def test_a_shell_and_a_file_may_use_their_own_placeholders() -> None:

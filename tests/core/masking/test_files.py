@@ -4,7 +4,7 @@ import time
 
 import pytest
 
-from bot.core.masking import contains_secret, hidden, redact_json, redact_line
+from bot.core.masking import contains_secret, redact, redact_json, redact_line
 
 MADE_UP = "Qz08xKw9pLm"  # pragma: allowlist secret
 ADDRESS = "postgres://app:§@db:5432/shop"  # pragma: allowlist secret
@@ -52,17 +52,17 @@ QUOTED_FORMS = (
 @pytest.mark.parametrize("form", FORMS + QUOTED_FORMS)
 def test_a_secret_in_a_file_is_hidden_and_nothing_else(form):
     value = f'"{MADE_UP}"' if form in QUOTED_FORMS else MADE_UP
-    shown = form.replace("§", "***")
+    masked = form.replace("§", "***")
 
-    assert hidden(form.replace("§", value)) == shown
-    assert hidden(shown) == shown
+    assert redact(form.replace("§", value)) == masked
+    assert redact(masked) == masked
 
 
 @pytest.mark.parametrize(
     "value", ["Qz90/xKw9", "/Qz90xK", "Qz90xK/", "a/b+c/d==", "a@b/c#d?e", "12/xKw9pLm", 'a"b/c', "a:b/c", "a'b/[c"]
 )
 def test_password_in_an_address_is_hidden_whatever_it_contains(value):
-    assert hidden(ADDRESS.replace("§", value)) == ADDRESS.replace("§", "***")
+    assert redact(ADDRESS.replace("§", value)) == ADDRESS.replace("§", "***")
 
 
 @pytest.mark.parametrize(
@@ -107,20 +107,20 @@ def test_text_that_only_resembles_a_secret_is_shown(text):
     name, _, value = text.partition("=")
 
     assert not contains_secret(name, value)
-    assert hidden(text) == text
+    assert redact(text) == text
 
 
 @pytest.mark.parametrize(
     "form", ["db: {password: {value: §}}", '{"password": {"value": "§"}}', '  "password": {"value": "§"},']
 )
 def test_a_value_in_braces_after_a_secret_name_is_hidden(form):
-    assert MADE_UP not in hidden(form.replace("§", MADE_UP))
+    assert MADE_UP not in redact(form.replace("§", MADE_UP))
 
 
 def test_a_list_or_a_value_below_a_secret_name_is_hidden_in_an_object():
-    shown = redact_json({"apiKeys": [MADE_UP], "pin": {"value": "4821"}, "keys": ["name"]})
+    masked = redact_json({"apiKeys": [MADE_UP], "pin": {"value": "4821"}, "keys": ["name"]})
 
-    assert shown == {"apiKeys": ["***"], "pin": {"value": "***"}, "keys": ["name"]}
+    assert masked == {"apiKeys": ["***"], "pin": {"value": "***"}, "keys": ["name"]}
 
 
 @pytest.mark.parametrize(
@@ -130,7 +130,7 @@ def test_a_list_or_a_value_below_a_secret_name_is_hidden_in_an_object():
 def test_ten_times_the_file_takes_about_ten_times_as_long(piece):
     def measure(size):
         started = time.process_time()
-        hidden(piece * (size // len(piece)))
+        redact(piece * (size // len(piece)))
         return time.process_time() - started
 
     assert measure(20_000) < 30 * measure(2_000) + 0.1
@@ -150,7 +150,7 @@ def test_ten_times_the_file_takes_about_ten_times_as_long(piece):
     ],
 )
 def test_default_of_a_lookup_is_hidden(form: str) -> None:
-    assert hidden(form.replace("§", MADE_UP)) == form.replace("§", "***")
+    assert redact(form.replace("§", MADE_UP)) == form.replace("§", "***")
 
 
 @pytest.mark.parametrize(
@@ -163,4 +163,4 @@ def test_default_of_a_lookup_is_hidden(form: str) -> None:
     ],
 )
 def test_default_of_a_lookup_that_is_no_secret_is_shown(text: str) -> None:
-    assert hidden(text) == text
+    assert redact(text) == text

@@ -10,7 +10,7 @@ from rigs.samples.fake_secrets import read_secrets
 
 from bot.core.audit.redaction import redact_record
 from bot.core.ledger import AuditRecord
-from bot.core.masking import contains_secret, hidden, redact_command, redact_json, redact_line, redact_value
+from bot.core.masking import contains_secret, redact, redact_command, redact_json, redact_line, redact_value
 from bot.core.people import Actor
 from bot.core.plan import Place
 
@@ -103,11 +103,11 @@ TEXTS = (
 
 @pytest.mark.parametrize("row", read_secrets(), ids=lambda row: row.key)
 def test_a_made_up_secret_is_hidden_and_stays_hidden(row):
-    shown = redact_value(row.key, row.text)
+    masked = redact_value(row.key, row.text)
 
-    assert not row.is_visible_in(shown)
-    assert redact_json({row.key: row.text}) == {row.key: shown}
-    assert not contains_secret(row.key, shown)
+    assert not row.is_visible_in(masked)
+    assert redact_json({row.key: row.text}) == {row.key: masked}
+    assert not contains_secret(row.key, masked)
 
 
 @pytest.mark.parametrize("setting", SETTINGS.strip().splitlines())
@@ -115,12 +115,12 @@ def test_a_setting_that_is_no_secret_is_shown(setting):
     name, _, value = setting.partition(" ")
 
     assert redact_value(name, value) == value
-    assert hidden(f"{name}={value}") == f"{name}={value}"
+    assert redact(f"{name}={value}") == f"{name}={value}"
 
 
 @pytest.mark.parametrize("text", TEXTS)
 def test_a_text_without_a_secret_is_shown(text):
-    assert hidden(text) == text
+    assert redact(text) == text
 
 
 @pytest.mark.parametrize(
@@ -138,7 +138,7 @@ def test_a_text_without_a_secret_is_shown(text):
     ],
 )
 def test_only_the_secret_is_hidden(form):
-    assert hidden(form.replace("§", PASSWORD)) == form.replace("§", "***")
+    assert redact(form.replace("§", PASSWORD)) == form.replace("§", "***")
 
 
 @pytest.mark.parametrize("command", ["redis-cli -a § ping", "redis-server --requirepass §", "sshpass -p § ssh db"])
@@ -155,7 +155,7 @@ def test_a_number_is_hidden_only_as_a_password():
 
 
 def test_a_secret_that_is_longer_than_what_is_judged_is_hidden_to_its_end():
-    assert hidden(f'set password="{PASSWORD * 200} {PASSWORD}"') == "set password=***"
+    assert redact(f'set password="{PASSWORD * 200} {PASSWORD}"') == "set password=***"
 
 
 @pytest.mark.parametrize(
@@ -178,7 +178,7 @@ def test_a_secret_that_is_longer_than_what_is_judged_is_hidden_to_its_end():
 def test_ten_times_the_text_takes_about_ten_times_as_long(piece):
     def measure(size):
         started = time.process_time()
-        hidden(piece * (size // len(piece)))
+        redact(piece * (size // len(piece)))
         return time.process_time() - started
 
     assert measure(20_000) < 30 * measure(2_000) + 0.1
@@ -223,6 +223,6 @@ def test_a_generated_password_is_hardly_ever_taken_for_a_reference():
     generator = Random(1)  # noqa: S311 - the same at every run
     passwords = ["".join(generator.choices(ascii_letters + digits + punctuation, k=16)) for _ in range(5_000)]
 
-    shown = [password for password in passwords if not contains_secret("DB_PASSWORD", password)]
+    unmasked = [password for password in passwords if not contains_secret("DB_PASSWORD", password)]
 
-    assert len(shown) <= 5, shown
+    assert len(unmasked) <= 5, unmasked

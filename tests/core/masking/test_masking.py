@@ -7,7 +7,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from bot.core.json_values import Json
-from bot.core.masking import collect_secrets, has_secrets, hidden, is_secret_name, redact_json, remove_secrets
+from bot.core.masking import collect_secrets, has_secrets, is_secret_name, redact, redact_json, remove_secrets
 from bot.core.objects.diff import diff_objects
 
 PRIVATE = "PRIVATE KEY-----"
@@ -43,13 +43,13 @@ def test_name_that_only_mentions_a_secret_is_not_secret(name: str) -> None:
     ],
 )
 def test_text_keeps_all_but_the_secret(line: str, shown: str) -> None:
-    assert hidden(line) == shown
+    assert redact(line) == shown
 
 
 def test_masking_takes_linear_time() -> None:
     started = time.perf_counter()
     for text in ("a" * 500_000, "a." * 250_000, "://" * 150_000, "x://y:" * 80_000, "password=" * 50_000):
-        hidden(text)
+        redact(text)
 
     assert time.perf_counter() - started < 2
 
@@ -87,11 +87,11 @@ def test_hiding_twice_changes_nothing_more(value: object) -> None:
     ],
 )
 def test_a_sentence_keeps_all_but_the_secret(said: str, shown: str) -> None:
-    assert hidden(said) == shown
+    assert redact(said) == shown
 
 
 def test_the_values_of_an_object_are_known() -> None:
-    found = collect_secrets(
+    collected_secrets = collect_secrets(
         {
             "env": [{"name": "DB_PASSWORD", "value": "hunter2-x"}, {"name": "COLOR", "value": "turquoise-1"}],
             "args": ["--api-token", "s3cr3t-0", "--verbose"],
@@ -100,7 +100,7 @@ def test_the_values_of_an_object_are_known() -> None:
         {"kind": "Secret", "data": {"pin": "NDcxMS00NzEx"}, "stringData": {"puk": "0815-0815"}},
     )
 
-    assert found == {"hunter2-x", "s3cr3t-0", "pa55-word", "4711-4711", "0815-0815"}
+    assert collected_secrets == {"hunter2-x", "s3cr3t-0", "pa55-word", "4711-4711", "0815-0815"}
 
 
 def test_a_plain_word_as_a_password_does_not_take_the_word_out_of_every_sentence() -> None:
@@ -129,43 +129,47 @@ def test_a_known_value_is_found_in_every_form(said: str, shown: str) -> None:
 @given(st.text(max_size=60), st.text(min_size=8, max_size=40), st.text(max_size=60))
 def test_without_leaves_no_value_and_loses_nothing_around_it(before: str, secret: str, after: str) -> None:
     known = collect_secrets({"password": secret})
-    said = remove_secrets(f"{before}{secret}{after}", known)
+    masked = remove_secrets(f"{before}{secret}{after}", known)
 
     if known:
-        assert secret.strip() not in said
+        assert secret.strip() not in masked
     assert remove_secrets("", known) == ""
-    assert remove_secrets(said, frozenset()) == said
+    assert remove_secrets(masked, frozenset()) == masked
 
 
 def test_a_long_text_costs_no_more_than_its_length() -> None:
     began = time.perf_counter()
 
     remove_secrets("a=b " * 50_000, {"x" * 4_000, "hunter2-hunter2"})
-    hidden("DB_PASSWORD=" * 20_000)
-    hidden("\\" * 50_000 + "'" * 50_000 + "=" * 1000)
+    redact("DB_PASSWORD=" * 20_000)
+    redact("\\" * 50_000 + "'" * 50_000 + "=" * 1000)
 
     assert time.perf_counter() - began < 5
 
 
-def env(name: str, value: str) -> Json:
+def make_pod_with_variable(name: str, value: str) -> Json:
     return {"spec": {"containers": [{"name": "web", "image": "web:v1", "env": [{"name": name, "value": value}]}]}}
 
 
 def test_secret_variable_change_is_shown_without_its_values() -> None:
-    (change,) = diff_objects(env("DB_PASSWORD", "hunter2"), env("DB_PASSWORD", "hunter3"))
+    (change,) = diff_objects(
+        make_pod_with_variable("DB_PASSWORD", "hunter2"), make_pod_with_variable("DB_PASSWORD", "hunter3")
+    )
 
     assert change.path == "spec.containers[name=web].env[name=DB_PASSWORD].value"
     assert (change.before, change.after) == ("*** (before)", "*** (after)")
 
 
 def test_other_variable_change_is_shown_in_full() -> None:
-    (change,) = diff_objects(env("COLOR", "blue"), env("COLOR", "red"))
+    (change,) = diff_objects(make_pod_with_variable("COLOR", "blue"), make_pod_with_variable("COLOR", "red"))
 
     assert (change.before, change.after) == ("blue", "red")
 
 
 def test_added_or_removed_secret_variable_is_shown_without_its_value() -> None:
-    (new,) = diff_objects(env("COLOR", "blue"), {**env("COLOR", "blue"), "password": "hunter2"})
+    (new,) = diff_objects(
+        make_pod_with_variable("COLOR", "blue"), {**make_pod_with_variable("COLOR", "blue"), "password": "hunter2"}
+    )
     (gone,) = diff_objects({"data": {"db.password": "hunter2"}}, {"data": {}})
 
     assert (new.before, new.after) == (None, "***")
@@ -173,13 +177,13 @@ def test_added_or_removed_secret_variable_is_shown_without_its_value() -> None:
 
 
 def test_a_whole_container_that_is_new_hides_what_is_in_it() -> None:
-    (change,) = diff_objects({}, env("DB_PASSWORD", "hunter2"))
+    (change,) = diff_objects({}, make_pod_with_variable("DB_PASSWORD", "hunter2"))
 
     assert "hunter2" not in str(change)
     assert "DB_PASSWORD" in str(change)
 
 
 def test_a_body_discloses_what_would_be_hidden_in_it() -> None:
-    assert has_secrets(env("DB_PASSWORD", "hunter2"))
-    assert not has_secrets(env("COLOR", "blue"))
+    assert has_secrets(make_pod_with_variable("DB_PASSWORD", "hunter2"))
+    assert not has_secrets(make_pod_with_variable("COLOR", "blue"))
     assert not has_secrets({"args": ("--color", "blue")})

@@ -14,7 +14,7 @@ from bot.core.reply import DiffSign
 REF = ObjectRef("dev", "apps/v1", "Deployment", "deployments", "shop", "myapp")
 
 
-def deployment(image: str = "myapp:v1", **metadata: Any) -> dict[str, Any]:
+def make_deployment(image: str = "myapp:v1", **metadata: Any) -> dict[str, Any]:
     containers = [{"name": "myapp", "image": image}, {"name": "proxy", "image": "envoy:1"}]
     return {
         "kind": "Deployment",
@@ -24,28 +24,28 @@ def deployment(image: str = "myapp:v1", **metadata: Any) -> dict[str, Any]:
 
 
 def test_a_new_image_is_one_field_named_by_its_container() -> None:
-    assert diff_objects(deployment(), deployment("myapp:v2")) == (
+    assert diff_objects(make_deployment(), make_deployment("myapp:v2")) == (
         FieldChange("spec.template.spec.containers[name=myapp].image", "myapp:v1", "myapp:v2"),
     )
 
 
 def test_server_managed_fields_are_ignored() -> None:
-    noisy = deployment(resourceVersion="7", generation=3, managedFields=[{"manager": "x"}])
+    noisy = make_deployment(resourceVersion="7", generation=3, managedFields=[{"manager": "x"}])
     noisy["metadata"]["annotations"] = {"steersman.dev/action-id": "a1", "deployment.kubernetes.io/revision": "4"}
     noisy["metadata"]["annotations"]["deprecated.daemonset.template.generation"] = "2"
 
-    assert diff_objects(deployment(), noisy | {"status": {"replicas": 3}}) == ()
+    assert diff_objects(make_deployment(), noisy | {"status": {"replicas": 3}}) == ()
 
 
 def test_absent_and_empty_are_the_same() -> None:
-    assert diff_objects(deployment(), deployment(labels={})) == ()
+    assert diff_objects(make_deployment(), make_deployment(labels={})) == ()
 
 
 def test_the_first_annotation_is_a_field_of_its_own() -> None:
-    after = deployment()
+    after = make_deployment()
     after["spec"]["template"]["metadata"] = {"annotations": {"kubectl.kubernetes.io/restartedAt": "now"}}
 
-    assert diff_objects(deployment(), after) == (
+    assert diff_objects(make_deployment(), after) == (
         FieldChange('spec.template.metadata.annotations."kubectl.kubernetes.io/restartedAt"', None, "now"),
     )
 
@@ -63,7 +63,7 @@ def test_values_of_secrets_are_never_shown() -> None:
 
 
 def test_one_change_reads_as_two_lines_under_its_container() -> None:
-    diff = render_diff(ObjectChange(REF, diff_objects(deployment(), deployment("myapp:v2"))))
+    diff = render_diff(ObjectChange(REF, diff_objects(make_deployment(), make_deployment("myapp:v2"))))
 
     assert diff.title == "deployment/myapp"
     assert diff.lines == (
@@ -74,22 +74,22 @@ def test_one_change_reads_as_two_lines_under_its_container() -> None:
 
 
 def test_changes_at_several_places_show_their_paths() -> None:
-    after = deployment("myapp:v2")
+    after = make_deployment("myapp:v2")
     after["spec"]["replicas"] = 5
 
-    diff = render_diff(ObjectChange(REF, diff_objects(deployment(), after)))
+    diff = render_diff(ObjectChange(REF, diff_objects(make_deployment(), after)))
 
-    assert [text for sign, text in diff.lines if sign is DiffSign.WHERE] == [
+    assert [text for diff_sign, text in diff.lines if diff_sign is DiffSign.WHERE] == [
         "spec",
         "spec.template.spec.containers[name=myapp]",
     ]
 
 
 def test_an_added_list_reads_as_yaml() -> None:
-    after = deployment()
+    after = make_deployment()
     after["spec"]["template"]["spec"]["containers"][0]["env"] = [{"name": "A", "value": "true"}]
 
-    diff = render_diff(ObjectChange(REF, diff_objects(deployment(), after)))
+    diff = render_diff(ObjectChange(REF, diff_objects(make_deployment(), after)))
 
     assert [text for _, text in diff.lines[1:]] == ["env:", "  - name: A", '    value: "true"']
 

@@ -13,7 +13,7 @@ IMAGE: Json = {"f:spec": {"f:template": {"f:spec": {"f:containers": {'k:{"name":
 REPLICAS: Json = {"f:spec": {"f:replicas": {}}}
 
 
-def entry(manager: str, operation: str = "Update", time: str = "", sub: str = "", fields: Json = IMAGE) -> Json:
+def make_entry(manager: str, operation: str = "Update", time: str = "", sub: str = "", fields: Json = IMAGE) -> Json:
     return {
         "manager": manager,
         "operation": operation,
@@ -23,13 +23,17 @@ def entry(manager: str, operation: str = "Update", time: str = "", sub: str = ""
     }
 
 
-def managed(*entries: JsonValue) -> Json:
+def make_managed_object(*entries: JsonValue) -> Json:
     return {"metadata": {"managedFields": entries}}
 
 
 def test_the_newest_writer_comes_first_and_one_without_a_time_last() -> None:
     fields_edits = list_edits(
-        managed(entry("old", time="2026-11-01T00:00:00Z"), entry("ancient"), entry("new", time="2026-11-02T00:00:00Z"))
+        make_managed_object(
+            make_entry("old", time="2026-11-01T00:00:00Z"),
+            make_entry("ancient"),
+            make_entry("new", time="2026-11-02T00:00:00Z"),
+        )
     )
 
     assert [edit.manager for edit in fields_edits] == ["new", "old", "ancient"]
@@ -40,28 +44,30 @@ def test_the_newest_writer_comes_first_and_one_without_a_time_last() -> None:
 @pytest.mark.parametrize(
     ("one", "who", "wanted"),
     [
-        (entry("kubectl-edit"), "kubectl edit", True),
-        (entry("kubectl-client-side-apply"), "kubectl apply", True),
-        (entry("kubectl", "Apply"), "kubectl apply", True),
-        (entry("kubectl", sub="scale", fields=REPLICAS), "kubectl scale", True),
-        (entry("argocd-controller"), "Argo CD", True),
-        (entry("helm-controller"), "Flux (Helm)", True),
-        (entry("helm"), "Helm", True),
-        (entry("k9s"), "k9s", True),
-        (entry("kube-controller-manager", sub="scale", fields=REPLICAS), "an autoscaler", True),
-        (entry("kube-controller-manager", sub="status"), "Kubernetes itself", False),
-        (entry("kube-controller-manager"), "Kubernetes itself", False),
-        (entry("helm", sub="status"), "Helm", False),
+        (make_entry("kubectl-edit"), "kubectl edit", True),
+        (make_entry("kubectl-client-side-apply"), "kubectl apply", True),
+        (make_entry("kubectl", "Apply"), "kubectl apply", True),
+        (make_entry("kubectl", sub="scale", fields=REPLICAS), "kubectl scale", True),
+        (make_entry("argocd-controller"), "Argo CD", True),
+        (make_entry("helm-controller"), "Flux (Helm)", True),
+        (make_entry("helm"), "Helm", True),
+        (make_entry("k9s"), "k9s", True),
+        (make_entry("kube-controller-manager", sub="scale", fields=REPLICAS), "an autoscaler", True),
+        (make_entry("kube-controller-manager", sub="status"), "Kubernetes itself", False),
+        (make_entry("kube-controller-manager"), "Kubernetes itself", False),
+        (make_entry("helm", sub="status"), "Helm", False),
     ],
 )
 def test_writers_are_called_as_people_call_them(one: Json, who: str, wanted: bool) -> None:
-    [fields_edit] = list_edits(managed(one))
+    [fields_edit] = list_edits(make_managed_object(one))
 
     assert (fields_edit.tool_name, fields_edit.is_intentional) == (who, wanted)
 
 
 def test_scale_and_apply_are_distinguished_from_an_update() -> None:
-    fields_edits = list_edits(managed(entry("a", sub="scale"), entry("b", "Apply"), entry("c")))
+    fields_edits = list_edits(
+        make_managed_object(make_entry("a", sub="scale"), make_entry("b", "Apply"), make_entry("c"))
+    )
 
     assert {edit.manager: edit.method for edit in fields_edits} == {
         "a": "update of scale",
@@ -90,7 +96,7 @@ def test_fields_get_readable_names_with_the_most_relevant_first() -> None:
         },
         "f:status": {"f:replicas": {}},
     }
-    [fields_edit] = list_edits(managed(entry("kubectl-create", fields=fields)))
+    [fields_edit] = list_edits(make_managed_object(make_entry("kubectl-create", fields=fields)))
 
     assert describe_fields(fields_edit.fields[:0]) == ""
     assert describe_fields(fields_edit.fields).startswith("image of web, replicas, ")
@@ -118,8 +124,8 @@ JUNK = st.recursive(
 @given(JUNK, JUNK)
 def test_no_managed_fields_are_a_bug(whole: JsonValue, fields: JsonValue) -> None:
     for manifest in (
-        managed(whole),
-        managed({"manager": fields, "fieldsV1": fields, "time": whole}),
+        make_managed_object(whole),
+        make_managed_object({"manager": fields, "fieldsV1": fields, "time": whole}),
         {"metadata": whole},
     ):
         for fields_edit in list_edits(manifest):

@@ -21,37 +21,37 @@ from bot.core.workload import WorkloadKind
 
 
 @pytest.fixture(scope="module")
-def grammar() -> CommandParser:
+def parser() -> CommandParser:
     return CommandParser(make_sample_registry())
 
 
 @pytest.fixture(scope="module")
-def refusal(grammar: CommandParser) -> Callable[[str], UsageError]:
-    def refused(line: str) -> UsageError:
+def refusal(parser: CommandParser) -> Callable[[str], UsageError]:
+    def catch_usage_error(line: str) -> UsageError:
         with pytest.raises(UsageError) as caught:
-            grammar.parse(line)
+            parser.parse(line)
         return caught.value
 
-    return refused
+    return catch_usage_error
 
 
 class TestCommand:
-    def test_command_is_found_by_alias_and_shown_by_name(self, grammar: CommandParser) -> None:
-        assert grammar.parse("ship myapp v2").line == "deploy myapp v2"
+    def test_command_is_found_by_alias_and_shown_by_name(self, parser: CommandParser) -> None:
+        assert parser.parse("ship myapp v2").line == "deploy myapp v2"
 
-    def test_two_word_command_wins_over_its_first_word(self, grammar: CommandParser) -> None:
-        assert grammar.parse("rollout status myapp").command.name == "rollout status"
+    def test_two_word_command_wins_over_its_first_word(self, parser: CommandParser) -> None:
+        assert parser.parse("rollout status myapp").command.name == "rollout status"
 
-    def test_empty_line_lists_the_apps(self, grammar: CommandParser) -> None:
-        assert grammar.parse("").command.name == "apps"
+    def test_empty_line_lists_the_apps(self, parser: CommandParser) -> None:
+        assert parser.parse("").command.name == "apps"
 
-    def test_single_unknown_word_is_read_as_an_app_card(self, grammar: CommandParser) -> None:
-        parsed = grammar.parse("myapp in shop")
+    def test_single_unknown_word_is_read_as_an_app_card(self, parser: CommandParser) -> None:
+        parsed = parser.parse("myapp in shop")
 
         assert (parsed.line, parsed.guessed, parsed.where.words) == ("app myapp", True, ("shop",))
 
-    def test_named_command_is_not_marked_as_a_guess(self, grammar: CommandParser) -> None:
-        assert not grammar.parse("app myapp").guessed
+    def test_named_command_is_not_marked_as_a_guess(self, parser: CommandParser) -> None:
+        assert not parser.parse("app myapp").guessed
 
     def test_misspelt_command_is_offered_as_a_corrected_line(self, refusal: Callable[[str], UsageError]) -> None:
         error = refusal("sacle myapp 5 in shop")
@@ -85,16 +85,16 @@ class TestCommand:
         assert (error.message, error.suggestions) == ("There is no command `xyzzy`.", ())
         assert error.hint == "`/k8s help` lists the commands."
 
-    def test_wrong_guess_is_answered_with_commands_and_apps(self, grammar: CommandParser) -> None:
-        error = grammar.explain_unknown_word("lgos", ["logstash", "shop"])
+    def test_wrong_guess_is_answered_with_commands_and_apps(self, parser: CommandParser) -> None:
+        error = parser.explain_unknown_word("lgos", ["logstash", "shop"])
 
         assert error.message.startswith("There is no command or app `lgos`. Did you mean `logs`")
 
-    def test_wrong_guess_offers_the_card_of_the_intended_app(self, grammar: CommandParser) -> None:
-        assert [choice.line for choice in grammar.explain_unknown_word("myap", ["myapp"]).choices] == ["app myapp"]
+    def test_wrong_guess_offers_the_card_of_the_intended_app(self, parser: CommandParser) -> None:
+        assert [choice.line for choice in parser.explain_unknown_word("myap", ["myapp"]).choices] == ["app myapp"]
 
-    def test_quoted_word_is_not_a_command(self, grammar: CommandParser, refusal: Callable[[str], UsageError]) -> None:
-        assert grammar.parse('"rollout"').line == "app rollout"
+    def test_quoted_word_is_not_a_command(self, parser: CommandParser, refusal: Callable[[str], UsageError]) -> None:
+        assert parser.parse('"rollout"').line == "app rollout"
         assert refusal('"deploy" myapp v2').message.startswith("There is no command `deploy`")
 
     def test_command_with_duplicate_option_names_stops_the_start(self) -> None:
@@ -111,31 +111,31 @@ class TestCommand:
 
 
 class TestArguments:
-    def test_arguments_are_typed(self, grammar: CommandParser) -> None:
-        args = grammar.parse("scale sts/db 5 --current 3").args
+    def test_arguments_are_typed(self, parser: CommandParser) -> None:
+        args = parser.parse("scale sts/db 5 --current 3").args
 
         assert args == ScaleArgs(app=AppRef("db", WorkloadKind.STATEFUL_SET), replicas=5, current=3)
 
-    def test_optional_arguments_may_be_left_out(self, grammar: CommandParser) -> None:
-        assert grammar.parse("deploy myapp").args == DeployArgs(app=AppRef("myapp"))
+    def test_optional_arguments_may_be_left_out(self, parser: CommandParser) -> None:
+        assert parser.parse("deploy myapp").args == DeployArgs(app=AppRef("myapp"))
 
-    def test_arguments_may_be_durations_and_flags(self, grammar: CommandParser) -> None:
-        parsed = grammar.parse("logs myapp --since 1h30m -p")
+    def test_arguments_may_be_durations_and_flags(self, parser: CommandParser) -> None:
+        parsed = parser.parse("logs myapp --since 1h30m -p")
 
         assert parsed.args == LogsArgs(app=AppRef("myapp"), since=timedelta(minutes=90), previous=True)
         assert parsed.line == "logs myapp --since 1h30m --previous"
 
-    def test_arguments_may_be_closed_choices(self, grammar: CommandParser) -> None:
-        assert grammar.parse("top nodes --size large").args == TopArgs(what="nodes", size=Size.LARGE)
+    def test_arguments_may_be_closed_choices(self, parser: CommandParser) -> None:
+        assert parser.parse("top nodes --size large").args == TopArgs(what="nodes", size=Size.LARGE)
 
-    def test_argument_may_take_many_values(self, grammar: CommandParser) -> None:
-        parsed = grammar.parse("label web a=1 b=2 -o me -o you --why 'so it is'")
+    def test_argument_may_take_many_values(self, parser: CommandParser) -> None:
+        parsed = parser.parse("label web a=1 b=2 -o me -o you --why 'so it is'")
 
         assert parsed.args == LabelArgs(name="web", labels=("a=1", "b=2"), owner=("me", "you"), why="so it is")
         assert parsed.line == 'label web a=1 b=2 --owner me --owner you --why "so it is"'
 
-    def test_arguments_after_two_dashes_are_plain_words(self, grammar: CommandParser) -> None:
-        assert grammar.parse("label web --why so -- in -x").args == LabelArgs(name="web", labels=("in", "-x"), why="so")
+    def test_arguments_after_two_dashes_are_plain_words(self, parser: CommandParser) -> None:
+        assert parser.parse("label web --why so -- in -x").args == LabelArgs(name="web", labels=("in", "-x"), why="so")
 
     @pytest.mark.parametrize(
         ("line", "message"),
@@ -214,7 +214,7 @@ class TestArguments:
 
 
 class TestPlace:
-    def test_place_may_appear_anywhere_in_the_line(self, grammar: CommandParser) -> None:
+    def test_place_may_appear_anywhere_in_the_line(self, parser: CommandParser) -> None:
         lines = (
             "deploy myapp v2 to prod",
             "deploy to prod myapp v2",
@@ -222,18 +222,18 @@ class TestPlace:
             "deploy myapp@prod v2",
         )
 
-        assert {grammar.parse(line).where for line in lines} == {TypedPlace(words=("prod",))}
+        assert {parser.parse(line).where for line in lines} == {TypedPlace(words=("prod",))}
 
-    def test_place_is_never_taken_from_an_option_value(self, grammar: CommandParser) -> None:
-        parsed = grammar.parse("deploy myapp v2 --reason in --container to")
+    def test_place_is_never_taken_from_an_option_value(self, parser: CommandParser) -> None:
+        parsed = parser.parse("deploy myapp v2 --reason in --container to")
 
         assert parsed.args == DeployArgs(app=AppRef("myapp"), version="v2", reason="in", container="to")
 
-    def test_place_can_be_given_by_options(self, grammar: CommandParser) -> None:
-        assert grammar.parse("apps --context prod -n shop").where == TypedPlace("prod", "shop")
+    def test_place_can_be_given_by_options(self, parser: CommandParser) -> None:
+        assert parser.parse("apps --context prod -n shop").where == TypedPlace("prod", "shop")
 
-    def test_place_may_be_everywhere(self, grammar: CommandParser) -> None:
-        assert grammar.parse("apps -A on prod").where == TypedPlace(words=("prod",), everywhere=True)
+    def test_place_may_be_everywhere(self, parser: CommandParser) -> None:
+        assert parser.parse("apps -A on prod").where == TypedPlace(words=("prod",), everywhere=True)
 
     @pytest.mark.parametrize(
         ("line", "message"),
@@ -255,10 +255,10 @@ class TestPlace:
     def test_ambiguous_place_is_refused(self, refusal: Callable[[str], UsageError], line: str, message: str) -> None:
         assert refusal(line).message.startswith(message)
 
-    def test_place_may_be_a_context_with_slashes_and_colons(self, grammar: CommandParser) -> None:
+    def test_place_may_be_a_context_with_slashes_and_colons(self, parser: CommandParser) -> None:
         arn = "arn:aws:eks:eu-central-1:1:cluster/prod"
 
-        assert grammar.parse(f"apps on {arn} in shop").where == TypedPlace(words=(arn, "shop"))
+        assert parser.parse(f"apps on {arn} in shop").where == TypedPlace(words=(arn, "shop"))
 
 
 class TestLineWithItsPlace:
@@ -273,12 +273,12 @@ class TestLineWithItsPlace:
         ],
     )
     def test_line_with_its_place_reads_back_the_same(
-        self, grammar: CommandParser, line: str, namespace: str, expected: str
+        self, parser: CommandParser, line: str, namespace: str, expected: str
     ) -> None:
-        parsed = grammar.parse(line)
+        parsed = parser.parse(line)
 
         assert parsed.format_line_at("dev", namespace) == expected
-        assert self.without_place(grammar.parse(expected)) == self.without_place(parsed)
+        assert self.without_place(parser.parse(expected)) == self.without_place(parsed)
 
     def without_place(self, parsed: Parsed) -> Args:
         return parsed.args.model_copy(update={"where": TypedPlace()})
@@ -297,15 +297,15 @@ class TestHelp:
             ("sacle --help", "sacle"),
         ],
     )
-    def test_help_after_a_command_is_a_help_request(self, grammar: CommandParser, line: str, command: str) -> None:
-        with pytest.raises(HelpWanted) as wish:
-            grammar.parse(line)
+    def test_help_after_a_command_is_a_help_request(self, parser: CommandParser, line: str, command: str) -> None:
+        with pytest.raises(HelpWanted) as help_wanted:
+            parser.parse(line)
 
-        assert wish.value.command == command
+        assert help_wanted.value.command == command
 
     @pytest.mark.parametrize("line", ["help", "?", "--help", "-h"])
-    def test_help_alone_is_a_command(self, grammar: CommandParser, line: str) -> None:
-        assert grammar.parse(line).line == "help"
+    def test_help_alone_is_a_command(self, parser: CommandParser, line: str) -> None:
+        assert parser.parse(line).line == "help"
 
 
 class TestCompletion:
@@ -330,10 +330,8 @@ class TestCompletion:
             ("xyzzy ", ()),
         ],
     )
-    def test_completion_offers_what_may_follow(
-        self, grammar: CommandParser, typed: str, words: tuple[str, ...]
-    ) -> None:
-        assert grammar.complete(typed) == words
+    def test_completion_offers_what_may_follow(self, parser: CommandParser, typed: str, words: tuple[str, ...]) -> None:
+        assert parser.complete(typed) == words
 
-    def test_completion_begins_with_every_command(self, grammar: CommandParser) -> None:
-        assert set(grammar.complete("")) == {name.split()[0] for name in grammar.registry.names}
+    def test_completion_begins_with_every_command(self, parser: CommandParser) -> None:
+        assert set(parser.complete("")) == {name.split()[0] for name in parser.registry.names}

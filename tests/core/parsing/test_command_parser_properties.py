@@ -41,7 +41,7 @@ _JUNK = st.lists(st.sampled_from(_NASTY) | st.characters(), max_size=6).map("".j
 _REGISTRIES = {"sample": make_sample_registry(), "real": CommandRegistry.of(commands)}
 
 
-def _vocabulary(registry: CommandRegistry) -> Iterator[str]:
+def _list_words(registry: CommandRegistry) -> Iterator[str]:
     for command in registry:
         yield from command.name.split()
         yield from (word for example in command.examples for word in example.split())
@@ -73,8 +73,8 @@ def _mutate(word: str, at: int, extra: str) -> str:
     return word[:cut] + extra + word[cut:]
 
 
-def _lines(registry: CommandRegistry) -> st.SearchStrategy[str]:
-    word = st.sampled_from(sorted(set(_vocabulary(registry))))
+def _generate_lines(registry: CommandRegistry) -> st.SearchStrategy[str]:
+    word = st.sampled_from(sorted(set(_list_words(registry))))
     mutated = st.builds(_mutate, word, st.integers(0, 12), _JUNK)
     name = st.sampled_from(registry.names)
     free = st.lists(word | word | mutated | _JUNK, max_size=9)
@@ -89,14 +89,14 @@ def _lines(registry: CommandRegistry) -> st.SearchStrategy[str]:
     )
 
 
-def _read(command_parser: CommandParser, line: str) -> Parsed | HelpWanted | UsageError:
+def _try_parse(command_parser: CommandParser, line: str) -> Parsed | HelpWanted | UsageError:
     try:
         return command_parser.parse(line)
-    except (HelpWanted, UsageError) as said:
-        return said
+    except (HelpWanted, UsageError) as error:
+        return error
 
 
-def _texts(value: object) -> Iterator[str]:
+def _list_texts(value: object) -> Iterator[str]:
     match value:
         case AppRef():
             yield value.name
@@ -104,7 +104,7 @@ def _texts(value: object) -> Iterator[str]:
             yield value
         case tuple():
             for item in value:
-                yield from _texts(item)
+                yield from _list_texts(item)
         case TypedPlace():
             yield from (text for text in (value.cluster, value.namespace) if text)
             yield from value.words
@@ -117,14 +117,14 @@ def _texts(value: object) -> Iterator[str]:
 def _assert_sound(parsed: Parsed) -> None:
     given: Mapping[str, object] = {field: getattr(parsed.args, field) for field in parsed.args.model_fields_set}
     for field, value in given.items():
-        for text in _texts(value):
+        for text in _list_texts(value):
             assert text.strip(), f"{field} is empty"
             assert not find_invisible(text), f"{field} holds what nobody sees"
     assert not find_invisible(parsed.line)
 
 
-def _at(args: Args, where: TypedPlace) -> Args:
-    return args.model_copy(update={"where": where}) if args.takes_cluster else args
+def _with_place(args: Args, typed_place: TypedPlace) -> Args:
+    return args.model_copy(update={"where": typed_place}) if args.takes_cluster else args
 
 
 @pytest.mark.timeout(3600)
@@ -133,9 +133,9 @@ def test_every_line_ends_in_a_command_or_a_sentence(which: str) -> None:
     command_parser = CommandParser(_REGISTRIES[which])
 
     @_MANY
-    @given(_lines(command_parser.registry))
+    @given(_generate_lines(command_parser.registry))
     def check(line: str) -> None:
-        match _read(command_parser, line):
+        match _try_parse(command_parser, line):
             case Parsed() as parsed:
                 _assert_sound(parsed)
                 _assert_reads_back(command_parser, parsed)
@@ -156,8 +156,8 @@ def _assert_reads_back(command_parser: CommandParser, parsed: Parsed) -> None:
     there = command_parser.parse(parsed.format_line_at("user@dev.io", "shop"))
 
     assert (there.command, there.line) == (parsed.command, parsed.line)
-    assert there.args == _at(parsed.args, TypedPlace("user@dev.io", "shop" if model.takes_namespace else ""))
-    assert everywhere.args == _at(parsed.args, TypedPlace("dev", everywhere=model.takes_everywhere))
+    assert there.args == _with_place(parsed.args, TypedPlace("user@dev.io", "shop" if model.takes_namespace else ""))
+    assert everywhere.args == _with_place(parsed.args, TypedPlace("dev", everywhere=model.takes_everywhere))
 
 
 @pytest.mark.parametrize("which", _REGISTRIES)
@@ -165,7 +165,7 @@ def test_completion_never_fails(which: str) -> None:
     command_parser = CommandParser(_REGISTRIES[which])
 
     @settings(max_examples=500 if SOAK else 150, deadline=None)
-    @given(_lines(command_parser.registry))
+    @given(_generate_lines(command_parser.registry))
     def check(line: str) -> None:
         assert all(word and word.isprintable() for word in command_parser.complete(line))
 

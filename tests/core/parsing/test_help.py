@@ -12,108 +12,110 @@ from bot.core.reply import Code, Note, Reply, Table, Tone
 
 
 @pytest.fixture(scope="module")
-def sample() -> CommandRegistry:
+def sample_registry() -> CommandRegistry:
     return make_sample_registry()
 
 
 @pytest.fixture(scope="module")
-def real() -> CommandRegistry:
+def real_registry() -> CommandRegistry:
     return CommandRegistry.of(commands)
 
 
-def _rows(reply: Reply) -> dict[str, str]:
+def _read_rows(reply: Reply) -> dict[str, str]:
     return {row[0]: row[1] for part in reply.parts if isinstance(part, Table) for row in part.rows}
 
 
 class TestOverview:
-    def test_overview_lists_every_command_once_with_its_summary(self, real: CommandRegistry) -> None:
-        listed = [row for part in build_overview(real).parts if isinstance(part, Table) for row in part.rows]
+    def test_overview_lists_every_command_once_with_its_summary(self, real_registry: CommandRegistry) -> None:
+        rows = [row for part in build_overview(real_registry).parts if isinstance(part, Table) for row in part.rows]
 
-        assert len(listed) == len(list(real))
-        for command in real:
-            assert any(row[0].startswith(command.name) and row[1] == get_summary(command) for row in listed)
+        assert len(rows) == len(list(real_registry))
+        for command in real_registry:
+            assert any(row[0].startswith(command.name) and row[1] == get_summary(command) for row in rows)
 
-    def test_overview_groups_commands_by_task(self, sample: CommandRegistry) -> None:
-        tables = {part.columns[0]: part for part in build_overview(sample).parts if isinstance(part, Table)}
+    def test_overview_groups_commands_by_task(self, sample_registry: CommandRegistry) -> None:
+        tables = {part.columns[0]: part for part in build_overview(sample_registry).parts if isinstance(part, Table)}
 
         assert [row[0] for row in tables["Ship"].rows] == [
             "deploy <app> [version]", "label <name> <labels…>", "rollout undo <app>", "scale <app> <replicas>"
         ]  # fmt: skip
         assert ("nodes", "List the nodes.") in tables["Look"].rows
 
-    def test_a_command_declares_its_group_and_a_new_group_comes_last(self, sample: CommandRegistry) -> None:
+    def test_a_command_declares_its_group_and_a_new_group_comes_last(self, sample_registry: CommandRegistry) -> None:
         groups = {"help": "Explain", "label": "Billing"}
-        registry = CommandRegistry([replace(command, group=groups.get(command.name, "")) for command in sample])
+        registry = CommandRegistry(
+            [replace(command, group=groups.get(command.name, "")) for command in sample_registry]
+        )
 
         tables = {part.columns[0]: part for part in build_overview(registry).parts if isinstance(part, Table)}
 
         assert list(tables) == ["Ship", "Look", "Explain", "Billing"]
         assert tables["Explain"].rows == (("help [command…]", "Explain."),)
 
-    def test_overview_uses_the_configured_slash_command(self, sample: CommandRegistry) -> None:
-        notes = [part.text for part in build_overview(sample, "/ops").parts if isinstance(part, Note)]
+    def test_overview_uses_the_configured_slash_command(self, sample_registry: CommandRegistry) -> None:
+        notes = [part.text for part in build_overview(sample_registry, "/ops").parts if isinstance(part, Note)]
 
         assert any("`/ops help scale`" in note for note in notes)
 
 
 class TestOneCommand:
-    def test_command_help_shows_usage_arguments_options_and_examples(self, sample: CommandRegistry) -> None:
-        reply = build_command_help(sample, "scale")
+    def test_command_help_shows_usage_arguments_options_and_examples(self, sample_registry: CommandRegistry) -> None:
+        reply = build_command_help(sample_registry, "scale")
 
         assert reply.headline == "Change the number of replicas."
         assert reply.parts[0] == Code("/k8s scale <app> <replicas> [--current <n>] [in <place>]")
-        assert _rows(reply)["replicas"] == "how many"
-        assert _rows(reply)["--current"] == "refuse unless it is this now"
-        assert _rows(reply)["--namespace, -n"] == "the namespace"
+        assert _read_rows(reply)["replicas"] == "how many"
+        assert _read_rows(reply)["--current"] == "refuse unless it is this now"
+        assert _read_rows(reply)["--namespace, -n"] == "the namespace"
         assert Code("/k8s scale myapp", "For example") in reply.parts
 
-    def test_command_help_names_the_choices(self, sample: CommandRegistry) -> None:
-        assert _rows(build_command_help(sample, "top"))["what"] == "of what; one of pods, nodes"
+    def test_command_help_names_the_choices(self, sample_registry: CommandRegistry) -> None:
+        assert _read_rows(build_command_help(sample_registry, "top"))["what"] == "of what; one of pods, nodes"
 
-    def test_command_help_names_the_aliases_and_is_found_by_them(self, sample: CommandRegistry) -> None:
-        assert build_command_help(sample, "Ship") == build_command_help(sample, "deploy")
-        assert Note("Also called `ship`.") in build_command_help(sample, "deploy").parts
+    def test_command_help_names_the_aliases_and_is_found_by_them(self, sample_registry: CommandRegistry) -> None:
+        assert build_command_help(sample_registry, "Ship") == build_command_help(sample_registry, "deploy")
+        assert Note("Also called `ship`.") in build_command_help(sample_registry, "deploy").parts
 
-    def test_command_help_makes_buttons_of_read_only_examples(self, sample: CommandRegistry) -> None:
-        assert [button.line for button in build_command_help(sample, "logs").buttons()] == ["logs myapp"]
-        assert build_command_help(sample, "scale").buttons() == ()
+    def test_command_help_makes_buttons_of_read_only_examples(self, sample_registry: CommandRegistry) -> None:
+        assert [button.line for button in build_command_help(sample_registry, "logs").buttons()] == ["logs myapp"]
+        assert build_command_help(sample_registry, "scale").buttons() == ()
 
-    def test_help_for_a_first_word_lists_its_subcommands(self, sample: CommandRegistry) -> None:
-        reply = build_command_help(sample, "rollout")
+    def test_help_for_a_first_word_lists_its_subcommands(self, sample_registry: CommandRegistry) -> None:
+        reply = build_command_help(sample_registry, "rollout")
 
-        assert set(_rows(reply)) == {"rollout undo <app>", "rollout status <app>"}
+        assert set(_read_rows(reply)) == {"rollout undo <app>", "rollout status <app>"}
 
-    def test_help_for_an_unknown_word_offers_the_nearest(self, sample: CommandRegistry) -> None:
-        reply = build_command_help(sample, "sacle")
+    def test_help_for_an_unknown_word_offers_the_nearest(self, sample_registry: CommandRegistry) -> None:
+        reply = build_command_help(sample_registry, "sacle")
 
         assert (reply.headline, reply.tone) == ("There is no command `sacle`. Did you mean `scale`?", Tone.BAD)
         assert [button.line for button in reply.buttons()] == ["help scale"]
 
-    def test_help_for_a_misspelt_first_word_offers_the_correct_one(self, sample: CommandRegistry) -> None:
-        assert [button.line for button in build_command_help(sample, "rolout").buttons()] == ["help rollout"]
+    def test_help_for_a_misspelt_first_word_offers_the_correct_one(self, sample_registry: CommandRegistry) -> None:
+        assert [button.line for button in build_command_help(sample_registry, "rolout").buttons()] == ["help rollout"]
 
-    def test_help_for_a_word_without_a_match_lists_all_commands(self, sample: CommandRegistry) -> None:
-        assert build_command_help(sample, "zzz").parts == build_overview(sample).parts
+    def test_help_for_a_word_without_a_match_lists_all_commands(self, sample_registry: CommandRegistry) -> None:
+        assert build_command_help(sample_registry, "zzz").parts == build_overview(sample_registry).parts
 
 
 class TestRealCommands:
-    def test_every_command_has_a_one_sentence_summary(self, real: CommandRegistry) -> None:
-        for command in real:
+    def test_every_command_has_a_one_sentence_summary(self, real_registry: CommandRegistry) -> None:
+        for command in real_registry:
             assert get_summary(command).endswith("."), command.name
             assert len(get_summary(command)) <= 100, command.name
 
-    def test_every_command_explains_each_argument(self, real: CommandRegistry) -> None:
-        for command in real:
+    def test_every_command_explains_each_argument(self, real_registry: CommandRegistry) -> None:
+        for command in real_registry:
             for parameter in list_parameters(command.args):
                 assert parameter.help, f"{command.name} {parameter.name}"
 
-    def test_every_command_has_examples_and_a_usage_that_fits_a_line(self, real: CommandRegistry) -> None:
-        for command in real:
+    def test_every_command_has_examples_and_a_usage_that_fits_a_line(self, real_registry: CommandRegistry) -> None:
+        for command in real_registry:
             assert command.examples, command.name
             assert len(format_usage(command)) <= 200, command.name
 
-    def test_every_command_has_help_buttons_that_run(self, real: CommandRegistry) -> None:
-        command_parser = CommandParser(real)
-        for command in real:
-            for button in build_command_help(real, command.name).buttons():
+    def test_every_command_has_help_buttons_that_run(self, real_registry: CommandRegistry) -> None:
+        command_parser = CommandParser(real_registry)
+        for command in real_registry:
+            for button in build_command_help(real_registry, command.name).buttons():
                 command_parser.parse(button.line)

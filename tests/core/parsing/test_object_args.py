@@ -10,7 +10,7 @@ from bot.core.parsing.object_args import KindAndName, PodRef
 from bot.core.workload import WorkloadKind
 from commands import logs, show
 
-GRAMMAR = CommandParser(CommandRegistry([show.show, logs.logs]))
+PARSER = CommandParser(CommandRegistry([show.show, logs.logs]))
 
 
 @pytest.mark.parametrize(
@@ -28,10 +28,10 @@ GRAMMAR = CommandParser(CommandRegistry([show.show, logs.logs]))
     ],
 )
 def test_object_reference_is_parsed_and_survives_a_round_trip(line: str, meant: object) -> None:
-    parsed = GRAMMAR.parse(line)
+    parsed = PARSER.parse(line)
 
     assert getattr(parsed.args, "app", None) == meant
-    assert getattr(GRAMMAR.parse(parsed.format_line_at("dev", "shop")).args, "app", None) == meant
+    assert getattr(PARSER.parse(parsed.format_line_at("dev", "shop")).args, "app", None) == meant
 
 
 @pytest.mark.parametrize(
@@ -39,4 +39,4 @@ def test_object_reference_is_parsed_and_survives_a_round_trip(line: str, meant: 
 )
 def test_invalid_name_is_refused(line: str) -> None:
     with pytest.raises(UsageError):
-        GRAMMAR.parse(line)
+        PARSER.parse(line)

@@ -11,7 +11,7 @@ from bot.core.parsing.command_parser import CommandParser
 
 
 @pytest.fixture(scope="module")
-def grammar() -> CommandParser:
+def parser() -> CommandParser:
     return CommandParser(CommandRegistry.of(commands))
 
 
@@ -20,13 +20,13 @@ def test_the_corpus_is_large() -> None:
 
 
 @pytest.mark.parametrize(("typed", "meant"), PHONE_LINES)
-def test_phone_line_is_read_as_it_was_meant(grammar: CommandParser, typed: str, meant: str | None) -> None:
+def test_phone_line_is_read_as_it_was_meant(parser: CommandParser, typed: str, meant: str | None) -> None:
     if meant is None:
         with pytest.raises(UsageError):
-            grammar.parse(typed)
+            parser.parse(typed)
         return
 
-    parsed = grammar.parse(typed)
+    parsed = parser.parse(typed)
 
     assert parsed.line + place_words.format_place_options(parsed.where) == meant
-    assert grammar.parse(meant).args == parsed.args
+    assert parser.parse(meant).args == parsed.args

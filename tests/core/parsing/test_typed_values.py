@@ -14,7 +14,7 @@ from bot.core.parsing.command_parser import CommandParser
 from bot.core.text.slack_text import decode_text, encode_text
 from bot.core.text.tokenizer import quote, tokenize
 
-GRAMMAR = CommandParser(CommandRegistry.of(commands))
+PARSER = CommandParser(CommandRegistry.of(commands))
 PIECES = (*"\"'`\\ =<>|&;.,!?@#-a1", "&lt;", "&amp;", "<a:b>", "<@U1>", "<!here>", "it's", "--reason")
 TEXTS = st.lists(st.sampled_from((*PIECES, *"\u201c\u201d\u2018\u2019\u00ab\u2014\u2011\u00a0")), max_size=8).map(
     "".join
@@ -24,7 +24,7 @@ DOCS = (Path(__file__).parents[3] / "docs" / "typing.md").read_text()
 
 
 def read_variables(typed: str) -> tuple[str, ...]:
-    return GRAMMAR.parse(f"env set myapp {typed}").args.variables
+    return PARSER.parse(f"env set myapp {typed}").args.variables
 
 
 def list_rows(heading: str) -> list[tuple[str, str]]:
@@ -103,29 +103,29 @@ def test_value_is_not_repeated_in_its_refusal() -> None:
 @pytest.mark.parametrize("fence", ["`", "```"])
 @pytest.mark.parametrize(("typed", "value"), [("A=1.", "A=1."), ("A='`x`'", "A=`x`"), ('A="a b"', "A=a b")])
 def test_value_in_a_line_in_backticks_is_kept(fence: str, typed: str, value: str) -> None:
-    assert GRAMMAR.parse(f"{fence}env set myapp {typed}{fence}").args.variables == (value,)
+    assert PARSER.parse(f"{fence}env set myapp {typed}{fence}").args.variables == (value,)
 
 
 @pytest.mark.parametrize("option", ["--reason ", "--reason=", "\u2014reason "])
 @pytest.mark.parametrize("reason", ["done.", "why?!", ":fire:", "to", "a\u2011b", "x=1,", "-5!", "a`b"])
 def test_value_of_a_text_option_keeps_its_marks(option: str, reason: str) -> None:
-    assert GRAMMAR.parse(f"restart myapp {option}{reason}").args.reason == reason
+    assert PARSER.parse(f"restart myapp {option}{reason}").args.reason == reason
 
 
 @pytest.mark.parametrize(
     "line", ["undo myapp --to v1", "promote myapp from stage", "get pods -l app=web", "logs a -c b"]
 )
 def test_value_that_is_a_name_loses_the_full_stop_of_the_sentence(line: str) -> None:
-    assert GRAMMAR.parse(f"{line}.").args == GRAMMAR.parse(line).args
+    assert PARSER.parse(f"{line}.").args == PARSER.parse(line).args
 
 
 @settings(max_examples=500, deadline=None)
 @given(TEXTS, TEXTS)
 def test_values_of_a_canonical_line_are_read_back_when_stored_or_typed_again(value: str, reason: str) -> None:
-    parsed = GRAMMAR.parse(f"env set myapp {quote(f'A={value}')} --reason {quote(f'{reason}.')}")
+    parsed = PARSER.parse(f"env set myapp {quote(f'A={value}')} --reason {quote(f'{reason}.')}")
 
     assert (parsed.args.variables, parsed.args.reason) == ((f"A={value}",), f"{reason}.")
-    assert GRAMMAR.parse(parsed.line).args == parsed.args
+    assert PARSER.parse(parsed.line).args == parsed.args
     assert decode_text(parsed.line) == parsed.line
 
 

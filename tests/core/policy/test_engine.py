@@ -17,21 +17,21 @@ ALICE, BOB, EVE = Actor("alice", "alice"), Actor("bob", "bob"), Actor("eve", "ev
 DEV, PROD = Place("dev", "shop"), Place("prod", "shop")
 
 
-class Looking(AppArgs):
+class SampleArgs(AppArgs):
     """Look."""
 
 
 @query("pods", needs=(list_("pods"),))
-async def pods(ctx: Context, args: Looking) -> Reply:
+async def pods(ctx: Context, args: SampleArgs) -> Reply:
     return Reply("")
 
 
 @action("deploy", risk=Risk.CHANGE, needs=())
-async def deploy(ctx: Context, args: Looking) -> Plan:
+async def deploy(ctx: Context, args: SampleArgs) -> Plan:
     return Plan("", (), Risk.CHANGE)
 
 
-def policy(*gates: Gate) -> Policy:
+def make_policy(*gates: Gate) -> Policy:
     return Policy(
         name="test",
         clusters=(ClusterRule("dev", Environment.DEVELOPMENT), ClusterRule("prod", environment=Environment.PRODUCTION)),
@@ -47,20 +47,20 @@ def policy(*gates: Gate) -> Policy:
 
 
 def test_a_granted_command_is_allowed_where_it_is_granted() -> None:
-    assert policy().decide(ALICE, deploy, DEV, Risk.CHANGE) == Allow()
-    assert policy().decide(ALICE, deploy, Place("dev", "web-1"), Risk.CHANGE) == Allow()
+    assert make_policy().decide(ALICE, deploy, DEV, Risk.CHANGE) == Allow()
+    assert make_policy().decide(ALICE, deploy, Place("dev", "web-1"), Risk.CHANGE) == Allow()
 
 
 def test_a_viewer_reads_but_does_not_change() -> None:
-    assert policy().decide(ALICE, pods, PROD, Risk.LOW) == Allow()
+    assert make_policy().decide(ALICE, pods, PROD, Risk.LOW) == Allow()
 
-    denial = policy().decide(ALICE, deploy, PROD, Risk.CHANGE)
+    denial = make_policy().decide(ALICE, deploy, PROD, Risk.CHANGE)
 
     assert denial == Deny("You may not `deploy` in prod/shop.", "The role deployer or sre may: ask @bob.")
 
 
 def test_user_without_a_grant_cannot_read() -> None:
-    denial = policy().decide(EVE, pods, DEV, Risk.LOW)
+    denial = make_policy().decide(EVE, pods, DEV, Risk.LOW)
 
     assert isinstance(denial, Deny)
     assert denial.reason == "You may not see anything in dev/shop."
@@ -68,11 +68,11 @@ def test_user_without_a_grant_cannot_read() -> None:
 
 
 def test_a_namespace_outside_the_grant_is_refused() -> None:
-    assert isinstance(policy().decide(ALICE, pods, Place("dev", "data"), Risk.LOW), Deny)
+    assert isinstance(make_policy().decide(ALICE, pods, Place("dev", "data"), Risk.LOW), Deny)
 
 
 def test_gate_applies_from_its_risk_level_up_and_never_to_reads() -> None:
-    danger = policy(Gate(from_risk=Risk.DANGER, reason="dangerous"))
+    danger = make_policy(Gate(from_risk=Risk.DANGER, reason="dangerous"))
 
     assert danger.decide(BOB, deploy, DEV, Risk.CHANGE) == Allow()
     assert danger.decide(BOB, deploy, DEV, Risk.DANGER) == Confirm("dangerous")
@@ -80,16 +80,16 @@ def test_gate_applies_from_its_risk_level_up_and_never_to_reads() -> None:
 
 
 def test_an_unknown_cluster_counts_as_production() -> None:
-    assert policy().is_production("elsewhere")
+    assert make_policy().is_production("elsewhere")
 
 
 def test_the_identity_carries_the_groups_of_the_roles_held_on_that_cluster_only() -> None:
-    assert policy().get_identity(ALICE, "dev").groups == ("steersman:deployer",)
-    assert policy().get_identity(ALICE, "prod").groups == ("steersman:viewer",)
+    assert make_policy().get_identity(ALICE, "dev").groups == ("steersman:deployer",)
+    assert make_policy().get_identity(ALICE, "prod").groups == ("steersman:viewer",)
 
 
 def test_role_mode_uses_the_widest_roles_user_and_passes_the_person_along() -> None:
-    roles = replace(policy(), mode=Mode.ROLE)
+    roles = replace(make_policy(), mode=Mode.ROLE)
 
     here = roles.get_identity(ALICE, "dev")
 
@@ -100,7 +100,7 @@ def test_role_mode_uses_the_widest_roles_user_and_passes_the_person_along() -> N
 
 
 def test_a_role_without_reads_reads_only_what_it_names() -> None:
-    narrow = replace(policy(), roles=(Role("deployer", ("deploy",), reads=False), *policy().roles[2:]))
+    narrow = replace(make_policy(), roles=(Role("deployer", ("deploy",), reads=False), *make_policy().roles[2:]))
 
     assert narrow.decide(ALICE, deploy, DEV, Risk.CHANGE) == Allow()
     denial = narrow.decide(ALICE, pods, DEV, Risk.LOW)
@@ -111,21 +111,21 @@ def test_a_role_without_reads_reads_only_what_it_names() -> None:
 
 
 def test_undefined_role_grants_nothing() -> None:
-    loose = replace(policy(), roles=())
+    loose = replace(make_policy(), roles=())
 
     assert isinstance(loose.decide(ALICE, pods, DEV, Risk.LOW), Deny)
 
 
 def test_a_decision_names_the_rule_behind_it() -> None:
     gate = Gate(("prod",), reason="it is production", line=7)
-    decided = policy(gate).decide(BOB, deploy, PROD, Risk.CHANGE)
+    decided = make_policy(gate).decide(BOB, deploy, PROD, Risk.CHANGE)
 
     assert isinstance(decided, Confirm)
     assert decided.gate is gate
 
 
 def test_permitted_users_are_listed_with_their_grants() -> None:
-    holders = policy().list_permitted_people(deploy, DEV)
+    holders = make_policy().list_permitted_people(deploy, DEV)
 
     assert [(person.name, grant.role) for person, grant in holders] == [("alice", "deployer"), ("bob", "sre")]
 

@@ -25,21 +25,21 @@ SRE = ApprovalRule(("bob", "dave", "erin"), ("sre",))
 PRODUCTION = Gate(environments=(Environment.PRODUCTION,), approval_rule=SRE, reason="Two pairs of eyes.")
 
 
-class Aim(AppArgs):
+class SampleArgs(AppArgs):
     """Aim."""
 
 
-def acting(name: str) -> Action:
-    async def run(ctx: Context, args: Aim) -> Plan:
+def make_action(name: str) -> Action:
+    async def run(ctx: Context, args: SampleArgs) -> Plan:
         return Plan("", (), Risk.CHANGE)
 
     return action(name, risk=Risk.CHANGE, needs=())(run)
 
 
-DEPLOY, UNDO = acting("deploy"), acting("undo")
+DEPLOY, UNDO = make_action("deploy"), make_action("undo")
 
 
-def policy(*gates: Gate, glass: tuple[BreakGlassRule, ...] = ()) -> Policy:
+def make_policy(*gates: Gate, break_glass_rules: tuple[BreakGlassRule, ...] = ()) -> Policy:
     """Everybody is granted everything, so that the gates alone decide."""
     return Policy(
         name="test",
@@ -52,7 +52,7 @@ def policy(*gates: Gate, glass: tuple[BreakGlassRule, ...] = ()) -> Policy:
         roles=(Role("sre", ("*",)),),
         grants=(Grant(NAMES, "sre"),),
         gates=gates,
-        break_glass=glass,
+        break_glass=break_glass_rules,
     )
 
 
@@ -61,7 +61,7 @@ def decide(rules: Policy, actor: Actor = ALICE, place: Place = PROD, risk: Risk 
 
 
 def test_asking_others_outranks_a_confirmation() -> None:
-    both = policy(Gate(reason="Look twice."), PRODUCTION)
+    both = make_policy(Gate(reason="Look twice."), PRODUCTION)
 
     assert decide(both) == NeedsApproval("@bob, @dave or @erin", "Two pairs of eyes.", (SRE,))
     assert decide(both, place=DEV) == Confirm("Look twice.")
@@ -70,7 +70,7 @@ def test_asking_others_outranks_a_confirmation() -> None:
 def test_every_gate_that_asks_must_be_satisfied() -> None:
     owners = ApprovalRule(("bob", "ship"), within=timedelta(minutes=5), reason=True)
 
-    decision = decide(policy(PRODUCTION, Gate(approval_rule=owners, reason="Ask its owners.")))
+    decision = decide(make_policy(PRODUCTION, Gate(approval_rule=owners, reason="Ask its owners.")))
 
     assert isinstance(decision, NeedsApproval)
     assert decision.approval_rules == (SRE, owners)
@@ -81,32 +81,34 @@ def test_every_gate_that_asks_must_be_satisfied() -> None:
 
 
 def test_requester_is_not_among_the_approvers() -> None:
-    decision = decide(policy(PRODUCTION), BOB)
+    decision = decide(make_policy(PRODUCTION), BOB)
 
     assert isinstance(decision, NeedsApproval)
     assert decision.approvers == "@dave or @erin"
 
 
 def test_requesters_other_account_is_not_an_approver() -> None:
-    rules = policy(replace(PRODUCTION, approval_rule=ApprovalRule(("alice-2", "bob-3"))))
+    rules = make_policy(replace(PRODUCTION, approval_rule=ApprovalRule(("alice-2", "bob-3"))))
 
     decision = decide(rules, ALICE)
 
     assert isinstance(decision, NeedsApproval)
     assert decision.approvers == "@bob"
-    assert isinstance(decide(policy(replace(PRODUCTION, approval_rule=ApprovalRule(("alice-2", "alice-3"))))), Deny)
+    assert isinstance(
+        decide(make_policy(replace(PRODUCTION, approval_rule=ApprovalRule(("alice-2", "alice-3"))))), Deny
+    )
 
 
 def test_approval_text_names_the_quorum() -> None:
-    decision = decide(policy(replace(PRODUCTION, approval_rule=replace(SRE, quorum=2))))
+    decision = decide(make_policy(replace(PRODUCTION, approval_rule=replace(SRE, quorum=2))))
 
     assert isinstance(decision, NeedsApproval)
     assert decision.approvers == "2 of @bob, @dave or @erin"
 
 
 def test_request_with_too_few_possible_approvers_is_refused_with_the_reason() -> None:
-    three = policy(replace(PRODUCTION, approval_rule=replace(SRE, quorum=3)))
-    self_alone = policy(replace(PRODUCTION, approval_rule=ApprovalRule(("bob",))))
+    three = make_policy(replace(PRODUCTION, approval_rule=replace(SRE, quorum=3)))
+    self_alone = make_policy(replace(PRODUCTION, approval_rule=ApprovalRule(("bob",))))
 
     assert isinstance(decide(three, ALICE), NeedsApproval)
     assert isinstance(denial := decide(three, BOB), Deny)
@@ -135,37 +137,37 @@ def test_request_with_too_few_possible_approvers_is_refused_with_the_reason() ->
     ],
 )
 def test_gate_applies_if_all_its_conditions_match(gate: Gate, stands: bool) -> None:
-    decision = policy(gate).decide(ALICE, DEPLOY, PROD, Risk.CHANGE, names=("cart", "payments-worker"))
+    decision = make_policy(gate).decide(ALICE, DEPLOY, PROD, Risk.CHANGE, names=("cart", "payments-worker"))
 
     assert isinstance(decision, Confirm if stands else Allow)
 
 
 def test_app_gate_also_applies_to_its_workloads_by_name() -> None:
-    rules = policy(Gate(apps=("payments-*",)))
+    rules = make_policy(Gate(apps=("payments-*",)))
 
     assert isinstance(rules.decide(ALICE, DEPLOY, PROD, Risk.LOW, names=("pay", "payments-worker")), Confirm)
     assert isinstance(rules.decide(ALICE, DEPLOY, PROD, Risk.LOW, names=("pay",)), Allow)
 
 
 def test_an_unknown_cluster_counts_as_production() -> None:
-    assert isinstance(decide(policy(PRODUCTION), place=Place("elsewhere", "shop")), NeedsApproval)
+    assert isinstance(decide(make_policy(PRODUCTION), place=Place("elsewhere", "shop")), NeedsApproval)
 
 
 def test_gate_does_not_apply_to_exempt_users() -> None:
-    rules = policy(replace(PRODUCTION, exempt=("ship",)))
+    rules = make_policy(replace(PRODUCTION, exempt=("ship",)))
 
     assert isinstance(decide(rules, SHIP), Allow)
     assert isinstance(decide(rules, ALICE), NeedsApproval)
 
 
 def test_user_exempt_from_one_gate_still_meets_the_next() -> None:
-    rules = policy(replace(PRODUCTION, exempt=("ship",)), Gate(reason="Look twice."))
+    rules = make_policy(replace(PRODUCTION, exempt=("ship",)), Gate(reason="Look twice."))
 
     assert decide(rules, SHIP) == Confirm("Look twice.")
 
 
 def test_on_call_goes_back_to_the_last_good_revision_alone_and_no_further() -> None:
-    rules = policy(replace(PRODUCTION, approval_rule=replace(SRE, undo_alone=("dave",))))
+    rules = make_policy(replace(PRODUCTION, approval_rule=replace(SRE, undo_alone=("dave",))))
 
     assert isinstance(rules.decide(DAVE, UNDO, PROD, Risk.CHANGE, restores=True), Allow)
     assert isinstance(rules.decide(DAVE, UNDO, PROD, Risk.CHANGE, restores=False), NeedsApproval)
@@ -173,30 +175,30 @@ def test_on_call_goes_back_to_the_last_good_revision_alone_and_no_further() -> N
 
 
 def test_undo_without_approval_is_set_per_gate_and_still_needs_confirmation() -> None:
-    alone = replace(PRODUCTION, approval_rule=replace(SRE, undo_alone=("dave",)))
-    other = policy(alone, Gate(approval_rule=ApprovalRule(("erin", "ship"))))
-    confirmed = policy(alone, Gate(reason="Look twice."))
+    undo_alone_gate = replace(PRODUCTION, approval_rule=replace(SRE, undo_alone=("dave",)))
+    other = make_policy(undo_alone_gate, Gate(approval_rule=ApprovalRule(("erin", "ship"))))
+    confirmed = make_policy(undo_alone_gate, Gate(reason="Look twice."))
 
     assert isinstance(other.decide(DAVE, UNDO, PROD, Risk.CHANGE, restores=True), NeedsApproval)
     assert confirmed.decide(DAVE, UNDO, PROD, Risk.CHANGE, restores=True) == Confirm("Look twice.")
 
 
 def test_break_glass_is_limited_to_the_users_and_places_in_the_policy() -> None:
-    rules = policy(glass=(BreakGlassRule(("dave",), ("prod",), ("shop", "web-*")),))
+    rules = make_policy(break_glass_rules=(BreakGlassRule(("dave",), ("prod",), ("shop", "web-*")),))
 
     assert rules.may_break_glass(DAVE, PROD)
     assert rules.may_break_glass(DAVE, Place("prod", "web-1"))
     assert not rules.may_break_glass(DAVE, Place("prod", "data"))
     assert not rules.may_break_glass(DAVE, DEV)
     assert not rules.may_break_glass(BOB, PROD)
-    assert not policy().may_break_glass(DAVE, PROD)
+    assert not make_policy().may_break_glass(DAVE, PROD)
 
 
 def test_all_accounts_of_a_person_are_that_person() -> None:
-    assert policy().is_same_person("alice-2", "alice-3")
-    assert policy().is_same_person("alice", "alice-2")
-    assert not policy().is_same_person("alice-2", "bob-2")
-    assert not policy().is_same_person("nobody", "alice")
+    assert make_policy().is_same_person("alice-2", "alice-3")
+    assert make_policy().is_same_person("alice", "alice-2")
+    assert not make_policy().is_same_person("alice-2", "bob-2")
+    assert not make_policy().is_same_person("nobody", "alice")
 
 
 # -- properties: over any gates
@@ -206,7 +208,7 @@ SOME = st.lists(PERSON, unique=True, max_size=3).map(tuple)
 PLACES = st.builds(
     Place, st.sampled_from(["dev", "stage", "prod", "elsewhere"]), st.sampled_from(["", "shop", "data", "web-1"])
 )
-CONSENTS = st.builds(
+APPROVAL_RULES = st.builds(
     ApprovalRule,
     approvers=st.lists(PERSON, unique=True, min_size=1).map(tuple),
     quorum=st.integers(1, 4),
@@ -216,20 +218,20 @@ CONSENTS = st.builds(
 )
 
 
-def _patterns(*texts: str) -> st.SearchStrategy[tuple[str, ...]]:
+def _generate_patterns(*texts: str) -> st.SearchStrategy[tuple[str, ...]]:
     return st.lists(st.sampled_from(("*", *texts)), unique=True, min_size=1, max_size=2).map(tuple)
 
 
 GATES = st.builds(
     Gate,
-    clusters=_patterns("dev", "prod", "st*"),
-    commands=_patterns("deploy", "un*"),
+    clusters=_generate_patterns("dev", "prod", "st*"),
+    commands=_generate_patterns("deploy", "un*"),
     from_risk=st.sampled_from(Risk),
-    approval_rule=st.none() | CONSENTS,
+    approval_rule=st.none() | APPROVAL_RULES,
     reason=st.sampled_from(["", "Look.", "Wait."]),
     environments=st.lists(st.sampled_from(Environment), unique=True, min_size=1).map(tuple),
-    namespaces=_patterns("shop", "web-*"),
-    apps=_patterns("cart", "pay*"),
+    namespaces=_generate_patterns("shop", "web-*"),
+    apps=_generate_patterns("cart", "pay*"),
     exempt=SOME,
 )
 MANY = st.lists(GATES, max_size=4).map(tuple)
@@ -246,8 +248,8 @@ class Situation:
     names: tuple[str, ...]
     restores: bool
 
-    def under(self, gates: tuple[Gate, ...]) -> PolicyDecision:
-        return policy(*gates).decide(
+    def decide_with_gates(self, gates: tuple[Gate, ...]) -> PolicyDecision:
+        return make_policy(*gates).decide(
             self.actor, self.command, self.place, self.risk, names=self.names, restores=self.restores
         )
 
@@ -263,7 +265,7 @@ SITUATIONS = st.builds(
 )
 
 
-def strictness(decision: PolicyDecision) -> int:
+def rank_strictness(decision: PolicyDecision) -> int:
     return [Allow, Confirm, NeedsApproval, Deny].index(type(decision))
 
 
@@ -271,10 +273,10 @@ def strictness(decision: PolicyDecision) -> int:
 def test_a_further_gate_never_makes_anything_easier(
     situation: Situation, gates: tuple[Gate, ...], further: Gate, at: int
 ) -> None:
-    before = situation.under(gates)
-    after = situation.under((*gates[:at], further, *gates[at:]))
+    before = situation.decide_with_gates(gates)
+    after = situation.decide_with_gates((*gates[:at], further, *gates[at:]))
 
-    assert strictness(after) >= strictness(before)
+    assert rank_strictness(after) >= rank_strictness(before)
     if isinstance(before, NeedsApproval) and isinstance(after, NeedsApproval):
         assert set(before.approval_rules) <= set(after.approval_rules)
         assert after.timeout <= before.timeout
@@ -287,35 +289,35 @@ def test_an_exemption_changes_nothing_for_anybody_else(
 ) -> None:
     freed = replace(gate, exempt=(*gate.exempt, exempt))
 
-    with_it, without = situation.under((*gates, freed)), situation.under((*gates, gate))
+    with_it, without = situation.decide_with_gates((*gates, freed)), situation.decide_with_gates((*gates, gate))
 
     if situation.actor.id == exempt:
-        assert with_it == situation.under(gates)
+        assert with_it == situation.decide_with_gates(gates)
     else:
         assert with_it == without
 
 
-@given(SITUATIONS, MANY, CONSENTS, PERSON)
+@given(SITUATIONS, MANY, APPROVAL_RULES, PERSON)
 def test_undo_without_approval_affects_no_other_user_or_action(
     situation: Situation, gates: tuple[Gate, ...], consent: ApprovalRule, alone: str
 ) -> None:
     given_to = replace(consent, undo_alone=(*consent.undo_alone, alone))
 
-    with_it = situation.under((*gates, Gate(approval_rule=given_to)))
-    without = situation.under((*gates, Gate(approval_rule=consent)))
+    with_it = situation.decide_with_gates((*gates, Gate(approval_rule=given_to)))
+    without = situation.decide_with_gates((*gates, Gate(approval_rule=consent)))
 
     if situation.restores and situation.actor.id == alone:
-        assert with_it == situation.under(gates)
+        assert with_it == situation.decide_with_gates(gates)
     else:
-        assert strictness(with_it) == strictness(without)
+        assert rank_strictness(with_it) == rank_strictness(without)
 
 
 @given(SITUATIONS, MANY)
 def test_requester_is_never_asked_to_approve_their_own_request(situation: Situation, gates: tuple[Gate, ...]) -> None:
-    decision = situation.under(gates)
+    decision = situation.decide_with_gates(gates)
 
     if isinstance(decision, NeedsApproval):
-        rules = policy(*gates)
+        rules = make_policy(*gates)
         assert f"@{situation.actor.name}" not in decision.approvers
         for approval_rule in decision.approval_rules:
             others = {
@@ -330,7 +332,7 @@ def test_requester_is_never_asked_to_approve_their_own_request(situation: Situat
 def test_two_ids_are_one_human_being_exactly_where_they_are_accounts_of_one(
     one: str, other: str, first: str, second: str
 ) -> None:
-    assert policy().is_same_person(one + first, other + second) == (one == other)
+    assert make_policy().is_same_person(one + first, other + second) == (one == other)
 
 
 @given(SITUATIONS, MANY)
@@ -340,13 +342,13 @@ def test_an_unknown_cluster_is_judged_as_production(situation: Situation, gates:
         replace(situation, place=replace(situation.place, cluster=cluster)) for cluster in ("elsewhere", "prod")
     )
 
-    assert unknown.under(everywhere) == known.under(everywhere)
+    assert unknown.decide_with_gates(everywhere) == known.decide_with_gates(everywhere)
 
 
 def test_only_the_first_of_many_approvers_are_named() -> None:
     crowd = tuple(Person(f"p{number}", f"p{number}", f"p{number}") for number in range(40))
     gate = Gate(approval_rule=ApprovalRule(tuple(person.id for person in crowd)))
-    rules = replace(policy(gate), people=(*PEOPLE, *crowd))
+    rules = replace(make_policy(gate), people=(*PEOPLE, *crowd))
 
     decision = rules.decide(ALICE, DEPLOY, PROD, Risk.CHANGE)
 
@@ -355,6 +357,6 @@ def test_only_the_first_of_many_approvers_are_named() -> None:
 
 
 def test_cluster_wide_action_meets_the_gates_of_each_namespace() -> None:
-    rules = policy(Gate(namespaces=("payments",)))
+    rules = make_policy(Gate(namespaces=("payments",)))
 
     assert isinstance(rules.decide(ALICE, DEPLOY, Place("prod", ""), Risk.LOW), Confirm)

@@ -7,10 +7,10 @@ from typing import cast
 
 import pytest
 from rigs.bots.chat import Bot, Recorder
+from rigs.bots.pipelines import build_pipeline, build_services
 from rigs.fakes.clock import SimulatedClock
 from rigs.fakes.planning import PlanningReader, make_workload
 from rigs.fakes.process_ledger import ProcessLedger
-from rigs.pipelines import build_pipeline, build_services
 
 from bot.core.args import AppArgs, Args
 from bot.core.cluster import Clusters, NamespaceScope, Reader
@@ -37,11 +37,11 @@ POLICY = Policy(
 )
 
 
-class Nothing(Args):
+class NoArgs(Args):
     """Say something."""
 
 
-class OnApp(AppArgs):
+class ChangeAppArgs(AppArgs):
     """Change an app."""
 
 
@@ -50,11 +50,11 @@ class OneCluster:
 
     names = ("dev",)
 
-    def get_reader(self, cluster: str, identity: Identity, reach: NamespaceScope) -> Reader:
+    def get_reader(self, cluster: str, identity: Identity, scope: NamespaceScope) -> Reader:
         return cast(Reader, PlanningReader(all_workloads=(make_workload(),)))
 
 
-def talking(
+def make_bot(
     run: Callable[[Context, Args], Awaitable[Reply]] | None = None,
     plan: Callable[[Context, Args], Awaitable[Plan | Reply]] | None = None,
     *,
@@ -63,9 +63,9 @@ def talking(
     """A bot with the commands `tell` and `change`, its ledger, and the bugs that it reports."""
     commands: list[Query | Action] = []
     if run:
-        commands.append(Query("tell", Nothing, (), ("tell",), (), run))
+        commands.append(Query("tell", NoArgs, (), ("tell",), (), run))
     if plan:
-        commands.append(Action("change", OnApp, (), ("change myapp",), (), Risk.LOW, plan))
+        commands.append(Action("change", ChangeAppArgs, (), ("change myapp",), (), Risk.LOW, plan))
     ledger = ProcessLedger()
     bugs: list[tuple[str, Exception]] = []
     pipeline = build_pipeline(
@@ -80,14 +80,14 @@ def talking(
     return Bot(pipeline), ledger, bugs
 
 
-def raising(error: BaseException) -> Callable[[Context, Args], Awaitable[Reply]]:
+def make_failing_query(error: BaseException) -> Callable[[Context, Args], Awaitable[Reply]]:
     async def run(ctx: Context, args: Args) -> Reply:
         raise error
 
     return run
 
 
-def planning(answer: Plan | Reply) -> Callable[[Context, Args], Awaitable[Plan | Reply]]:
+def make_planner(answer: Plan | Reply) -> Callable[[Context, Args], Awaitable[Plan | Reply]]:
     async def plan(ctx: Context, args: Args) -> Plan | Reply:
         return answer
 
@@ -98,13 +98,13 @@ async def test_reply_begins_with_its_place() -> None:
     async def run(ctx: Context, args: Args) -> Reply:
         return Reply("All is well.", Tone.GOOD)
 
-    bot, _, _ = talking(run)
+    bot, _, _ = make_bot(run)
 
     assert (await bot.says("tell")).reply.place == "dev/shop"
 
 
 async def test_an_error_is_answered_with_its_sentence_and_its_hint() -> None:
-    bot, _, bugs = talking(raising(Unavailable("dev is away.", hint="Try again.")))
+    bot, _, bugs = make_bot(make_failing_query(Unavailable("dev is away.", hint="Try again.")))
 
     answer = await bot.says("tell")
 
@@ -121,7 +121,7 @@ async def test_slow_command_times_out_with_a_message() -> None:
     async def plan(ctx: Context, args: Args) -> Plan | Reply:
         return await run(ctx, args)
 
-    bot, ledger, bugs = talking(run, plan, answer=timedelta(milliseconds=50))
+    bot, ledger, bugs = make_bot(run, plan, answer=timedelta(milliseconds=50))
 
     for line in ("tell", "change myapp"):
         answer = await bot.says(line)
@@ -134,7 +134,7 @@ async def test_slow_command_times_out_with_a_message() -> None:
 
 async def test_a_bug_is_reported_whole_and_shown_as_a_reference() -> None:
     bug = ZeroDivisionError("secret words")
-    bot, _, bugs = talking(raising(bug))
+    bot, _, bugs = make_bot(make_failing_query(bug))
 
     answer = await bot.says("tell")
 
@@ -144,14 +144,14 @@ async def test_a_bug_is_reported_whole_and_shown_as_a_reference() -> None:
 
 
 async def test_a_bot_that_is_stopped_in_the_middle_does_not_swallow_it() -> None:
-    bot, _, _ = talking(raising(asyncio.CancelledError()))
+    bot, _, _ = make_bot(make_failing_query(asyncio.CancelledError()))
 
     with pytest.raises(asyncio.CancelledError):
         await bot.says("tell")
 
 
 async def test_a_plan_that_changes_nothing_is_no_action() -> None:
-    bot, ledger, _ = talking(plan=planning(Plan("myapp is as it should be", (), Risk.LOW)))
+    bot, ledger, _ = make_bot(plan=make_planner(Plan("myapp is as it should be", (), Risk.LOW)))
 
     answer = await bot.says("change myapp")
 
@@ -161,7 +161,7 @@ async def test_a_plan_that_changes_nothing_is_no_action() -> None:
 
 async def test_a_command_that_asks_back_is_shown_with_buttons_that_are_stored() -> None:
     asks = Reply("Which one?", Tone.WAIT, (Buttons((Button("This", "change myapp"),)),))
-    bot, ledger, _ = talking(plan=planning(asks))
+    bot, ledger, _ = make_bot(plan=make_planner(asks))
 
     await bot.says("change myapp")
     stored = await ledger.get_button(bot.button("This").id)
@@ -178,14 +178,14 @@ async def test_a_command_that_asks_back_is_shown_with_buttons_that_are_stored() 
     ],
 )
 async def test_denied_user_gets_a_refusal_and_the_command_is_not_called(line: str, by: str, says: str) -> None:
-    bot, _, bugs = talking(raising(AssertionError("it ran")), planning(Plan("", (), Risk.LOW)))
+    bot, _, bugs = make_bot(make_failing_query(AssertionError("it ran")), make_planner(Plan("", (), Risk.LOW)))
 
     assert (await bot.says(line, by=by)).reply.headline == says
     assert bugs == []
 
 
 async def test_denial_is_recorded_once_with_the_typed_line() -> None:
-    bot, ledger, _ = talking(plan=planning(Plan("", (), Risk.LOW)))
+    bot, ledger, _ = make_bot(plan=make_planner(Plan("", (), Risk.LOW)))
 
     await bot.says("change  myapp", by="bob")
 
@@ -196,7 +196,7 @@ async def test_denial_is_recorded_once_with_the_typed_line() -> None:
 
 
 async def test_unknown_users_attempt_is_recorded_too() -> None:
-    bot, ledger, _ = talking()
+    bot, ledger, _ = make_bot()
 
     await bot.says("tell", by="mallory")
 
@@ -206,8 +206,8 @@ async def test_unknown_users_attempt_is_recorded_too() -> None:
 
 
 async def test_cluster_refusal_is_attributed_to_the_cluster() -> None:
-    bot, ledger, _ = talking(
-        raising(Forbidden("alice may not list pods.", refused_by=RefusedBy.CLUSTER, hint="Missing: list."))
+    bot, ledger, _ = make_bot(
+        make_failing_query(Forbidden("alice may not list pods.", refused_by=RefusedBy.CLUSTER, hint="Missing: list."))
     )
 
     answer = await bot.says("tell")
@@ -222,7 +222,7 @@ async def test_a_request_that_another_process_has_taken_over_is_left_to_it() -> 
     async def run(context: Context, args: Args) -> Reply:
         raise Superseded("Another process has taken this request over.")
 
-    bot, _, bugs = talking(run)
+    bot, _, bugs = make_bot(run)
 
     assert not await bot.pipeline.handle(Request("r1", "alice", "shop", "tell"), bot.recorder)
     assert (bot.recorder.replies, bugs) == ([], [])
@@ -232,7 +232,7 @@ async def test_request_that_could_not_be_stored_gets_a_notice_and_stays_open() -
     async def run(context: Context, args: Args) -> Reply:
         raise StoreUnavailable("The database is away.")
 
-    bot, _, _ = talking(run)
+    bot, _, _ = make_bot(run)
 
     assert not await bot.pipeline.handle(Request("r1", "alice", "shop", "tell"), bot.recorder)
     assert [reply.headline for reply in bot.recorder.replies] == ["The database is away."]
@@ -245,20 +245,20 @@ async def test_private_answer_can_be_shared_and_is_then_run_again() -> None:
         asked.append(ctx.actor.id)
         return Reply(f"All is well, for the {len(asked)}. time.")
 
-    bot, _, _ = talking(run)
-    told: list[Message] = []
+    bot, _, _ = make_bot(run)
+    messages: list[Message] = []
 
     class Among(Recorder):
         async def post(self, message: Message) -> None:
-            told.append(message)
+            messages.append(message)
 
     await bot.pipeline.handle(Request("q1", "alice", "shop", "tell", is_shared=True), Among())
-    [share] = told[0].reply.buttons()
+    [share] = messages[0].reply.buttons()
     await bot.pipeline.handle(Request("q2", "bob", "shop", button=share.id), Among())
 
-    assert [(message.private, message.reply.headline) for message in told] == [
+    assert [(message.private, message.reply.headline) for message in messages] == [
         (True, "All is well, for the 1. time."),
         (False, "All is well, for the 2. time."),
     ]
     assert (share.label, asked) == ("Share", ["alice", "bob"])
-    assert told[1].reply.buttons() == ()
+    assert messages[1].reply.buttons() == ()

@@ -18,15 +18,15 @@ NOW = datetime(2026, 11, 24, 9, 0, tzinfo=UTC)
 
 
 @dataclass
-class SlowAnswers:
-    """Answers to nobody before `open` is set, and notes who is being answered."""
+class SlowPipeline:
+    """Answers to nobody before `released` is set, and notes who is being answered."""
 
     begun: list[str] = field(default_factory=list)
-    open: asyncio.Event = field(default_factory=asyncio.Event)
+    released: asyncio.Event = field(default_factory=asyncio.Event)
 
     async def handle(self, request: Request, conversation: Conversation) -> bool:
         self.begun.append(request.actor_id)
-        await self.open.wait()
+        await self.released.wait()
         return True
 
     async def run_maintenance(self, conversation: Conversation) -> None: ...
@@ -34,7 +34,7 @@ class SlowAnswers:
 
 @pytest.mark.parametrize(("flood", "places"), [("person", 4), ("channel", 8)])
 async def test_the_others_are_answered_while_one_floods(flood: str, places: int) -> None:
-    view, answers = MemoryStores().of("me"), SlowAnswers()
+    view, answers = MemoryStores().of("me"), SlowPipeline()
     worker = InboxWorker(
         view.inbox,
         view.outbox,
@@ -54,7 +54,7 @@ async def test_the_others_are_answered_while_one_floods(flood: str, places: int)
     await eventually(lambda: "alice" in answers.begun)
 
     assert len(answers.begun) == places + 1
-    answers.open.set()
+    answers.released.set()
     await eventually(lambda: len(answers.begun) == 101)
     running.cancel()
     await asyncio.gather(running, return_exceptions=True)

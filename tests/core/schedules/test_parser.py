@@ -79,8 +79,8 @@ def test_an_error_says_why_and_every_schedule_that_it_suggests_works(text: str, 
         parse_schedule(text, "Europe/Paris")
 
     assert why in f"{refused.value.message} {refused.value.hint}"
-    suggested = [one for one in re.findall("`([^`]+)`", refused.value.hint) if " " in one]
-    assert all(parse_schedule(one) for one in suggested)
+    suggested = [suggestion for suggestion in re.findall("`([^`]+)`", refused.value.hint) if " " in suggestion]
+    assert all(parse_schedule(suggestion) for suggestion in suggested)
     assert suggested or "`09:00`" in refused.value.hint
 
 

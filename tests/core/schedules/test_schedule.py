@@ -21,7 +21,7 @@ ZONES = (
 )
 
 
-def days_of(schedule: Schedule, first: datetime, days: int) -> list[str]:
+def format_slots(schedule: Schedule, first: datetime, days: int) -> list[str]:
     slots = schedule.list_slots_between(first, first + timedelta(days=days))
     return [f"{slot.astimezone(ZoneInfo(schedule.zone)):%m-%d %H:%M %z}" for slot in slots]
 
@@ -29,13 +29,19 @@ def days_of(schedule: Schedule, first: datetime, days: int) -> list[str]:
 def test_a_time_that_the_clocks_skip_is_due_when_they_have_skipped_it() -> None:
     saturday = datetime(2027, 3, 27, 12, tzinfo=BERLIN)
 
-    assert days_of(Schedule("30 2 * * *", "Europe/Berlin"), saturday, 2) == ["03-28 03:00 +0200", "03-29 02:30 +0200"]
+    assert format_slots(Schedule("30 2 * * *", "Europe/Berlin"), saturday, 2) == [
+        "03-28 03:00 +0200",
+        "03-29 02:30 +0200",
+    ]
 
 
 def test_a_time_that_the_clocks_show_twice_is_due_the_first_time() -> None:
     saturday = datetime(2026, 10, 24, 12, tzinfo=BERLIN)
 
-    assert days_of(Schedule("30 2 * * *", "Europe/Berlin"), saturday, 2) == ["10-25 02:30 +0200", "10-26 02:30 +0100"]
+    assert format_slots(Schedule("30 2 * * *", "Europe/Berlin"), saturday, 2) == [
+        "10-25 02:30 +0200",
+        "10-26 02:30 +0100",
+    ]
 
 
 def test_nine_stays_nine_in_summer_and_winter() -> None:

@@ -33,7 +33,7 @@ class Replica:
     name: str = "me"
     clock: FakeClock = field(default_factory=lambda: FakeClock(START_TIME + timedelta(hours=9)))
     rendered: list[Slot] = field(default_factory=list)
-    broken: list[str] = field(default_factory=list)
+    reported_errors: list[str] = field(default_factory=list)
     outcomes: list[SlotOutcome] = field(default_factory=list)
     renders: Callable[[Slot], RenderedSlot] = lambda slot: RenderedSlot(
         [Message(slot.key, "C1", "alice", Reply("All is well."))]
@@ -51,12 +51,12 @@ class Replica:
             render,
             self.clock,
             wake_outbox=lambda: None,
-            report=lambda what, _: self.broken.append(what),
+            report=lambda what, _: self.reported_errors.append(what),
             on_outcome=lambda _, outcome: self.outcomes.append(outcome),
         )
         await poster.post_due()
 
-    async def said(self) -> list[str]:
+    async def list_posted(self) -> list[str]:
         return [
             outgoing_message.message.reply.headline
             for outgoing_message in await self.stores.of("door").outbox.claim_due(9)
@@ -79,7 +79,7 @@ async def test_several_replicas_that_wake_at_once_post_one_message(stores: Memor
     await asyncio.gather(*(replica.wake() for replica in replicas))
 
     assert sum(len(replica.rendered) for replica in replicas) == 1
-    assert await replicas[0].said() == ["All is well."]
+    assert await replicas[0].list_posted() == ["All is well."]
 
 
 async def test_failed_rendering_is_retried(stores: MemoryStores) -> None:
@@ -88,12 +88,12 @@ async def test_failed_rendering_is_retried(stores: MemoryStores) -> None:
 
     replica = Replica(stores, renders=away)
     await replica.wake()
-    assert await replica.said() == []
+    assert await replica.list_posted() == []
 
     other = Replica(stores, "other")
     await other.wake()
 
-    assert await other.said() == ["All is well."]
+    assert await other.list_posted() == ["All is well."]
     assert (replica.outcomes, other.outcomes) == ([SlotOutcome.FAILED], [SlotOutcome.POSTED])
 
 
@@ -107,11 +107,11 @@ async def test_slot_due_during_a_store_outage_is_posted_afterwards(
     with monkeypatch.context() as patch:
         patch.setattr(MemorySubscriptions, "list_active", away)
         await replica.wake()
-    assert replica.broken == []
+    assert replica.reported_errors == []
 
     await replica.wake()
 
-    assert await replica.said() == ["All is well."]
+    assert await replica.list_posted() == ["All is well."]
 
 
 async def test_channel_sees_only_the_reference_of_a_bug(stores: MemoryStores) -> None:
@@ -125,7 +125,7 @@ async def test_channel_sees_only_the_reference_of_a_bug(stores: MemoryStores) ->
     [outgoing] = await stores.of("door").outbox.claim_due(9)
     assert "s1@2026-01-01T09:00Z" in str(outgoing.message.reply)
     assert "secret" not in str(outgoing.message.reply)
-    assert replica.broken == ["s1@2026-01-01T09:00Z"]
+    assert replica.reported_errors == ["s1@2026-01-01T09:00Z"]
     assert replica.outcomes == [SlotOutcome.FAILED]
 
 
@@ -151,7 +151,7 @@ async def test_a_process_that_is_stopped_while_it_renders_gives_the_slot_back(st
     await asyncio.gather(waking, return_exceptions=True)
     await heir.wake()
 
-    assert await heir.said() == ["All is well."]
+    assert await heir.list_posted() == ["All is well."]
 
 
 async def test_one_replica_runs_a_job_and_another_takes_it_over(stores: MemoryStores) -> None:

@@ -54,27 +54,27 @@ WANTED = [
 ]
 
 
-def calendar(zone: str, days: Sequence[int], at: time, begin: datetime, end: datetime) -> Iterator[datetime]:
+def list_expected_slots(zone: str, days: Sequence[int], at: time, begin: datetime, end: datetime) -> Iterator[datetime]:
     """Yield when the clocks of a zone first reach or pass a time, by looking at them every quarter of an hour."""
     furthest = (begin - DAY).astimezone(ZoneInfo(zone)).replace(tzinfo=None)
     moment = begin - DAY
     while moment < end:
         moment += STEP
-        shown = moment.astimezone(ZoneInfo(zone)).replace(tzinfo=None)
-        wanted = datetime.combine(shown.date(), at)
-        if furthest < wanted <= shown and shown.weekday() in days and begin < moment <= end:
+        local_time = moment.astimezone(ZoneInfo(zone)).replace(tzinfo=None)
+        wanted = datetime.combine(local_time.date(), at)
+        if furthest < wanted <= local_time and local_time.weekday() in days and begin < moment <= end:
             yield moment
-        furthest = max(furthest, shown)
+        furthest = max(furthest, local_time)
 
 
-def weeks() -> Iterator[tuple[datetime, datetime]]:
+def list_test_periods() -> Iterator[tuple[datetime, datetime]]:
     """Yield the year, or only the days around the changes of clocks."""
     if SOAK:
         yield YEAR, YEAR + 365 * DAY
         return
     begin = None
     for day in (YEAR + number * DAY for number in range(367)):
-        near = any(offset(zone, day - DAY) != offset(zone, day + DAY) for _, zone, _, _ in WANTED)
+        near = any(get_utc_offset(zone, day - DAY) != get_utc_offset(zone, day + DAY) for _, zone, _, _ in WANTED)
         if near and begin is None:
             begin = day
         elif not near and begin is not None:
@@ -82,7 +82,7 @@ def weeks() -> Iterator[tuple[datetime, datetime]]:
             begin = None
 
 
-def offset(zone: str, moment: datetime) -> timedelta | None:
+def get_utc_offset(zone: str, moment: datetime) -> timedelta | None:
     return moment.astimezone(ZoneInfo(zone)).utcoffset()
 
 
@@ -90,7 +90,7 @@ class Killed(BaseException):
     """The process is gone: nothing that it would still do happens."""
 
 
-class Mortal(SqlSubscriptions):
+class KillableSubscriptions(SqlSubscriptions):
     """The subscriptions as one process sees them, which is killed when it has `claimed`, `rendered` or `posted`."""
 
     def __init__(self, database: Database, killed_when: str = "") -> None:
@@ -119,18 +119,18 @@ class Mortal(SqlSubscriptions):
             await super().release(slot)
 
     async def wake(self, clock: Clock) -> None:
-        poster = SlotPoster(self, self.render, clock, wake_outbox=lambda: None, report=broken)
+        poster = SlotPoster(self, self.render, clock, wake_outbox=lambda: None, report=fail_on_report)
         try:
             await poster.post_due()
         except* Killed:
             pass
 
 
-def broken(what: str, error: Exception) -> None:
+def fail_on_report(what: str, error: Exception) -> None:
     raise AssertionError(what) from error
 
 
-async def subscribe(store: Subscriptions, since: datetime) -> None:
+async def create_subscriptions(store: Subscriptions, since: datetime) -> None:
     """Set all subscriptions up, or let them begin again at a later time."""
     for number, (typed, _, _, _) in enumerate(WANTED):
         known = (await store.get(f"s{number}")).subscription
@@ -140,9 +140,9 @@ async def subscribe(store: Subscriptions, since: datetime) -> None:
         )
 
 
-async def wake(stores: SqlStores, moment: datetime, deaths: Sequence[str]) -> None:
+async def wake_processes(stores: SqlStores, moment: datetime, deaths: Sequence[str]) -> None:
     """Wake a process for each death ("" for none), all at once."""
-    processes = [Mortal(replace(stores.database, owner=str(uuid4())), death) for death in deaths]
+    processes = [KillableSubscriptions(replace(stores.database, owner=str(uuid4())), death) for death in deaths]
     await asyncio.gather(*(process.wake(FakeClock(moment)) for process in processes))
 
 
@@ -154,18 +154,18 @@ async def test_every_slot_is_posted_once_whatever_dies(kind: str, replicas: int,
     expected: list[str] = []
     async with create_database(kind, tmp_path) as url, AsyncExitStack() as stack:
         stores = await stack.enter_async_context(open_sql_stores(url))
-        for begin, end in weeks():
+        for begin, end in list_test_periods():
             slots = [
                 (f"s{number}", at)
                 for number, (_, zone, days, wanted) in enumerate(WANTED)
-                for at in calendar(zone, days, wanted, begin, end)
+                for at in list_expected_slots(zone, days, wanted, begin, end)
             ]
             expected += [f"{name}@{at:%Y-%m-%dT%H:%MZ}" for name, at in slots]
-            await subscribe(stores.of("me").subscriptions, begin)
+            await create_subscriptions(stores.of("me").subscriptions, begin)
             idle = {begin + chance.random() * (end - begin) for _ in range(len(slots) // 10)}
             for moment in sorted({at for _, at in slots} | idle):
                 deaths = [chance.choice(DEATHS) for _ in range(replicas)]
-                await wake(stores, moment + chance.random() * MINUTE, deaths)
+                await wake_processes(stores, moment + chance.random() * MINUTE, deaths)
                 if not any(deaths):
                     continue
                 if kind == "sqlite":  # its one process is started again
@@ -173,7 +173,7 @@ async def test_every_slot_is_posted_once_whatever_dies(kind: str, replicas: int,
                     stores = await stack.enter_async_context(open_sql_stores(url))
                 else:
                     await stores.pass_time(4 * MORE_THAN_A_LEASE)
-                await wake(stores, moment + 2 * MINUTE, [""] * replicas)
+                await wake_processes(stores, moment + 2 * MINUTE, [""] * replicas)
         async with stores.database.read() as connection:
             messages = (await connection.execute(select(outbox.c.key, outbox.c.version))).all()
 

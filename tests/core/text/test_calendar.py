@@ -22,11 +22,11 @@ BERLIN = ZoneInfo("Europe/Berlin")
 TUESDAY = datetime(2026, 11, 24, 9, 30)  # noqa: DTZ001 - a time on a clock, without its zone
 
 
-def clock(text: str) -> datetime:
+def parse_local_time(text: str) -> datetime:
     return datetime.fromisoformat(text)
 
 
-def utc(text: str) -> datetime:
+def parse_utc_time(text: str) -> datetime:
     return datetime.fromisoformat(text).replace(tzinfo=UTC)
 
 
@@ -47,7 +47,7 @@ def utc(text: str) -> datetime:
     ],
 )
 def test_a_time_is_the_next_one_that_it_can_mean(said: str, meant: str) -> None:
-    assert parse_future_time(said, TUESDAY) == clock(meant)
+    assert parse_future_time(said, TUESDAY) == parse_local_time(meant)
 
 
 @pytest.mark.parametrize(
@@ -75,11 +75,11 @@ def test_invalid_future_time_is_refused_with_an_example(said: str, why: str) -> 
 @given(st.text())
 def test_any_input_gives_a_time_or_an_error_message(said: str) -> None:
     try:
-        found, why = parse_future_time(said, TUESDAY), ""
+        parsed_time, why = parse_future_time(said, TUESDAY), ""
     except ValueError as error:
-        found, why = None, str(error)
+        parsed_time, why = None, str(error)
 
-    assert found > TUESDAY if found else why.startswith(("must be", "is no"))
+    assert parsed_time > TUESDAY if parsed_time else why.startswith(("must be", "is no"))
 
 
 @pytest.mark.parametrize("name", ["", "Europe", "Europe/Nowhere", "../../etc/passwd", "/etc/passwd", "\0", "CET\n"])
@@ -94,44 +94,53 @@ def test_a_zone_is_known_by_its_name_and_utc_in_any_case() -> None:
 
 
 def test_repeated_clock_time_gives_the_longer_window() -> None:
-    twice = clock("2026-10-25 02:30")
+    twice = parse_local_time("2026-10-25 02:30")
 
-    assert localize_to_utc(twice, BERLIN) == utc("2026-10-25 00:30")
-    assert localize_to_utc(twice, BERLIN, late=True) == utc("2026-10-25 01:30")
+    assert localize_to_utc(twice, BERLIN) == parse_utc_time("2026-10-25 00:30")
+    assert localize_to_utc(twice, BERLIN, late=True) == parse_utc_time("2026-10-25 01:30")
 
 
 def test_skipped_clock_time_gives_the_longer_window() -> None:
-    never = clock("2026-03-29 02:30")
+    never = parse_local_time("2026-03-29 02:30")
 
-    assert localize_to_utc(never, BERLIN) == utc("2026-03-29 00:30")
-    assert localize_to_utc(never, BERLIN, late=True) == utc("2026-03-29 01:30")
+    assert localize_to_utc(never, BERLIN) == parse_utc_time("2026-03-29 00:30")
+    assert localize_to_utc(never, BERLIN, late=True) == parse_utc_time("2026-03-29 01:30")
 
 
 def test_a_weekly_window_keeps_the_hours_of_its_zone_through_summer_time() -> None:
-    weekend = build_weekly_window(clock("2026-03-20 16:00"), clock("2026-03-23 08:00"))
+    weekend = build_weekly_window(parse_local_time("2026-03-20 16:00"), parse_local_time("2026-03-23 08:00"))
 
-    assert weekend.find_window(BERLIN, utc("2026-03-21 12:00")) == (utc("2026-03-20 15:00"), utc("2026-03-23 07:00"))
+    assert weekend.find_window(BERLIN, parse_utc_time("2026-03-21 12:00")) == (
+        parse_utc_time("2026-03-20 15:00"),
+        parse_utc_time("2026-03-23 07:00"),
+    )
     # Summer time begins in the middle of this one, which is an hour shorter.
-    assert weekend.find_window(BERLIN, utc("2026-03-28 12:00")) == (utc("2026-03-27 15:00"), utc("2026-03-30 06:00"))
-    assert weekend.find_window(BERLIN, utc("2026-03-30 06:00")) == (utc("2026-04-03 14:00"), utc("2026-04-06 06:00"))
+    assert weekend.find_window(BERLIN, parse_utc_time("2026-03-28 12:00")) == (
+        parse_utc_time("2026-03-27 15:00"),
+        parse_utc_time("2026-03-30 06:00"),
+    )
+    assert weekend.find_window(BERLIN, parse_utc_time("2026-03-30 06:00")) == (
+        parse_utc_time("2026-04-03 14:00"),
+        parse_utc_time("2026-04-06 06:00"),
+    )
 
 
 def test_a_weekly_window_may_reach_over_sunday_night_or_last_the_whole_week() -> None:
-    assert WeeklyWindow(6 * 1440, 60).find_window(ZoneInfo("UTC"), utc("2026-11-23 00:30")) == (
-        utc("2026-11-22 00:00"),
-        utc("2026-11-23 01:00"),
+    assert WeeklyWindow(6 * 1440, 60).find_window(ZoneInfo("UTC"), parse_utc_time("2026-11-23 00:30")) == (
+        parse_utc_time("2026-11-22 00:00"),
+        parse_utc_time("2026-11-23 01:00"),
     )
-    since, until = WeeklyWindow(0, 0).find_window(ZoneInfo("UTC"), utc("2026-11-24 09:00"))
+    since, until = WeeklyWindow(0, 0).find_window(ZoneInfo("UTC"), parse_utc_time("2026-11-24 09:00"))
     assert until - since == timedelta(weeks=1)
 
 
 def test_a_weekly_window_is_no_longer_than_a_week() -> None:
     with pytest.raises(ValueError, match="within a week"):
-        build_weekly_window(clock("2026-11-24 10:00"), clock("2026-12-01 10:01"))
+        build_weekly_window(parse_local_time("2026-11-24 10:00"), parse_local_time("2026-12-01 10:01"))
 
 
 minutes = st.integers(0, 7 * 1440 - 1)
-moments = st.datetimes(clock("2020-01-01"), clock("2040-01-01"), timezones=st.just(UTC))
+moments = st.datetimes(parse_local_time("2020-01-01"), parse_local_time("2040-01-01"), timezones=st.just(UTC))
 zones = st.sampled_from(["UTC", "Europe/Berlin", "America/New_York", "Australia/Lord_Howe", "Asia/Kathmandu"])
 
 
@@ -143,21 +152,23 @@ def test_weekly_schedule_finds_the_first_window_that_is_not_over(
 
     since, until = week.find_window(zone, now)
 
-    one = week.find_window(zone, now - timedelta(days=30))
-    while one[1] <= now:
-        one = week.find_window(zone, one[1])
-    assert (since, until) == one
+    window = week.find_window(zone, now - timedelta(days=30))
+    while window[1] <= now:
+        window = week.find_window(zone, window[1])
+    assert (since, until) == window
     assert since < until
 
 
 def test_moment_is_shown_with_zone_and_utc_and_the_day_unless_today() -> None:
-    at = utc("2026-12-24 17:00")
+    at = parse_utc_time("2026-12-24 17:00")
 
     assert format_time(at, ZoneInfo("UTC")) == "Thu 2026-12-24 17:00 UTC"
     assert format_time(at, BERLIN) == "Thu 2026-12-24 18:00 Europe/Berlin (17:00 UTC)"
-    assert format_time(at, BERLIN, utc("2026-12-24 08:00")) == "18:00 Europe/Berlin (17:00 UTC)"
-    assert format_time(at, BERLIN, utc("2026-12-23 08:00")) == "Thu 2026-12-24 18:00 Europe/Berlin (17:00 UTC)"
-    week = build_weekly_window(clock("2026-11-27 16:00"), clock("2026-11-30 08:05"))
+    assert format_time(at, BERLIN, parse_utc_time("2026-12-24 08:00")) == "18:00 Europe/Berlin (17:00 UTC)"
+    assert (
+        format_time(at, BERLIN, parse_utc_time("2026-12-23 08:00")) == "Thu 2026-12-24 18:00 Europe/Berlin (17:00 UTC)"
+    )
+    week = build_weekly_window(parse_local_time("2026-11-27 16:00"), parse_local_time("2026-11-30 08:05"))
     assert describe_weekly_window(week, BERLIN) == "every week from Fri 16:00 to Mon 08:05 Europe/Berlin"
 
 

@@ -11,7 +11,7 @@ from bot.core.text.time_range import TimeRange, parse_moment, parse_time_range
 NOW = datetime(2026, 11, 24, 10, 2, tzinfo=UTC)
 
 
-def day(number: int, month: int = 11) -> datetime:
+def make_day(number: int, month: int = 11) -> datetime:
     return datetime(2026, month, number, tzinfo=UTC)
 
 
@@ -21,18 +21,18 @@ def day(number: int, month: int = 11) -> datetime:
         ("24h", NOW - timedelta(days=1), None),
         ("7d", NOW - timedelta(days=7), None),
         ("1h30m", NOW - timedelta(minutes=90), None),
-        ("today", day(24), None),
-        ("Yesterday", day(23), day(24)),
-        ("2026-11-01", day(1), day(2)),
-        ("2026-11-01..2026-11-08", day(1), day(9)),
-        ("2026-11-01..", day(1), None),
-        ("..2026-11-01", None, day(2)),
+        ("today", make_day(24), None),
+        ("Yesterday", make_day(23), make_day(24)),
+        ("2026-11-01", make_day(1), make_day(2)),
+        ("2026-11-01..2026-11-08", make_day(1), make_day(9)),
+        ("2026-11-01..", make_day(1), None),
+        ("..2026-11-01", None, make_day(2)),
         ("7d..2d", NOW - timedelta(days=7), NOW - timedelta(days=2)),
-        ("yesterday..today", day(23), None),
-        ("2026-11-01T10:00..2026-11-01T12:30Z", day(1) + timedelta(hours=10), day(1) + timedelta(hours=12.5)),
-        ("2026-11-01T10:00+02:00", day(1) + timedelta(hours=8), None),
+        ("yesterday..today", make_day(23), None),
+        ("2026-11-01T10:00..2026-11-01T12:30Z", make_day(1) + timedelta(hours=10), make_day(1) + timedelta(hours=12.5)),
+        ("2026-11-01T10:00+02:00", make_day(1) + timedelta(hours=8), None),
         ("..", None, None),
-        ("2026-11-01..9999-12-31", day(1), None),
+        ("2026-11-01..9999-12-31", make_day(1), None),
     ],
 )
 def test_past_time_is_parsed(said: str, since: datetime | None, until: datetime | None) -> None:
@@ -83,7 +83,7 @@ def test_days_are_utc_wherever_the_clock_is() -> None:
 @given(st.text("0123456789.-:TZhdwm+y ", max_size=30))
 def test_any_text_is_parsed_or_refused_without_a_crash(said: str) -> None:
     try:
-        span = parse_time_range(said, NOW)
+        time_range = parse_time_range(said, NOW)
     except ValueError:
         return
-    assert span.since is None or span.since < NOW
+    assert time_range.since is None or time_range.since < NOW

@@ -18,7 +18,7 @@ from bot.core.undo.target_revision import (
 from bot.core.workload import Revision, Workload, WorkloadKind
 
 
-def stands_on(
+def make_workload_with_revisions(
     version: str, *numbered: str, kind: WorkloadKind = WorkloadKind.DEPLOYMENT
 ) -> tuple[Workload, list[Revision]]:
     """A workload that runs a version, with revisions 1, 2, 3 … of the images given."""
@@ -28,25 +28,25 @@ def stands_on(
     ]
 
 
-def fate(number: int, revision_outcome: RevisionOutcome, *, days: float = 1) -> RevisionRecord:
+def make_revision_record(number: int, revision_outcome: RevisionOutcome, *, days: float = 1) -> RevisionRecord:
     return RevisionRecord("uid", f"myapp-{number}", revision_outcome, NOW - timedelta(days=days))
 
 
-def chosen(answer: UndoTarget | NoUndoTarget) -> UndoTarget:
+def require_target(answer: UndoTarget | NoUndoTarget) -> UndoTarget:
     assert isinstance(answer, UndoTarget)
     return answer
 
 
 def test_failed_and_stuck_revisions_are_skipped_on_the_way_back_to_the_one_that_rolled_out() -> None:
-    now, revisions = stands_on("v-worse", "v1", "v-bad", "v-crash", "v-worse")
-    fates = [
-        fate(1, RevisionOutcome.ROLLED_OUT, days=7),
-        fate(2, RevisionOutcome.FAILED),
-        fate(3, RevisionOutcome.STUCK),
-        fate(4, RevisionOutcome.STUCK),
+    now, revisions = make_workload_with_revisions("v-worse", "v1", "v-bad", "v-crash", "v-worse")
+    revision_records = [
+        make_revision_record(1, RevisionOutcome.ROLLED_OUT, days=7),
+        make_revision_record(2, RevisionOutcome.FAILED),
+        make_revision_record(3, RevisionOutcome.STUCK),
+        make_revision_record(4, RevisionOutcome.STUCK),
     ]
 
-    answer = chosen(find_last_good(now, revisions, fates))
+    answer = require_target(find_last_good(now, revisions, revision_records))
 
     assert answer.revision.number == 1
     assert answer.known_good
@@ -61,66 +61,86 @@ def test_failed_and_stuck_revisions_are_skipped_on_the_way_back_to_the_one_that_
 
 
 def test_revisions_with_the_same_outcome_are_listed_together() -> None:
-    now, revisions = stands_on("v-worse", "v1", "v-bad", "v-crash", "v-worse")
-    fates = [
-        fate(1, RevisionOutcome.ROLLED_OUT, days=7),
-        fate(2, RevisionOutcome.FAILED),
-        fate(3, RevisionOutcome.FAILED),
+    now, revisions = make_workload_with_revisions("v-worse", "v1", "v-bad", "v-crash", "v-worse")
+    revision_records = [
+        make_revision_record(1, RevisionOutcome.ROLLED_OUT, days=7),
+        make_revision_record(2, RevisionOutcome.FAILED),
+        make_revision_record(3, RevisionOutcome.FAILED),
     ]
 
-    sentence = describe_undo_target(chosen(find_last_good(now, revisions, fates)), now.containers, NOW)
+    sentence = describe_undo_target(
+        require_target(find_last_good(now, revisions, revision_records)), now.containers, NOW
+    )
 
     assert sentence.endswith("; skipping 2 (v-bad) and 3 (v-crash), which failed")
 
 
 def test_healthy_time_runs_from_the_rollout_to_the_next_change() -> None:
-    now, revisions = stands_on("v2", "v1", "v2")
-    fates = [fate(1, RevisionOutcome.ROLLED_OUT, days=8), fate(1, RevisionOutcome.HEALTHY_BEFORE, days=2)]
+    now, revisions = make_workload_with_revisions("v2", "v1", "v2")
+    revision_records = [
+        make_revision_record(1, RevisionOutcome.ROLLED_OUT, days=8),
+        make_revision_record(1, RevisionOutcome.HEALTHY_BEFORE, days=2),
+    ]
 
-    answer = chosen(find_last_good(now, revisions, fates))
+    answer = require_target(find_last_good(now, revisions, revision_records))
 
     assert describe_undo_target(answer, now.containers, NOW) == "Back to v1, healthy 6 d"
 
 
 def test_revision_that_ran_well_is_good_whichever_tool_deployed_it() -> None:
-    now, revisions = stands_on("v3", "v1", "v2", "v3")
-    fates = [fate(1, RevisionOutcome.ROLLED_OUT, days=8), fate(2, RevisionOutcome.HEALTHY_BEFORE, days=2)]
+    now, revisions = make_workload_with_revisions("v3", "v1", "v2", "v3")
+    revision_records = [
+        make_revision_record(1, RevisionOutcome.ROLLED_OUT, days=8),
+        make_revision_record(2, RevisionOutcome.HEALTHY_BEFORE, days=2),
+    ]
 
-    answer = chosen(find_last_good(now, revisions, fates))
+    answer = require_target(find_last_good(now, revisions, revision_records))
 
     assert (answer.revision.number, answer.known_good) == (2, True)
 
 
 def test_revision_that_passed_its_deadline_and_ran_well_later_is_good() -> None:
-    now, revisions = stands_on("v3", "v1", "v2", "v3")
-    fates = [
-        fate(1, RevisionOutcome.ROLLED_OUT, days=8),
-        fate(2, RevisionOutcome.FAILED, days=5),
-        fate(2, RevisionOutcome.HEALTHY_BEFORE, days=2),
+    now, revisions = make_workload_with_revisions("v3", "v1", "v2", "v3")
+    revision_records = [
+        make_revision_record(1, RevisionOutcome.ROLLED_OUT, days=8),
+        make_revision_record(2, RevisionOutcome.FAILED, days=5),
+        make_revision_record(2, RevisionOutcome.HEALTHY_BEFORE, days=2),
     ]
 
-    answer = chosen(find_last_good(now, revisions, fates))
+    answer = require_target(find_last_good(now, revisions, revision_records))
 
     assert describe_undo_target(answer, now.containers, NOW) == "Back to v2, healthy 3 d"
 
 
 def test_choice_mentions_an_unobserved_newer_revision() -> None:
-    now, revisions = stands_on("v4", "v1", "v2", "v3", "v4")
+    now, revisions = make_workload_with_revisions("v4", "v1", "v2", "v3", "v4")
 
-    answer = chosen(
-        find_last_good(now, revisions, [fate(1, RevisionOutcome.ROLLED_OUT), fate(3, RevisionOutcome.FAILED)])
+    answer = require_target(
+        find_last_good(
+            now,
+            revisions,
+            [make_revision_record(1, RevisionOutcome.ROLLED_OUT), make_revision_record(3, RevisionOutcome.FAILED)],
+        )
     )
 
     assert (answer.revision.number, answer.unobserved) == (1, revisions[1])
 
 
 def test_revisions_that_differ_only_by_a_restart_are_one() -> None:
-    stamp = {"kubectl.kubernetes.io/restartedAt": "2026-01-01T00:00:00Z"}
-    now = make_workload(images={"myapp": "myapp:v2"}, template_annotations=stamp)
-    first, restarted = make_revision(now, 1, "myapp:v1"), make_revision(now, 2, "myapp:v1", template_annotations=stamp)
-    second, again = make_revision(now, 3, "myapp:v2"), make_revision(now, 4, "myapp:v2", template_annotations=stamp)
+    restart_annotation = {"kubectl.kubernetes.io/restartedAt": "2026-01-01T00:00:00Z"}
+    now = make_workload(images={"myapp": "myapp:v2"}, template_annotations=restart_annotation)
+    first, restarted = (
+        make_revision(now, 1, "myapp:v1"),
+        make_revision(now, 2, "myapp:v1", template_annotations=restart_annotation),
+    )
+    second, again = (
+        make_revision(now, 3, "myapp:v2"),
+        make_revision(now, 4, "myapp:v2", template_annotations=restart_annotation),
+    )
 
-    answer = chosen(find_last_good(now, [first, restarted, second, again], [fate(1, RevisionOutcome.ROLLED_OUT)]))
+    answer = require_target(
+        find_last_good(now, [first, restarted, second, again], [make_revision_record(1, RevisionOutcome.ROLLED_OUT)])
+    )
 
     assert (answer.revision, answer.known_good) == (restarted, True)
 
@@ -132,41 +152,51 @@ def test_revision_just_left_by_an_undo_is_no_candidate() -> None:
         make_revision(now, 3, "myapp:v3"),
         make_revision(now, 4, "myapp:v2"),
     ]
-    fates = [fate(number, RevisionOutcome.ROLLED_OUT) for number in (1, 3, 4)]
+    revision_records = [make_revision_record(number, RevisionOutcome.ROLLED_OUT) for number in (1, 3, 4)]
 
-    assert chosen(find_last_good(now, revisions, fates)).revision.number == 3
-    assert chosen(find_last_good(now, revisions, fates, {"myapp-3"})).revision.number == 1
+    assert require_target(find_last_good(now, revisions, revision_records)).revision.number == 3
+    assert require_target(find_last_good(now, revisions, revision_records, {"myapp-3"})).revision.number == 1
 
 
 def test_newest_earlier_revision_is_taken_with_a_note_if_there_is_no_record() -> None:
-    now, revisions = stands_on("v3", "v1", "v2", "v3")
+    now, revisions = make_workload_with_revisions("v3", "v1", "v2", "v3")
 
-    answer = chosen(find_last_good(now, revisions, []))
+    answer = require_target(find_last_good(now, revisions, []))
 
     assert (answer.revision.number, answer.known_good) == (2, False)
     assert describe_undo_target(answer, now.containers, NOW) == "Back to v2, of which nothing is recorded"
 
 
 def test_a_revision_that_failed_and_rolled_out_later_is_good_and_the_other_way_round_bad() -> None:
-    now, revisions = stands_on("v3", "v1", "v2", "v3")
-    healed = [fate(2, RevisionOutcome.STUCK, days=3), fate(2, RevisionOutcome.ROLLED_OUT, days=2)]
-    broke = [fate(2, RevisionOutcome.ROLLED_OUT, days=3), fate(2, RevisionOutcome.STUCK, days=2)]
+    now, revisions = make_workload_with_revisions("v3", "v1", "v2", "v3")
+    healed = [
+        make_revision_record(2, RevisionOutcome.STUCK, days=3),
+        make_revision_record(2, RevisionOutcome.ROLLED_OUT, days=2),
+    ]
+    broke = [
+        make_revision_record(2, RevisionOutcome.ROLLED_OUT, days=3),
+        make_revision_record(2, RevisionOutcome.STUCK, days=2),
+    ]
 
-    assert chosen(find_last_good(now, revisions, healed)).revision.number == 2
-    assert chosen(find_last_good(now, revisions, broke)).revision.number == 1
+    assert require_target(find_last_good(now, revisions, healed)).revision.number == 2
+    assert require_target(find_last_good(now, revisions, broke)).revision.number == 1
 
 
 def test_when_all_earlier_ones_are_bad_there_is_no_return_and_they_are_named() -> None:
-    now, revisions = stands_on("v3", "v1", "v2", "v3")
+    now, revisions = make_workload_with_revisions("v3", "v1", "v2", "v3")
 
-    answer = find_last_good(now, revisions, [fate(1, RevisionOutcome.FAILED), fate(2, RevisionOutcome.STUCK)])
+    answer = find_last_good(
+        now,
+        revisions,
+        [make_revision_record(1, RevisionOutcome.FAILED), make_revision_record(2, RevisionOutcome.STUCK)],
+    )
 
     assert isinstance(answer, NoUndoTarget)
     assert [item.revision.number for item in answer.bad] == [2, 1]
 
 
 def test_a_first_revision_has_nothing_before_it() -> None:
-    now, revisions = stands_on("v1", "v1")
+    now, revisions = make_workload_with_revisions("v1", "v1")
 
     assert find_last_good(now, revisions, []) == NoUndoTarget(())
     assert find_previous_revision(revisions) is None
@@ -180,22 +210,26 @@ def test_after_an_undo_renumbered_the_old_revision_the_next_undo_still_skips_the
         make_revision(now, 4, "myapp:v2"),
     ]
 
-    answer = chosen(
-        find_last_good(now, revisions, [fate(3, RevisionOutcome.FAILED), fate(1, RevisionOutcome.ROLLED_OUT)])
+    answer = require_target(
+        find_last_good(
+            now,
+            revisions,
+            [make_revision_record(3, RevisionOutcome.FAILED), make_revision_record(1, RevisionOutcome.ROLLED_OUT)],
+        )
     )
 
     assert answer.revision.number == 1
 
 
 def test_kubectl_takes_the_second_highest_number_whatever_became_of_it() -> None:
-    _, revisions = stands_on("v3", "v1", "v2", "v3")
+    _, revisions = make_workload_with_revisions("v3", "v1", "v2", "v3")
 
     assert find_previous_revision(list(reversed(revisions))) == revisions[1]
 
 
 @pytest.mark.parametrize("kind", list(WorkloadKind))
 def test_the_present_revision_is_the_one_with_the_same_template_for_all_kinds(kind: WorkloadKind) -> None:
-    now, revisions = stands_on("v2", "v1", "v2", "v3", kind=kind)
+    now, revisions = make_workload_with_revisions("v2", "v1", "v2", "v3", kind=kind)
 
     assert find_current_revision(now, revisions) == revisions[1]
     assert [has_same_template(now, revision) for revision in revisions] == [False, True, False]
@@ -203,8 +237,8 @@ def test_the_present_revision_is_the_one_with_the_same_template_for_all_kinds(ki
 
 
 def test_current_revision_is_the_oldest_equal_replica_set_or_the_newest_controller_revision() -> None:
-    deployment, replica_sets = stands_on("v1", "v1", "v1")
-    stateful, controlled = stands_on("v1", "v1", "v1", kind=WorkloadKind.STATEFUL_SET)
+    deployment, replica_sets = make_workload_with_revisions("v1", "v1", "v1")
+    stateful, controlled = make_workload_with_revisions("v1", "v1", "v1", kind=WorkloadKind.STATEFUL_SET)
 
     assert find_current_revision(deployment, replica_sets) == replica_sets[0]
     assert find_current_revision(stateful, controlled) == controlled[1]
@@ -212,23 +246,23 @@ def test_current_revision_is_the_oldest_equal_replica_set_or_the_newest_controll
 
 def test_absent_and_empty_fields_make_no_difference_between_templates() -> None:
     now = make_workload()
-    same = make_revision(now, 1, "myapp:v1")
+    same_revision = make_revision(now, 1, "myapp:v1")
     padded = Revision(
-        same.number,
-        same.name,
-        same.uid,
-        same.created,
-        same.containers,
+        same_revision.number,
+        same_revision.name,
+        same_revision.uid,
+        same_revision.created,
+        same_revision.containers,
         "",
         {},
-        {**same.payload, "metadata": {"labels": {"app": "x"}, "creationTimestamp": None, "annotations": {}}},
+        {**same_revision.payload, "metadata": {"labels": {"app": "x"}, "creationTimestamp": None, "annotations": {}}},
     )
 
     assert find_current_revision(now, [padded]) == padded
 
 
 def test_workload_has_no_current_revision_until_it_is_created() -> None:
-    now, revisions = stands_on("v9", "v1", "v2")
+    now, revisions = make_workload_with_revisions("v9", "v1", "v2")
 
     assert find_current_revision(now, revisions) is None
 
@@ -264,16 +298,21 @@ def test_version_names_its_container_unless_it_is_the_apps_own() -> None:
 
 
 def test_briefly_healthy_revision_is_described_by_its_rollout_time() -> None:
-    now, revisions = stands_on("v2", "v1", "v2")
-    fates = [fate(1, RevisionOutcome.ROLLED_OUT, days=0.01), fate(1, RevisionOutcome.HEALTHY_BEFORE, days=0.0099)]
+    now, revisions = make_workload_with_revisions("v2", "v1", "v2")
+    revision_records = [
+        make_revision_record(1, RevisionOutcome.ROLLED_OUT, days=0.01),
+        make_revision_record(1, RevisionOutcome.HEALTHY_BEFORE, days=0.0099),
+    ]
 
     assert (
-        describe_undo_target(chosen(find_last_good(now, revisions, fates)), now.containers, NOW)
+        describe_undo_target(require_target(find_last_good(now, revisions, revision_records)), now.containers, NOW)
         == "Back to v1, rolled out 14 m ago"
     )
 
 
 def test_revision_outcome_is_shown_with_its_time() -> None:
-    told = [describe_revision_outcome(fate(1, became, days=2), NOW) for became in RevisionOutcome]
+    descriptions = [
+        describe_revision_outcome(make_revision_record(1, became, days=2), NOW) for became in RevisionOutcome
+    ]
 
-    assert told == ["was healthy 2 d ago", "rolled out 2 d ago", "got stuck 2 d ago", "failed 2 d ago"]
+    assert descriptions == ["was healthy 2 d ago", "rolled out 2 d ago", "got stuck 2 d ago", "failed 2 d ago"]

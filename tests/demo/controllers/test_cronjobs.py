@@ -19,29 +19,31 @@ def lab() -> VirtualCluster:
     return VirtualCluster()
 
 
-def scheduled(lab: VirtualCluster, schedule: str = "*/5 * * * *", image: str = "backup:v1", **spec: object) -> None:
+def create_cron_job(
+    lab: VirtualCluster, schedule: str = "*/5 * * * *", image: str = "backup:v1", **spec: object
+) -> None:
     pod = {"containers": [make_container(image)], "restartPolicy": "Never"}
     template = {"metadata": {"labels": {"app": "backup"}}, "spec": {"backoffLimit": 0, "template": {"spec": pod}}}
     body = {"metadata": {"name": "backup"}, "spec": {"schedule": schedule, "jobTemplate": template, **spec}}
     lab.create(CRONS, body)
 
 
-def jobs(lab: VirtualCluster) -> list[str]:
+def list_job_times(lab: VirtualCluster) -> list[str]:
     """Return the time of each job, as hours and minutes."""
     key = "batch.kubernetes.io/cronjob-scheduled-timestamp"
     return [get_annotations(job)[key][11:16] for job in lab.store.list(JOBS, NAMESPACE)]
 
 
 def test_there_is_a_job_for_each_time_and_the_newest_three_stay(lab: VirtualCluster) -> None:
-    scheduled(lab)
+    create_cron_job(lab)
     lab.wait(4 * MINUTE)
-    before = jobs(lab)
+    before = list_job_times(lab)
     lab.wait(20 * MINUTE)
 
     status = lab.status(CRONS, "backup")
     newest = lab.store.list(JOBS, NAMESPACE)[-1]
     assert before == []
-    assert jobs(lab) == ["09:10", "09:15", "09:20"]
+    assert list_job_times(lab) == ["09:10", "09:15", "09:20"]
     assert get_labels(newest) == {"app": "backup"}
     assert newest["metadata"]["ownerReferences"][0]["name"] == "backup"
     assert status["lastScheduleTime"] == "2026-11-23T09:20:00Z"
@@ -51,10 +53,10 @@ def test_there_is_a_job_for_each_time_and_the_newest_three_stay(lab: VirtualClus
 
 
 def test_one_failed_job_stays(lab: VirtualCluster) -> None:
-    scheduled(lab, image="backup:crash")
+    create_cron_job(lab, image="backup:crash")
     lab.wait(21 * MINUTE)
 
-    assert jobs(lab) == ["09:20"]
+    assert list_job_times(lab) == ["09:20"]
     assert "lastSuccessfulTime" not in lab.status(CRONS, "backup")
 
 
@@ -62,42 +64,42 @@ def test_one_failed_job_stays(lab: VirtualCluster) -> None:
     ("policy", "left"), [("Allow", ["09:01", "09:02"]), ("Forbid", ["09:01"]), ("Replace", ["09:02"])]
 )
 def test_concurrency_policy_applies_while_the_last_job_runs(lab: VirtualCluster, policy: str, left: list[str]) -> None:
-    scheduled(lab, "* * * * *", image="backup:noready", concurrencyPolicy=policy)  # it never ends
+    create_cron_job(lab, "* * * * *", image="backup:noready", concurrencyPolicy=policy)  # it never ends
     lab.wait(2 * MINUTE + 30)
 
-    assert jobs(lab) == left
+    assert list_job_times(lab) == left
     assert [ref["name"] for ref in lab.status(CRONS, "backup")["active"]] == [
         get_name(job) for job in lab.store.list(JOBS, NAMESPACE)
     ]
 
 
 def test_suspended_cron_job_starts_nothing_and_catches_up_once(lab: VirtualCluster) -> None:
-    scheduled(lab, suspend=True)
+    create_cron_job(lab, suspend=True)
     lab.wait(17 * MINUTE)
-    before = jobs(lab)
+    before = list_job_times(lab)
 
     lab.change(CRONS, "backup", suspend=False)
     lab.wait(1)
 
     assert before == []
-    assert jobs(lab) == ["09:15"]
+    assert list_job_times(lab) == ["09:15"]
 
 
 def test_run_past_its_starting_deadline_is_missed(lab: VirtualCluster) -> None:
-    scheduled(lab, suspend=True, startingDeadlineSeconds=60)
+    create_cron_job(lab, suspend=True, startingDeadlineSeconds=60)
     lab.wait(17 * MINUTE)
 
     lab.change(CRONS, "backup", suspend=False)
     lab.wait(1)
 
-    assert jobs(lab) == []
+    assert list_job_times(lab) == []
     assert ("MissSchedule", "Missed scheduled time to start a job: Mon, 23 Nov 2026 09:15:00 UTC") in lab.events(
         "backup"
     )
 
 
 def test_a_time_zone_of_its_own_counts(lab: VirtualCluster) -> None:
-    scheduled(lab, "30 10 * * *", timeZone="Europe/Berlin")
+    create_cron_job(lab, "30 10 * * *", timeZone="Europe/Berlin")
     lab.wait(60 * MINUTE)
 
     assert lab.status(CRONS, "backup")["lastScheduleTime"] == "2026-11-23T09:30:00Z"
@@ -119,9 +121,9 @@ def test_schedule_gives_the_due_times(schedule: str, after: str, last: str) -> N
     since = (
         datetime(2026, 11, 20, 8, 30, tzinfo=UTC) if schedule.startswith("@every") else datetime(2026, 1, 1, tzinfo=UTC)
     )
-    found = find_last_run(schedule, "", since, now)
-    assert found is not None
-    assert found.isoformat().startswith(last) or schedule.startswith("@every")
+    last_run = find_last_run(schedule, "", since, now)
+    assert last_run is not None
+    assert last_run.isoformat().startswith(last) or schedule.startswith("@every")
 
 
 @pytest.mark.parametrize(
@@ -135,6 +137,6 @@ def test_schedule_gives_the_due_times(schedule: str, after: str, last: str) -> N
 )
 def test_invalid_cron_job_is_refused(lab: VirtualCluster, change: Json, said: str) -> None:
     with pytest.raises(Invalid) as refused:
-        scheduled(lab, **change)
+        create_cron_job(lab, **change)
 
     assert said in refused.value.message

@@ -20,11 +20,11 @@ def lab() -> VirtualCluster:
     return VirtualCluster()
 
 
-def revision(lab: VirtualCluster) -> str:
+def get_revision(lab: VirtualCluster) -> str:
     return get_annotations(lab.get(DEPLOYMENTS, "web"))["deployment.kubernetes.io/revision"]
 
 
-def most_pods_while(lab: VirtualCluster, seconds: float) -> tuple[int, int]:
+def measure_pod_extremes(lab: VirtualCluster, seconds: float) -> tuple[int, int]:
     """Let time pass in small steps; return the most pods at once, and the fewest ready ones."""
     most, fewest = 0, 99
     for _ in range(int(seconds * 20)):
@@ -47,7 +47,7 @@ def test_a_new_deployment_makes_its_replicas_and_says_so(lab: VirtualCluster) ->
         "availableReplicas": 3,
         "terminatingReplicas": 0,
     }
-    (one,) = lab.store.list(SETS, NAMESPACE)
+    (replica_set,) = lab.store.list(SETS, NAMESPACE)
     assert lab.condition(DEPLOYMENTS, "web", "Available") == (
         "True",
         "MinimumReplicasAvailable",
@@ -56,18 +56,18 @@ def test_a_new_deployment_makes_its_replicas_and_says_so(lab: VirtualCluster) ->
     assert lab.condition(DEPLOYMENTS, "web", "Progressing") == (
         "True",
         "NewReplicaSetAvailable",
-        f'ReplicaSet "{get_name(one)}" has successfully progressed.',
+        f'ReplicaSet "{get_name(replica_set)}" has successfully progressed.',
     )
-    assert lab.events("web") == [("ScalingReplicaSet", f"Scaled up replica set {get_name(one)} from 0 to 3")]
+    assert lab.events("web") == [("ScalingReplicaSet", f"Scaled up replica set {get_name(replica_set)} from 0 to 3")]
 
 
 def test_pods_carry_the_hash_that_names_their_replicaset(lab: VirtualCluster) -> None:
     deploy_web(lab)
-    (one,) = lab.store.list(SETS, NAMESPACE)
-    digest = get_labels(one)["pod-template-hash"]
-    assert get_name(one) == f"web-{digest}"
+    (replica_set,) = lab.store.list(SETS, NAMESPACE)
+    digest = get_labels(replica_set)["pod-template-hash"]
+    assert get_name(replica_set) == f"web-{digest}"
     assert get_labels(lab.pod())["pod-template-hash"] == digest
-    assert one["spec"]["selector"]["matchLabels"] == {"app": "web", "pod-template-hash": digest}
+    assert replica_set["spec"]["selector"]["matchLabels"] == {"app": "web", "pod-template-hash": digest}
 
 
 def test_before_anything_is_ready_the_deployment_is_unavailable_and_progressing(lab: VirtualCluster) -> None:
@@ -94,7 +94,7 @@ def test_a_rolling_update_stays_within_its_bounds(
     lab.create(DEPLOYMENTS, obj)
     lab.wait()
     lab.image(DEPLOYMENTS, "web", "myapp:v2")
-    assert most_pods_while(lab, 20) == (most, fewest)
+    assert measure_pod_extremes(lab, 20) == (most, fewest)
     assert lab.images() == ["myapp:v2"] * 4
 
 
@@ -114,21 +114,21 @@ def test_each_template_gets_the_next_revision_and_a_return_renumbers_the_old_rep
         lab.image(DEPLOYMENTS, "web", image)
         lab.wait()
     assert lab.history() == {"2": "myapp:v2", "3": "myapp:v3", "4": "myapp:v1"}
-    assert revision(lab) == "4"
-    first = next(one for one in lab.store.list(SETS, NAMESPACE) if one["spec"]["replicas"])
+    assert get_revision(lab) == "4"
+    first = next(replica_set for replica_set in lab.store.list(SETS, NAMESPACE) if replica_set["spec"]["replicas"])
     assert get_annotations(first)["deployment.kubernetes.io/revision-history"] == "1"
 
 
 def test_equivalent_template_is_no_new_revision(lab: VirtualCluster) -> None:
     deploy_web(lab)
-    same = deep_copy(lab.get(DEPLOYMENTS, "web")["spec"]["template"])
-    same["metadata"]["creationTimestamp"] = None
-    same["metadata"]["annotations"] = {}
-    same["spec"]["containers"][0] |= {"resources": {}, "env": []}
-    lab.change(DEPLOYMENTS, "web", template=same)
+    same_template = deep_copy(lab.get(DEPLOYMENTS, "web")["spec"]["template"])
+    same_template["metadata"]["creationTimestamp"] = None
+    same_template["metadata"]["annotations"] = {}
+    same_template["spec"]["containers"][0] |= {"resources": {}, "env": []}
+    lab.change(DEPLOYMENTS, "web", template=same_template)
     lab.wait()
     assert len(lab.store.list(SETS, NAMESPACE)) == 1
-    assert revision(lab) == "1"
+    assert get_revision(lab) == "1"
 
 
 def test_annotations_reach_the_replicaset_except_those_that_are_the_deployments_own(lab: VirtualCluster) -> None:
@@ -140,9 +140,9 @@ def test_annotations_reach_the_replicaset_except_those_that_are_the_deployments_
     }
     lab.change(DEPLOYMENTS, "web", metadata={"annotations": notes})
     lab.wait()
-    (one,) = lab.store.list(SETS, NAMESPACE)
-    assert get_annotations(one)["kubernetes.io/change-cause"] == "because"
-    assert "kubectl.kubernetes.io/last-applied-configuration" not in get_annotations(one)
+    (replica_set,) = lab.store.list(SETS, NAMESPACE)
+    assert get_annotations(replica_set)["kubernetes.io/change-cause"] == "because"
+    assert "kubectl.kubernetes.io/last-applied-configuration" not in get_annotations(replica_set)
 
 
 def test_the_history_limit_deletes_the_oldest_empty_replicasets(lab: VirtualCluster) -> None:
@@ -161,7 +161,7 @@ def test_a_broken_version_leaves_the_old_pods_serving_and_misses_its_deadline(la
     assert progressing is not None
     assert progressing[1] == "ReplicaSetUpdated"
     lab.wait(5)
-    newest = next(one for one in lab.store.list(SETS, NAMESPACE) if "v-bad" in str(one["spec"]))
+    newest = next(replica_set for replica_set in lab.store.list(SETS, NAMESPACE) if "v-bad" in str(replica_set["spec"]))
     assert lab.condition(DEPLOYMENTS, "web", "Progressing") == (
         "False",
         "ProgressDeadlineExceeded",
@@ -225,7 +225,7 @@ def test_deployment_scales_to_zero_and_back(lab: VirtualCluster) -> None:
     lab.change(DEPLOYMENTS, "web", replicas=3)
     lab.wait()
     assert len(lab.pods()) == 3
-    assert revision(lab) == "1"
+    assert get_revision(lab) == "1"
 
 
 def test_a_pod_counts_as_available_only_after_min_ready_seconds(lab: VirtualCluster) -> None:
@@ -244,11 +244,11 @@ def test_deployment_without_a_deadline_reports_no_progress(lab: VirtualCluster) 
 
 def test_a_name_that_is_taken_makes_the_next_try_use_another_hash(lab: VirtualCluster) -> None:
     deploy_web(lab)
-    (one,) = lab.store.list(SETS, NAMESPACE)
+    (replica_set,) = lab.store.list(SETS, NAMESPACE)
     taken = VirtualCluster()
     other = {"metadata": {"labels": {"app": "other"}}, "spec": make_template()["spec"]}
     spec = {"replicas": 0, "selector": {"matchLabels": {"app": "other"}}, "template": other}
-    taken.create(SETS, {"metadata": {"name": get_name(one)}, "spec": spec})
+    taken.create(SETS, {"metadata": {"name": get_name(replica_set)}, "spec": spec})
     taken.create(DEPLOYMENTS, make_workload())
     taken.wait()
     assert taken.status(DEPLOYMENTS, "web")["collisionCount"] == 1
@@ -257,8 +257,8 @@ def test_a_name_that_is_taken_makes_the_next_try_use_another_hash(lab: VirtualCl
 
 def test_a_replicaset_is_adopted_when_the_selector_matches_and_let_go_when_it_does_not(lab: VirtualCluster) -> None:
     deploy_web(lab)
-    (one,) = lab.store.list(SETS, NAMESPACE)
-    orphan = deep_copy(one)
+    (replica_set,) = lab.store.list(SETS, NAMESPACE)
+    orphan = deep_copy(replica_set)
     orphan["metadata"]["ownerReferences"] = []
     lab.store.update(SETS, orphan)
     lab.wait()
@@ -268,7 +268,7 @@ def test_a_replicaset_is_adopted_when_the_selector_matches_and_let_go_when_it_do
     foreign["metadata"]["labels"] = {"app": "else"}
     lab.store.update(SETS, foreign)
     lab.wait()
-    assert not lab.get(SETS, get_name(one))["metadata"].get("ownerReferences")
+    assert not lab.get(SETS, get_name(replica_set))["metadata"].get("ownerReferences")
 
 
 def test_two_deployments_do_not_see_each_others_pods(lab: VirtualCluster) -> None:

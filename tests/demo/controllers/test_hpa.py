@@ -16,11 +16,11 @@ def lab() -> VirtualCluster:
     return VirtualCluster(nodes=4)
 
 
-def running(lab: VirtualCluster, replicas: int, image: str = "web:v1", resources: Json = ASKED) -> None:
+def deploy_with_resources(lab: VirtualCluster, replicas: int, image: str = "web:v1", resources: Json = ASKED) -> None:
     deploy_web(lab, replicas=replicas, template=make_template(image, resources=resources))
 
 
-def autoscaled(
+def create_autoscaler(
     lab: VirtualCluster, least: int, most: int, *, name: str = "web", target: str = "web", **more: object
 ) -> None:
     ref = {"apiVersion": "apps/v1", "kind": "Deployment", "name": target}
@@ -28,26 +28,26 @@ def autoscaled(
     lab.create(HPAS, {"metadata": {"name": name}, "spec": spec})
 
 
-def size(lab: VirtualCluster) -> int:
+def get_replicas(lab: VirtualCluster) -> int:
     replicas: int = lab.get(DEPLOYMENTS, "web")["spec"]["replicas"]
     return replicas
 
 
-def sizes(lab: VirtualCluster, seconds: int) -> list[int]:
+def track_replicas(lab: VirtualCluster, seconds: int) -> list[int]:
     """Let time pass and return the sizes that the deployment had, each once."""
-    seen = [size(lab)]
+    replica_counts = [get_replicas(lab)]
     for _ in range(seconds // 5):
         lab.wait(5)
-        if size(lab) != seen[-1]:
-            seen.append(size(lab))
-    return seen
+        if get_replicas(lab) != replica_counts[-1]:
+            replica_counts.append(get_replicas(lab))
+    return replica_counts
 
 
-def said(lab: VirtualCluster, kind: str) -> tuple[str, str]:
+def read_condition(lab: VirtualCluster, kind: str) -> tuple[str, str]:
     """Return the status and the reason of a condition."""
-    found = lab.condition(HPAS, "web", kind)
-    assert found is not None
-    return found[:2]
+    condition = lab.condition(HPAS, "web", kind)
+    assert condition is not None
+    return condition[:2]
 
 
 # -- bounds ------------------------------------------------------------------------------------------------------------
@@ -55,14 +55,14 @@ def said(lab: VirtualCluster, kind: str) -> tuple[str, str]:
 
 @pytest.mark.parametrize(("wished", "kept"), [(1, 3), (3, 3), (5, 5), (9, 6)])
 def test_hpa_brings_replicas_back_into_its_bounds(lab: VirtualCluster, wished: int, kept: int) -> None:
-    running(lab, 4)
-    autoscaled(lab, 3, 6)
+    deploy_with_resources(lab, 4)
+    create_autoscaler(lab, 3, 6)
     lab.wait(30)
 
     lab.change(DEPLOYMENTS, "web", replicas=wished)
     lab.wait(60)
 
-    assert size(lab) == len(lab.pods()) == kept
+    assert get_replicas(lab) == len(lab.pods()) == kept
     if wished != kept:
         bound = "below Spec.MinReplicas" if wished < kept else "above Spec.MaxReplicas"
         reason = f"New size: {kept}; reason: Current number of replicas {bound}"
@@ -70,14 +70,14 @@ def test_hpa_brings_replicas_back_into_its_bounds(lab: VirtualCluster, wished: i
 
 
 def test_zero_replicas_disable_the_hpa(lab: VirtualCluster) -> None:
-    running(lab, 3)
-    autoscaled(lab, 2, 6)
+    deploy_with_resources(lab, 3)
+    create_autoscaler(lab, 2, 6)
 
     lab.change(DEPLOYMENTS, "web", replicas=0)
     lab.wait(40)
 
     assert lab.pods() == []
-    assert said(lab, "ScalingActive") == ("False", "ScalingDisabled")
+    assert read_condition(lab, "ScalingActive") == ("False", "ScalingDisabled")
 
 
 # -- metrics -----------------------------------------------------------------------------------------------------------
@@ -85,56 +85,56 @@ def test_zero_replicas_disable_the_hpa(lab: VirtualCluster) -> None:
 
 @pytest.mark.parametrize("percent", [30, 55, 80, 150])
 def test_default_traffic_matches_any_hpa_target(lab: VirtualCluster, percent: int) -> None:
-    running(lab, 3)
+    deploy_with_resources(lab, 3)
     target = {"type": "Utilization", "averageUtilization": percent}
-    autoscaled(lab, 2, 6, metrics=[{"type": "Resource", "resource": {"name": "cpu", "target": target}}])
+    create_autoscaler(lab, 2, 6, metrics=[{"type": "Resource", "resource": {"name": "cpu", "target": target}}])
 
-    assert sizes(lab, 900) == [3]
+    assert track_replicas(lab, 900) == [3]
 
     status = lab.status(HPAS, "web")
     (metric,) = status["currentMetrics"]
     assert (status["currentReplicas"], status["desiredReplicas"]) == (3, 3)
     assert abs(metric["resource"]["current"]["averageUtilization"] - percent) <= percent / 10
-    assert said(lab, "ScalingActive") == ("True", "ValidMetricFound")
-    assert said(lab, "AbleToScale") == ("True", "ReadyForNewScale")
-    assert said(lab, "ScalingLimited") == ("False", "DesiredWithinRange")
+    assert read_condition(lab, "ScalingActive") == ("True", "ValidMetricFound")
+    assert read_condition(lab, "AbleToScale") == ("True", "ReadyForNewScale")
+    assert read_condition(lab, "ScalingLimited") == ("False", "DesiredWithinRange")
 
 
 def test_a_busy_version_gets_more_pods_until_there_are_enough_or_too_many(lab: VirtualCluster) -> None:
-    running(lab, 3)
-    autoscaled(lab, 2, 10)
+    deploy_with_resources(lab, 3)
+    create_autoscaler(lab, 2, 10)
     lab.wait(60)
 
     lab.image(DEPLOYMENTS, "web", "web:v2-busy")
 
-    assert sizes(lab, 120) == [3, 6, 10]
+    assert track_replicas(lab, 120) == [3, 6, 10]
     above = "cpu resource utilization (percentage of request) above target"
     assert ("SuccessfulRescale", f"New size: 6; reason: {above}") in lab.events("web")
-    assert said(lab, "ScalingLimited") == ("True", "TooManyReplicas")
+    assert read_condition(lab, "ScalingLimited") == ("True", "TooManyReplicas")
     assert lab.get(HPAS, "web")["status"]["lastScaleTime"]
 
 
 def test_an_idle_version_loses_pods_after_five_minutes(lab: VirtualCluster) -> None:
-    running(lab, 6)
-    autoscaled(lab, 2, 10)
+    deploy_with_resources(lab, 6)
+    create_autoscaler(lab, 2, 10)
     lab.wait(60)
 
     lab.image(DEPLOYMENTS, "web", "web:v2-idle")
 
-    assert sizes(lab, 240) == [6]
-    assert said(lab, "AbleToScale") == ("True", "ScaleDownStabilized")
-    assert sizes(lab, 240) == [6, 2]
+    assert track_replicas(lab, 240) == [6]
+    assert read_condition(lab, "AbleToScale") == ("True", "ScaleDownStabilized")
+    assert track_replicas(lab, 240) == [6, 2]
     assert ("SuccessfulRescale", "New size: 2; reason: All metrics below target") in lab.events("web")
 
 
 def test_highest_metric_decides_the_replicas(lab: VirtualCluster) -> None:
-    running(lab, 3, "web:v1-busy")
+    deploy_with_resources(lab, 3, "web:v1-busy")
     memory = {"name": "memory", "target": {"type": "AverageValue", "averageValue": "100Mi"}}
     inner = {"name": "cpu", "container": "main", "target": {"type": "Utilization", "averageUtilization": 50}}
     metrics = [{"type": "Resource", "resource": memory}, {"type": "ContainerResource", "containerResource": inner}]
-    autoscaled(lab, 3, 5, metrics=metrics)
+    create_autoscaler(lab, 3, 5, metrics=metrics)
 
-    assert sizes(lab, 60) == [3, 5]
+    assert track_replicas(lab, 60) == [3, 5]
 
     lab.wait(60)
     kinds = [metric["type"] for metric in lab.status(HPAS, "web")["currentMetrics"]]
@@ -146,62 +146,62 @@ def test_highest_metric_decides_the_replicas(lab: VirtualCluster) -> None:
 # -- what keeps it back ------------------------------------------------------------------------------------------------
 
 
-def rules(**more: object) -> Json:
+def make_scaling_rules(**more: object) -> Json:
     return {"policies": [{"type": "Pods", "value": 1, "periodSeconds": 60}], **more}
 
 
 def test_scaling_policy_adds_one_pod_a_minute(lab: VirtualCluster) -> None:
-    running(lab, 2, "web:v1-busy")
-    autoscaled(lab, 2, 8, behavior={"scaleUp": rules()})
+    deploy_with_resources(lab, 2, "web:v1-busy")
+    create_autoscaler(lab, 2, 8, behavior={"scaleUp": make_scaling_rules()})
 
-    assert sizes(lab, 45) == [2, 3]
-    assert said(lab, "ScalingLimited") == ("True", "ScaleUpLimit")
-    assert sizes(lab, 60) == [3, 4]
+    assert track_replicas(lab, 45) == [2, 3]
+    assert read_condition(lab, "ScalingLimited") == ("True", "ScaleUpLimit")
+    assert track_replicas(lab, 60) == [3, 4]
 
 
 def test_scale_down_has_its_own_policy_and_window(lab: VirtualCluster) -> None:
-    running(lab, 6, "web:v1-idle")
-    autoscaled(lab, 2, 8, behavior={"scaleDown": rules(stabilizationWindowSeconds=0)})
+    deploy_with_resources(lab, 6, "web:v1-idle")
+    create_autoscaler(lab, 2, 8, behavior={"scaleDown": make_scaling_rules(stabilizationWindowSeconds=0)})
 
-    assert sizes(lab, 45) == [6, 5]
-    assert said(lab, "ScalingLimited") == ("True", "ScaleDownLimit")
+    assert track_replicas(lab, 45) == [6, 5]
+    assert read_condition(lab, "ScalingLimited") == ("True", "ScaleDownLimit")
 
 
 def test_one_direction_can_be_switched_off(lab: VirtualCluster) -> None:
-    running(lab, 6, "web:v1-idle")
-    autoscaled(lab, 2, 8, behavior={"scaleDown": {"selectPolicy": "Disabled", "stabilizationWindowSeconds": 0}})
+    deploy_with_resources(lab, 6, "web:v1-idle")
+    create_autoscaler(lab, 2, 8, behavior={"scaleDown": {"selectPolicy": "Disabled", "stabilizationWindowSeconds": 0}})
 
-    assert sizes(lab, 600) == [6]
+    assert track_replicas(lab, 600) == [6]
 
 
 def test_the_smallest_change_can_be_chosen(lab: VirtualCluster) -> None:
-    running(lab, 4, "web:v1-busy")
+    deploy_with_resources(lab, 4, "web:v1-busy")
     policies = [
         {"type": "Percent", "value": 25, "periodSeconds": 600},
         {"type": "Pods", "value": 3, "periodSeconds": 600},
     ]
-    autoscaled(lab, 2, 9, behavior={"scaleUp": {"selectPolicy": "Min", "policies": policies}})
+    create_autoscaler(lab, 2, 9, behavior={"scaleUp": {"selectPolicy": "Min", "policies": policies}})
 
-    assert sizes(lab, 300) == [4, 5]
+    assert track_replicas(lab, 300) == [4, 5]
 
 
 def test_growth_waits_for_its_window_too(lab: VirtualCluster) -> None:
-    running(lab, 2)
-    autoscaled(lab, 2, 8, behavior={"scaleUp": {"stabilizationWindowSeconds": 120}})
+    deploy_with_resources(lab, 2)
+    create_autoscaler(lab, 2, 8, behavior={"scaleUp": {"stabilizationWindowSeconds": 120}})
     lab.wait(60)
 
     lab.image(DEPLOYMENTS, "web", "web:v2-busy")
 
-    assert sizes(lab, 90) == [2]
-    assert said(lab, "AbleToScale") == ("True", "ScaleUpStabilized")
-    assert sizes(lab, 90)[:2] == [2, 4]
+    assert track_replicas(lab, 90) == [2]
+    assert read_condition(lab, "AbleToScale") == ("True", "ScaleUpStabilized")
+    assert track_replicas(lab, 90)[:2] == [2, 4]
 
 
 # -- what goes wrong ---------------------------------------------------------------------------------------------------
 
 
 def test_hpa_reports_a_missing_target(lab: VirtualCluster) -> None:
-    autoscaled(lab, 2, 6, target="gone")
+    create_autoscaler(lab, 2, 6, target="gone")
     lab.wait(20)
 
     able = lab.condition(HPAS, "web", "AbleToScale")
@@ -211,8 +211,8 @@ def test_hpa_reports_a_missing_target(lab: VirtualCluster) -> None:
 
 
 def test_without_requests_there_is_no_percentage(lab: VirtualCluster) -> None:
-    running(lab, 3, resources={})
-    autoscaled(lab, 2, 6)
+    deploy_with_resources(lab, 3, resources={})
+    create_autoscaler(lab, 2, 6)
     lab.wait(60)
 
     active = lab.condition(HPAS, "web", "ScalingActive")
@@ -223,11 +223,11 @@ def test_without_requests_there_is_no_percentage(lab: VirtualCluster) -> None:
 
 
 def test_unavailable_metric_does_not_block_scale_up(lab: VirtualCluster) -> None:
-    running(lab, 3, "web:v1-busy")
+    deploy_with_resources(lab, 3, "web:v1-busy")
     wanted = {"metric": {"name": "requests"}, "target": {"type": "AverageValue", "averageValue": "10"}}
-    autoscaled(lab, 2, 5, metrics=[{"type": "Pods", "pods": wanted}, CPU])
+    create_autoscaler(lab, 2, 5, metrics=[{"type": "Pods", "pods": wanted}, CPU])
 
-    assert sizes(lab, 60) == [3, 5]
+    assert track_replicas(lab, 60) == [3, 5]
     assert "FailedGetPodsMetric" in lab.reasons("web")
 
 
@@ -252,8 +252,8 @@ QUEUE = {"kind": "Service", "apiVersion": "v1", "name": "queue"}
     ],
 )
 def test_unavailable_metric_is_named(lab: VirtualCluster, metric: Json, column: str, why: str) -> None:
-    running(lab, 3)
-    autoscaled(lab, 2, 5, metrics=[metric])
+    deploy_with_resources(lab, 3)
+    create_autoscaler(lab, 2, 5, metrics=[metric])
     lab.wait(20)
 
     active = lab.condition(HPAS, "web", "ScalingActive")
@@ -273,19 +273,19 @@ def test_unavailable_metric_is_named(lab: VirtualCluster, metric: Json, column: 
 )
 def test_kind_without_scale_is_no_valid_target(lab: VirtualCluster, version: str, kind: str, why: str) -> None:
     ref = {"apiVersion": version, "kind": kind, "name": "web"}
-    autoscaled(lab, 2, 5, scaleTargetRef=ref)
+    create_autoscaler(lab, 2, 5, scaleTargetRef=ref)
     lab.wait(20)
 
     assert ("FailedGetScale", why) in lab.events("web")
 
 
 def test_two_hpas_for_the_same_pods_do_nothing(lab: VirtualCluster) -> None:
-    running(lab, 3, "web:v1-busy")
-    autoscaled(lab, 2, 6)
-    autoscaled(lab, 2, 9, name="other")
+    deploy_with_resources(lab, 3, "web:v1-busy")
+    create_autoscaler(lab, 2, 6)
+    create_autoscaler(lab, 2, 9, name="other")
     lab.wait(60)
 
-    assert size(lab) == 3
+    assert get_replicas(lab) == 3
     active = lab.condition(HPAS, "web", "ScalingActive")
     assert active is not None
     assert active[:2] == ("False", "AmbiguousSelector")
@@ -293,8 +293,8 @@ def test_two_hpas_for_the_same_pods_do_nothing(lab: VirtualCluster) -> None:
 
 
 def test_hpa_owns_the_replicas_after_scaling(lab: VirtualCluster) -> None:
-    running(lab, 1)
-    autoscaled(lab, 2, 6)
+    deploy_with_resources(lab, 1)
+    create_autoscaler(lab, 2, 6)
     lab.wait(40)
 
     (entry,) = lab.get(DEPLOYMENTS, "web")["metadata"]["managedFields"]

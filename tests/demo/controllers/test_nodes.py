@@ -13,7 +13,7 @@ from rigs.clusters.virtual_cluster import (
 from bot.demo.faults import set_faults
 from bot.demo.objects import Json, deep_copy, get_name
 
-LOST = "lab-worker-1"
+LOST_NODE = "lab-worker-1"
 UNREACHABLE, UNSCHEDULABLE = "node.kubernetes.io/unreachable", "node.kubernetes.io/unschedulable"
 
 
@@ -24,119 +24,119 @@ def lab() -> VirtualCluster:
     return lab
 
 
-def node(lab: VirtualCluster, name: str = LOST) -> Json:
+def get_node(lab: VirtualCluster, name: str = LOST_NODE) -> Json:
     return lab.store.get("nodes", "", name)
 
 
-def taints(lab: VirtualCluster) -> set[tuple[str, str]]:
-    return {(taint["key"], taint["effect"]) for taint in node(lab)["spec"].get("taints") or ()}
+def read_taints(lab: VirtualCluster) -> set[tuple[str, str]]:
+    return {(taint["key"], taint["effect"]) for taint in get_node(lab)["spec"].get("taints") or ()}
 
 
-def cordon(lab: VirtualCluster, *, on: bool = True) -> None:
-    changed = deep_copy(node(lab))
+def cordon_node(lab: VirtualCluster, *, on: bool = True) -> None:
+    changed = deep_copy(get_node(lab))
     changed["spec"]["unschedulable"] = on
     lab.store.update("nodes", changed)
     lab.wait()
 
 
-def places(lab: VirtualCluster) -> dict[str, list[str]]:
+def group_states_by_node(lab: VirtualCluster) -> dict[str, list[str]]:
     """Return the pods' states by node: ready, unready or terminating."""
-    found: dict[str, list[str]] = {}
+    states_by_node: dict[str, list[str]] = {}
     for pod in lab.pods():
-        ready = next(one["status"] for one in pod["status"]["conditions"] if one["type"] == "Ready")
+        ready = next(condition["status"] for condition in pod["status"]["conditions"] if condition["type"] == "Ready")
         state = "terminating" if pod["metadata"].get("deletionTimestamp") else "ready" if ready == "True" else "unready"
-        found.setdefault(pod["spec"]["nodeName"], []).append(state)
-    return found
+        states_by_node.setdefault(pod["spec"]["nodeName"], []).append(state)
+    return states_by_node
 
 
-def states(lab: VirtualCluster) -> list[str]:
-    return [state for listed in places(lab).values() for state in listed]
+def list_pod_states(lab: VirtualCluster) -> list[str]:
+    return [state for node_states in group_states_by_node(lab).values() for state in node_states]
 
 
 def test_a_cordoned_node_keeps_its_pods_and_gets_no_new_ones(lab: VirtualCluster) -> None:
     deploy_web(lab, replicas=2)
-    cordon(lab)
+    cordon_node(lab)
     lab.change(DEPLOYMENTS, "web", replicas=5)
     lab.wait()
 
-    assert taints(lab) == {(UNSCHEDULABLE, "NoSchedule")}
-    assert places(lab) == {LOST: ["ready"], "lab-worker-2": ["ready"] * 4}
+    assert read_taints(lab) == {(UNSCHEDULABLE, "NoSchedule")}
+    assert group_states_by_node(lab) == {LOST_NODE: ["ready"], "lab-worker-2": ["ready"] * 4}
 
-    cordon(lab, on=False)
+    cordon_node(lab, on=False)
 
-    assert taints(lab) == set()
+    assert read_taints(lab) == set()
 
 
 def test_a_lost_node_is_given_up_and_its_pods_are_replaced_elsewhere(lab: VirtualCluster) -> None:
     deploy_web(lab, replicas=4)
 
-    set_faults(lab.store, nodes=[LOST])
+    set_faults(lab.store, nodes=[LOST_NODE])
     lab.wait(5)
-    early = places(lab)
+    early = group_states_by_node(lab)
     lab.wait(10)
-    given_up = places(lab)
-    ready = next(one for one in node(lab)["status"]["conditions"] if one["type"] == "Ready")
+    given_up = group_states_by_node(lab)
+    ready = next(condition for condition in get_node(lab)["status"]["conditions"] if condition["type"] == "Ready")
     lab.wait(60)
 
-    assert early == {LOST: ["ready"] * 2, "lab-worker-2": ["ready"] * 2}
-    assert given_up == {LOST: ["unready"] * 2, "lab-worker-2": ["ready"] * 2}
+    assert early == {LOST_NODE: ["ready"] * 2, "lab-worker-2": ["ready"] * 2}
+    assert given_up == {LOST_NODE: ["unready"] * 2, "lab-worker-2": ["ready"] * 2}
     assert (ready["status"], ready["reason"]) == ("Unknown", "NodeStatusUnknown")
-    assert taints(lab) == {(UNREACHABLE, "NoSchedule"), (UNREACHABLE, "NoExecute")}
+    assert read_taints(lab) == {(UNREACHABLE, "NoSchedule"), (UNREACHABLE, "NoExecute")}
     # Nothing on the node can end the old pods, so they stay.
-    assert places(lab) == {LOST: ["terminating"] * 2, "lab-worker-2": ["ready"] * 4}
+    assert group_states_by_node(lab) == {LOST_NODE: ["terminating"] * 2, "lab-worker-2": ["ready"] * 4}
     assert {"NodeNotReady"} <= {event["reason"] for event in lab.store.list("events", NAMESPACE)}
 
 
 def test_returning_node_ends_its_replaced_pods(lab: VirtualCluster) -> None:
     deploy_web(lab, replicas=4)
-    set_faults(lab.store, nodes=[LOST])
+    set_faults(lab.store, nodes=[LOST_NODE])
     lab.wait(120)
 
     set_faults(lab.store)
     lab.wait()
 
-    assert taints(lab) == set()
-    assert places(lab) == {"lab-worker-2": ["ready"] * 4}
-    conditions = {one["type"]: one["status"] for one in node(lab)["status"]["conditions"]}
+    assert read_taints(lab) == set()
+    assert group_states_by_node(lab) == {"lab-worker-2": ["ready"] * 4}
+    conditions = {condition["type"]: condition["status"] for condition in get_node(lab)["status"]["conditions"]}
     assert conditions == {"MemoryPressure": "False", "DiskPressure": "False", "PIDPressure": "False", "Ready": "True"}
 
 
 def test_a_node_that_is_back_soon_keeps_its_pods(lab: VirtualCluster) -> None:
     deploy_web(lab, replicas=4)
     before = {get_name(pod) for pod in lab.pods()}
-    set_faults(lab.store, nodes=[LOST])
+    set_faults(lab.store, nodes=[LOST_NODE])
     lab.wait(20)
 
     set_faults(lab.store)
     lab.wait()
 
     assert {get_name(pod) for pod in lab.pods()} == before
-    assert places(lab) == {LOST: ["ready"] * 2, "lab-worker-2": ["ready"] * 2}
+    assert group_states_by_node(lab) == {LOST_NODE: ["ready"] * 2, "lab-worker-2": ["ready"] * 2}
 
 
 def test_custom_taint_evicts_pods_without_a_toleration(lab: VirtualCluster) -> None:
     deploy_web(lab, replicas=2)
     tolerant = {"key": "upkeep", "operator": "Exists"}
     body = {"metadata": {"name": "stays"}, "spec": {"containers": [make_container()], "tolerations": [tolerant]}}
-    lab.create("pods", {**body, "spec": {**body["spec"], "nodeName": LOST}})
+    lab.create("pods", {**body, "spec": {**body["spec"], "nodeName": LOST_NODE}})
     lab.wait()
 
-    changed = deep_copy(node(lab))
+    changed = deep_copy(get_node(lab))
     changed["spec"]["taints"] = [{"key": "upkeep", "effect": "NoExecute"}]
     lab.store.update("nodes", changed)
     lab.wait()
 
-    assert [get_name(pod) for pod in lab.pods() if pod["spec"]["nodeName"] == LOST] == ["stays"]
+    assert [get_name(pod) for pod in lab.pods() if pod["spec"]["nodeName"] == LOST_NODE] == ["stays"]
     assert len(lab.pods()) == 3
 
 
 def test_the_pods_of_a_deleted_node_are_collected(lab: VirtualCluster) -> None:
     deploy_web(lab, replicas=2)
 
-    lab.store.delete("nodes", "", LOST)
+    lab.store.delete("nodes", "", LOST_NODE)
     lab.wait(60)
 
-    assert places(lab) == {"lab-worker-2": ["ready"] * 2}
+    assert group_states_by_node(lab) == {"lab-worker-2": ["ready"] * 2}
 
 
 @pytest.mark.parametrize("named", ["cart", "shop/cart", "registry.example.com", "registry.example.com/shop/cart:v1"])
@@ -146,24 +146,24 @@ def test_an_image_that_cannot_be_pulled_any_more_stops_new_pods_only(lab: Virtua
 
     set_faults(lab.store, images=[named])
     lab.wait()
-    running = states(lab)
+    running = list_pod_states(lab)
     lab.delete("pods", get_name(lab.pods()[0]))
     lab.wait()
     reasons = {
-        one["state"].get("waiting", {}).get("reason")
+        container_status["state"].get("waiting", {}).get("reason")
         for pod in lab.pods()
-        for one in pod["status"]["containerStatuses"]
+        for container_status in pod["status"]["containerStatuses"]
     }
     set_faults(lab.store)
     lab.wait(200)
 
     assert sorted(running) == ["ready", "ready"]
     assert reasons == {None, "ImagePullBackOff"}
-    assert sorted(states(lab)) == ["ready", "ready"]
+    assert sorted(list_pod_states(lab)) == ["ready", "ready"]
 
 
 def test_other_images_are_pulled_as_before(lab: VirtualCluster) -> None:
     set_faults(lab.store, images=["art", "shop"])
     deploy_web(lab, replicas=1, template=make_template("registry.example.com/shop/cart:v1"))
 
-    assert places(lab) == {LOST: ["ready"]}
+    assert group_states_by_node(lab) == {LOST_NODE: ["ready"]}

@@ -23,19 +23,19 @@ def lab() -> VirtualCluster:
     return VirtualCluster()
 
 
-def solo(lab: VirtualCluster, image: str = "myapp:v1", *, spec: Json | None = None, **more: object) -> None:
+def create_solo_pod(lab: VirtualCluster, image: str = "myapp:v1", *, spec: Json | None = None, **more: object) -> None:
     """Create one pod of its own; ``more`` goes into its container."""
     body = {"containers": [make_container(image, **more)], **(spec or {})}
     lab.create("pods", {"metadata": {"name": "solo", "labels": {"app": "web"}}, "spec": body})
     lab.wait()
 
 
-def entry(lab: VirtualCluster) -> Json:
-    found: Json = lab.pod()["status"]["containerStatuses"][0]
-    return found
+def get_container_status(lab: VirtualCluster) -> Json:
+    container_status: Json = lab.pod()["status"]["containerStatuses"][0]
+    return container_status
 
 
-def written(lab: VirtualCluster, *, previous: bool = False) -> list[str]:
+def read_log_lines(lab: VirtualCluster, *, previous: bool = False) -> list[str]:
     lines = ContainerLogs(lambda: lab.now).read_lines(lab.pod(), "main", previous=previous)
     return [line.text for line in lines]
 
@@ -76,10 +76,10 @@ def test_every_behaviour_tag_is_recognised() -> None:
 
 
 def test_an_ordinary_pod_becomes_ready_with_everything_a_kubelet_reports(lab: VirtualCluster) -> None:
-    solo(lab)
+    create_solo_pod(lab)
     status = lab.pod()["status"]
     assert status["phase"] == "Running"
-    assert [(one["type"], one["status"]) for one in status["conditions"]] == [
+    assert [(condition["type"], condition["status"]) for condition in status["conditions"]] == [
         ("PodReadyToStartContainers", "True"),
         ("Initialized", "True"),
         ("Ready", "True"),
@@ -88,7 +88,7 @@ def test_an_ordinary_pod_becomes_ready_with_everything_a_kubelet_reports(lab: Vi
     ]
     assert status["podIP"].startswith("10.244.")
     assert status["hostIP"].startswith("10.0.")
-    assert entry(lab)["imageID"].startswith("docker.io/library/myapp@sha256:")
+    assert get_container_status(lab)["imageID"].startswith("docker.io/library/myapp@sha256:")
     assert lab.reasons("solo") == {"Scheduled", "Pulling", "Pulled", "Created", "Started"}
 
 
@@ -107,46 +107,46 @@ def test_bad_image_is_reported_within_two_seconds(lab: VirtualCluster) -> None:
 
 
 def test_crashing_container_backs_off_with_its_last_log(lab: VirtualCluster) -> None:
-    solo(lab, "myapp:v-crash")
+    create_solo_pod(lab, "myapp:v-crash")
     uid = lab.pod()["metadata"]["uid"]
     reason, message = lab.waiting()
     assert reason == "CrashLoopBackOff"
     assert message.endswith(f"restarting failed container=main pod=solo_{NAMESPACE}({uid})")
-    last = entry(lab)["lastState"]["terminated"]
+    last = get_container_status(lab)["lastState"]["terminated"]
     assert (last["exitCode"], last["reason"]) == (1, "Error")
-    assert entry(lab)["restartCount"] >= 2
-    assert written(lab, previous=True)[-1] == "    ... 3 more"
-    assert any(line.startswith("java.lang.IllegalStateException") for line in written(lab))
+    assert get_container_status(lab)["restartCount"] >= 2
+    assert read_log_lines(lab, previous=True)[-1] == "    ... 3 more"
+    assert any(line.startswith("java.lang.IllegalStateException") for line in read_log_lines(lab))
     assert lab.pod()["status"]["phase"] == "Running"
 
 
 def test_restarts_keep_growing(lab: VirtualCluster) -> None:
-    solo(lab, "myapp:v-crash")
-    before = entry(lab)["restartCount"]
+    create_solo_pod(lab, "myapp:v-crash")
+    before = get_container_status(lab)["restartCount"]
     lab.wait(120)
-    assert entry(lab)["restartCount"] > before
+    assert get_container_status(lab)["restartCount"] > before
 
 
 def test_out_of_memory_is_reported(lab: VirtualCluster) -> None:
-    solo(lab, "myapp:v-oom")
-    last = entry(lab)["lastState"]["terminated"]
+    create_solo_pod(lab, "myapp:v-oom")
+    last = get_container_status(lab)["lastState"]["terminated"]
     assert (last["exitCode"], last["reason"]) == (137, "OOMKilled")
-    assert "after full collection" in written(lab, previous=True)[-1]
+    assert "after full collection" in read_log_lines(lab, previous=True)[-1]
 
 
 def test_slow_pod_becomes_ready_late(lab: VirtualCluster) -> None:
     lab.create("pods", {"metadata": {"name": "solo"}, "spec": {"containers": [make_container("myapp:v-slow")]}})
     lab.wait(10)
-    assert (lab.pod()["status"]["phase"], entry(lab)["ready"]) == ("Running", False)
+    assert (lab.pod()["status"]["phase"], get_container_status(lab)["ready"]) == ("Running", False)
     lab.wait(15)
-    assert entry(lab)["ready"] is True
+    assert get_container_status(lab)["ready"] is True
 
 
 def test_unready_pod_reports_its_probe_failure(lab: VirtualCluster) -> None:
-    solo(lab, "myapp:v-noready", readinessProbe={"httpGet": {"path": "/ready", "port": 8080}})
-    assert (lab.pod()["status"]["phase"], entry(lab)["ready"]) == ("Running", False)
+    create_solo_pod(lab, "myapp:v-noready", readinessProbe={"httpGet": {"path": "/ready", "port": 8080}})
+    assert (lab.pod()["status"]["phase"], get_container_status(lab)["ready"]) == ("Running", False)
     assert ("Unhealthy", "Readiness probe failed: HTTP probe failed with statuscode: 503") in lab.events("solo")
-    ready = next(one for one in lab.pod()["status"]["conditions"] if one["type"] == "Ready")
+    ready = next(condition for condition in lab.pod()["status"]["conditions"] if condition["type"] == "Ready")
     assert (ready["reason"], ready["message"]) == ("ContainersNotReady", "containers with unready status: [main]")
 
 
@@ -169,36 +169,36 @@ def test_missing_configuration_keeps_the_container_from_being_created(
     lab: VirtualCluster, more: Json, said: str
 ) -> None:
     lab.create("secrets", {"metadata": {"name": "there"}, "stringData": {"b": "1"}})
-    solo(lab, **more)
+    create_solo_pod(lab, **more)
     assert lab.waiting() == ("CreateContainerConfigError", said)
     assert ("Failed", f"Error: {said}") in lab.events("solo")
 
 
 def test_optional_configuration_may_be_missing(lab: VirtualCluster) -> None:
-    solo(lab, envFrom=[{"configMapRef": {"name": "cfg", "optional": True}}])
-    assert entry(lab)["ready"] is True
+    create_solo_pod(lab, envFrom=[{"configMapRef": {"name": "cfg", "optional": True}}])
+    assert get_container_status(lab)["ready"] is True
 
 
 def test_a_container_starts_as_soon_as_its_configuration_is_there(lab: VirtualCluster) -> None:
-    solo(lab, envFrom=[{"configMapRef": {"name": "cfg"}}])
+    create_solo_pod(lab, envFrom=[{"configMapRef": {"name": "cfg"}}])
     lab.create("configmaps", {"metadata": {"name": "cfg"}, "data": {"a": "1"}})
     lab.wait()
-    assert entry(lab)["ready"] is True
+    assert get_container_status(lab)["ready"] is True
 
 
 def test_the_tag_noconfig_misses_a_configmap(lab: VirtualCluster) -> None:
-    solo(lab, "myapp:v-noconfig")
+    create_solo_pod(lab, "myapp:v-noconfig")
     assert lab.waiting() == ("CreateContainerConfigError", 'configmap "main-settings" not found')
 
 
 def test_a_volume_of_a_missing_configmap_cannot_be_mounted(lab: VirtualCluster) -> None:
-    solo(lab, spec={"volumes": [{"name": "config", "configMap": {"name": "cfg"}}]})
+    create_solo_pod(lab, spec={"volumes": [{"name": "config", "configMap": {"name": "cfg"}}]})
     assert lab.waiting() == ("ContainerCreating", "")
-    said = 'MountVolume.SetUp failed for volume "config" : configmap "cfg" not found'
-    assert ("FailedMount", said) in lab.events("solo")
+    message = 'MountVolume.SetUp failed for volume "config" : configmap "cfg" not found'
+    assert ("FailedMount", message) in lab.events("solo")
     lab.create("configmaps", {"metadata": {"name": "cfg"}})
     lab.wait()
-    assert entry(lab)["ready"] is True
+    assert get_container_status(lab)["ready"] is True
 
 
 def test_init_containers_run_first_and_one_after_the_other(lab: VirtualCluster) -> None:
@@ -207,19 +207,24 @@ def test_init_containers_run_first_and_one_after_the_other(lab: VirtualCluster) 
         "pods", {"metadata": {"name": "solo"}, "spec": {"containers": [make_container()], "initContainers": first}}
     )
     lab.wait(0.7)
-    states = [one["state"] for one in lab.pod()["status"]["initContainerStatuses"]]
+    states = [container_status["state"] for container_status in lab.pod()["status"]["initContainerStatuses"]]
     assert [next(iter(state)) for state in states] == ["running", "waiting"]
     assert lab.waiting()[0] == "PodInitializing"
     lab.wait()
-    done = [one["state"]["terminated"]["reason"] for one in lab.pod()["status"]["initContainerStatuses"]]
+    done = [
+        container_status["state"]["terminated"]["reason"]
+        for container_status in lab.pod()["status"]["initContainerStatuses"]
+    ]
     assert done == ["Completed", "Completed"]
-    assert entry(lab)["ready"] is True
+    assert get_container_status(lab)["ready"] is True
 
 
 def test_failing_init_container_blocks_the_pod(lab: VirtualCluster) -> None:
-    solo(lab, spec={"initContainers": [{"name": "one", "image": "a:crash"}]})
+    create_solo_pod(lab, spec={"initContainers": [{"name": "one", "image": "a:crash"}]})
     assert lab.pod()["status"]["initContainerStatuses"][0]["state"]["waiting"]["reason"] == "CrashLoopBackOff"
-    initialized = next(one for one in lab.pod()["status"]["conditions"] if one["type"] == "Initialized")
+    initialized = next(
+        condition for condition in lab.pod()["status"]["conditions"] if condition["type"] == "Initialized"
+    )
     assert initialized["message"] == "containers with incomplete status: [one]"
 
 
@@ -227,24 +232,26 @@ def test_failing_init_container_blocks_the_pod(lab: VirtualCluster) -> None:
 def test_sidecar_runs_with_other_containers_and_counts_for_readiness(
     lab: VirtualCluster, image: str, ready: str
 ) -> None:
-    solo(lab, spec={"initContainers": [{"name": "proxy", "image": image, "restartPolicy": "Always"}]})
+    create_solo_pod(lab, spec={"initContainers": [{"name": "proxy", "image": image, "restartPolicy": "Always"}]})
 
-    found = {one["type"]: one["status"] for one in lab.pod()["status"]["conditions"]}
-    assert (found["Initialized"], found["Ready"]) == ("True", ready)
+    conditions = {condition["type"]: condition["status"] for condition in lab.pod()["status"]["conditions"]}
+    assert (conditions["Initialized"], conditions["Ready"]) == ("True", ready)
 
 
 def test_a_pod_that_must_not_restart_fails_for_good(lab: VirtualCluster) -> None:
-    solo(lab, "myapp:v-crash", spec={"restartPolicy": "Never"})
+    create_solo_pod(lab, "myapp:v-crash", spec={"restartPolicy": "Never"})
     assert lab.pod()["status"]["phase"] == "Failed"
-    assert entry(lab)["state"]["terminated"]["exitCode"] == 1
+    assert get_container_status(lab)["state"]["terminated"]["exitCode"] == 1
 
 
 def test_a_pod_that_asks_for_more_than_any_node_has_stays_pending(lab: VirtualCluster) -> None:
-    solo(lab, resources={"requests": {"cpu": "64"}})
-    scheduled = next(one for one in lab.pod()["status"]["conditions"] if one["type"] == "PodScheduled")
-    said = "0/2 nodes are available: 2 Insufficient cpu."
-    assert (scheduled["status"], scheduled["reason"], scheduled["message"]) == ("False", "Unschedulable", said)
-    assert ("FailedScheduling", said) in lab.events("solo")
+    create_solo_pod(lab, resources={"requests": {"cpu": "64"}})
+    scheduled = next(
+        condition for condition in lab.pod()["status"]["conditions"] if condition["type"] == "PodScheduled"
+    )
+    message = "0/2 nodes are available: 2 Insufficient cpu."
+    assert (scheduled["status"], scheduled["reason"], scheduled["message"]) == ("False", "Unschedulable", message)
+    assert ("FailedScheduling", message) in lab.events("solo")
 
 
 def test_nodes_fill_up_and_freed_room_is_taken(lab: VirtualCluster) -> None:
@@ -270,18 +277,18 @@ def test_a_cordoned_cluster_schedules_nothing(lab: VirtualCluster) -> None:
         cordoned = deep_copy(node)
         cordoned["spec"]["unschedulable"] = True
         lab.store.update("nodes", cordoned)
-    solo(lab)
+    create_solo_pod(lab)
     assert ("FailedScheduling", "0/2 nodes are available: 2 node(s) were unschedulable.") in lab.events("solo")
 
 
 def test_a_missing_claim_is_named(lab: VirtualCluster) -> None:
-    solo(lab, spec={"volumes": [{"name": "data", "persistentVolumeClaim": {"claimName": "gone"}}]})
-    said = '0/2 nodes are available: persistentvolumeclaim "gone" not found.'
-    assert ("FailedScheduling", said) in lab.events("solo")
+    create_solo_pod(lab, spec={"volumes": [{"name": "data", "persistentVolumeClaim": {"claimName": "gone"}}]})
+    message = '0/2 nodes are available: persistentvolumeclaim "gone" not found.'
+    assert ("FailedScheduling", message) in lab.events("solo")
 
 
 def test_deleted_pod_terminates_gracefully(lab: VirtualCluster) -> None:
-    solo(lab)
+    create_solo_pod(lab)
     lab.delete("pods", "solo")
     assert lab.pod()["metadata"]["deletionGracePeriodSeconds"] == 30
     lab.wait()
@@ -290,27 +297,30 @@ def test_deleted_pod_terminates_gracefully(lab: VirtualCluster) -> None:
 
 
 def test_changing_the_image_in_place_restarts_the_container(lab: VirtualCluster) -> None:
-    solo(lab)
+    create_solo_pod(lab)
     changed = deep_copy(lab.pod())
     changed["spec"]["containers"][0]["image"] = "myapp:v2"
     lab.store.update("pods", changed)
     lab.wait()
-    assert (entry(lab)["image"], entry(lab)["restartCount"]) == ("docker.io/library/myapp:v2", 1)
+    assert (get_container_status(lab)["image"], get_container_status(lab)["restartCount"]) == (
+        "docker.io/library/myapp:v2",
+        1,
+    )
 
 
 def test_logs_grow_and_never_change_their_past(lab: VirtualCluster) -> None:
-    solo(lab)
-    before = written(lab)
+    create_solo_pod(lab)
+    before = read_log_lines(lab)
     lab.wait(60)
-    after = written(lab)
+    after = read_log_lines(lab)
     assert len(after) > len(before)
     assert after[: len(before)] == before
-    stamps = [datetime.fromisoformat(line[:23]) for line in after]
-    assert stamps == sorted(stamps)
+    timestamps = [datetime.fromisoformat(line[:23]) for line in after]
+    assert timestamps == sorted(timestamps)
 
 
 def test_events_are_forgotten_after_an_hour(lab: VirtualCluster) -> None:
-    solo(lab)
+    create_solo_pod(lab)
     lab.wait(3500)
     assert lab.events("solo")
     lab.wait(200)
@@ -321,8 +331,8 @@ def test_a_repeated_event_is_counted_not_repeated(lab: VirtualCluster) -> None:
     lab.create(DEPLOYMENTS, make_workload("myapp:v-bad"))
     lab.wait(120)
     pod = get_name(lab.pod())
-    told = [one for one in lab.store.list("events", NAMESPACE) if one["involvedObject"]["name"] == pod]
-    errors = [one for one in told if one["message"] == "Error: ErrImagePull"]
+    pod_events = [event for event in lab.store.list("events", NAMESPACE) if event["involvedObject"]["name"] == pod]
+    errors = [event for event in pod_events if event["message"] == "Error: ErrImagePull"]
     assert len(errors) == 1
     assert errors[0]["count"] > 2
     assert errors[0]["lastTimestamp"] > errors[0]["firstTimestamp"]

@@ -22,27 +22,27 @@ def lab() -> VirtualCluster:
     return VirtualCluster()
 
 
-def quota(lab: VirtualCluster, pods: str) -> None:
+def create_quota(lab: VirtualCluster, pods: str) -> None:
     lab.create("resourcequotas", {"metadata": {"name": "small"}, "spec": {"hard": {"pods": pods}}})
 
 
 def test_full_quota_is_reported_as_an_event_and_on_the_deployment(lab: VirtualCluster) -> None:
-    quota(lab, "2")
+    create_quota(lab, "2")
     lab.create(DEPLOYMENTS, make_workload(replicas=3))
     lab.wait()
-    (one,) = lab.store.list(SETS, NAMESPACE)
+    (replica_set,) = lab.store.list(SETS, NAMESPACE)
     assert len(lab.pods()) == 2
-    failures = [message for reason, message in lab.events(get_name(one)) if reason == "FailedCreate"]
+    failures = [message for reason, message in lab.events(get_name(replica_set)) if reason == "FailedCreate"]
     assert failures
     assert "exceeded quota: small, requested: pods=1, used: pods=2, limited: pods=2" in failures[0]
-    told = lab.condition(SETS, get_name(one), "ReplicaFailure")
-    assert told is not None
-    assert told[:2] == ("True", "FailedCreate")
-    assert lab.condition(DEPLOYMENTS, "web", "ReplicaFailure") == told
+    condition = lab.condition(SETS, get_name(replica_set), "ReplicaFailure")
+    assert condition is not None
+    assert condition[:2] == ("True", "FailedCreate")
+    assert lab.condition(DEPLOYMENTS, "web", "ReplicaFailure") == condition
 
 
 def test_when_the_quota_grows_the_rest_is_made_and_the_failure_is_gone(lab: VirtualCluster) -> None:
-    quota(lab, "2")
+    create_quota(lab, "2")
     lab.create(DEPLOYMENTS, make_workload(replicas=3))
     lab.wait()
     lab.store.delete("resourcequotas", NAMESPACE, "small")
@@ -69,7 +69,9 @@ def test_scaling_down_gives_up_the_pods_that_are_not_ready(lab: VirtualCluster) 
     assert all(pod["metadata"]["creationTimestamp"] == "2026-11-23T09:00:00Z" for pod in lab.pods())
 
 
-def pod(name: str, *, ready: bool = True, node: str = "a", since: int = 0, restarts: int = 0, cost: int = 0) -> Json:
+def make_pod(
+    name: str, *, ready: bool = True, node: str = "a", since: int = 0, restarts: int = 0, cost: int = 0
+) -> Json:
     at = datetime(2026, 1, 1, 0, since, tzinfo=UTC).isoformat()
     return {
         "metadata": {
@@ -89,14 +91,14 @@ def pod(name: str, *, ready: bool = True, node: str = "a", since: int = 0, resta
 @pytest.mark.parametrize(
     ("first", "second"),
     [
-        (pod("unplaced", node=""), pod("placed")),
-        (pod("unready", ready=False), pod("ready")),
-        (pod("cheap", cost=-5), pod("dear", cost=5)),
-        (pod("doubled", node="full"), pod("lonely", node="a")),
-        (pod("younger", since=9), pod("older", since=1)),
-        (pod("restarted", restarts=3), pod("steady")),
+        (make_pod("unplaced", node=""), make_pod("placed")),
+        (make_pod("unready", ready=False), make_pod("ready")),
+        (make_pod("cheap", cost=-5), make_pod("dear", cost=5)),
+        (make_pod("doubled", node="full"), make_pod("lonely", node="a")),
+        (make_pod("younger", since=9), make_pod("older", since=1)),
+        (make_pod("restarted", restarts=3), make_pod("steady")),
     ],
-    ids=lambda one: get_name(one),
+    ids=lambda replica_set: get_name(replica_set),
 )
 def test_scale_down_ranks_pods_for_deletion(first: Json, second: Json) -> None:
     neighbours = {"full": 3, "a": 1}

@@ -17,7 +17,7 @@ def lab() -> VirtualCluster:
     return VirtualCluster()
 
 
-def recommended(lab: VirtualCluster, **spec: object) -> Json:
+def create_vpa_and_read_status(lab: VirtualCluster, **spec: object) -> Json:
     """Return the status after a minute."""
     lab.create(VPAS, {"metadata": {"name": "web"}, "spec": {"targetRef": TARGET, **spec}})
     lab.wait(61)
@@ -27,33 +27,35 @@ def recommended(lab: VirtualCluster, **spec: object) -> Json:
 def test_vpa_recommends_from_the_last_days_usage(lab: VirtualCluster) -> None:
     deploy_web(lab, template=make_template(resources={"requests": {"cpu": "1", "memory": "2Gi"}}))
 
-    status = recommended(lab)
+    status = create_vpa_and_read_status(lab)
 
-    (found,) = status["recommendation"]["containerRecommendations"]
-    assert found["containerName"] == "main"
-    assert found["target"] == found["uncappedTarget"]
+    (recommendation,) = status["recommendation"]["containerRecommendations"]
+    assert recommendation["containerName"] == "main"
+    assert recommendation["target"] == recommendation["uncappedTarget"]
     for resource, least, most in (("cpu", "250m", "700m"), ("memory", "900Mi", "2Gi")):
-        bounds = [parse_quantity(found[name][resource]) for name in ("lowerBound", "target", "upperBound")]
+        bounds = [parse_quantity(recommendation[name][resource]) for name in ("lowerBound", "target", "upperBound")]
         assert sorted(bounds) == bounds
         assert parse_quantity(least) < bounds[0]
         assert bounds[2] < parse_quantity(most)
-    assert [(one["type"], one["status"]) for one in status["conditions"]] == [("RecommendationProvided", "True")]
+    assert [(condition["type"], condition["status"]) for condition in status["conditions"]] == [
+        ("RecommendationProvided", "True")
+    ]
 
 
 def test_vpa_stays_within_its_allowed_range(lab: VirtualCluster) -> None:
     deploy_web(lab, template=make_template(resources={"requests": {"cpu": "1", "memory": "2Gi"}}))
     policy = {"containerName": "*", "minAllowed": {"memory": "3Gi"}, "maxAllowed": {"cpu": "100m"}}
 
-    status = recommended(lab, resourcePolicy={"containerPolicies": [policy]})
+    status = create_vpa_and_read_status(lab, resourcePolicy={"containerPolicies": [policy]})
 
-    (found,) = status["recommendation"]["containerRecommendations"]
-    assert found["target"] == {"cpu": "100m", "memory": "3Gi"}
-    assert found["uncappedTarget"] != found["target"]
+    (recommendation,) = status["recommendation"]["containerRecommendations"]
+    assert recommendation["target"] == {"cpu": "100m", "memory": "3Gi"}
+    assert recommendation["uncappedTarget"] != recommendation["target"]
 
 
 def test_vpa_reports_missing_pods_until_some_exist(lab: VirtualCluster) -> None:
-    status = recommended(lab)
-    assert [one["reason"] for one in status["conditions"]] == ["NoPodsMatched"]
+    status = create_vpa_and_read_status(lab)
+    assert [condition["reason"] for condition in status["conditions"]] == ["NoPodsMatched"]
 
     deploy_web(lab)
     lab.wait(61)

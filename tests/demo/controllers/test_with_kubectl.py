@@ -45,9 +45,9 @@ async def kubectl(tmp_path: Path) -> AsyncIterator[Kubectl]:
         )
         async with asyncio.timeout(30):
             out, err = await process.communicate(text.encode())
-        said = KubectlResult(process.returncode or 0, out.decode(), err.decode())
-        assert said.code == code, f"{line}: {said}"
-        return said
+        result = KubectlResult(process.returncode or 0, out.decode(), err.decode())
+        assert result.code == code, f"{line}: {result}"
+        return result
 
     async with DemoClusters(delays=FAST, clock=lambda: datetime.now(UTC), new_uid=lambda: str(uuid.uuid4())) as world:
         world.write_kubeconfig(config, ADMIN)
@@ -55,17 +55,17 @@ async def kubectl(tmp_path: Path) -> AsyncIterator[Kubectl]:
         assert world.failures == 0
 
 
-async def until(kubectl: Kubectl, line: str, wanted: str) -> str:
+async def wait_for_output(kubectl: Kubectl, line: str, wanted: str) -> str:
     """Ask again until the answer holds what is wanted."""
     async with asyncio.timeout(20):
-        while wanted not in (said := (await kubectl(line)).out):  # noqa: ASYNC110 - another process tells no event
+        while wanted not in (output := (await kubectl(line)).out):  # noqa: ASYNC110 - another process tells no event
             await asyncio.sleep(0.1)
-    return said
+    return output
 
 
-async def revisions(kubectl: Kubectl, target: str) -> list[str]:
-    listed = (await kubectl(f"rollout history {target}")).out.splitlines()
-    return [line.split()[0] for line in listed if line[:1].isdigit()]
+async def list_revisions(kubectl: Kubectl, target: str) -> list[str]:
+    output = (await kubectl(f"rollout history {target}")).out.splitlines()
+    return [line.split()[0] for line in output if line[:1].isdigit()]
 
 
 TARGETS = [
@@ -79,18 +79,18 @@ TARGETS = [
 async def test_a_new_image_is_followed_to_its_end_and_undone(
     kubectl: Kubectl, target: str, image: str, space: str
 ) -> None:
-    assert await revisions(kubectl, f"{target} {space}") == ["1", "2"]
+    assert await list_revisions(kubectl, f"{target} {space}") == ["1", "2"]
     await kubectl(f"set image {target} {image}:v9 {space}")
     kubectl_result = await kubectl(f"rollout status {target} {space} --timeout=20s")
     assert "successfully rolled out" in kubectl_result.out or "roll out complete" in kubectl_result.out
-    assert await revisions(kubectl, f"{target} {space}") == ["1", "2", "3"]
+    assert await list_revisions(kubectl, f"{target} {space}") == ["1", "2", "3"]
     assert f"{image.partition('=')[2]}:v9" in (await kubectl(f"rollout history {target} {space} --revision=3")).out
     await kubectl(f"rollout undo {target} {space}")
     await kubectl(f"rollout status {target} {space} --timeout=20s")
-    assert await revisions(kubectl, f"{target} {space}") == ["1", "3", "4"]
+    assert await list_revisions(kubectl, f"{target} {space}") == ["1", "3", "4"]
     await kubectl(f"rollout undo {target} {space} --to-revision=1")
     await kubectl(f"rollout status {target} {space} --timeout=20s")
-    assert await revisions(kubectl, f"{target} {space}") == ["3", "4", "5"]
+    assert await list_revisions(kubectl, f"{target} {space}") == ["3", "4", "5"]
     kubectl_result = await kubectl(f"rollout undo {target} {space} --to-revision=77", code=1)
     assert "unable to find" in kubectl_result.err
 
@@ -120,7 +120,7 @@ async def test_a_version_that_cannot_be_pulled_misses_its_deadline_and_is_descri
     await kubectl("set image deployment/myapp myapp=myapp:v-bad")
     kubectl_result = await kubectl("rollout status deployment/myapp --timeout=20s", code=1)
     assert "exceeded its progress deadline" in kubectl_result.err
-    await until(kubectl, "get pods -l app=myapp", "ImagePullBackOff")
+    await wait_for_output(kubectl, "get pods -l app=myapp", "ImagePullBackOff")
     described = (await kubectl("describe pods -l app=myapp --show-events=true")).out
     assert 'Failed to pull image "myapp:v-bad"' in described
     assert 'Back-off pulling image "myapp:v-bad"' in described
@@ -131,8 +131,8 @@ async def test_a_version_that_cannot_be_pulled_misses_its_deadline_and_is_descri
 
 async def test_a_crash_shows_in_the_list_and_in_the_previous_log(kubectl: Kubectl) -> None:
     await kubectl("set image deployment/mailer mailer=mailer:crash")
-    listed = await until(kubectl, "get pods -l app=mailer", "CrashLoopBackOff")
-    pod = next(line.split()[0] for line in listed.splitlines() if "CrashLoopBackOff" in line)
+    output = await wait_for_output(kubectl, "get pods -l app=mailer", "CrashLoopBackOff")
+    pod = next(line.split()[0] for line in output.splitlines() if "CrashLoopBackOff" in line)
     assert "IllegalStateException" in (await kubectl(f"logs {pod} --previous")).out
     events = (await kubectl(f"events --for pod/{pod}")).out
     assert "Back-off restarting failed container mailer" in events
@@ -142,12 +142,12 @@ async def test_deployment_stays_paused_until_resumed(kubectl: Kubectl) -> None:
     await kubectl("rollout pause deployment/search")
     assert "already paused" in (await kubectl("rollout pause deployment/search", code=1)).err
     await kubectl("set image deployment/search search=search:v9")
-    await until(kubectl, "get deployment/search -o jsonpath={.status.observedGeneration}", "4")
-    assert await revisions(kubectl, "deployment/search") == ["1", "2"]
+    await wait_for_output(kubectl, "get deployment/search -o jsonpath={.status.observedGeneration}", "4")
+    assert await list_revisions(kubectl, "deployment/search") == ["1", "2"]
     assert "cannot rollback a paused deployment" in (await kubectl("rollout undo deployment/search", code=1)).err
     await kubectl("rollout resume deployment/search")
     await kubectl("rollout status deployment/search --timeout=20s")
-    assert await revisions(kubectl, "deployment/search") == ["1", "2", "3"]
+    assert await list_revisions(kubectl, "deployment/search") == ["1", "2", "3"]
 
 
 async def test_scale_with_and_against_its_precondition(kubectl: Kubectl) -> None:
@@ -157,7 +157,7 @@ async def test_scale_with_and_against_its_precondition(kubectl: Kubectl) -> None
         in (await kubectl("scale deployment/cart-web --current-replicas=2 --replicas=1", code=1)).err
     )
     await kubectl("rollout status deployment/cart-web --timeout=20s")
-    await until(kubectl, "get deployment/cart-web --no-headers", "5/5")
+    await wait_for_output(kubectl, "get deployment/cart-web --no-headers", "5/5")
     await kubectl("scale statefulset/db -n data --replicas=4")
     await kubectl("rollout status statefulset/db -n data --timeout=20s")
     await kubectl("wait pod/db-3 -n data --for=condition=Ready --timeout=20s")
@@ -165,7 +165,7 @@ async def test_scale_with_and_against_its_precondition(kubectl: Kubectl) -> None
 
 async def test_the_owner_of_the_replicas_takes_them_back(kubectl: Kubectl) -> None:
     await kubectl("scale deployment/myapp --replicas=1")
-    await until(kubectl, "get deployment/myapp -o jsonpath={.spec.replicas}", "3")
+    await wait_for_output(kubectl, "get deployment/myapp -o jsonpath={.spec.replicas}", "3")
     assert "New size: 3" in (await kubectl("describe hpa/myapp")).out
 
 
@@ -198,9 +198,9 @@ async def test_a_new_app_from_nothing_to_an_address(kubectl: Kubectl) -> None:
     await kubectl("create deployment hello -n fresh --image=hello:v1 --replicas=2")
     await kubectl("expose deployment/hello -n fresh --port=80 --type=LoadBalancer")
     await kubectl("wait deployment/hello -n fresh --for=condition=Available --timeout=20s")
-    await until(kubectl, "get service/hello -n fresh", "elb.example.com")
+    await wait_for_output(kubectl, "get service/hello -n fresh", "elb.example.com")
     await kubectl("create -n fresh -f -", text=AUTOSCALER)
-    await until(kubectl, "get deployment/hello -n fresh --no-headers", "3/3")
+    await wait_for_output(kubectl, "get deployment/hello -n fresh --no-headers", "3/3")
     await kubectl("delete namespace fresh --timeout=20s")
 
 
@@ -208,7 +208,7 @@ async def test_a_full_quota_keeps_a_rollout_waiting_and_says_why(kubectl: Kubect
     await kubectl("create namespace tight")
     await kubectl("create quota pods -n tight --hard=pods=1")
     await kubectl("create deployment two -n tight --image=two:v1 --replicas=2")
-    described = await until(kubectl, "describe deployment/two -n tight", "ReplicaFailure")
+    described = await wait_for_output(kubectl, "describe deployment/two -n tight", "ReplicaFailure")
     assert "FailedCreate" in described
     assert "exceeded quota" in (await kubectl("get events -n tight")).out
 

@@ -12,10 +12,10 @@ from dataclasses import dataclass, field, replace
 from typing import Annotated, cast
 
 from rigs.bots.chat import Bot, as_text
+from rigs.bots.pipelines import build_pipeline, build_services
 from rigs.fakes.locks import MemoryLockStore
 from rigs.fakes.planning import PlanningReader, make_workload
 from rigs.fakes.process_ledger import ProcessLedger
-from rigs.pipelines import build_pipeline, build_services
 
 import commands.approvals
 import commands.decide

@@ -73,10 +73,10 @@ class Bot:
         self._ids = itertools.count(1)
 
     async def says(
-        self, text: str, *, by: str = "alice", channel: str = "", settle: bool = True, about: str = ""
+        self, text: str, *, by: str = "alice", channel: str = "", settle: bool = True, thread_key: str = ""
     ) -> Answer:
-        """Say a line; `about` is the key of the message in whose thread it is said."""
-        return await self._send(by, channel, settle=settle, text=text, about=about)
+        """Say a line; `thread_key` is the key of the message in whose thread it is said."""
+        return await self._send(by, channel, settle=settle, text=text, thread_key=thread_key)
 
     async def applies(self, *objects: object, line: str = "apply", by: str = "alice", settle: bool = True) -> Answer:
         """Say a line with a file that holds these objects."""
@@ -109,11 +109,11 @@ class Bot:
         settle: bool,
         text: str = "",
         button: str = "",
-        about: str = "",
+        thread_key: str = "",
         attachment: str = "",
     ) -> Answer:
         key = f"{self._requests}{next(self._ids)}"
-        request = Request(key, by, channel or self.channel, text, button, thread_key=about, attachment=attachment)
+        request = Request(key, by, channel or self.channel, text, button, thread_key=thread_key, attachment=attachment)
         await self.pipeline.handle(request, self.recorder)
         if settle:
             await self.pipeline.wait_until_settled(request.id)
@@ -142,7 +142,9 @@ def as_text(reply: Reply) -> str:
                 out.extend("  ".join(row) for row in (columns, *rows))
             case Diff(title, lines):
                 out.append(title)
-                out.extend(f"{sign} {line}" if sign is not DiffSign.SAME else line for sign, line in lines)
+                out.extend(
+                    f"{diff_sign} {line}" if diff_sign is not DiffSign.SAME else line for diff_sign, line in lines
+                )
             case Progress(done, total, text):
                 out.append(f"{done}/{total} {text}")
             case Mention(people, groups, text):

@@ -5,13 +5,13 @@ from dataclasses import replace
 from datetime import datetime
 
 from rigs.bots.chat import Answer, Bot
+from rigs.bots.pipelines import build_pipeline, build_services
 from rigs.fakes.alerts import MemoryAlerts
 from rigs.fakes.clock import FakeClock
 from rigs.fakes.locks import MemoryLockStore
 from rigs.fakes.planning import NOW
 from rigs.fakes.process_ledger import ProcessLedger
 from rigs.fakes.reading import FakeCluster, FakeClusters, make_app_workload
-from rigs.pipelines import build_pipeline, build_services
 
 from bot.core.ledger import Ledger
 from bot.core.locks import ChangeLock, LockStore

@@ -143,7 +143,7 @@ class Site:
         again = ephemerals - private - sum(bool(delivery.payload) for delivery in self.typed)
         print(f"{len(records.actions)} actions; {again} of {private} private answers sent again")  # noqa: T201 - figures
         return [
-            *(f"{one} was accepted and has no answer" for one in self.accepted - set(records.messages)),
+            *(f"{request_key} was accepted and has no answer" for request_key in self.accepted - set(records.messages)),
             *([f"{private} private answers are shown as {ephemerals}"] if again else []),
             *check_endings(records),
             *(line for cluster in self.world.clusters.values() for line in check_writes(cluster, APPS, records)),

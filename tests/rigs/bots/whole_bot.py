@@ -11,12 +11,12 @@ from tempfile import TemporaryDirectory
 
 import aiohttp
 from rigs.bots.chat import Bot
+from rigs.bots.pipelines import REGISTRY, build_pipeline, build_services
 from rigs.clusters.apiserver import eventually
 from rigs.fakes.clock import ShiftedClock
 from rigs.fakes.locks import MemoryLockStore
 from rigs.fakes.process_ledger import ProcessLedger
 from rigs.network.faulty_proxy import FaultyProxy
-from rigs.pipelines import REGISTRY, build_pipeline, build_services
 
 from bot.core.command import CommandRegistry
 from bot.core.following.rollout_watcher import FollowLimits

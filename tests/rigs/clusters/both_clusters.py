@@ -65,9 +65,9 @@ async def serve_cluster(kind: str, folder: Path, policy: Policy, real: str = DEV
         return
     async with (
         run_small_world(delays=replace(FAST, autoscale=600.0)) as world,
-        run_whole_bot(world, policy=policy) as whole,
+        run_whole_bot(world, policy=policy) as whole_bot,
     ):
         dev = world.clusters[DEV]
         world.write_kubeconfig(folder / "admin", ADMIN)
         async with login(dev.url, dev.ca_pem, dev.issue_token(ADMIN, (MASTERS,))) as api:
-            yield ServedCluster(whole.bot, api, Kubectl(folder / "admin", folder, DEV), DEV)
+            yield ServedCluster(whole_bot.bot, api, Kubectl(folder / "admin", folder, DEV), DEV)

@@ -19,13 +19,13 @@ from uuid import uuid4
 import aiohttp
 import yaml
 from rigs.bots.chat import Bot
+from rigs.bots.pipelines import build_services, open_pipeline
 from rigs.controlplane.api import MERGE, ApiRefusal, Json, RealApiClient, build_manifest_path, build_path, login
 from rigs.controlplane.credentials import ADMIN
 from rigs.controlplane.location import SOCKET, Location, ask_rig, locate_cluster
 from rigs.fakes.process_ledger import ProcessLedger
 from rigs.network.tcp_proxy import TcpProxy
 from rigs.oracle.kubectl import Kubectl
-from rigs.pipelines import build_services, open_pipeline
 
 from bot.core.policy.directory import PolicyDirectory
 from bot.core.policy.engine import Policy
@@ -72,9 +72,9 @@ class RealCluster:
             await self.api.create({**manifest, "metadata": {**manifest["metadata"], "namespace": namespace}})
         await eventually(lambda: self._are_all_ready(namespace))
 
-    async def seed_myapp(self, *, anew: bool = False) -> None:
-        """Let the demo's `myapp:v1` stand in its namespace, `shop`; `anew` discards its earlier changes."""
-        if anew:
+    async def seed_myapp(self, *, recreate: bool = False) -> None:
+        """Let the demo's `myapp:v1` stand in its namespace, `shop`; `recreate` discards its earlier changes."""
+        if recreate:
             gone = {"propagationPolicy": "Foreground"}
             with suppress(ApiRefusal):
                 await self.api.ask("DELETE", f"{build_path('deployments.apps', 'shop')}/myapp", gone)
@@ -84,7 +84,7 @@ class RealCluster:
 
     async def seed_all_apps(self) -> None:
         """Let all of the demo's apps stand there, each at its newest release, with the demo's field managers."""
-        await self.seed_myapp(anew=True)
+        await self.seed_myapp(recreate=True)
         for app in APPS:
             if self.at.cluster in app.clusters:
                 await self._apply(app.file, app.releases[-1].version, app.manager)
@@ -104,7 +104,7 @@ class RealCluster:
 
     async def _is_myapp_gone(self) -> bool:
         objects = [*await self.api.list("deployments.apps", "shop"), *await self.api.list("pods", "shop")]
-        return not any(one["metadata"].get("labels", {}).get("app") == "myapp" for one in objects)
+        return not any(manifest["metadata"].get("labels", {}).get("app") == "myapp" for manifest in objects)
 
     async def _are_all_ready(self, namespace: str) -> bool:
         workloads = [

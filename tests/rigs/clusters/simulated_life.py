@@ -65,8 +65,8 @@ class SimulatedLife(ObservedCluster):
                 self.observe()
             if step:
                 self._apply_step(step)
-                broken = "v-" in step or step.startswith("lose")
-                busy = max(busy, self.cluster.now + (20 if broken else 8) * MINUTE)
+                is_faulty = "v-" in step or step.startswith("lose")
+                busy = max(busy, self.cluster.now + (20 if is_faulty else 8) * MINUTE)
 
     def _plan_day(self, midnight: datetime) -> Iterator[tuple[datetime, str]]:
         """Yield what happens when: a command and its words."""

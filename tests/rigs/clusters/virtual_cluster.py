@@ -87,10 +87,10 @@ class VirtualCluster:
     def history(self) -> dict[str, str]:
         """Return the image by revision of all ReplicaSets."""
         return {
-            get_annotations(one)["deployment.kubernetes.io/revision"]: one["spec"]["template"]["spec"]["containers"][0][
-                "image"
-            ]
-            for one in self.store.list(SETS, NAMESPACE)
+            get_annotations(replica_set)["deployment.kubernetes.io/revision"]: replica_set["spec"]["template"]["spec"][
+                "containers"
+            ][0]["image"]
+            for replica_set in self.store.list(SETS, NAMESPACE)
         }
 
     def events(self, name: str) -> list[tuple[str, str]]:

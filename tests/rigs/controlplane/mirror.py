@@ -23,7 +23,7 @@ from bot.demo.store import ObjectStore
 
 log = logging.getLogger(__name__)
 
-FOLLOWED: Final = (
+MIRRORED_RESOURCES: Final = (
     "namespaces",
     "nodes",
     "configmaps",
@@ -58,7 +58,7 @@ class _Write:
 
 
 class Mirror(ObjectStore):
-    """Follows `FOLLOWED`; what is written here shows here at once and is sent in order, object by object."""
+    """Follows `MIRRORED_RESOURCES`; what is written here shows here at once and is sent in order, object by object."""
 
     def __init__(self, api: RealApiClient, clock: Callable[[], datetime], new_uid: Callable[[], str]) -> None:
         super().__init__(clock, new_uid)
@@ -66,13 +66,13 @@ class Mirror(ObjectStore):
         self._unsent: defaultdict[_Key, list[_Write]] = defaultdict(list)
         self._senders: dict[_Key, asyncio.Task[None]] = {}
         self._semaphore = asyncio.Semaphore(_MAX_IN_FLIGHT)
-        self._synced = {resource: asyncio.Event() for resource in FOLLOWED}
+        self._synced = {resource: asyncio.Event() for resource in MIRRORED_RESOURCES}
 
     async def run(self) -> None:
         """Follow the cluster until cancelled."""
         try:
             async with asyncio.TaskGroup() as group:
-                for resource in FOLLOWED:
+                for resource in MIRRORED_RESOURCES:
                     group.create_task(self._follow(resource))
         finally:
             senders = tuple(self._senders.values())
@@ -101,8 +101,8 @@ class Mirror(ObjectStore):
         async for change, obj in self._api.watch(resource):
             if change == "BOOKMARK":
                 for key in missing:
-                    if (lost := self.find(resource, *key)) is not None:
-                        self._remove(resource, lost)
+                    if (deleted_object := self.find(resource, *key)) is not None:
+                        self._remove(resource, deleted_object)
                 missing.clear()
                 self._synced[resource].set()
                 continue

@@ -152,8 +152,8 @@ class RealControlPlane:
         async with asyncio.timeout(_READY_WITHIN):
             await mirror.wait_until_synced()
 
-    def _start_task(self, work: Callable[[], Coroutine[Any, Any, None]]) -> None:
-        task = asyncio.create_task(work())
+    def _start_task(self, task_function: Callable[[], Coroutine[Any, Any, None]]) -> None:
+        task = asyncio.create_task(task_function())
 
         async def end() -> None:
             task.cancel()

@@ -10,7 +10,7 @@ from bot.store.engine import open_store
 
 async def read_audit_records(database: Path) -> list[AuditRecord]:
     """All records of the audit, oldest first. Raises StoreUnavailable where there is no database."""
-    opened = open_store(
+    store_context = open_store(
         f"sqlite:///{database}",
         owner="auditor",
         lease=timedelta(seconds=1),
@@ -18,5 +18,5 @@ async def read_audit_records(database: Path) -> list[AuditRecord]:
         clock=SystemClock(),
         readonly=True,
     )
-    async with opened as store:
+    async with store_context as store:
         return list(await store.ledger.list_records())

@@ -37,7 +37,7 @@ def _dump_database(connection: Connection) -> list[tuple[str, tuple[object, ...]
         (entry.name, tuple(row))
         for entry in schema_rows
         if entry.type == "table"
-        for row in run(f"SELECT * FROM {entry.name}")
-    ]  # noqa: S608 - our own tables
+        for row in run(f"SELECT * FROM {entry.name}")  # noqa: S608 - our own tables
+    ]
     inserts = [(f"INSERT INTO {table} VALUES ({', '.join('?' * len(row))})", row) for table, row in rows]  # noqa: S608 - as above
     return [*((entry.sql, ()) for entry in schema_rows), *inserts]

@@ -126,7 +126,7 @@ async def create_database(kind: str, folder: Path, *, migrated: bool = True) -> 
         yield url
 
 
-def opened(
+def open_test_store(
     url: str,
     owner: str = "me",
     *,
@@ -144,12 +144,12 @@ def opened(
         clock=SystemClock(),
         readonly=readonly,
         shared=shared,
-        timeout=timedelta(seconds=within),
+        time_limit=timedelta(seconds=within),
     )
 
 
 @asynccontextmanager
 async def open_sql_stores(url: str) -> AsyncIterator[SqlStores]:
     """The database at an address, as several processes see it."""
-    async with opened(url) as store:
+    async with open_test_store(url) as store:
         yield SqlStores(store.audit.database)

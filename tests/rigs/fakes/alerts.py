@@ -29,7 +29,7 @@ class MemoryAlerts:
     memory: SharedMemory = field(default_factory=SharedMemory)
     states: dict[str, AlertState] = field(default_factory=dict)
     rows: defaultdict[str, SettingRow] = field(default_factory=lambda: defaultdict(SettingRow))
-    seen: dict[str, tuple[str, datetime]] = field(default_factory=dict)
+    posts_by_key: dict[str, tuple[str, datetime]] = field(default_factory=dict)
 
     async def get_state(self, cluster: str) -> AlertState:
         return self.states.get(cluster, AlertState(cluster))
@@ -53,11 +53,11 @@ class MemoryAlerts:
             raise Superseded(f"Another process has looked at {state.cluster} since.")
         self.states[state.cluster] = replace(state, version=state.version + 1)
         for message in filter(is_visible_in_channel, messages):
-            self.seen.setdefault(message.key, (message.channel, self._now))
+            self.posts_by_key.setdefault(message.key, (message.channel, self._now))
         self.memory.put(messages)
 
     async def count_posted(self, channel: str, since: datetime) -> int:
-        return sum(here == channel and at >= since for here, at in self.seen.values())
+        return sum(here == channel and at >= since for here, at in self.posts_by_key.values())
 
     def _get_current(self, row: SettingRow) -> Setting | None:
         until = row.content and get_expiry(row.content)

@@ -5,8 +5,8 @@ from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime, timedelta
 from typing import cast
 
+from rigs.bots.pipelines import build_services
 from rigs.fakes.process_ledger import ProcessLedger
-from rigs.pipelines import build_services
 
 from bot.core.cluster import Gone, Reader
 from bot.core.command import Action, CommandRegistry, Context, Decision, Permissions, Query
@@ -175,7 +175,7 @@ class PlanningReader:
     def events(self) -> "PlanningEvents":
         return PlanningEvents()
 
-    async def named(self, kind, namespace, name) -> tuple[Workload, ...]:
+    async def list_by_name(self, kind, namespace, name) -> tuple[Workload, ...]:
         return tuple(
             workload for workload in await self.list(namespace) if (workload.kind, workload.name) == (kind, name)
         )
@@ -185,10 +185,10 @@ class PlanningReader:
             raise self.fails
         return tuple(workload for workload in self.all_workloads if namespace in (None, workload.place.namespace))
 
-    async def revisions(self, of: Workload) -> tuple[Revision, ...]:
+    async def list_revisions(self, of: Workload) -> tuple[Revision, ...]:
         return tuple(self.history.get(of.name, ()))
 
-    async def autoscaler(self, of: Workload) -> Autoscaler | None:
+    async def find_autoscaler(self, of: Workload) -> Autoscaler | None:
         if not self.may_see_scalers:
             raise Forbidden("You may not list autoscalers.", refused_by=RefusedBy.CLUSTER)
         return self.scaler

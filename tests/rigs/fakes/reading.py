@@ -6,10 +6,10 @@ from dataclasses import dataclass, field, replace
 from datetime import timedelta
 
 from rigs.bots.chat import Bot
+from rigs.bots.pipelines import build_pipeline, build_services
 from rigs.fakes.clock import FakeClock
 from rigs.fakes.planning import NOW, make_workload
 from rigs.fakes.process_ledger import ProcessLedger
-from rigs.pipelines import build_pipeline, build_services
 
 from bot.core.cluster import Access, Gone, NamespaceScope, Right, ServedKind, ServerTable, TableColumn, Writer
 from bot.core.errors import NotFound, SteersmanError

@@ -178,15 +178,15 @@ def make_event(
     """A warning, `at` seconds after the rollout began."""
     last = BEGAN + timedelta(seconds=at)
     began = last if first is None else BEGAN + timedelta(seconds=first)
-    where = f"spec.containers{{{container}}}" if kind == "Pod" else ""
-    return Event(kind, name, "Warning", reason, message, began, last, 1, where, "shop")
+    field_path = f"spec.containers{{{container}}}" if kind == "Pod" else ""
+    return Event(kind, name, "Warning", reason, message, began, last, 1, field_path, "shop")
 
 
 @dataclass
 class Frame:
     """What the cluster looks like from a second on. An error in a field is raised when it is read."""
 
-    seen: Workload | Gone | SteersmanError
+    state: Workload | Gone | SteersmanError
     revisions: Sequence[Revision] = ()
     pods: Sequence[Pod] | SteersmanError = ()
     events: Sequence[Event] | SteersmanError = ()
@@ -196,17 +196,17 @@ class Frame:
 
 @dataclass
 class PlaybackReader:
-    """A Reader that shows one frame after the other; the last one stays. `beside` holds other workloads' by name."""
+    """A Reader that shows one frame after the other; the last one stays. `other_readers` holds other workloads' by name."""
 
     clock: SimulatedClock
     frames: Mapping[float, Frame]
-    beside: Mapping[str, "PlaybackReader"] = field(default_factory=dict)
+    other_readers: Mapping[str, "PlaybackReader"] = field(default_factory=dict)
     logs_read: list[LogRequest] = field(default_factory=list)
     last_yielded: Workload | Gone | None = None  # the newest state that a watch has handed out
     cluster: str = "dev"
 
     def of(self, name: str) -> "PlaybackReader":
-        return self.beside.get(name, self)
+        return self.other_readers.get(name, self)
 
     @property
     def frame(self) -> Frame:
@@ -233,8 +233,8 @@ class PlaybackReader:
         frame = self.of(name).frame
         if frame.get is not None:
             raise frame.get
-        assert isinstance(frame.seen, Workload)
-        return frame.seen
+        assert isinstance(frame.state, Workload)
+        return frame.state
 
     async def list_revisions(self, workload: Workload) -> tuple[Revision, ...]:
         return tuple(self.of(workload.name).frame.revisions)
@@ -246,13 +246,13 @@ class PlaybackReader:
             wait = at - (self.clock.now() - BEGAN).total_seconds()
             if wait > 0:
                 await self.clock.sleep(wait)
-            seen = frames[at].seen
-            if isinstance(seen, SteersmanError):
-                raise seen
-            if seen is not previous:
-                previous = self.last_yielded = seen
-                yield seen
-            if isinstance(seen, Gone):
+            frame_state = frames[at].state
+            if isinstance(frame_state, SteersmanError):
+                raise frame_state
+            if frame_state is not previous:
+                previous = self.last_yielded = frame_state
+                yield frame_state
+            if isinstance(frame_state, Gone):
                 return
         while True:
             await self.clock.sleep(3600)
@@ -328,14 +328,14 @@ async def play_frames(
     limits: FollowLimits | None = None,
     done: str = "",
     changed_by: str = "",
-    beside: Mapping[str, Mapping[float, Frame]] | None = None,
+    other_frames: Mapping[str, Mapping[float, Frame]] | None = None,
     before: Sequence[Follower] = (),
     after: Sequence[Follower] = (),
 ) -> FollowRecord:
     """Follow the pins through the frames, to their endings. `before` and `after` are further phases."""
     clock = SimulatedClock()
     play = PlaybackReader(
-        clock, frames, {name: PlaybackReader(clock, others) for name, others in (beside or {}).items()}
+        clock, frames, {name: PlaybackReader(clock, others) for name, others in (other_frames or {}).items()}
     )
     updates: list[ProgressUpdate] = []
     times: list[float] = []

@@ -71,8 +71,8 @@ def is_granted(policy: Policy, person: str, command: Command, place: Place) -> b
         reading = role.reads and isinstance(command, Query)
         if command.name.startswith("secret "):
             is_listed, reading = command.name in role.commands, False
-        whole = "*" in grant.namespaces or not _changes_nodes(command)
-        if person in grant.people and clusters and spaces and whole and (is_listed or reading):
+        covers_scope = "*" in grant.namespaces or not _changes_nodes(command)
+        if person in grant.people and clusters and spaces and covers_scope and (is_listed or reading):
             return True
     return False
 

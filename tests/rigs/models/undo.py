@@ -34,10 +34,10 @@ class Version:
 
 @dataclass
 class VersionRun:
-    """The time in which one version was set. `seen`: the bot can know how it ran."""
+    """The time in which one version was set. `observed`: the bot can know how it ran."""
 
     version: Version
-    seen: bool
+    observed: bool
     undone: bool = False
     by_undo: bool = False
 
@@ -46,7 +46,7 @@ class VersionRun:
 class UndoModel:
     """`newest` is the kind of the newest change: version, values, undo, or "" for none."""
 
-    runs: list[VersionRun] = field(default_factory=lambda: [VersionRun(Version("v1"), seen=False)])
+    runs: list[VersionRun] = field(default_factory=lambda: [VersionRun(Version("v1"), observed=False)])
     values: dict[str, object] = field(default_factory=lambda: {"replicas": 3, "LEVEL": "a"})
     values_before: dict[str, object] = field(default_factory=dict)
     newest: str = ""
@@ -57,14 +57,14 @@ class UndoModel:
 
     def observe(self) -> None:
         """Before each rollout of its own the bot notes whether the present version runs well."""
-        self.runs[-1].seen |= not self.version.bad
+        self.runs[-1].observed |= not self.version.bad
 
     def set_version(self, *, by_bot: bool, **fields: str) -> None:
         version = replace(self.version, **fields)
         if version != self.version:
             if by_bot:
                 self.observe()
-            self.runs.append(VersionRun(version, seen=by_bot))
+            self.runs.append(VersionRun(version, observed=by_bot))
             self.newest = "version"
 
     def set_value(self, name: str, value: object) -> None:
@@ -84,7 +84,7 @@ class UndoModel:
         """Take back the present version. To take back an undo is to bring a change back, which can be undone again."""
         brings_back = self.runs[-1].by_undo
         self.runs[-1].undone = True
-        self.runs.append(VersionRun(version, seen=True, by_undo=not brings_back))
+        self.runs.append(VersionRun(version, observed=True, by_undo=not brings_back))
         self.newest = "version" if brings_back else "undo"
 
 
@@ -93,12 +93,12 @@ class UndoRig:
     """The workload `web`, a bot and kubectl. The bot and the cluster share a clock that each step moves on."""
 
     kind: str
-    whole: WholeBot
+    whole_bot: WholeBot
     kubectl: Kubectl
 
     @property
     def manifest(self) -> dict:
-        return self.whole.world.clusters["dev"].store.get(RESOURCES[self.kind], "shop", "web")
+        return self.whole_bot.world.clusters["dev"].store.get(RESOURCES[self.kind], "shop", "web")
 
     @property
     def template(self) -> dict:
@@ -110,35 +110,35 @@ class UndoRig:
 
     @property
     def values(self) -> dict[str, object]:
-        settings = self.whole.world.clusters["dev"].store.get("configmaps", "shop", "web-config")["data"]
+        settings = self.whole_bot.world.clusters["dev"].store.get("configmaps", "shop", "web-config")["data"]
         return {"replicas": self.manifest["spec"].get("replicas", 3), "LEVEL": settings["LEVEL"]}
 
     @property
     def pods(self) -> list[dict]:
-        pods = self.whole.world.clusters["dev"].store.list("pods")
+        pods = self.whole_bot.world.clusters["dev"].store.list("pods")
         return [pod for pod in pods if pod["metadata"]["labels"].get("app") == "web"]
 
     @property
-    def serving(self) -> set[Version]:
+    def serving_versions(self) -> set[Version]:
         return {read_version(pod) for pod in self.pods if is_ready(pod)}
 
     async def say(self, line: str, by: str = "alice") -> Answer:
-        self.whole.clock.by += timedelta(seconds=2)
-        answer = await self.whole.bot.says(line, by=by)
+        self.whole_bot.clock.by += timedelta(seconds=2)
+        answer = await self.whole_bot.bot.says(line, by=by)
         await eventually(self._is_at_rest)
         return answer
 
     async def click(self, label: str, by: str = "alice") -> Answer:
-        return await self.press(self.whole.bot.button(label).id, by)
+        return await self.press(self.whole_bot.bot.button(label).id, by)
 
     async def press(self, button_id: str, by: str = "alice") -> Answer:
-        self.whole.clock.by += timedelta(seconds=2)
-        answer = await self.whole.bot.presses(button_id, by=by)
+        self.whole_bot.clock.by += timedelta(seconds=2)
+        answer = await self.whole_bot.bot.presses(button_id, by=by)
         await eventually(self._is_at_rest)
         return answer
 
     async def run_kubectl(self, line: str, text: str = "") -> None:
-        self.whole.clock.by += timedelta(seconds=2)
+        self.whole_bot.clock.by += timedelta(seconds=2)
         await self.kubectl.run(f"{line} -n shop", text=text)
         await eventually(self._is_at_rest)
 
@@ -179,9 +179,9 @@ async def run_undo_rig(kind: str, folder: Path, policy=None, **spec: object) -> 
 
     async with (
         DemoClusters(delays=FAST, clock=now, new_uid=new_uid, seeded=False) as world,
-        run_whole_bot(world, policy=policy) as whole,
+        run_whole_bot(world, policy=policy) as whole_bot,
     ):
-        clocks.append(whole.clock)
+        clocks.append(whole_bot.clock)
         store = world.clusters["dev"].store
         reader = {**make_container(), "envFrom": [{"configMapRef": {"name": "web-config"}}]}
         # In order, a StatefulSet waits for its broken pod even after an undo.
@@ -190,7 +190,7 @@ async def run_undo_rig(kind: str, folder: Path, policy=None, **spec: object) -> 
         admission.create(store, "configmaps", make_config_map("web-config", LEVEL="a"))
         admission.create(store, RESOURCES[kind], manifest)
         world.write_kubeconfig(folder / "kubeconfig", ADMIN)
-        rig = UndoRig(kind, whole, Kubectl(folder / "kubeconfig", folder, "dev"))
+        rig = UndoRig(kind, whole_bot, Kubectl(folder / "kubeconfig", folder, "dev"))
         await rig.say("status web")
         yield rig
-        assert whole.bugs == []
+        assert whole_bot.bugs == []

@@ -51,7 +51,7 @@ class InterceptedCall:
     """A call in flight, as a fault receives it."""
 
     request: web.Request
-    call: ProxiedCall
+    proxied_call: ProxiedCall
     cluster: EmbeddedCluster
     upstream: aiohttp.ClientSession
 
@@ -84,7 +84,9 @@ class InterceptedCall:
         )
         tls = _make_tls_context(self.cluster.ca_pem)
         url = URL(self.cluster.url + self.request.path_qs, encoded=True)
-        return self.upstream.request(self.call.method, url, headers=headers, data=self.call.body, ssl=tls)
+        return self.upstream.request(
+            self.proxied_call.method, url, headers=headers, data=self.proxied_call.body, ssl=tls
+        )
 
 
 CallFilter: TypeAlias = Callable[[ProxiedCall], bool]
@@ -260,7 +262,7 @@ def cut_within(seconds: float) -> Fault:
 # -- which calls -------------------------------------------------------------------------------------------------------
 
 
-def is_any_call(call: ProxiedCall) -> bool:
+def is_any_call(proxied_call: ProxiedCall) -> bool:
     return True
 
 

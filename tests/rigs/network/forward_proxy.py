@@ -22,7 +22,7 @@ class ForwardProxy:
     refuses: int = 0
     """The HTTP status or SOCKS reply that it answers with instead."""
     targets: list[str] = field(default_factory=list)
-    seen: bytearray = field(default_factory=bytearray)
+    client_bytes: bytearray = field(default_factory=bytearray)
     """All that went through towards the server."""
     address: str = ""
 
@@ -39,7 +39,7 @@ class ForwardProxy:
             if accepted:
                 port = urlsplit(self.server).port
                 onward, back = await asyncio.open_connection("127.0.0.1", port)
-                await asyncio.gather(_copy(reader, back, self.seen), _copy(onward, writer, bytearray()))
+                await asyncio.gather(_copy(reader, back, self.client_bytes), _copy(onward, writer, bytearray()))
         writer.close()
 
     async def _handshake_connect(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> bool:
@@ -69,10 +69,10 @@ class ForwardProxy:
         return not self.refuses
 
 
-async def _copy(reader: asyncio.StreamReader, writer: asyncio.StreamWriter, seen: bytearray) -> None:
+async def _copy(reader: asyncio.StreamReader, writer: asyncio.StreamWriter, captured: bytearray) -> None:
     with suppress(ConnectionError):
         while piece := await reader.read(65536):
-            seen += piece
+            captured += piece
             writer.write(piece)
             await writer.drain()
     writer.close()

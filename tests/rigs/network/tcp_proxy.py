@@ -36,7 +36,7 @@ class TcpProxy:
             await stop_listening(server)
             await self.cut()
 
-    def hold(self) -> None:
+    def stall_traffic(self) -> None:
         """From now on no byte passes, and what happens behind is not noticed: a half-open connection."""
         self._flowing.clear()
 
@@ -62,7 +62,7 @@ class TcpProxy:
             try:
                 async with asyncio.TaskGroup() as both:
                     both.create_task(self._copy(reader, upstream_writer))
-                    both.create_task(self._copy(upstream_reader, writer, counted=True))
+                    both.create_task(self._copy(upstream_reader, writer, count_bytes=True))
             finally:
                 await _hang_up(upstream_writer)
         except* OSError:
@@ -70,10 +70,12 @@ class TcpProxy:
         finally:
             await _hang_up(writer)
 
-    async def _copy(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter, *, counted: bool = False) -> None:
+    async def _copy(
+        self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter, *, count_bytes: bool = False
+    ) -> None:
         while piece := await reader.read(_CHUNK_BYTES):
             await self._flowing.wait()
-            if counted:
+            if count_bytes:
                 self.bytes_received += len(piece)
             writer.write(piece)
             await writer.drain()

@@ -47,20 +47,22 @@ class EmbeddedSide:
     async def create(self, manifest: Json) -> None:
         resource = _RESOURCES[manifest["kind"]]
         namespace = manifest["metadata"].get("namespace", "")
-        await self._ask("POST", _build_path(manifest["apiVersion"], resource, namespace), manifest)
+        await self._send_request("POST", _build_path(manifest["apiVersion"], resource, namespace), manifest)
 
     async def patch(self, resource: str, namespace: str, name: str, body: Json) -> None:
         path = f"{_build_path(_get_api_version(resource), resource, namespace)}/{name}"
-        await self._ask("PATCH", path, body, _STRATEGIC)
+        await self._send_request("PATCH", path, body, _STRATEGIC)
 
     async def list(self, resource: str, namespace: str) -> Sequence[Json]:
         """Read the store itself: a case waits by listing all kinds again and again."""
         return self._cluster.store.list(resource, namespace)
 
     async def drop(self, namespace: str) -> None:
-        await self._ask("DELETE", f"{_build_path('v1', 'namespaces', '')}/{namespace}")
+        await self._send_request("DELETE", f"{_build_path('v1', 'namespaces', '')}/{namespace}")
 
-    async def _ask(self, method: str, path: str, body: Json | None = None, media: str = "application/json") -> Json:
+    async def _send_request(
+        self, method: str, path: str, body: Json | None = None, media: str = "application/json"
+    ) -> Json:
         headers = {"Authorization": f"Bearer {self._token}", "Content-Type": media}
         data = json.dumps(body) if body is not None else None
         url = f"{self._cluster.url}{path}"

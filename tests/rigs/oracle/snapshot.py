@@ -237,8 +237,8 @@ def _is_deployment_settled(obj: Json, objects: ObjectsByResource) -> bool:
     # It cannot go on: as many new pods as may be, and as few old ones.
     rolling = obj["spec"]["strategy"].get("rollingUpdate") or {}
     surge, missing = (_resolve_percent(rolling.get(field, 0), replicas, up=up) for field, up in _BOUNDS)
-    broken = any(_is_faulty(pod) for pod in pods[_get_name(newest)])
-    return broken and total == replicas + surge and total - updated == replicas - missing
+    has_faulty_pod = any(_is_faulty(pod) for pod in pods[_get_name(newest)])
+    return has_faulty_pod and total == replicas + surge and total - updated == replicas - missing
 
 
 _BOUNDS: Final = (("maxSurge", True), ("maxUnavailable", False))

@@ -25,8 +25,8 @@ def summarize(records: Records) -> str:
     """How many requests were answered, and how many actions came to which ending."""
     states = Counter(action.state.value for action in records.actions)
     votes = sum(len(action.votes) for action in records.actions)
-    endings = ", ".join(f"{count} {state}" for state, count in sorted(states.items()))
-    return f"{len(records.inbox)} requests, {votes} votes, {len(records.actions)} actions: {endings}"
+    state_counts = ", ".join(f"{count} {state}" for state, count in sorted(states.items()))
+    return f"{len(records.inbox)} requests, {votes} votes, {len(records.actions)} actions: {state_counts}"
 
 
 def _check_approval(approvers: Approvers, records: Records, action: ActionRecord) -> Iterator[str]:

@@ -55,8 +55,8 @@ async def inject_crashes(
                 if case.crash is None:
                     await replica.kill()
             with suppress(TimeoutError):  # more load on a machine that is slow would only feed the backlog
-                await wait_until(lambda: not replica.alive or fleet.backlog <= _MAX_BACKLOG)  # noqa: B023 - awaited here
-            if not replica.alive:
+                await wait_until(lambda: not replica.is_alive or fleet.backlog <= _MAX_BACKLOG)  # noqa: B023 - awaited here
+            if not replica.is_alive:
                 break
-        assert not replica.alive, f"{case} was never reached"
+        assert not replica.is_alive, f"{case} was never reached"
         await fleet.start(place)

@@ -94,9 +94,9 @@ class Fleet:
         if file.exists():
             with file.open("rb") as lines:
                 lines.seek(self._read)
-                whole, end, _rest = lines.read().rpartition(b"\n")
-            self._read += len(whole) + len(end)
-            self._posts.extend(json.loads(line) for line in whole.splitlines())
+                complete_lines, end, _rest = lines.read().rpartition(b"\n")
+            self._read += len(complete_lines) + len(end)
+            self._posts.extend(json.loads(line) for line in complete_lines.splitlines())
         return self._posts
 
     @property
@@ -120,7 +120,7 @@ class Fleet:
         replica = await Replica.spawn(self.fork_socket, self.config)
         self._spawned.append(replica)
         self.replicas[place] = replica
-        await wait_until(lambda: replica.ready.is_set() or not replica.alive, STARTS_WITHIN)
+        await wait_until(lambda: replica.ready.is_set() or not replica.is_alive, STARTS_WITHIN)
         assert replica.ready.is_set(), f"replica {place} did not start:\n{self.logs[-3000:]}"
         return replica
 

@@ -102,27 +102,27 @@ class FilePoster:
 POINTS: Final[Mapping[str, tuple[type, str]]] = {
     "inbox.accept": (SqlInbox, "accept"),
     "inbox.claim": (SqlInbox, "claim"),
-    "ledger.begin": (SqlLedger, "begin"),
-    "ledger.fate": (SqlLedger, "fate"),
+    "ledger.begin": (SqlLedger, "add_action"),
+    "ledger.fate": (SqlLedger, "record_revision"),
     "ledger.confirm_lease": (SqlLedger, "confirm_lease"),
     "writer.send": (ClusterWriter, "send"),
-    "ledger.advance": (SqlLedger, "advance"),
+    "ledger.advance": (SqlLedger, "advance_action"),
     "outbox.post": (SqlOutbox, "post"),
-    "outbox.due": (SqlOutbox, "due"),
+    "outbox.due": (SqlOutbox, "claim_due"),
     "poster.post": (FilePoster, "post"),
-    "outbox.posted": (SqlOutbox, "posted"),
+    "outbox.posted": (SqlOutbox, "mark_posted"),
     "inbox.finish": (SqlInbox, "finish"),
 }
-"""The named crash points, each before and after its call, in the order of the road."""
+"""The named crash points, each before and after its call, in the order of a request."""
 
 LOCK_POINTS: Final[Mapping[str, tuple[type, str]]] = {"holds.apply": (SqlLockStore, "apply")}
 """A crash point that only locks and freezes come by."""
 
-REVIEW_POINTS: Final[Mapping[str, tuple[type, str]]] = {"ledger.review": (SqlLedger, "review")}
-"""A crash point that only who looks after a broken glass comes by."""
+REVIEW_POINTS: Final[Mapping[str, tuple[type, str]]] = {"ledger.review": (SqlLedger, "record_review")}
+"""A crash point that only the review of a break-glass change passes."""
 
 TRANSITION_POINTS: Final[Mapping[str, tuple[type, str, ActionState]]] = {
-    f"ledger.{step} {state.value}": (SqlLedger, step, state)
+    f"ledger.{step} {state.value}": (SqlLedger, {"begin": "add_action", "advance": "advance_action"}[step], state)
     for step, states in {
         "begin": (ActionState.PENDING, ActionState.WAITING, ActionState.EXECUTING),
         "advance": (

@@ -49,13 +49,13 @@ class Replica:
         return replica
 
     @property
-    def alive(self) -> bool:
+    def is_alive(self) -> bool:
         return not self._reading.done()
 
     @property
     def frozen(self) -> bool:
         try:
-            return self.alive and psutil.Process(self.pid).status() == psutil.STATUS_STOPPED
+            return self.is_alive and psutil.Process(self.pid).status() == psutil.STATUS_STOPPED
         except psutil.NoSuchProcess:
             return False
 
@@ -80,12 +80,12 @@ class Replica:
         await self.ends()
 
     def signal(self, number: int) -> None:
-        if self.alive:
+        if self.is_alive:
             with suppress(ProcessLookupError):
                 os.kill(self.pid, number)
 
     async def _send(self, name: str, **fields: object) -> bool:
-        if not self.alive:
+        if not self.is_alive:
             return False
         answer = self._answers.setdefault(name, asyncio.get_running_loop().create_future())
         self._writer.write(json.dumps(fields).encode() + b"\n")

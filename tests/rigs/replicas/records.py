@@ -27,7 +27,7 @@ from bot.store.tables import actions, inbox, outbox
 ENDS_WITHIN: Final = 60.0
 """Seconds from the restart until all that was begun has its ending."""
 
-_ENDINGS: Final = frozenset(state.value.upper() for state in ActionState if state.is_final)
+_FINAL_EVENTS: Final = frozenset(state.value.upper() for state in ActionState if state.is_final)
 _NEVER_WRITTEN: Final = frozenset(
     {ActionState.REFUSED, ActionState.DENIED, ActionState.CANCELLED, ActionState.EXPIRED, ActionState.STALE}
 )
@@ -48,10 +48,10 @@ class Records:
 
 async def read_records(database: str) -> Records:
     """Raises StoreUnavailable."""
-    opened = open_store(
+    store_context = open_store(
         database, owner="reader", lease=timedelta(seconds=1), outbox=True, clock=SystemClock(), readonly=True
     )
-    async with opened as store:
+    async with store_context as store:
         assert isinstance(store.audit, AuditChain)
         async with store.audit.database.read() as connection:
             received = (await connection.execute(select(inbox.c.id, inbox.c.state))).all()
@@ -205,12 +205,12 @@ def check_writes(cluster: EmbeddedCluster, apps: Sequence[str], records: Records
     }
     yield from (f"{audit_id} was written and never begun" for audit_id in times if audit_id not in recorded)
     for audit_id, action in recorded.items():
-        written = audit_id in times
-        if written and action.state in _NEVER_WRITTEN:
+        was_written = audit_id in times
+        if was_written and action.state in _NEVER_WRITTEN:
             yield f"{action.id} ({action.line}) is {action.state}, and it was written"
         # A Scale carries no id: where another scaled to the same number, nothing was left to write.
         if (
-            not written
+            not was_written
             and action.state in (ActionState.DONE, ActionState.FAILED)
             and action.command not in ("scale", "lock")
         ):

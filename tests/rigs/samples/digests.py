@@ -129,8 +129,10 @@ def build_week_report() -> RecordedReport:
         _add_restarts(sample, names, (sample.hour - cluster.now).days + 9) for sample in make_samples(cluster.now, 14)
     ]
     night = samples[-7].hour
-    seen = SampledProblem(NAMESPACE, "deploy/api", "crash-loop", "crashes again and again", 3, night, night + HOUR, 30)
-    samples[-7] = replace(samples[-7], problems=(seen,))
+    problem = SampledProblem(
+        NAMESPACE, "deploy/api", "crash-loop", "crashes again and again", 3, night, night + HOUR, 30
+    )
+    samples[-7] = replace(samples[-7], problems=(problem,))
     report = build_report(
         cluster, since=cluster.now - 7 * DAY, deploys={"api": DeployCounts(5, 2), "web": DeployCounts(3)}
     )

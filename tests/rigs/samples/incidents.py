@@ -47,11 +47,11 @@ def make_open_and_resolved_replies() -> tuple[Reply, Reply]:
     sentence = "The registry has no image `web:v42`. v41 still serves 3 of 3 pods."
     finding = AlertFinding("image-pull", Severity.WARNING, "image cannot be pulled", sentence, "undo web", since)
     change = PrecedingChange(since, "@alice: Deploy web v42")
-    broken = Incident(
+    failing_incident = Incident(
         CRASHES, AlertSubject(SHOP, "deploy/web"), Severity.WARNING, (finding,), since, since, change=change
     )
-    acknowledged = IncidentView(broken, Acknowledgement(CRASHES, SHOP, Actor("bob", "bob"), NOW))
-    resolved = IncidentView(replace(broken, resolved=NOW + timedelta(minutes=9)))
+    acknowledged = IncidentView(failing_incident, Acknowledgement(CRASHES, SHOP, Actor("bob", "bob"), NOW))
+    resolved = IncidentView(replace(failing_incident, resolved=NOW + timedelta(minutes=9)))
     replies = (
         render_incident(acknowledged, "ops", (SHOP,), NOW),
         render_incident(resolved, "ops", (SHOP,), NOW + timedelta(minutes=9)),

@@ -48,6 +48,6 @@ def _make_refused(at: str, to: object, why: str) -> RefusedManifest:
 
 _PARTS: Final = load_parts("shop")
 REFUSED: Final = tuple(
-    _make_refused(**one)
-    for one in yaml.safe_load((Path(__file__).parents[1] / "data/refused_manifests.yaml").read_text())
+    _make_refused(**case)
+    for case in yaml.safe_load((Path(__file__).parents[1] / "data/refused_manifests.yaml").read_text())
 )

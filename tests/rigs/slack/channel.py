@@ -47,15 +47,17 @@ class ChannelView:
         }
         await self.slack.deliveries.send(make_event_envelope(event, api_app_id=APP))
 
-    async def sees(self, *words: str, where: Callable[[SlackMessage], bool] = lambda message: True) -> SlackMessage:
+    async def sees(self, *words: str, predicate: Callable[[SlackMessage], bool] = lambda message: True) -> SlackMessage:
         """Wait for a message in the channel that has all of these words now; the newest."""
 
         def find_message() -> SlackMessage | None:
             messages = self.slack.record.messages(SHOP.id)
-            return next((m for m in reversed(messages) if where(m) and all(word in m.words for word in words)), None)
+            return next(
+                (m for m in reversed(messages) if predicate(m) and all(word in m.words for word in words)), None
+            )
 
         return await self.slack.until(find_message)
 
     async def sees_ephemeral(self, to: str, *words: str) -> SlackMessage:
         """Wait for what only one person sees."""
-        return await self.sees(*words, where=lambda message: message.seen_by == to)
+        return await self.sees(*words, predicate=lambda message: message.seen_by == to)

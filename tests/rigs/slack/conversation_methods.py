@@ -24,7 +24,7 @@ def check_openable(slack: SlackState, args: Json) -> None:
 
 
 def record_direct_channel(slack: SlackState, args: Json, answer: Json) -> None:
-    slack.record.direct[answer["channel"]["id"]] = args["users"]
+    slack.record.direct_channels[answer["channel"]["id"]] = args["users"]
 
 
 def filter_history(slack: SlackState, args: Json, answer: Json) -> None:

@@ -35,10 +35,10 @@ class Conversations:
         name = str(reference or "")
         if channel := self._installation.workspace.channel(name):
             return Conversation(channel.id, channel)
-        if name in self._record.direct:
-            return Conversation(name, None, self._record.direct[name])
+        if name in self._record.direct_channels:
+            return Conversation(name, None, self._record.direct_channels[name])
         if self._installation.workspace.person(name):
-            channels = (channel for channel, person in self._record.direct.items() if person == name)
+            channels = (channel for channel, person in self._record.direct_channels.items() if person == name)
             return Conversation(next(channels, name), None, name)
         return None
 

@@ -53,7 +53,7 @@ class Deliveries:
         self.events = EVENTS
         """What the app subscribed to."""
         self.log: list[Delivery] = []
-        self.broken: list[BaseException] = []
+        self.errors: list[BaseException] = []
         self._record, self._clock, self._complete, self._answer = record, clock, complete, answer
         self._expected: list[_Expected] = []
         self._tasks: set[asyncio.Task[None]] = set()
@@ -109,8 +109,8 @@ class Deliveries:
         for task in tuple(self._tasks):
             task.cancel()
         await asyncio.gather(*self._tasks, return_exceptions=True)
-        if self.broken:
-            raise self.broken[0]
+        if self.errors:
+            raise self.errors[0]
 
     async def _deliver(self, envelope: Envelope, expected: _Expected | None) -> None:
         delivery = await self.send(envelope, expected.copies if expected else 1)
@@ -146,15 +146,15 @@ class Deliveries:
             name = "message.im" if event.get("channel_type") == "im" else "message.channels"
         return name in self.events
 
-    def _spawn(self, work: Coroutine[object, object, None]) -> None:
-        task = asyncio.get_running_loop().create_task(work)
+    def _spawn(self, coroutine: Coroutine[object, object, None]) -> None:
+        task = asyncio.get_running_loop().create_task(coroutine)
         self._tasks.add(task)
         task.add_done_callback(self._on_task_done)
 
     def _on_task_done(self, task: asyncio.Task[None]) -> None:
         self._tasks.discard(task)
         if not task.cancelled() and (error := task.exception()) is not None:
-            self.broken.append(error)
+            self.errors.append(error)
 
 
 def _make_ephemeral(kind: EnvelopeKind, payload: Json) -> Json:

@@ -36,7 +36,7 @@ class LocalSlackClient:
         )
         async with self.session.post("/_control/reset") as reset:
             reset.raise_for_status()
-        url = URL((await self.call("apps.connections.open", {}, APP_TOKEN))["url"])
+        url = URL((await self.call_method("apps.connections.open", {}, APP_TOKEN))["url"])
         self.base = f"http://{url.host}:{url.port}"
         self._intake = await self.session.ws_connect(url.path, max_msg_size=_MAX_MESSAGE_BYTES)
         self._page = await self.session.ws_connect("/ui", max_msg_size=_MAX_MESSAGE_BYTES)
@@ -56,7 +56,7 @@ class LocalSlackClient:
             if isinstance(error, Exception):
                 raise error
 
-    async def call(self, method: str, args: Json, token: str = BOT_TOKEN) -> Json:
+    async def call_method(self, method: str, args: Json, token: str = BOT_TOKEN) -> Json:
         """A method of its Web API."""
         async with self.session.post(
             f"/api/{method}", json=args, headers={"Authorization": f"Bearer {token}"}

@@ -98,7 +98,7 @@ def check_delete(slack: SlackState, args: Json) -> None:
 def record_post(slack: SlackState, args: Json, answer: Json) -> None:
     """The page shows it a moment later; the caller may reply or edit at once."""
     if slack.installation.workspace.person(str(args["channel"])):
-        slack.record.direct[answer["channel"]] = args["channel"]
+        slack.record.direct_channels[answer["channel"]] = args["channel"]
     slack.record.take({"t": "message", "message": answer["message"]})
     record_metadata(slack, args, answer)
 

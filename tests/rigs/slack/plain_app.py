@@ -37,7 +37,7 @@ class PlainApp:
     def envelopes(self) -> list[Json]:
         return [frame for frame in self.frames if "envelope_id" in frame]
 
-    async def call(self, method: str, token: str = BOT_TOKEN, /, **args: object) -> Json:
+    async def call_method(self, method: str, token: str = BOT_TOKEN, /, **args: object) -> Json:
         """A method; whatever status the answer has. Raises aiohttp.ClientError where there is no answer."""
         answer, _, _ = await self.call_with_status(method, token, **args)
         return answer
@@ -52,7 +52,7 @@ class PlainApp:
 
     async def post(self, channel: str, text: str, **args: object) -> str:
         """The ts of the new message."""
-        answer = await self.call("chat.postMessage", channel=channel, text=text, **args)
+        answer = await self.call_method("chat.postMessage", channel=channel, text=text, **args)
         assert answer["ok"], answer
         return str(answer["ts"])
 
@@ -63,14 +63,14 @@ class PlainApp:
 
     async def upload(self, name: str, data: bytes, **share: object) -> Json:
         """A file, the three steps of it; the answer of the last."""
-        place = await self.call("files.getUploadURLExternal", filename=name, length=len(data))
+        place = await self.call_method("files.getUploadURLExternal", filename=name, length=len(data))
         async with self._session.post(place["upload_url"], data=data) as response:
             response.raise_for_status()
-        return await self.call("files.completeUploadExternal", files=[{"id": place["file_id"]}], **share)
+        return await self.call_method("files.completeUploadExternal", files=[{"id": place["file_id"]}], **share)
 
     async def connect(self) -> None:
         """One more socket; it stands when this is done. Raises aiohttp.ClientError."""
-        url = (await self.call("apps.connections.open", APP_TOKEN))["url"]
+        url = (await self.call_method("apps.connections.open", APP_TOKEN))["url"]
         socket = await self._session.ws_connect(url)
         self._sockets.append(socket)
         self.frames.append(await socket.receive_json())

@@ -162,7 +162,7 @@ async def _build_receiver(slack: SlackRig, backend: RecordingBackend) -> AsyncIt
     metrics = SlackMetrics(registry)
     origin = slack.page_url.rstrip("/")
     async with open_slack_api(
-        BOT_TOKEN, timeout=timedelta(seconds=5), base_url=slack.api_url, reply_origins=(origin,)
+        BOT_TOKEN, time_limit=timedelta(seconds=5), base_url=slack.api_url, reply_origins=(origin,)
     ) as web_client:
         immediate_replies = SlackImmediateReplies(web_client)
         receiver = SlackReceiver(

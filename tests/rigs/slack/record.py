@@ -101,7 +101,7 @@ class SlackRecord:
     homes: dict[str, Json] = field(default_factory=dict)
     metadata: dict[tuple[str, str], Json] = field(default_factory=dict)
     """By channel and ts."""
-    direct: dict[str, str] = field(default_factory=dict)
+    direct_channels: dict[str, str] = field(default_factory=dict)
     """Whose direct messages a channel is for."""
     other_payloads: list[str] = field(default_factory=list)
     """What came otherwise than as a call, as JSON: acknowledgements and what was sent to response URLs."""
@@ -144,7 +144,7 @@ class SlackRecord:
             case {"t": "view_errors", "errors": errors}:
                 self.form_errors = errors or {}
             case {"t": "channel", "channel": {"is_im": True, "id": channel, "members": [user, *_]}}:
-                self.direct[channel] = user
+                self.direct_channels[channel] = user
             case {"t": "home", "user": user, "view": view}:
                 self.homes[user] = view
             case _:

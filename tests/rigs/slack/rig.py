@@ -108,14 +108,14 @@ class SlackRig:
 
     async def create_channel(self, name: str, *members: str) -> Channel:
         """A public channel that is not in the workspace's description, with the app in it."""
-        created = (await self._local.call("conversations.create", {"name": name}))["channel"]
+        created = (await self._local.call_method("conversations.create", {"name": name}))["channel"]
         channel = Channel(created["id"], name, members)
         self.installation.change(channel)
         return channel
 
     async def api(self, method: str, **args: object) -> Json:
         """A method of the local Slack itself, past all checks and unrecorded: for a look from behind."""
-        return await self._local.call(method, dict(args))
+        return await self._local.call_method(method, dict(args))
 
 
 @asynccontextmanager

@@ -66,7 +66,7 @@ PROGRESS: Final = Reply(
     ),
     "dev/shop",
 )
-VERDICT: Final = Reply("myapp v2 rolled out (6 s)", Tone.GOOD, (Buttons((_UNDO, _LOGS)),), "dev/shop")
+ROLLOUT_REPLY: Final = Reply("myapp v2 rolled out (6 s)", Tone.GOOD, (Buttons((_UNDO, _LOGS)),), "dev/shop")
 FAILED: Final = Reply(
     "myapp v-crash is stuck: container crashes; v1 still serves 3/3",
     Tone.BAD,
@@ -155,7 +155,7 @@ HELP: Final = Reply(
 SAMPLES: Final[Mapping[str, Reply]] = {
     "card": CARD,
     "progress": PROGRESS,
-    "verdict": VERDICT,
+    "verdict": ROLLOUT_REPLY,
     "failed": FAILED,
     "pods": PODS,
     "logs": LOGS,

@@ -47,7 +47,7 @@ class SocketMode:
         """So many handshakes to come are answered with 503."""
         self.stall_handshakes = 0
         """So many handshakes to come are never answered."""
-        self.opened = 0
+        self.opened_count = 0
         """How many sockets there have been."""
         self._links: list[SocketLink] = []
         self._tickets: set[str] = set()
@@ -63,7 +63,7 @@ class SocketMode:
         """The sockets that are open, oldest first."""
         return tuple(self._links)
 
-    def ticket(self) -> str:
+    def issue_ticket(self) -> str:
         """For one handshake."""
         ticket = f"ticket-{next(self._numbers)}"
         self._tickets.add(ticket)
@@ -147,8 +147,8 @@ class SocketMode:
             return web.Response(status=503)
         socket = web.WebSocketResponse(autoping=False, timeout=_CLOSES_WITHIN)
         await socket.prepare(request)
-        self.opened += 1
-        link = SocketLink(self.opened, socket, request)
+        self.opened_count += 1
+        link = SocketLink(self.opened_count, socket, request)
         await self._send_hello(link)
         self._links.append(link)
         self._changed.set()

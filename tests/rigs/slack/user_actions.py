@@ -66,8 +66,8 @@ class UserActions:
 
     async def direct_channel(self, user: str) -> str:
         """The channel of a person's direct messages with the app."""
-        channel = (await self._local.call("conversations.open", {"users": user}))["channel"]["id"]
-        self._record.direct[channel] = user
+        channel = (await self._local.call_method("conversations.open", {"users": user}))["channel"]["id"]
+        self._record.direct_channels[channel] = user
         return str(channel)
 
     def element(self, label: str, channel: str, ts: str = "", user: str = "") -> tuple[SlackMessage, Json]:
@@ -85,8 +85,10 @@ class UserActions:
                     labels.append(name or element["action_id"])
                     if label in (name, element["action_id"], element.get("value")):
                         return message, element
-        where = f"message {ts}" if ts else channel
-        raise AssertionError(f"nobody could press {label!r} in {where}; there are: {', '.join(labels) or 'no buttons'}")
+        location = f"message {ts}" if ts else channel
+        raise AssertionError(
+            f"nobody could press {label!r} in {location}; there are: {', '.join(labels) or 'no buttons'}"
+        )
 
     async def click(
         self, label: str, user: str, channel: str, ts: str = "", *, option: str = "", copies: int = 1
@@ -96,7 +98,7 @@ class UserActions:
         sent = ("type", "action_id", "block_id", "value", "text")
         action: Json = {name: value for name, value in element.items() if name in sent}
         if option:
-            action["selected_option"] = next(one for one in element["options"] if one["value"] == option)
+            action["selected_option"] = next(choice for choice in element["options"] if choice["value"] == option)
         return await self.press(action, user, channel, message.ts, copies=copies)
 
     async def press(self, action: Json, user: str, channel: str, ts: str, *, copies: int = 1) -> Delivery:

@@ -47,8 +47,8 @@ class WebApi:
         method_call.answer = "ok" if answer["ok"] else answer["error"]
         self._slack.record.changed()
         body = json.dumps(answer).replace(self._local.base, self._base)
-        granted = ",".join(sorted(self._slack.installation.scopes))
-        return web.Response(text=body, content_type="application/json", headers={"X-OAuth-Scopes": granted})
+        granted_scopes = ",".join(sorted(self._slack.installation.scopes))
+        return web.Response(text=body, content_type="application/json", headers={"X-OAuth-Scopes": granted_scopes})
 
     def _choose_fault(self, method: str, args: Json) -> Fault:
         installation = self._slack.installation
@@ -73,8 +73,8 @@ class WebApi:
     async def _forward(self, method: str, args: Json) -> Json:
         if method == "apps.connections.open":
             address = self._base.replace("http://", "ws://")
-            return {"ok": True, "url": f"{address}/link?ticket={self._sockets.ticket()}"}
-        return await self._local.call(method, args)
+            return {"ok": True, "url": f"{address}/link?ticket={self._sockets.issue_ticket()}"}
+        return await self._local.call_method(method, args)
 
     def _check_caller(self, method: str, args: Json, token: str) -> None:
         if not scopes.is_known_method(method):

@@ -196,7 +196,7 @@ SHOP: Final = Channel("C01SHOP", "shop", _ALL)
 OPS: Final = Channel("C02OPS", "ops", _ALL)
 PRIVATE: Final = Channel("C03PRIVATE", "incident-7", _ALL, private=True)
 UNINVITED: Final = Channel("C04RANDOM", "random", _ALL, with_app=False)
-HIDDEN: Final = Channel("C05HIDDEN", "board", _ALL, private=True, with_app=False)
+HIDDEN_CHANNEL: Final = Channel("C05HIDDEN", "board", _ALL, private=True, with_app=False)
 SHARED: Final = Channel("C06SHARED", "with-other", (*_ALL, STRANGER.id), shared=True)
 
 SRE: Final = Group("S01SRE", "sre", (BOB.id, GONE.id))
@@ -204,7 +204,7 @@ DEVELOPERS: Final = Group("S02DEV", "developers", (ALICE.id, CAROL.id))
 
 WORKSPACE: Final = Workspace(
     (ALICE, BOB, CAROL, EVE, GUEST, SINGLE, GONE, ROBOT, STRANGER),
-    (SHOP, OPS, PRIVATE, UNINVITED, HIDDEN, SHARED),
+    (SHOP, OPS, PRIVATE, UNINVITED, HIDDEN_CHANNEL, SHARED),
     (SRE, DEVELOPERS),
 )
 """Everybody and everything that a test of the Slack front end needs; the names of the demo's people are its people."""

@@ -51,10 +51,10 @@ async def test_an_error_and_a_delay_can_be_had_for_any_method(slack: SlackRig, p
     slack.fault("users.info", Fault(error="internal_error"))
     slack.fault("users.info", Fault(delay=30))
 
-    assert (await plain_app.call("users.info", user="U01ALICE"))["error"] == "internal_error"
+    assert (await plain_app.call_method("users.info", user="U01ALICE"))["error"] == "internal_error"
     with pytest.raises(TimeoutError):
         async with asyncio.timeout(0.1):
-            await plain_app.call("users.info", user="U01ALICE")
+            await plain_app.call_method("users.info", user="U01ALICE")
 
 
 async def test_response_url_gets_faults_too(slack: SlackRig, plain_app: PlainApp) -> None:

@@ -13,19 +13,19 @@ from rigs.slack.rig import SlackRig, run_slack_rig
 from rigs.slack.workspace import WORKSPACE
 
 
-def _ours(door: Path) -> list[psutil.Process]:
-    folder = str(door.parent)
+def _list_rig_processes(socket_path: Path) -> list[psutil.Process]:
+    folder = str(socket_path.parent)
     return [p for p in psutil.process_iter(["cmdline"]) if any(folder in word for word in p.info["cmdline"] or ())]
 
 
 def test_the_local_slack_listens_on_none_of_this_machines_interfaces(local_slack_process: LocalSlack) -> None:
-    ours = {process.pid for process in _ours(local_slack_process.socket_path)}
-    assert len(ours) == 2, "the local Slack and the one that watches over it"
+    rig_pids = {process.pid for process in _list_rig_processes(local_slack_process.socket_path)}
+    assert len(rig_pids) == 2, "the local Slack and the one that watches over it"
 
     here = Path("/proc/self/ns/net").readlink()
 
-    assert all(Path(f"/proc/{pid}/ns/net").readlink() != here for pid in ours)
-    assert ours.isdisjoint(listening.pid for listening in psutil.net_connections("inet"))
+    assert all(Path(f"/proc/{pid}/ns/net").readlink() != here for pid in rig_pids)
+    assert rig_pids.isdisjoint(listening.pid for listening in psutil.net_connections("inet"))
 
 
 def test_only_the_owner_can_connect(local_slack_process: LocalSlack) -> None:
@@ -39,13 +39,13 @@ async def test_the_rig_listens_on_loopback_alone(slack: SlackRig) -> None:
 @pytest.mark.local_slack
 async def test_rig_cleans_up_when_it_ends() -> None:
     async with run_slack_rig(WORKSPACE) as rig:
-        door = rig.socket_path
-        processes = _ours(door)
+        socket_path = rig.socket_path
+        processes = _list_rig_processes(socket_path)
         assert (await rig.api("auth.test"))["team"] == "Acme"
 
-    gone, alive = await asyncio.to_thread(psutil.wait_procs, processes, 5)
-    assert (len(gone), alive) == (2, [])
-    assert not door.parent.exists()
+    gone, survivors = await asyncio.to_thread(psutil.wait_procs, processes, 5)
+    assert (len(gone), survivors) == (2, [])
+    assert not socket_path.parent.exists()
 
 
 _OWNER = """
@@ -53,7 +53,7 @@ import sys
 from rigs.slack.process import local_slack
 from rigs.slack.workspace import WORKSPACE
 with local_slack(WORKSPACE) as slack:
-    print(slack.door, flush=True)
+    print(slack.socket_path, flush=True)
     sys.stdin.read()
 """
 
@@ -65,14 +65,14 @@ def test_rig_cleans_up_when_its_owner_is_killed() -> None:
         [sys.executable, "-c", _OWNER], cwd=tests, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True
     ) as owner:
         assert owner.stdout is not None
-        door = Path(owner.stdout.readline().strip())
-        processes = _ours(door)
+        socket_path = Path(owner.stdout.readline().strip())
+        processes = _list_rig_processes(socket_path)
 
         owner.kill()
 
-        _, alive = psutil.wait_procs(processes, 5)
-    assert (len(processes), alive) == (2, [])
-    assert not door.parent.exists()
+        _, survivors = psutil.wait_procs(processes, 5)
+    assert (len(processes), survivors) == (2, [])
+    assert not socket_path.parent.exists()
 
 
 def test_npm_download_is_checked_before_it_is_kept(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -94,5 +94,5 @@ def test_missing_npm_is_reported_with_what_to_install(tmp_path: Path, monkeypatc
     monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path))
     monkeypatch.setenv("PATH", str(tmp_path))
 
-    said = "npm is not installed, which brings the local Slack (Debian: apt install npm)"
-    assert program.find_obstacle() == said
+    expected_message = "npm is not installed, which brings the local Slack (Debian: apt install npm)"
+    assert program.find_obstacle() == expected_message

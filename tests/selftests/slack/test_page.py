@@ -18,12 +18,12 @@ async def browser(slack: SlackRig) -> AsyncIterator[aiohttp.ClientSession]:
 
 async def test_page_is_served_and_cannot_bypass_the_rig(browser: aiohttp.ClientSession) -> None:
     async with browser.get("/") as page:
-        shown = await page.text()
-    async with browser.get("/_control/state") as door:
-        behind = door.status
+        page_text = await page.text()
+    async with browser.get("/_control/state") as control_response:
+        control_status = control_response.status
 
-    assert "<html" in shown
-    assert behind == 404
+    assert "<html" in page_text
+    assert control_status == 404
 
 
 async def test_a_press_on_the_page_reaches_the_app(
@@ -47,7 +47,7 @@ async def test_a_press_on_the_page_reaches_the_app(
     assert envelope["payload"]["actions"][0]["value"] == "v"
 
 
-def _shown(block: Json) -> str:
+def _draw_block(block: Json) -> str:
     message = make_drawable({"t": "message", "message": {"type": "message", "text": "a", "blocks": [block]}})
     assert isinstance(message, dict)
     (section,) = message["message"]["blocks"]
@@ -57,7 +57,10 @@ def _shown(block: Json) -> str:
 def test_a_table_is_drawn_in_columns() -> None:
     rows = [[{"type": "raw_text", "text": text} for text in row] for row in (("Name", "Ready"), ("web-12", "1/1"))]
 
-    assert _shown({"type": "data_table", "caption": "Pods", "rows": rows}) == "*Pods*\n`Name    Ready`\n`web-12  1/1  `"
+    assert (
+        _draw_block({"type": "data_table", "caption": "Pods", "rows": rows})
+        == "*Pods*\n`Name    Ready`\n`web-12  1/1  `"
+    )
 
 
 def test_rich_text_keeps_its_words_and_its_styles() -> None:
@@ -70,8 +73,8 @@ def test_rich_text_keeps_its_words_and_its_styles() -> None:
     diff = {"type": "rich_text_preformatted", "elements": [{"type": "text", "text": "- v1\n+ v2"}]}
     block = {"type": "rich_text", "elements": [{"type": "rich_text_section", "elements": line}, diff]}
 
-    assert _shown(block) == ":tada:* done *`kubectl get pods`<@U01ALICE>\n`- v1`\n`+ v2`"
+    assert _draw_block(block) == ":tada:* done *`kubectl get pods`<@U01ALICE>\n`- v1`\n`+ v2`"
 
 
 def test_entities_are_decoded() -> None:
-    assert _shown({"type": "section", "text": {"type": "mrkdwn", "text": "a &lt; b &amp; c"}}) == "a < b & c"
+    assert _draw_block({"type": "section", "text": {"type": "mrkdwn", "text": "a &lt; b &amp; c"}}) == "a < b & c"

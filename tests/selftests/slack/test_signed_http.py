@@ -17,7 +17,7 @@ from rigs.slack.workspace import ALICE, SHOP, SIGNING_SECRET
 
 
 @dataclass
-class Endpoint:
+class SignedEndpoint:
     """An app's address: 200 for what is signed and of this moment, else 401."""
 
     url: str = ""
@@ -27,9 +27,9 @@ class Endpoint:
 
     async def handle(self, request: web.Request) -> web.Response:
         body = await request.read()
-        stamp = request.headers["X-Slack-Request-Timestamp"]
-        mac = hmac.new(SIGNING_SECRET.encode(), b"v0:" + stamp.encode() + b":" + body, hashlib.sha256).hexdigest()
-        if f"v0={mac}" != request.headers["X-Slack-Signature"] or abs(time.time() - int(stamp)) > 300:
+        timestamp = request.headers["X-Slack-Request-Timestamp"]
+        mac = hmac.new(SIGNING_SECRET.encode(), b"v0:" + timestamp.encode() + b":" + body, hashlib.sha256).hexdigest()
+        if f"v0={mac}" != request.headers["X-Slack-Signature"] or abs(time.time() - int(timestamp)) > 300:
             return web.Response(status=401)
         self.bodies.append(body.decode())
         self.retries.append(request.headers.get("X-Slack-Retry-Num", ""))
@@ -37,8 +37,8 @@ class Endpoint:
 
 
 @pytest.fixture
-async def endpoint() -> AsyncIterator[Endpoint]:
-    served = Endpoint()
+async def endpoint() -> AsyncIterator[SignedEndpoint]:
+    served = SignedEndpoint()
     application = web.Application()
     application.router.add_post("/slack/events", served.handle)
     runner = web.AppRunner(application, access_log=None)
@@ -49,7 +49,7 @@ async def endpoint() -> AsyncIterator[Endpoint]:
     await runner.cleanup()
 
 
-async def test_commands_and_events_come_signed(slack: SlackRig, endpoint: Endpoint) -> None:
+async def test_commands_and_events_come_signed(slack: SlackRig, endpoint: SignedEndpoint) -> None:
     slack.deliver_to(endpoint.url)
 
     command = await slack.users.command("pods & more", ALICE.id, SHOP.id)
@@ -63,7 +63,7 @@ async def test_commands_and_events_come_signed(slack: SlackRig, endpoint: Endpoi
     await slack.until(lambda: slack.record.ephemerals(ALICE.id))
 
 
-async def test_forgeries_differ_by_secret_time_and_body(slack: SlackRig, endpoint: Endpoint) -> None:
+async def test_forgeries_differ_by_secret_time_and_body(slack: SlackRig, endpoint: SignedEndpoint) -> None:
     route = slack.deliver_to(endpoint.url)
     envelope = (await slack.users.command("pods", ALICE.id, SHOP.id)).envelope
     true = sign_envelope(envelope)
@@ -83,7 +83,7 @@ async def test_forgeries_differ_by_secret_time_and_body(slack: SlackRig, endpoin
     assert statuses == [200, 200, 401, 401, 401, 401]
 
 
-async def test_a_failed_event_comes_again_with_its_number(slack: SlackRig, endpoint: Endpoint) -> None:
+async def test_a_failed_event_comes_again_with_its_number(slack: SlackRig, endpoint: SignedEndpoint) -> None:
     slack.deliveries.retries = (0.0,)
     slack.deliver_to(endpoint.url)
     endpoint.status = 500
@@ -94,7 +94,7 @@ async def test_a_failed_event_comes_again_with_its_number(slack: SlackRig, endpo
     await slack.until(lambda: endpoint.retries == ["", "1"])
 
 
-async def test_an_address_is_asked_to_prove_itself(slack: SlackRig, endpoint: Endpoint) -> None:
+async def test_an_address_is_asked_to_prove_itself(slack: SlackRig, endpoint: SignedEndpoint) -> None:
     answer = await slack.deliver_to(endpoint.url).verify_url("prove it")
 
     assert answer.status == 200

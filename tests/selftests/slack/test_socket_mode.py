@@ -33,10 +33,10 @@ async def test_a_command_comes_again_in_another_envelope(slack: SlackRig, plain_
 
     again = await slack.deliveries.resend(first)
 
-    one, other = plain_app.envelopes
+    first_envelope, other = plain_app.envelopes
     assert again.acked
-    assert one["envelope_id"] != other["envelope_id"]
-    assert one["payload"] == other["payload"]
+    assert first_envelope["envelope_id"] != other["envelope_id"]
+    assert first_envelope["payload"] == other["payload"]
 
 
 async def test_an_unacknowledged_event_comes_again_and_says_so(slack: SlackRig, plain_app: PlainApp) -> None:
@@ -79,7 +79,7 @@ async def test_without_a_socket_commands_fail_and_events_wait(slack: SlackRig) -
 
 
 async def test_a_ticket_is_good_for_one_handshake(slack: SlackRig, plain_app: PlainApp) -> None:
-    url = (await plain_app.call("apps.connections.open", APP_TOKEN))["url"]
+    url = (await plain_app.call_method("apps.connections.open", APP_TOKEN))["url"]
     async with aiohttp.ClientSession() as session:
         async with session.ws_connect(url) as socket:
             assert (await socket.receive_json())["type"] == "hello"
@@ -178,6 +178,6 @@ async def test_a_retry_carries_its_number(slack: SlackRig, plain_app: PlainApp) 
 
     await slack.deliveries.resend(first, Retry(2, "http_error"), same_envelope=True)
 
-    one, other = plain_app.envelopes
-    assert one["envelope_id"] == other["envelope_id"]
+    first_envelope, other = plain_app.envelopes
+    assert first_envelope["envelope_id"] == other["envelope_id"]
     assert (other["retry_attempt"], other["retry_reason"]) == (2, "http_error")

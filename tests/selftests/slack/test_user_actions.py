@@ -6,21 +6,28 @@ from rigs.slack.rig import SlackRig
 from rigs.slack.workspace import ALICE, BOB, BOT_USER, SHARED, SHOP, STRANGER, Json
 
 
-def plain(text: str) -> Json:
+def make_plain_text(text: str) -> Json:
     return {"type": "plain_text", "text": text}
 
 
-def buttons(*labels: str) -> list[Json]:
-    made = [{"type": "button", "text": plain(f"{it}"), "action_id": f"a:{it}", "value": f"v:{it}"} for it in labels]
+def make_button_blocks(*labels: str) -> list[Json]:
+    made = [
+        {"type": "button", "text": make_plain_text(f"{it}"), "action_id": f"a:{it}", "value": f"v:{it}"}
+        for it in labels
+    ]
     return [{"type": "actions", "elements": made}]
 
 
 FORM: Json = {
     "type": "modal",
-    "title": plain("Deny"),
-    "submit": plain("Deny"),
+    "title": make_plain_text("Deny"),
+    "submit": make_plain_text("Deny"),
     "blocks": [
-        {"type": "input", "label": plain("Why"), "element": {"type": "plain_text_input", "action_id": "reason"}}
+        {
+            "type": "input",
+            "label": make_plain_text("Why"),
+            "element": {"type": "plain_text_input", "action_id": "reason"},
+        }
     ],
 }
 
@@ -40,8 +47,8 @@ async def test_the_answer_in_an_acknowledgement_is_for_the_person_alone(slack: S
     delivery = await slack.users.command("pods", ALICE.id, SHOP.id)
 
     assert delivery.payload == {"text": "at once"}
-    (whisper,) = await slack.until(lambda: slack.record.ephemerals(ALICE.id))
-    assert (whisper.text, whisper.channel) == ("at once", SHOP.id)
+    (ephemeral,) = await slack.until(lambda: slack.record.ephemerals(ALICE.id))
+    assert (ephemeral.text, ephemeral.channel) == ("at once", SHOP.id)
     assert slack.record.posts() == []
 
 
@@ -60,7 +67,7 @@ async def test_a_response_url_lives_for_five_uses_and_thirty_minutes(slack: Slac
 async def test_an_answer_for_all_and_one_in_the_place_of_the_message(slack: SlackRig, plain_app: PlainApp) -> None:
     url = (await slack.users.command("pods", ALICE.id, SHOP.id)).envelope.payload["response_url"]
     await plain_app.respond(url, text="for all", response_type="in_channel")
-    await plain_app.respond(url, text="for one", blocks=buttons("Share"))
+    await plain_app.respond(url, text="for one", blocks=make_button_blocks("Share"))
     await slack.until(lambda: slack.record.find("for one"))
 
     click = await slack.users.click("Share", ALICE.id, SHOP.id)
@@ -74,23 +81,23 @@ async def test_an_answer_for_all_and_one_in_the_place_of_the_message(slack: Slac
 
 
 async def test_a_trigger_is_good_once_and_for_three_seconds(slack: SlackRig, plain_app: PlainApp) -> None:
-    async def opened(trigger: str) -> str:
-        answer = await plain_app.call("views.open", trigger_id=trigger, view=FORM)
+    async def open_view(trigger: str) -> str:
+        answer = await plain_app.call_method("views.open", trigger_id=trigger, view=FORM)
         return "ok" if answer["ok"] else str(answer["error"])
 
     first = (await slack.users.command("pods", ALICE.id, SHOP.id)).envelope.payload["trigger_id"]
     second = (await slack.users.command("pods", ALICE.id, SHOP.id)).envelope.payload["trigger_id"]
 
-    once, twice = await opened(first), await opened(first)
+    once, twice = await open_view(first), await open_view(first)
     slack.clock.leap(3.1)
 
     assert (once, twice) == ("ok", "exchanged_trigger_id")
-    assert await opened(second) == "expired_trigger_id"
-    assert await opened("made up") == "invalid_trigger_id"
+    assert await open_view(second) == "expired_trigger_id"
+    assert await open_view("made up") == "invalid_trigger_id"
 
 
 async def test_a_button_is_pressed_where_it_is(slack: SlackRig, plain_app: PlainApp) -> None:
-    ts = await plain_app.post(SHOP.id, "sure?", blocks=buttons("Approve", "Deny"))
+    ts = await plain_app.post(SHOP.id, "sure?", blocks=make_button_blocks("Approve", "Deny"))
 
     delivery = await slack.users.click("Deny", BOB.id, SHOP.id, ts)
 
@@ -102,9 +109,9 @@ async def test_a_button_is_pressed_where_it_is(slack: SlackRig, plain_app: Plain
 
 
 async def test_an_old_button_can_still_be_pressed(slack: SlackRig, plain_app: PlainApp) -> None:
-    ts = await plain_app.post(SHOP.id, "sure?", blocks=buttons("Approve"))
+    ts = await plain_app.post(SHOP.id, "sure?", blocks=make_button_blocks("Approve"))
     _, element = slack.users.element("Approve", SHOP.id)
-    await plain_app.call("chat.update", channel=SHOP.id, ts=ts, text="approved")
+    await plain_app.call_method("chat.update", channel=SHOP.id, ts=ts, text="approved")
 
     delivery = await slack.users.press(element, BOB.id, SHOP.id, ts)
 
@@ -112,9 +119,9 @@ async def test_an_old_button_can_still_be_pressed(slack: SlackRig, plain_app: Pl
 
 
 async def test_a_form_is_opened_filled_in_and_found_wrong(slack: SlackRig, plain_app: PlainApp) -> None:
-    ts = await plain_app.post(SHOP.id, "sure?", blocks=buttons("Deny"))
+    ts = await plain_app.post(SHOP.id, "sure?", blocks=make_button_blocks("Deny"))
     click = await slack.users.click("Deny", BOB.id, SHOP.id, ts)
-    await plain_app.call("views.open", trigger_id=click.envelope.payload["trigger_id"], view=FORM)
+    await plain_app.call_method("views.open", trigger_id=click.envelope.payload["trigger_id"], view=FORM)
 
     plain_app.reply = {"response_action": "errors", "errors": {"b0": "Say a little more."}}
     refused = await slack.users.submit(BOB.id, {"reason": "no"})
@@ -127,14 +134,14 @@ async def test_a_form_is_opened_filled_in_and_found_wrong(slack: SlackRig, plain
 
 
 async def test_a_form_that_slack_does_not_take_is_not_opened(slack: SlackRig, plain_app: PlainApp) -> None:
-    async def opened(view: Json) -> Json:
+    async def open_view(view: Json) -> Json:
         trigger = (await slack.users.command("pods", ALICE.id, SHOP.id)).envelope.payload["trigger_id"]
-        return await plain_app.call("views.open", trigger_id=trigger, view=view)
+        return await plain_app.call_method("views.open", trigger_id=trigger, view=view)
 
-    wrong = await opened(FORM | {"title": plain("much too long for the title of a form")})
-    right = await opened(FORM)
-    stale = await plain_app.call("views.update", view_id=right["view"]["id"], hash="old", view=FORM)
-    other = await plain_app.call("views.update", view_id="V0", view=FORM)
+    wrong = await open_view(FORM | {"title": make_plain_text("much too long for the title of a form")})
+    right = await open_view(FORM)
+    stale = await plain_app.call_method("views.update", view_id=right["view"]["id"], hash="old", view=FORM)
+    other = await plain_app.call_method("views.update", view_id="V0", view=FORM)
 
     assert wrong["error"] == "invalid_arguments"
     assert "must be less than 25 characters" in wrong["response_metadata"]["messages"][0]
@@ -183,7 +190,7 @@ async def test_all_output_of_the_app_can_be_searched(slack: SlackRig, plain_app:
     plain_app.reply = {"text": "canary-1"}
     url = (await slack.users.command("pods", ALICE.id, SHOP.id)).envelope.payload["response_url"]
     await plain_app.respond(url, text="canary-2")
-    await plain_app.call("chat.postMessage", channel=SHOP.id, text="canary-3", blocks=[{"type": "canary-4"}])
+    await plain_app.call_method("chat.postMessage", channel=SHOP.id, text="canary-3", blocks=[{"type": "canary-4"}])
     await plain_app.upload("a.log", b"canary-5", channel_id=SHOP.id, initial_comment="canary-6")
 
     everything = "\n".join(slack.record.iter_all_texts())
@@ -192,7 +199,7 @@ async def test_all_output_of_the_app_can_be_searched(slack: SlackRig, plain_app:
 
 
 async def test_the_person_of_another_workspace_is_known_as_such(slack: SlackRig, plain_app: PlainApp) -> None:
-    ts = await plain_app.post(SHARED.id, "sure?", blocks=buttons("Approve"))
+    ts = await plain_app.post(SHARED.id, "sure?", blocks=make_button_blocks("Approve"))
 
     click = await slack.users.click("Approve", STRANGER.id, SHARED.id, ts)
     mention = await slack.users.mention("undo", STRANGER.id, SHARED.id)
@@ -204,13 +211,15 @@ async def test_the_person_of_another_workspace_is_known_as_such(slack: SlackRig,
 
 
 async def test_the_home_is_opened_and_its_buttons_pressed(slack: SlackRig, plain_app: PlainApp) -> None:
-    opened = await slack.users.open_home(ALICE.id)
-    await plain_app.call("views.publish", user_id=ALICE.id, view={"type": "home", "blocks": buttons("Approve")})
+    delivery = await slack.users.open_home(ALICE.id)
+    await plain_app.call_method(
+        "views.publish", user_id=ALICE.id, view={"type": "home", "blocks": make_button_blocks("Approve")}
+    )
     await slack.until(lambda: slack.record.homes.get(ALICE.id))
 
     click = await slack.users.click_home("Approve", ALICE.id)
 
-    assert opened.envelope.payload["event"]["tab"] == "home"
+    assert delivery.envelope.payload["event"]["tab"] == "home"
     assert click.acked
     assert click.envelope.payload["container"]["type"] == "view"
     assert "response_url" not in click.envelope.payload
@@ -225,4 +234,4 @@ async def test_shortcuts_bring_a_trigger_that_opens_forms(slack: SlackRig, plain
     assert (of_message["type"], of_message["message"]["text"]) == ("message_action", "pod web-1 crashed")
     assert (of_all["type"], of_all["callback_id"]) == ("shortcut", "run")
     for payload in (of_message, of_all):
-        assert (await plain_app.call("views.open", trigger_id=payload["trigger_id"], view=FORM))["ok"]
+        assert (await plain_app.call_method("views.open", trigger_id=payload["trigger_id"], view=FORM))["ok"]

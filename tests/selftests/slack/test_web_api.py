@@ -12,7 +12,7 @@ from rigs.slack.workspace import (
     BOT_TOKEN,
     GONE,
     GUEST,
-    HIDDEN,
+    HIDDEN_CHANNEL,
     PRIVATE,
     ROBOT,
     SHARED,
@@ -38,7 +38,7 @@ REAL = {"channel": SHOP.id, "text": "hello"}
     ],
 )
 async def test_a_wrong_token_is_named_as_such(plain_app: PlainApp, token: str, method: str, error: str) -> None:
-    answer = await plain_app.call(method, token, **REAL)
+    answer = await plain_app.call_method(method, token, **REAL)
 
     assert answer == {"ok": False, "error": error}
 
@@ -46,13 +46,13 @@ async def test_a_wrong_token_is_named_as_such(plain_app: PlainApp, token: str, m
 async def test_a_revoked_token_is_good_for_nothing(slack: SlackRig, plain_app: PlainApp) -> None:
     slack.installation.revoked = "token_revoked"
 
-    assert (await plain_app.call("auth.test"))["error"] == "token_revoked"
+    assert (await plain_app.call_method("auth.test"))["error"] == "token_revoked"
 
 
 async def test_a_missing_scope_is_named_with_those_that_are_there(slack: SlackRig, plain_app: PlainApp) -> None:
     slack.installation.scopes = frozenset({"commands", "users:read"})
 
-    answer = await plain_app.call("chat.postMessage", **REAL)
+    answer = await plain_app.call_method("chat.postMessage", **REAL)
 
     assert answer == {
         "ok": False,
@@ -66,7 +66,7 @@ async def test_a_missing_scope_is_named_with_those_that_are_there(slack: SlackRi
     ("channel", "needed"), [(SHOP.id, "channels:history"), (PRIVATE.id, "groups:history")], ids=("public", "private")
 )
 async def test_history_needs_the_scope_of_the_kind_of_channel(plain_app: PlainApp, channel: str, needed: str) -> None:
-    answer = await plain_app.call("conversations.history", channel=channel)
+    answer = await plain_app.call_method("conversations.history", channel=channel)
 
     assert answer["needed"] == needed
 
@@ -75,7 +75,7 @@ async def test_history_needs_the_scope_of_the_kind_of_channel(plain_app: PlainAp
     ("args", "error"),
     [
         ({"channel": UNINVITED.id, "text": "hello"}, "not_in_channel"),
-        ({"channel": HIDDEN.id, "text": "hello"}, "channel_not_found"),
+        ({"channel": HIDDEN_CHANNEL.id, "text": "hello"}, "channel_not_found"),
         ({"channel": "C99NOWHERE", "text": "hello"}, "channel_not_found"),
         ({"channel": GONE.id, "text": "hello"}, "channel_not_found"),
         ({"channel": SHOP.id}, "no_text"),
@@ -97,7 +97,7 @@ async def test_history_needs_the_scope_of_the_kind_of_channel(plain_app: PlainAp
 async def test_a_post_is_refused_where_slack_refuses_it(
     slack: SlackRig, plain_app: PlainApp, args: Mapping[str, object], error: str
 ) -> None:
-    answer = await plain_app.call("chat.postMessage", **args)
+    answer = await plain_app.call_method("chat.postMessage", **args)
 
     assert answer["error"] == error
     assert slack.record.messages() == []
@@ -105,8 +105,8 @@ async def test_a_post_is_refused_where_slack_refuses_it(
 
 
 async def test_ephemeral_message_reaches_members_only(plain_app: PlainApp) -> None:
-    there = await plain_app.call("chat.postEphemeral", user=ALICE.id, **REAL)
-    elsewhere = await plain_app.call("chat.postEphemeral", user=STRANGER.id, **REAL)
+    there = await plain_app.call_method("chat.postEphemeral", user=ALICE.id, **REAL)
+    elsewhere = await plain_app.call_method("chat.postEphemeral", user=STRANGER.id, **REAL)
 
     assert there["ok"]
     assert elsewhere["error"] == "user_not_in_channel"
@@ -114,10 +114,10 @@ async def test_ephemeral_message_reaches_members_only(plain_app: PlainApp) -> No
 
 async def test_only_own_messages_that_all_can_see_are_edited(slack: SlackRig, plain_app: PlainApp) -> None:
     theirs = await slack.users.say("hello", ALICE.id, SHOP.id)
-    whispered = (await plain_app.call("chat.postEphemeral", user=ALICE.id, **REAL))["message_ts"]
+    whispered = (await plain_app.call_method("chat.postEphemeral", user=ALICE.id, **REAL))["message_ts"]
 
     errors = [
-        (await plain_app.call("chat.update", channel=SHOP.id, ts=ts, text="other"))["error"]
+        (await plain_app.call_method("chat.update", channel=SHOP.id, ts=ts, text="other"))["error"]
         for ts in (theirs.ts, whispered, "1.000001")
     ]
 
@@ -127,7 +127,7 @@ async def test_only_own_messages_that_all_can_see_are_edited(slack: SlackRig, pl
 async def test_every_edit_is_kept_in_order(slack: SlackRig, plain_app: PlainApp) -> None:
     ts = await plain_app.post(SHOP.id, "one")
     for text in ("two", "three"):
-        await plain_app.call("chat.update", channel=SHOP.id, ts=ts, text=text)
+        await plain_app.call_method("chat.update", channel=SHOP.id, ts=ts, text=text)
 
     message = slack.record.message(SHOP.id, ts)
     assert message is not None
@@ -141,8 +141,8 @@ async def test_metadata_is_returned_on_request_to_permitted_readers(slack: Slack
     parent = await plain_app.post(SHOP.id, "parent")
     await plain_app.post(SHOP.id, "reply", thread_ts=parent, metadata=mark)
 
-    asked = await plain_app.call("conversations.replies", channel=SHOP.id, ts=parent, include_all_metadata=True)
-    unasked = await plain_app.call("conversations.replies", channel=SHOP.id, ts=parent)
+    asked = await plain_app.call_method("conversations.replies", channel=SHOP.id, ts=parent, include_all_metadata=True)
+    unasked = await plain_app.call_method("conversations.replies", channel=SHOP.id, ts=parent)
 
     assert [message.get("metadata") for message in asked["messages"]] == [None, mark]
     assert not any("metadata" in message for message in unasked["messages"])
@@ -151,12 +151,12 @@ async def test_metadata_is_returned_on_request_to_permitted_readers(slack: Slack
 async def test_history_is_paged_and_omits_ephemeral_messages(slack: SlackRig, plain_app: PlainApp) -> None:
     slack.installation.scopes |= {"channels:history"}
     posted = [await plain_app.post(SHOP.id, f"message {number}") for number in range(5)]
-    await plain_app.call("chat.postEphemeral", user=ALICE.id, **REAL)
+    await plain_app.call_method("chat.postEphemeral", user=ALICE.id, **REAL)
 
-    first = await plain_app.call("conversations.history", channel=SHOP.id, limit=3)
+    first = await plain_app.call_method("conversations.history", channel=SHOP.id, limit=3)
     cursor = first["response_metadata"]["next_cursor"]
-    second = await plain_app.call("conversations.history", channel=SHOP.id, limit=3, cursor=cursor)
-    since = await plain_app.call("conversations.history", channel=SHOP.id, oldest=posted[2])
+    second = await plain_app.call_method("conversations.history", channel=SHOP.id, limit=3, cursor=cursor)
+    since = await plain_app.call_method("conversations.history", channel=SHOP.id, oldest=posted[2])
 
     assert [message["ts"] for message in (*first["messages"], *second["messages"])] == posted[::-1]
     assert (first["has_more"], second["has_more"]) == (True, False)
@@ -176,36 +176,36 @@ async def test_history_is_paged_and_omits_ephemeral_messages(slack: SlackRig, pl
     ids=("member", "guest", "single-channel guest", "deactivated", "bot", "of another workspace"),
 )
 async def test_user_info_reports_each_kind_of_user(plain_app: PlainApp, user: str, facts: Mapping[str, object]) -> None:
-    answer = await plain_app.call("users.info", user=user)
+    answer = await plain_app.call_method("users.info", user=user)
 
     assert {name: answer["user"].get(name) for name in facts} == facts
     assert "email" not in answer["user"]["profile"]
 
 
 async def test_a_shared_channel_says_so(plain_app: PlainApp) -> None:
-    shared = await plain_app.call("conversations.info", channel=SHARED.id)
-    own = await plain_app.call("conversations.info", channel=SHOP.id)
-    hidden = await plain_app.call("conversations.info", channel=HIDDEN.id)
+    shared = await plain_app.call_method("conversations.info", channel=SHARED.id)
+    own = await plain_app.call_method("conversations.info", channel=SHOP.id)
+    hidden_channel_info = await plain_app.call_method("conversations.info", channel=HIDDEN_CHANNEL.id)
 
     assert (shared["channel"]["is_ext_shared"], own["channel"]["is_ext_shared"]) == (True, False)
-    assert hidden["error"] == "channel_not_found"
+    assert hidden_channel_info["error"] == "channel_not_found"
 
 
 async def test_user_groups_are_those_of_this_moment(slack: SlackRig, plain_app: PlainApp) -> None:
-    before = await plain_app.call("usergroups.users.list", usergroup=SRE.id)
+    before = await plain_app.call_method("usergroups.users.list", usergroup=SRE.id)
     slack.installation.change(Group(SRE.id, "sre", (ALICE.id,)))
-    after = await plain_app.call("usergroups.users.list", usergroup=SRE.id)
-    listed = await plain_app.call("usergroups.list", include_users=True)
+    after = await plain_app.call_method("usergroups.users.list", usergroup=SRE.id)
+    groups_response = await plain_app.call_method("usergroups.list", include_users=True)
 
     assert (before["users"], after["users"]) == ([BOB.id, GONE.id], [ALICE.id])
-    assert {group["handle"]: group["users"] for group in listed["usergroups"]}["sre"] == [ALICE.id]
-    assert (await plain_app.call("usergroups.users.list", usergroup="S99"))["error"] == "no_such_subteam"
+    assert {group["handle"]: group["users"] for group in groups_response["usergroups"]}["sre"] == [ALICE.id]
+    assert (await plain_app.call_method("usergroups.users.list", usergroup="S99"))["error"] == "no_such_subteam"
 
 
 async def test_a_free_workspace_has_no_user_groups(slack: SlackRig, plain_app: PlainApp) -> None:
     slack.installation.set_paid(paid=False)
 
-    assert (await plain_app.call("usergroups.list"))["error"] == "plan_upgrade_required"
+    assert (await plain_app.call_method("usergroups.list"))["error"] == "plan_upgrade_required"
 
 
 async def test_a_file_goes_into_its_thread(slack: SlackRig, plain_app: PlainApp) -> None:

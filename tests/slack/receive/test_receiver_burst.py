@@ -7,7 +7,7 @@ from pathlib import Path
 from random import Random
 
 import pytest
-from rigs.databases.stores import create_database, opened
+from rigs.databases.stores import create_database, open_test_store
 from rigs.slack.receiver_rig import RecordingBackend, make_command_envelope, receive_by_sockets
 from rigs.slack.rig import SlackRig
 
@@ -38,7 +38,7 @@ async def test_a_burst_of_commands_is_acknowledged_in_time(
 ) -> None:
     slack.deliveries.ack_within = ACK_WITHIN
     back, random = BackendWithInbox(), Random(3)  # noqa: S311 - the same case at every run
-    async with create_database(kind, tmp_path) as url, opened(url) as store:
+    async with create_database(kind, tmp_path) as url, open_test_store(url) as store:
         back.inbox = store.inbox
         async with receive_by_sockets(slack, back) as receiver_rig:
             copies = [random.randint(1, 5) for _ in range(BURST)]

@@ -18,11 +18,11 @@ DENY = Button("Deny", "deny a1", form="reason", id="b9")
 PRESS: Json = {"type": "button", "action_id": "steersman:press:0", "value": DENY.id}
 
 
-def asking() -> RecordingBackend:
+def make_backend_with_form() -> RecordingBackend:
     return RecordingBackend(buttons={DENY.id: DENY})
 
 
-async def card(slack: SlackRig) -> str:
+async def post_card(slack: SlackRig) -> str:
     """A message with the button; its ts."""
     blocks = [{"type": "actions", "elements": [{**PRESS, "text": {"type": "plain_text", "text": "Deny"}}]}]
     answer = await slack.api("chat.postMessage", channel=SHOP.id, text="Somebody asks.", blocks=blocks)
@@ -32,8 +32,8 @@ async def card(slack: SlackRig) -> str:
 
 @pytest.mark.parametrize("way", [receive_by_sockets, receive_by_http], ids=["socket", "http"])
 async def test_form_input_arrives_as_the_buttons_request(slack: SlackRig, way: receiver_rig.Transport) -> None:
-    async with way(slack, asking()) as receiver_rig:
-        ts = await card(slack)
+    async with way(slack, make_backend_with_form()) as receiver_rig:
+        ts = await post_card(slack)
         pressed = await slack.users.click("Deny", BOB.id, SHOP.id)
         before = receiver_rig.backend.accepted
         submitted = await slack.users.submit(BOB.id, {"steersman:answer": "Not on a Friday."})
@@ -50,8 +50,8 @@ async def test_form_input_arrives_as_the_buttons_request(slack: SlackRig, way: r
 
 
 async def test_a_form_that_is_delivered_often_is_opened_and_submitted_once(slack: SlackRig) -> None:
-    async with receive_by_sockets(slack, asking()) as receiver_rig:
-        await card(slack)
+    async with receive_by_sockets(slack, make_backend_with_form()) as receiver_rig:
+        await post_card(slack)
         await slack.users.click("Deny", BOB.id, SHOP.id, copies=3)
         await slack.until(lambda: slack.record.views)
         await slack.users.submit(BOB.id, {"steersman:answer": "No."}, copies=4)
@@ -61,8 +61,8 @@ async def test_a_form_that_is_delivered_often_is_opened_and_submitted_once(slack
 
 
 async def test_empty_answer_shows_an_error_beneath_the_input(slack: SlackRig) -> None:
-    async with receive_by_sockets(slack, asking()) as receiver_rig:
-        await card(slack)
+    async with receive_by_sockets(slack, make_backend_with_form()) as receiver_rig:
+        await post_card(slack)
         await slack.users.click("Deny", BOB.id, SHOP.id)
         submitted = await slack.users.submit(BOB.id, {"steersman:answer": "   "})
 
@@ -71,8 +71,8 @@ async def test_empty_answer_shows_an_error_beneath_the_input(slack: SlackRig) ->
 
 
 async def test_form_keeps_its_input_when_it_cannot_be_accepted(slack: SlackRig) -> None:
-    async with receive_by_sockets(slack, asking()) as receiver_rig:
-        await card(slack)
+    async with receive_by_sockets(slack, make_backend_with_form()) as receiver_rig:
+        await post_card(slack)
         await slack.users.click("Deny", BOB.id, SHOP.id)
         await slack.until(lambda: slack.record.views)
         receiver_rig.backend.store_error = StoreUnavailable("The database is away.")
@@ -83,8 +83,8 @@ async def test_form_keeps_its_input_when_it_cannot_be_accepted(slack: SlackRig) 
 
 
 async def test_form_opened_by_another_user_is_refused(slack: SlackRig) -> None:
-    async with receive_by_sockets(slack, asking()) as receiver_rig:
-        await card(slack)
+    async with receive_by_sockets(slack, make_backend_with_form()) as receiver_rig:
+        await post_card(slack)
         await slack.users.click("Deny", BOB.id, SHOP.id)
         await slack.until(lambda: slack.record.views)
         submitted = await slack.users.submit(ALICE.id, {"steersman:answer": "No."})
@@ -95,11 +95,11 @@ async def test_form_opened_by_another_user_is_refused(slack: SlackRig) -> None:
 
 
 async def test_a_form_of_an_older_version_says_that_it_is_too_old(slack: SlackRig) -> None:
-    async with receive_by_sockets(slack, asking()) as receiver_rig:
-        await card(slack)
+    async with receive_by_sockets(slack, make_backend_with_form()) as receiver_rig:
+        await post_card(slack)
         await slack.users.click("Deny", BOB.id, SHOP.id)
         (view,) = await slack.until(lambda: slack.record.views)
-        await slack.api("views.update", view_id=view["id"], view={**_sendable(view), "private_metadata": "b9"})
+        await slack.api("views.update", view_id=view["id"], view={**_strip_view(view), "private_metadata": "b9"})
         await asyncio.sleep(0)
         submitted = await slack.users.submit(BOB.id, {"steersman:answer": "No."})
 
@@ -108,18 +108,18 @@ async def test_a_form_of_an_older_version_says_that_it_is_too_old(slack: SlackRi
 
 
 async def test_failure_to_open_a_form_is_reported(slack: SlackRig) -> None:
-    async with receive_by_sockets(slack, asking()) as receiver_rig:
-        await card(slack)
+    async with receive_by_sockets(slack, make_backend_with_form()) as receiver_rig:
+        await post_card(slack)
         slack.fault("views.open", Fault(status=500), times=3)
         pressed = await slack.users.click("Deny", BOB.id, SHOP.id)
-        told = await slack.until(lambda: slack.record.ephemerals(BOB.id) or None)
+        ephemerals = await slack.until(lambda: slack.record.ephemerals(BOB.id) or None)
 
     assert pressed.acked
-    assert told[-1].text.startswith("The form did not open:")
+    assert ephemerals[-1].text.startswith("The form did not open:")
     assert not receiver_rig.backend.accepted
     await eventually(lambda: not receiver_rig.backend.bugs)
 
 
-def _sendable(view: Json) -> Json:
+def _strip_view(view: Json) -> Json:
     names = ("type", "callback_id", "title", "submit", "close", "blocks")
     return {name: view[name] for name in names}

@@ -11,14 +11,14 @@ from rigs.slack.envelopes import Delivery, Envelope
 from rigs.slack.faults import Fault
 from rigs.slack.receiver_rig import RecordingBackend, make_event_envelope, receive_by_sockets
 from rigs.slack.rig import SlackRig
-from rigs.slack.workspace import ALICE, HIDDEN, SHARED, SHOP, STRANGER, TEAM, Json
+from rigs.slack.workspace import ALICE, HIDDEN_CHANNEL, SHARED, SHOP, STRANGER, TEAM, Json
 
 from bot.core.errors import StoreUnavailable
 
 AWAY = StoreUnavailable("The database cannot be reached.", hint="I try again by myself.")
 
 
-def altered(delivery: Delivery, change: Callable[[Json], object]) -> Envelope:
+def alter_envelope(delivery: Delivery, change: Callable[[Json], object]) -> Envelope:
     """What was delivered, delivered anew with something else in it."""
     envelope = delivery.envelope
     payload = {**envelope.payload}
@@ -49,7 +49,7 @@ async def test_a_command_of_another_workspace_or_app_is_refused_in_the_acknowled
 ) -> None:
     async with receive_by_sockets(slack) as receiver_rig:
         home = await slack.users.command("pods", ALICE.id, SHOP.id)
-        foreign = await slack.deliveries.send(altered(home, change))
+        foreign = await slack.deliveries.send(alter_envelope(home, change))
 
     assert foreign.acked
     assert "I serve the people of Acme only" in foreign.payload["text"]
@@ -74,13 +74,15 @@ async def test_a_press_from_elsewhere_is_acknowledged_and_nothing_more(
     async with receive_by_sockets(slack) as receiver_rig:
         alert = await slack.users.say("shop", ALICE.id, SHOP.id)
         home = await slack.users.shortcut("steersman:investigate", ALICE.id, SHOP.id, alert.ts)
-        said = len(slack.record.calls)
-        foreign = await slack.deliveries.send(altered(home, change))
+        call_count = len(slack.record.calls)
+        foreign = await slack.deliveries.send(alter_envelope(home, change))
 
     assert foreign.acked
     assert not foreign.payload
     assert receiver_rig.read_metric("steersman_slack_received_total", way="shortcut", outcome="foreign") == 1
-    assert not [method_call for method_call in slack.record.calls[said:] if method_call.method.startswith("chat.")]
+    assert not [
+        method_call for method_call in slack.record.calls[call_count:] if method_call.method.startswith("chat.")
+    ]
 
 
 @pytest.mark.parametrize(
@@ -98,7 +100,7 @@ async def test_a_mention_from_elsewhere_is_acknowledged_and_nothing_more(
 ) -> None:
     async with receive_by_sockets(slack) as receiver_rig:
         home = await slack.users.mention("pods", ALICE.id, SHOP.id)
-        foreign = await slack.deliveries.send(altered(home, change))
+        foreign = await slack.deliveries.send(alter_envelope(home, change))
 
     assert foreign.acked
     assert len(receiver_rig.backend.accepted) == 1
@@ -116,10 +118,10 @@ async def test_command_in_a_shared_channel_is_refused_in_the_acknowledgement(sla
 async def test_in_a_shared_channel_a_mention_is_refused_to_the_one_person(slack: SlackRig) -> None:
     async with receive_by_sockets(slack) as receiver_rig:
         await slack.users.mention("pods", ALICE.id, SHARED.id)
-        told = await slack.until(lambda: slack.record.ephemerals(ALICE.id) or None)
+        ephemerals = await slack.until(lambda: slack.record.ephemerals(ALICE.id) or None)
         await slack.users.mention("pods", STRANGER.id, SHARED.id)
 
-    assert "shared with another organisation" in told[-1].text
+    assert "shared with another organisation" in ephemerals[-1].text
     assert not receiver_rig.backend.accepted
     assert not slack.record.posts(SHARED.id)
     assert not slack.record.ephemerals(STRANGER.id)
@@ -156,9 +158,9 @@ async def test_request_is_refused_when_the_channel_cannot_be_checked(slack: Slac
 
 async def test_a_private_channel_without_the_bot_is_served(slack: SlackRig) -> None:
     async with receive_by_sockets(slack) as receiver_rig:
-        await slack.users.command("pods", ALICE.id, HIDDEN.id)
+        await slack.users.command("pods", ALICE.id, HIDDEN_CHANNEL.id)
 
-    assert receiver_rig.backend.only.channel == HIDDEN.id
+    assert receiver_rig.backend.only.channel == HIDDEN_CHANNEL.id
 
 
 @pytest.mark.parametrize("text", ["pods", "deploy myapp v2"])
@@ -178,9 +180,9 @@ async def test_a_command_that_cannot_be_written_down_is_answered_in_the_acknowle
 async def test_a_mention_that_cannot_be_written_down_is_answered_to_the_one_person(slack: SlackRig) -> None:
     async with receive_by_sockets(slack, RecordingBackend(store_error=AWAY)):
         await slack.users.mention("pods", ALICE.id, SHOP.id)
-        told = await slack.until(lambda: slack.record.ephemerals(ALICE.id) or None)
+        ephemerals = await slack.until(lambda: slack.record.ephemerals(ALICE.id) or None)
 
-    assert told[-1].text.startswith("I could not accept this:")
+    assert ephemerals[-1].text.startswith("I could not accept this:")
 
 
 async def test_a_database_that_never_answers_does_not_keep_slack_waiting(slack: SlackRig) -> None:
@@ -194,10 +196,10 @@ async def test_a_database_that_never_answers_does_not_keep_slack_waiting(slack: 
 async def test_internal_error_shows_a_reference_and_not_its_text(slack: SlackRig) -> None:
     back = RecordingBackend()
 
-    async def broken(*_: object) -> tuple[()]:
+    async def raise_error(*_: object) -> tuple[()]:
         raise RuntimeError("secret words")
 
-    back.accept = broken
+    back.accept = raise_error
     async with receive_by_sockets(slack, back) as receiver_rig:
         delivery = await slack.users.command("pods", ALICE.id, SHOP.id)
 

@@ -16,11 +16,11 @@ from bot.slack.route import Route, Source
 PRESS = {"type": "button", "action_id": "steersman:press:0", "value": "b7"}
 
 
-def with_button() -> RecordingBackend:
+def make_backend_with_button() -> RecordingBackend:
     return RecordingBackend(buttons={"b7": Button("Undo", "undo myapp", id="b7")})
 
 
-async def posted(slack: SlackRig, channel: str, thread_ts: str = "", **action: object) -> str:
+async def post_button(slack: SlackRig, channel: str, thread_ts: str = "", **action: object) -> str:
     """A message of the app with one button; its ts."""
     button = {**PRESS, "text": {"type": "plain_text", "text": "Undo"}, **action}
     thread = {"thread_ts": thread_ts} if thread_ts else {}
@@ -90,7 +90,7 @@ async def test_only_a_slash_command_in_a_channel_is_marked_shareable(slack: Slac
 
 async def test_a_mention_in_a_thread_is_of_that_thread(slack: SlackRig) -> None:
     async with receive_by_sockets(slack) as receiver_rig:
-        ts = await posted(slack, SHOP.id)
+        ts = await post_button(slack, SHOP.id)
         receiver_rig.backend.threads[SHOP.id, ts] = "tr:1"
         await slack.users.mention("undo", ALICE.id, SHOP.id, thread_ts=ts)
 
@@ -117,8 +117,8 @@ async def test_text_sent_with_a_picture_is_accepted(slack: SlackRig) -> None:
 
 
 async def test_pressed_button_is_identified_by_its_id_and_not_its_label(slack: SlackRig) -> None:
-    async with receive_by_sockets(slack, with_button()) as receiver_rig:
-        ts = await posted(slack, SHOP.id)
+    async with receive_by_sockets(slack, make_backend_with_button()) as receiver_rig:
+        ts = await post_button(slack, SHOP.id)
         delivery = await slack.users.click("Undo", BOB.id, SHOP.id)
 
     request = receiver_rig.backend.only
@@ -129,7 +129,7 @@ async def test_pressed_button_is_identified_by_its_id_and_not_its_label(slack: S
 
 async def test_unknown_button_is_passed_on_like_any_request(slack: SlackRig) -> None:
     async with receive_by_sockets(slack) as receiver_rig:
-        await posted(slack, SHOP.id)
+        await post_button(slack, SHOP.id)
         await slack.users.click("Undo", BOB.id, SHOP.id)
 
     assert receiver_rig.backend.only.button == "b7"
@@ -137,13 +137,13 @@ async def test_unknown_button_is_passed_on_like_any_request(slack: SlackRig) -> 
 
 async def test_button_of_another_format_is_acknowledged_and_reported_as_too_old(slack: SlackRig) -> None:
     async with receive_by_sockets(slack) as receiver_rig:
-        await posted(slack, SHOP.id, action_id="approve_deploy")
+        await post_button(slack, SHOP.id, action_id="approve_deploy")
         delivery = await slack.users.click("Undo", BOB.id, SHOP.id)
-        told = await slack.until(lambda: slack.record.ephemerals(BOB.id) or None)
+        ephemerals = await slack.until(lambda: slack.record.ephemerals(BOB.id) or None)
 
     assert delivery.acked
     assert not receiver_rig.backend.accepted
-    assert "has expired" in told[-1].text
+    assert "has expired" in ephemerals[-1].text
 
 
 async def test_home_tab_is_published_when_opened(slack: SlackRig) -> None:
@@ -171,10 +171,10 @@ async def test_a_shortcut_on_a_message_that_names_no_app_says_so(slack: SlackRig
     async with receive_by_sockets(slack, RecordingBackend(visible=("shop",))) as receiver_rig:
         alert = await slack.users.say("Lunch?", BOB.id, OPS.id)
         await slack.users.shortcut("steersman:investigate", ALICE.id, OPS.id, alert.ts)
-        told = await slack.until(lambda: slack.record.ephemerals(ALICE.id) or None)
+        ephemerals = await slack.until(lambda: slack.record.ephemerals(ALICE.id) or None)
 
     assert not receiver_rig.backend.accepted
-    assert "I find no app of yours" in told[-1].text
+    assert "I find no app of yours" in ephemerals[-1].text
 
 
 async def test_bot_messages_and_edits_are_ignored(slack: SlackRig) -> None:
@@ -194,8 +194,8 @@ async def test_bot_messages_and_edits_are_ignored(slack: SlackRig) -> None:
 @pytest.mark.parametrize("copies", [1, 2, 5])
 @pytest.mark.parametrize("way", [receive_by_sockets, receive_by_http])
 async def test_repeated_deliveries_are_one_request(slack: SlackRig, way: receiver_rig.Transport, copies: int) -> None:
-    async with way(slack, with_button()) as receiver_rig:
-        await posted(slack, SHOP.id)
+    async with way(slack, make_backend_with_button()) as receiver_rig:
+        await post_button(slack, SHOP.id)
         deliveries = [
             await slack.users.command("deploy myapp v2", ALICE.id, SHOP.id, copies=copies),
             await slack.users.mention("pods", ALICE.id, SHOP.id, copies=copies),

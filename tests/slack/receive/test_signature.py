@@ -18,23 +18,23 @@ from rigs.slack.workspace import SIGNING_SECRET
 from bot.slack.receive.signature import Verifier
 
 NOW = datetime(2026, 11, 24, 9, 0, tzinfo=UTC)
-STAMP = str(int(NOW.timestamp()))
+TIMESTAMP = str(int(NOW.timestamp()))
 BODY = b"command=/k8s&text=pods"
 MANY = 100_000 if os.environ.get("STEERSMAN_SOAK") else 5_000
 CANARY = "canary-words-of-a-body"
 
 
-def accepts(times: list[str], signatures: list[str], body: bytes = BODY, secret: str = SIGNING_SECRET) -> bool:
+def is_accepted(times: list[str], signatures: list[str], body: bytes = BODY, secret: str = SIGNING_SECRET) -> bool:
     return Verifier(secret).is_valid(times, signatures, body, NOW)
 
 
 def test_signed_request_is_accepted_for_five_minutes_either_way() -> None:
     for skew in (-300, 0, 300):
-        stamp = str(int(NOW.timestamp()) + skew)
-        assert accepts([stamp], [compute_signature(SIGNING_SECRET, stamp, BODY)])
+        timestamp = str(int(NOW.timestamp()) + skew)
+        assert is_accepted([timestamp], [compute_signature(SIGNING_SECRET, timestamp, BODY)])
     for skew in (-301, 301):
-        stamp = str(int(NOW.timestamp()) + skew)
-        assert not accepts([stamp], [compute_signature(SIGNING_SECRET, stamp, BODY)])
+        timestamp = str(int(NOW.timestamp()) + skew)
+        assert not is_accepted([timestamp], [compute_signature(SIGNING_SECRET, timestamp, BODY)])
 
 
 @pytest.mark.parametrize(
@@ -42,22 +42,22 @@ def test_signed_request_is_accepted_for_five_minutes_either_way() -> None:
     [
         "",
         "abc",
-        f" {STAMP}",
-        f"{STAMP} ",
-        f"{STAMP}\n",
-        f"+{STAMP}",
+        f" {TIMESTAMP}",
+        f"{TIMESTAMP} ",
+        f"{TIMESTAMP}\n",
+        f"+{TIMESTAMP}",
         "1_795512000",
-        STAMP[:-1],
-        f"0{STAMP}",
-        "".join(chr(0xFF10 + int(digit)) for digit in STAMP),
+        TIMESTAMP[:-1],
+        f"0{TIMESTAMP}",
+        "".join(chr(0xFF10 + int(digit)) for digit in TIMESTAMP),
     ],
 )
 def test_malformed_timestamp_is_refused_even_if_signed(stamp: str) -> None:
-    assert not accepts([stamp], [compute_signature(SIGNING_SECRET, stamp, BODY)])
+    assert not is_accepted([stamp], [compute_signature(SIGNING_SECRET, stamp, BODY)])
 
 
 def test_a_signature_of_another_form_is_refused() -> None:
-    good = compute_signature(SIGNING_SECRET, STAMP, BODY)
+    good = compute_signature(SIGNING_SECRET, TIMESTAMP, BODY)
 
     for bad in (
         "",
@@ -70,16 +70,16 @@ def test_a_signature_of_another_form_is_refused() -> None:
         "v0=ä",
         "v0=" + "é" * 64,
     ):
-        assert not accepts([STAMP], [bad])
+        assert not is_accepted([TIMESTAMP], [bad])
 
 
 def test_a_header_that_is_missing_or_comes_twice_is_refused() -> None:
-    good = compute_signature(SIGNING_SECRET, STAMP, BODY)
+    good = compute_signature(SIGNING_SECRET, TIMESTAMP, BODY)
 
-    assert not accepts([], [good])
-    assert not accepts([STAMP], [])
-    assert not accepts([STAMP, STAMP], [good])
-    assert not accepts([STAMP], [good, good])
+    assert not is_accepted([], [good])
+    assert not is_accepted([TIMESTAMP], [])
+    assert not is_accepted([TIMESTAMP, TIMESTAMP], [good])
+    assert not is_accepted([TIMESTAMP], [good, good])
 
 
 def test_without_a_secret_there_is_no_verifier() -> None:
@@ -101,11 +101,11 @@ async def test_signed_url_verification_is_answered(slack: SlackRig) -> None:
 )
 @pytest.mark.parametrize("kind", ["application/json", "application/x-www-form-urlencoded", "text/plain"])
 async def test_a_signed_body_that_means_nothing_is_acknowledged(slack: SlackRig, body: bytes, kind: str) -> None:
-    stamp = str(int(datetime.now(UTC).timestamp()))
+    timestamp = str(int(datetime.now(UTC).timestamp()))
     headers = {
         "Content-Type": kind,
-        "X-Slack-Request-Timestamp": stamp,
-        "X-Slack-Signature": compute_signature(SIGNING_SECRET, stamp, body),
+        "X-Slack-Request-Timestamp": timestamp,
+        "X-Slack-Signature": compute_signature(SIGNING_SECRET, timestamp, body),
     }
     async with (
         receive_by_http(slack) as receiver_rig,
@@ -147,7 +147,7 @@ async def test_forged_requests_are_neither_accepted_nor_logged(
     statuses: dict[int, int] = {}
     async with receive_by_http(slack) as receiver_rig, aiohttp.ClientSession() as session:
         for _ in range(MANY):
-            body, headers = forged(random)
+            body, headers = forge_request(random)
             async with session.post(receiver_rig.at, data=body, headers=headers) as answer:
                 statuses[answer.status] = statuses.get(answer.status, 0) + 1
                 assert await answer.text() == "unauthorized"
@@ -160,7 +160,7 @@ async def test_forged_requests_are_neither_accepted_nor_logged(
     print(f"{MANY:,} forged requests: none accepted, none answered otherwise than 401")  # noqa: T201 - the figure
 
 
-def forged(random: Random) -> tuple[bytes, Mapping[str, str]]:
+def forge_request(random: Random) -> tuple[bytes, Mapping[str, str]]:
     """A good request with something wrong in it."""
     envelope = make_command_envelope(CANARY)
     secret = "another" if random.random() < 0.2 else SIGNING_SECRET  # pragma: allowlist secret

@@ -19,7 +19,7 @@ from bot.slack.receive.socket_mode import Heartbeat
 CUTS = 200 if os.environ.get("STEERSMAN_SOAK") else 20
 
 
-async def commands(slack: SlackRig, count: int, first: int = 0) -> list[bool]:
+async def send_commands(slack: SlackRig, count: int, first: int = 0) -> list[bool]:
     """Whether each of so many commands at once was acknowledged."""
     deliveries = await asyncio.gather(
         *(slack.users.command(f"pods {n}", ALICE.id, SHOP.id) for n in range(first, first + count))
@@ -27,7 +27,7 @@ async def commands(slack: SlackRig, count: int, first: int = 0) -> list[bool]:
     return [delivery.acked for delivery in deliveries]
 
 
-def said(receiver_rig: ReceiverRig) -> list[str]:
+def list_accepted_texts(receiver_rig: ReceiverRig) -> list[str]:
     return sorted(request.text for request in receiver_rig.backend.accepted)
 
 
@@ -36,7 +36,7 @@ async def test_a_socket_that_slack_renews_is_replaced_without_a_gap(slack: Slack
     async with receive_by_sockets(slack) as receiver_rig:
         for n in range(5):
             await slack.sockets.disconnect(reason, slack.sockets.links[:1], grace=0.5)
-            assert all(await commands(slack, 20, 20 * n)), "nothing that came meanwhile was left unanswered"
+            assert all(await send_commands(slack, 20, 20 * n)), "nothing that came meanwhile was left unanswered"
             await slack.sockets.wait_until_open(2)
 
     assert len(receiver_rig.backend.accepted) == 100
@@ -49,7 +49,7 @@ async def test_a_socket_that_is_cut_is_there_again_at_once(slack: SlackRig) -> N
             slack.sockets.cut(slack.sockets.links[:1])
             await slack.sockets.wait_until_open(2)
             assert time.monotonic() - began < 3
-        assert all(await commands(slack, 10))
+        assert all(await send_commands(slack, 10))
 
     assert receiver_rig.read_metric("steersman_slack_reconnect_seconds_count") == 5
 
@@ -59,7 +59,7 @@ async def test_handshakes_that_fail_are_tried_again_with_a_new_ticket(slack: Sla
         slack.sockets.refuse_handshakes = 3
         slack.sockets.cut()
         await slack.sockets.wait_until_open(2, within=20)
-        assert all(await commands(slack, 10))
+        assert all(await send_commands(slack, 10))
 
     assert receiver_rig.backend.errors
     assert not receiver_rig.backend.bugs
@@ -70,7 +70,7 @@ async def test_unanswered_handshake_does_not_block_the_other_socket(slack: Slack
         slack.sockets.stall_handshakes = 1
         slack.sockets.cut(slack.sockets.links[:1])
         await eventually(lambda: slack.sockets.stall_handshakes == 0)
-        assert all(await commands(slack, 10))
+        assert all(await send_commands(slack, 10))
 
     assert not receiver_rig.backend.bugs
 
@@ -78,19 +78,19 @@ async def test_unanswered_handshake_does_not_block_the_other_socket(slack: Slack
 async def test_dead_socket_is_detected_by_its_silence(slack: SlackRig) -> None:
     async with receive_by_sockets(slack, pulse=Heartbeat(ping_interval=0.2, idle_timeout=30)):
         slack.sockets.links[0].deaf = True
-        await eventually(lambda: slack.sockets.opened == 3)
+        await eventually(lambda: slack.sockets.opened_count == 3)
         await slack.sockets.wait_until_open(2)
         slack.sockets.cut(link for link in slack.sockets.links if link.deaf)
-        assert all(await commands(slack, 10))
+        assert all(await send_commands(slack, 10))
 
 
 async def test_a_socket_that_brings_nothing_for_long_is_changed_for_another(slack: SlackRig) -> None:
     async with receive_by_sockets(slack, pulse=Heartbeat(ping_interval=0.2, idle_timeout=1.2)):
         for link in slack.sockets.links:
             link.mute = True
-        await eventually(lambda: slack.sockets.opened >= 4)
+        await eventually(lambda: slack.sockets.opened_count >= 4)
         await eventually(lambda: not any(link.mute for link in slack.sockets.links))
-        assert all(await commands(slack, 4))
+        assert all(await send_commands(slack, 4))
 
 
 async def test_connection_limit_is_retried_when_slack_says(slack: SlackRig) -> None:
@@ -140,12 +140,12 @@ async def test_received_envelopes_are_acknowledged_before_shutdown(slack: SlackR
         await eventually(lambda: any(link.delivered for link in slack.sockets.links))
         await asyncio.sleep(0)
         assert receiver_rig.sockets is not None
-        ending = asyncio.create_task(receiver_rig.sockets.close())
+        close_task = asyncio.create_task(receiver_rig.sockets.close())
         await asyncio.sleep(0)
         assert back.waits is not None
         back.waits.set()
         delivery = await asked
-        await ending
+        await close_task
 
     assert delivery.acked
     assert back.only.text == "pods"
@@ -178,7 +178,7 @@ async def test_disconnects_under_load_lose_no_acknowledged_request(
         print(f"\n{CUTS} cuts under load: {len(acknowledged):,} of {20 * CUTS:,} acknowledged,", end=" ")  # noqa: T201 - a figure
         print(f"{times * 1000:.0f} ms until a socket is back on average")  # noqa: T201 - a figure
     assert len(acknowledged) > CUTS  # how many are answered within the time is the machine's to say
-    assert set(acknowledged) <= set(said(receiver_rig))
+    assert set(acknowledged) <= set(list_accepted_texts(receiver_rig))
     assert not receiver_rig.backend.bugs
 
 

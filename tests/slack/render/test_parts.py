@@ -23,13 +23,13 @@ from bot.slack.render.render import render
 def test_the_headline_begins_with_the_place_and_is_marked_by_its_tone(tone: Tone, mark: str | None) -> None:
     place = [{"type": "text", "text": "dev/shop", "style": {"code": True}}, {"type": "text", "text": " "}]
     marked = [{"type": "emoji", "name": mark}, {"type": "text", "text": " "}] if mark else []
-    said = [{"type": "text", "text": "myapp v2 rolled out", "style": {"bold": True}}]
+    headline_elements = [{"type": "text", "text": "myapp v2 rolled out", "style": {"bold": True}}]
 
     (head,) = render(Reply("myapp v2 rolled out", tone, place="dev/shop")).blocks
 
     assert head == {
         "type": "rich_text",
-        "elements": [{"type": "rich_text_section", "elements": [*place, *marked, *said]}],
+        "elements": [{"type": "rich_text_section", "elements": [*place, *marked, *headline_elements]}],
     }
 
 

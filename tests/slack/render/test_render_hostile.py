@@ -86,7 +86,7 @@ parts: st.SearchStrategy[Part] = st.one_of(
 replies = st.builds(Reply, words, st.sampled_from(Tone), st.lists(parts, max_size=9).map(tuple), words)
 
 
-def meant(reply: Reply) -> set[str]:
+def list_intended_mentions(reply: Reply) -> set[str]:
     """Who may be notified: exactly the ids of Slack's form that the reply mentions; and what leads to a message."""
     mentions = [part for part in reply.parts if isinstance(part, Mention)]
     named = [(person.id, "UW") for part in mentions for person in part.people]
@@ -104,7 +104,7 @@ def assert_sound(reply: Reply) -> list[RenderedMessage]:
     every = list(render_each_level(reply))
     for rendered in every:
         payload = rendered.to_payload()
-        assert set(find_live_elements(payload)) <= meant(reply)
+        assert set(find_live_elements(payload)) <= list_intended_mentions(reply)
         assert not find_block_errors(payload["blocks"])
         assert not is_too_long(rendered.blocks)
         assert not limits.find_violations(rendered.blocks)
@@ -125,7 +125,7 @@ def test_any_text_renders_without_live_mentions_or_links_and_within_limits(reply
 def test_long_text_renders_without_live_mentions_or_links_and_within_limits(
     reply: Reply, times: int, repeats: int
 ) -> None:
-    longer = tuple(_longer(part, times) for part in reply.parts)
+    longer = tuple(_lengthen_part(part, times) for part in reply.parts)
     assert_sound(replace(reply, headline=reply.headline * times, place=reply.place * times, parts=longer * repeats))
 
 
@@ -135,7 +135,7 @@ def test_home_tab_has_no_injected_mentions_or_links(sections: list[Reply]) -> No
     view = build_home_view(sections)
 
     assert set(find_live_elements({"text": "", "parse": "none", "blocks": view["blocks"]})) <= set().union(
-        *map(meant, sections)
+        *map(list_intended_mentions, sections)
     )
     assert not find_view_errors(view)
 
@@ -183,7 +183,7 @@ def test_buttons_and_mentions_survive_whatever_must_be_cut(level: Level) -> None
     assert find_live_elements(rendered.to_payload()).count("@U02BOB") == 2
 
 
-def _longer(part: Part, times: int) -> Part:
+def _lengthen_part(part: Part, times: int) -> Part:
     match part:
         case Text(text) | Note(text) | Code(text) | Progress(text=text):
             return replace(part, text=text * times)

@@ -4,7 +4,7 @@ import pytest
 from inline_snapshot import snapshot
 from rigs.slack.block_kit import find_block_errors
 from rigs.slack.mentions import find_by_type, list_visible_texts
-from rigs.slack.samples import CARD, FAILED, LOGS, PODS, PROGRESS, SAMPLES, VERDICT
+from rigs.slack.samples import CARD, FAILED, LOGS, PODS, PROGRESS, ROLLOUT_REPLY, SAMPLES
 
 from bot.core.reply import Code, Reply, Text, Tone
 from bot.slack.render import limits
@@ -12,18 +12,18 @@ from bot.slack.render.level import Level
 from bot.slack.render.render import RenderedMessage, render, render_each_level
 
 
-def levels(reply: Reply, since: Level = Level.NATIVE) -> list[str]:
+def list_levels(reply: Reply, since: Level = Level.NATIVE) -> list[str]:
     return [rendered.level.name for rendered in render_each_level(reply, since)]
 
 
-def text_only(reply: Reply) -> RenderedMessage:
+def render_as_text(reply: Reply) -> RenderedMessage:
     return render(reply, Level.TEXT)
 
 
 @pytest.mark.parametrize(
     ("reply", "sentence"),
     [
-        (VERDICT, "✓ myapp v2 rolled out (6 s) [dev/shop]."),
+        (ROLLOUT_REPLY, "✓ myapp v2 rolled out (6 s) [dev/shop]."),
         (PROGRESS, "… Rolling out myapp v2 [dev/shop]."),
         (PODS, "! 5 pods: 3 Running, 1 ImagePullBackOff, 1 Pending [dev/shop]."),
         (CARD, "… Deploy myapp v2 [prod/shop]. <@U02BOB> <!subteam^S0SRE1234> please decide"),
@@ -48,15 +48,15 @@ def test_slack_accepts_each_level_of_the_sample_replies(name: str) -> None:
 
 
 def test_when_slack_refuses_a_form_the_next_is_a_weaker_one_and_none_comes_twice() -> None:
-    assert levels(PODS) == ["NATIVE", "TABLE", "MONOSPACED", "TEXT"]
-    assert levels(CARD) == ["NATIVE", "TABLE", "TEXT"]
-    assert levels(VERDICT) == ["NATIVE", "TEXT"]
-    assert levels(PODS, Level.MONOSPACED) == ["MONOSPACED", "TEXT"]
-    assert levels(Reply("")) == ["TEXT"]
+    assert list_levels(PODS) == ["NATIVE", "TABLE", "MONOSPACED", "TEXT"]
+    assert list_levels(CARD) == ["NATIVE", "TABLE", "TEXT"]
+    assert list_levels(ROLLOUT_REPLY) == ["NATIVE", "TEXT"]
+    assert list_levels(PODS, Level.MONOSPACED) == ["MONOSPACED", "TEXT"]
+    assert list_levels(Reply("")) == ["TEXT"]
 
 
 def test_without_blocks_the_whole_is_in_the_text_and_buttons_are_lines_to_type() -> None:
-    rendered = text_only(FAILED)
+    rendered = render_as_text(FAILED)
 
     assert rendered.blocks == ()
     assert rendered.text.source == snapshot("""\
@@ -80,12 +80,12 @@ Pause: `rollout pause deploy/myapp --cluster dev -n shop`\
 
 
 def test_payload_disables_automatic_links() -> None:
-    payload = render(VERDICT).to_payload()
+    payload = render(ROLLOUT_REPLY).to_payload()
 
     assert payload["parse"] == "none"
     assert [payload[name] for name in ("link_names", "unfurl_links", "unfurl_media")] == [False, False, False]
     assert payload["text"] == "✓ myapp v2 rolled out (6 s) [dev/shop]."
-    assert payload["blocks"] == list(render(VERDICT).blocks)
+    assert payload["blocks"] == list(render(ROLLOUT_REPLY).blocks)
 
 
 def test_a_long_log_shows_its_first_and_its_last_lines_and_the_file_has_it_all() -> None:
@@ -162,7 +162,7 @@ x…x
 
 
 def test_overlong_plain_text_is_cut_and_the_file_has_it_all() -> None:
-    rendered = text_only(Reply("Long", parts=(Text("a & b\n" * 2_000), Text("the end"))))
+    rendered = render_as_text(Reply("Long", parts=(Text("a & b\n" * 2_000), Text("the end"))))
 
     assert len(rendered.text.source) <= limits.TEXT
     assert rendered.text.source.endswith("…")

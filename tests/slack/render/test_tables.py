@@ -165,9 +165,9 @@ def test_events_table_keeps_the_newest_rows(level: Level) -> None:
 
     rendered = render(Reply("90 events.", parts=(events,)), level)
 
-    told = str(rendered.blocks) if rendered.blocks else rendered.text.source
-    assert told.index("event 88.") < told.index("event 89.")
-    assert "event 30." not in told
+    rendered_text = str(rendered.blocks) if rendered.blocks else rendered.text.source
+    assert rendered_text.index("event 88.") < rendered_text.index("event 89.")
+    assert "event 30." not in rendered_text
 
 
 def test_events_are_on_one_page_for_slack_opens_a_table_at_the_first() -> None:

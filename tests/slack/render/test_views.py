@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 from inline_snapshot import snapshot
 from rigs.slack.mentions import find_by_type, list_visible_texts
-from rigs.slack.samples import CARD, HELP, PODS, VERDICT
+from rigs.slack.samples import CARD, HELP, PODS, ROLLOUT_REPLY
 from rigs.slack.view_kit import find_view_errors
 
 from bot.core.reply import Button, Code, Reply, Style, Tone
@@ -64,7 +64,7 @@ def test_oversized_form_metadata_is_refused() -> None:
 
 
 def test_the_home_tab_has_a_section_a_reply_with_a_line_between_them() -> None:
-    view = build_home_view((Reply("You are @alice.", Tone.PLAIN), CARD, PODS, VERDICT))
+    view = build_home_view((Reply("You are @alice.", Tone.PLAIN), CARD, PODS, ROLLOUT_REPLY))
 
     blocks = list(find_by_type(view, "divider"))
     assert view["type"] == "home"
@@ -80,7 +80,7 @@ def test_the_home_tab_has_no_table_that_only_messages_may_have() -> None:
 
 
 def test_every_button_of_the_home_tab_has_its_own_id() -> None:
-    ids = [str(button["action_id"]) for button in find_by_type(build_home_view((CARD, PODS, VERDICT)), "button")]
+    ids = [str(button["action_id"]) for button in find_by_type(build_home_view((CARD, PODS, ROLLOUT_REPLY)), "button")]
 
     assert len(set(ids)) == len(ids) == 7
     assert all(PRESS.fullmatch(each) for each in ids)

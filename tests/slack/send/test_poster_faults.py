@@ -26,7 +26,7 @@ CARDS = 8
 STORM = {make_rate_limit_fault(0): 0.30, make_lost_reply_fault(): 0.05}
 
 
-async def posted_in_a_storm(slack: SlackRig, folder: Path, seed: int) -> Sequence[Sequence[SlackMessage]]:
+async def post_during_faults(slack: SlackRig, folder: Path, seed: int) -> Sequence[Sequence[SlackMessage]]:
     """What stands in each of the threads into which messages `0`, `1`, `2` … were said while Slack was in trouble."""
     channels = [await slack.create_channel(f"thread-{number}", ALICE.id) for number in range(CHANNELS)]
     async with run_posting_rig(slack, folder, lease=timedelta(minutes=10)) as out:
@@ -46,17 +46,17 @@ async def posted_in_a_storm(slack: SlackRig, folder: Path, seed: int) -> Sequenc
     return [slack.record.thread(channel.id, first[channel.id]) for channel in channels]
 
 
-def said_in(thread: Sequence[SlackMessage]) -> list[str]:
+def list_texts(thread: Sequence[SlackMessage]) -> list[str]:
     return [message.text.rstrip(".") for message in thread]
 
 
 async def test_with_history_every_message_is_posted_once_and_in_order(slack: SlackRig, tmp_path: Path) -> None:
     slack.installation.scopes |= {"channels:history"}
 
-    threads = await posted_in_a_storm(slack, tmp_path, seed=7)
+    threads = await post_during_faults(slack, tmp_path, seed=7)
 
     wanted = [str(number) for number in range(POSTS // CHANNELS)]
-    assert [said_in(thread) for thread in threads] == [wanted] * CHANNELS
+    assert [list_texts(thread) for thread in threads] == [wanted] * CHANNELS
     assert {method_call.answer for method_call in slack.record.called("chat.postMessage")} == {
         "ok",
         "ratelimited",
@@ -65,15 +65,15 @@ async def test_with_history_every_message_is_posted_once_and_in_order(slack: Sla
 
 
 async def test_without_history_a_possible_duplicate_is_marked(slack: SlackRig, tmp_path: Path) -> None:
-    threads = await posted_in_a_storm(slack, tmp_path, seed=8)
+    threads = await post_during_faults(slack, tmp_path, seed=8)
 
     assert sum(map(len, threads)) > POSTS
     for thread in threads:
-        assert list(dict.fromkeys(said_in(thread))) == [str(number) for number in range(POSTS // CHANNELS)]
-        seen = defaultdict[str, list[bool]](list)
+        assert list(dict.fromkeys(list_texts(thread))) == [str(number) for number in range(POSTS // CHANNELS)]
+        observations = defaultdict[str, list[bool]](list)
         for message in thread:
-            seen[message.text].append("You may see this twice" in message.words)
-        assert all(marks[0] is False and all(marks[1:]) for marks in seen.values())
+            observations[message.text].append("You may see this twice" in message.words)
+        assert all(marks[0] is False and all(marks[1:]) for marks in observations.values())
 
 
 async def test_retry_after_pauses_only_its_channel(slack: SlackRig, tmp_path: Path) -> None:
@@ -112,8 +112,8 @@ async def test_newest_of_many_edits_is_shown_without_flooding_slack(slack: Slack
         for done in range(1, 101):
             for number in range(3):
                 await out.say(f"r{number}", f"{done} of 100 are ready", route=None)
-        shown = slack.record.posts(SHOP.id)
-        await slack.until(lambda: all(message.text.startswith("100 of 100") for message in shown))
+        posts = slack.record.posts(SHOP.id)
+        await slack.until(lambda: all(message.text.startswith("100 of 100") for message in posts))
 
     edits = [method_call.at for method_call in slack.record.called("chat.update")]
     assert len(edits) < 150
@@ -166,7 +166,7 @@ async def test_every_copy_of_a_card_gets_its_newest_text_despite_faults(slack: S
         )
 
     stand = sorted(
-        (slack.record.direct.get(slack_message.channel, "all"), slack_message.text)
+        (slack.record.direct_channels.get(slack_message.channel, "all"), slack_message.text)
         for slack_message in slack.record.posts()
     )
     assert stand == sorted(

@@ -93,7 +93,7 @@ async def test_every_caller_gets_a_turn_and_none_too_early(seed: int) -> None:
     pauses: list[tuple[float, float]] = []
     waited = defaultdict[int, float](float)
     while waiting:
-        who = min(waiting, key=lambda one: waiting[one])
+        who = min(waiting, key=lambda waiter: waiting[waiter])
         if (until := waiting.pop(who)) > hour.elapsed:
             await hour.sleep(until - hour.elapsed + chance.choice((0, 0, 0.3)))
         if chance.random() < 0.05:

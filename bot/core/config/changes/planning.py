@@ -26,7 +26,7 @@ from bot.core.config.maps.key_delivery import KeyDelivery, find_deliveries
 from bot.core.config.maps.uses import list_config_map_names, list_containers
 from bot.core.errors import Refused
 from bot.core.ledger import ActionRecord
-from bot.core.masking import hidden
+from bot.core.masking import redact
 from bot.core.plan import (
     THIS_ACTION,
     ClusterWrite,
@@ -140,7 +140,7 @@ async def plan_config_undo(ctx: Context, change: ActionRecord) -> Plan:
         ]
     except ChangedSince as conflict:
         raise Refused(
-            f"{conflict.message} It was {_quote_lines(conflict.expected)}, and is {_quote_lines(conflict.found)} now.",
+            f"{conflict.message} It was {_quote_lines(conflict.expected)}, and is {_quote_lines(conflict.actual)} now.",
             hint="Nothing was changed.",
         ) from None
     change_summary = f"{change.summary[:1].lower()}{change.summary[1:]}"
@@ -221,4 +221,4 @@ def _has_secret(texts: Sequence[NewText]) -> bool:
 
 
 def _quote_lines(lines: Sequence[str]) -> str:
-    return f"`{hidden(' '.join(lines))}`" if lines else "not there"
+    return f"`{redact(' '.join(lines))}`" if lines else "not there"

@@ -46,15 +46,15 @@ class LineChange:
 
 
 class ChangedSince(Stale):
-    """Others changed the same lines again. `expected` and `found` are both sides, and may hold secrets."""
+    """Others changed the same lines again. `expected` and `actual` are both sides, and may hold secrets."""
 
-    def __init__(self, name: str, change: LineChange, found: Sequence[str]) -> None:
+    def __init__(self, name: str, change: LineChange, actual: Sequence[str]) -> None:
         location = f"`{change.near}`" if change.near else f"line {change.new_line}"
         super().__init__(
             f"{name} was changed again near {location}.", hint="Compare both versions, then edit the file."
         )
         self.expected = change.new_lines
-        self.found = tuple(line.lstrip("\r\n") for line in found)
+        self.actual = tuple(line.lstrip("\r\n") for line in actual)
 
 
 def diff_lines(name: str, before: str, after: str) -> tuple[LineChange, ...]:

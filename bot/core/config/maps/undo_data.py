@@ -8,7 +8,7 @@ from bot.core.config.files.changes import LineChange, diff_lines, restore
 from bot.core.config.files.lines import BREAK
 from bot.core.errors import Refused
 from bot.core.json_values import Json, JsonValue, split_path
-from bot.core.masking import hidden, is_secret, is_secret_name
+from bot.core.masking import is_secret, is_secret_name, redact
 from bot.core.plan import FieldChange
 
 
@@ -97,7 +97,7 @@ def _require_int(value: JsonValue) -> int:
 
 def _has_secret_lines(key: str, text: str, lines: Sequence[int] | None) -> bool:
     """Return whether any of these lines (None for all) holds a secret, by its form or by its property's full name."""
-    if hidden(text) == text and not any(map(is_secret_name, text.split())):
+    if redact(text) == text and not any(map(is_secret_name, text.split())):
         return False
     try:
         file_properties = editor.list_properties(key, text)
@@ -111,11 +111,11 @@ def _has_secret_lines(key: str, text: str, lines: Sequence[int] | None) -> bool:
         for file_property in file_properties
     ):
         return True
-    rows, redacted = BREAK.split(text), BREAK.split(hidden(text))
+    rows, redacted = BREAK.split(text), BREAK.split(redact(text))
     if within is None or len(redacted) != len(rows):
-        return hidden(text) != text
+        return redact(text) != text
     return any(rows[at - 1] != redacted[at - 1] for at in within if at <= len(rows))
 
 
 def _describe_value(key: str, value: JsonValue) -> str:
-    return "not there" if value is None else "hidden" if is_secret(key, str(value)) else f"`{hidden(str(value))}`"
+    return "not there" if value is None else "hidden" if is_secret(key, str(value)) else f"`{redact(str(value))}`"

@@ -7,7 +7,7 @@ from typing import ClassVar, Final, TypedDict
 
 from bot.core.diagnosis.faults import trim_message
 from bot.core.json_values import Json, JsonValue, get_items, get_mapping, get_path, get_text, get_time
-from bot.core.masking import hidden
+from bot.core.masking import redact
 from bot.core.objects.managed_fields import OWN_FIELD_MANAGER, name_tool
 from bot.core.workload import Condition
 
@@ -97,4 +97,4 @@ def find_controller(manifest: Json) -> tuple[str, str]:
 def read_redacted_message(value: JsonValue, path: str) -> str:
     """Return a sentence of the cluster on one line, cut to size and without secrets."""
     message = get_text(value, path)
-    return hidden(trim_message(message)) if message else ""
+    return redact(trim_message(message)) if message else ""

@@ -4,7 +4,7 @@ from collections.abc import Sequence
 from datetime import datetime
 
 from bot.core.json_values import Json, get_items, get_mapping, get_strings, get_text, get_time
-from bot.core.masking import hidden, is_object_copy
+from bot.core.masking import is_object_copy, redact
 from bot.core.objects.describe.formatting import format_pairs, join_lines
 from bot.core.objects.diff import ACTION_ANNOTATION
 from bot.core.pod import Event
@@ -43,7 +43,7 @@ def format_annotations(manifest: Json, *, values: bool = True) -> str:
         for key, value in get_mapping(manifest, "metadata.annotations").items()
         if not is_object_copy(key) and not key.startswith(_IGNORED_ANNOTATIONS)
     }
-    return join_lines(f"{key}={_truncate(hidden(value))}" if values else key for key, value in visible.items())
+    return join_lines(f"{key}={_truncate(redact(value))}" if values else key for key, value in visible.items())
 
 
 def note_deletion(manifest: Json, now: datetime) -> tuple[Part, ...]:
@@ -68,7 +68,7 @@ def describe_conditions(manifest: Json, now: datetime) -> tuple[Part, ...]:
             get_text(item, "status"),
             format_age(since, now) if (since := get_time(item, "lastTransitionTime")) else "",
             get_text(item, "reason"),
-            hidden(get_text(item, "message")),
+            redact(get_text(item, "message")),
         )
         for item in get_items(manifest, "status.conditions")
     )

@@ -3,7 +3,7 @@
 from datetime import datetime
 
 from bot.core.json_values import Json, get_int, get_items, get_mapping, get_text, get_time
-from bot.core.masking import hidden
+from bot.core.masking import redact
 from bot.core.objects.describe.metadata import describe_conditions, describe_metadata
 from bot.core.objects.describe.podspec import describe_pod_spec
 from bot.core.reply import Fields, Part, fields
@@ -19,7 +19,7 @@ def describe_pod(manifest: Json, now: datetime) -> tuple[Part, ...]:
             ("Phase", get_text(status, "phase")),
             (
                 "Reason",
-                " ".join(part for part in (get_text(status, "reason"), hidden(get_text(status, "message"))) if part),
+                " ".join(part for part in (get_text(status, "reason"), redact(get_text(status, "message"))) if part),
             ),
             (
                 "Node",
@@ -62,10 +62,10 @@ def _describe_container_status(status: Json, now: datetime) -> Fields:
 
 def _format_state(state: Json, now: datetime) -> str:
     if waiting := get_mapping(state, "waiting"):
-        message = hidden(get_text(waiting, "message"))
+        message = redact(get_text(waiting, "message"))
         return f"waiting: {get_text(waiting, 'reason')}{f' ({message})' if message else ''}"
     if terminated := get_mapping(state, "terminated"):
-        finished, message = get_time(terminated, "finishedAt"), hidden(get_text(terminated, "message").strip())
+        finished, message = get_time(terminated, "finishedAt"), redact(get_text(terminated, "message").strip())
         when = f" {format_ago(finished, now)}" if finished else ""
         detail = f": {message}" if message else ""
         return (

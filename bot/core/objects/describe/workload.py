@@ -3,7 +3,7 @@
 from datetime import datetime
 
 from bot.core.json_values import Json, get_int, get_items, get_mapping, get_text
-from bot.core.masking import hidden
+from bot.core.masking import redact
 from bot.core.objects.describe.formatting import flatten_fields, format_seconds_field, format_selector
 from bot.core.objects.describe.metadata import describe_conditions, describe_metadata
 from bot.core.objects.describe.podspec import describe_pod_spec
@@ -19,7 +19,7 @@ def describe_workload(manifest: Json, now: datetime) -> tuple[Part, ...]:
             ("Strategy", _format_strategy(spec)),
             ("Selector", format_selector(get_mapping(spec, "selector"))),
             ("Revision", get_text(manifest, 'metadata.annotations."deployment.kubernetes.io/revision"')),
-            ("Change cause", hidden(get_text(manifest, 'metadata.annotations."kubernetes.io/change-cause"'))),
+            ("Change cause", redact(get_text(manifest, 'metadata.annotations."kubernetes.io/change-cause"'))),
             ("Service", get_text(spec, "serviceName")),
             ("Pods start", get_text(spec, "podManagementPolicy")),
             (

@@ -50,7 +50,7 @@ def test_a_line_that_was_changed_again_is_a_conflict_that_has_both_sides() -> No
         restore("flags.properties", edit.text.replace("secret1", "secret2"), edit.lines)
 
     assert conflict.value.expected == ("password=secret1",)
-    assert conflict.value.found == ("password=secret2",)
+    assert conflict.value.actual == ("password=secret2",)
     assert "secret" not in conflict.value.message
 
 

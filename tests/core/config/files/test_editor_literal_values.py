@@ -14,8 +14,24 @@ from bot.core.config.files.editor import check_file, set_property
 from bot.core.errors import Refused
 
 SOAK = bool(os.environ.get("STEERSMAN_SOAK"))
-WORDS = ["true", "no", "~", "null", "7", "007", "1.10", "1e3", "0x_", "1:30", "2024-13-01", "=", "<<", "---", "${A}"]
-VALUES = st.text("ab1 .,:;=#!?'\"`\\/$&*@%-_|>{}[]()~ü", max_size=10) | st.sampled_from(WORDS)
+AMBIGUOUS_VALUES = [
+    "true",
+    "no",
+    "~",
+    "null",
+    "7",
+    "007",
+    "1.10",
+    "1e3",
+    "0x_",
+    "1:30",
+    "2024-13-01",
+    "=",
+    "<<",
+    "---",
+    "${A}",
+]
+VALUES = st.text("ab1 .,:;=#!?'\"`\\/$&*@%-_|>{}[]()~ü", max_size=10) | st.sampled_from(AMBIGUOUS_VALUES)
 
 
 def read_yaml(text):
@@ -51,22 +67,22 @@ FILES = [
 
 @pytest.mark.parametrize(("name", "key", "text", "read"), FILES, ids=[f"{name} {text!r}" for name, _, text, _ in FILES])
 def test_an_edited_file_parses_and_gives_back_what_was_typed(name, key, text, read):
-    written = []
+    written_values = []
 
     @settings(max_examples=3_000 if SOAK else 60, derandomize=not SOAK, deadline=None)
     @given(VALUES)
     @example("8")
-    def holds(value):
+    def check_value(value):
         try:
             edited = set_property(name, text, key, value).text
         except Refused:
             return
-        written.append(value)
+        written_values.append(value)
         assert read(edited) == value
 
-    holds()
+    check_value()
 
-    assert "8" in written
+    assert "8" in written_values
 
 
 def test_a_yaml_value_that_does_not_fit_its_tag_is_a_problem_of_the_file():

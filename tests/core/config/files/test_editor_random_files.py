@@ -26,7 +26,7 @@ comments = st.sampled_from(["", " ", "# über: 'it", "# a=1", '#x: "', "#\t tab"
 
 
 @dataclass(frozen=True)
-class Value:
+class SpelledValue:
     """A value as the file spells it, what it reads as, and the name of its property."""
 
     source: str
@@ -34,17 +34,17 @@ class Value:
     reads: str
 
 
-Pieces = Sequence[str | Value]
+Pieces = Sequence[str | SpelledValue]
 
 
-def joined(pieces: Pieces) -> str:
+def join_pieces(pieces: Pieces) -> str:
     return "".join(piece if isinstance(piece, str) else piece.source for piece in pieces)
 
 
 @st.composite
-def line_files(draw: Any, spelled: Any, separators: Sequence[str], prefixes: Sequence[str] = ("",)) -> Pieces:
+def draw_line_file(draw: Any, spelled: Any, separators: Sequence[str], prefixes: Sequence[str] = ("",)) -> Pieces:
     """Files of `key separator value` lines."""
-    pieces: list[str | Value] = ["\ufeff" if draw(st.booleans()) else ""]
+    pieces: list[str | SpelledValue] = ["\ufeff" if draw(st.booleans()) else ""]
     for number in range(draw(st.integers(1, 6))):
         for comment in draw(st.lists(comments, max_size=2)):
             pieces += [comment, draw(breaks)]
@@ -52,46 +52,50 @@ def line_files(draw: Any, spelled: Any, separators: Sequence[str], prefixes: Seq
         source, reads = draw(spelled)
         pieces += [
             draw(st.sampled_from(prefixes)) + name + draw(st.sampled_from(separators)),
-            Value(source, name, reads),
+            SpelledValue(source, name, reads),
         ]
         pieces.append(draw(breaks))
     return pieces[:-1] if draw(st.booleans()) else pieces
 
 
-def java(text: str) -> str:
+def escape_java(text: str) -> str:
     escaped = text.replace("\\", "\\\\")
     return "\\" + escaped if escaped[:1] in tuple(" :=") else escaped
 
 
-def pair(spell: Any) -> Any:
+def make_pair_speller(spell: Any) -> Any:
     return lambda text: (spell(text), text)
 
 
-property_values = words.map(pair(java)) | st.just(("one,\\\r\n    two", "one,two")) | st.just(("gr\\u00fcn", "grün"))
+property_values = (
+    words.map(make_pair_speller(escape_java))
+    | st.just(("one,\\\r\n    two", "one,two"))
+    | st.just(("gr\\u00fcn", "grün"))
+)
 env_values = (
-    plain.map(pair(str))
-    | words.filter(lambda text: "'" not in text).map(pair(lambda text: f"'{text}'"))
+    plain.map(make_pair_speller(str))
+    | words.filter(lambda text: "'" not in text).map(make_pair_speller(lambda text: f"'{text}'"))
     | st.just(('"say \\"hi\\" \n twice"', 'say "hi" \n twice'))
 )
-ini_values = plain.map(pair(str)) | plain.map(pair(lambda text: f'"{text}"'))
+ini_values = plain.map(make_pair_speller(str)) | plain.map(make_pair_speller(lambda text: f'"{text}"'))
 toml_values = (
-    words.map(pair(lambda text: json.dumps(text, ensure_ascii=False)))
-    | plain.map(pair(lambda text: f"'{text}'"))
-    | st.sampled_from(["1_000", "true", "1.50", "2024-01-01"]).map(pair(str))
+    words.map(make_pair_speller(lambda text: json.dumps(text, ensure_ascii=False)))
+    | plain.map(make_pair_speller(lambda text: f"'{text}'"))
+    | st.sampled_from(["1_000", "true", "1.50", "2024-01-01"]).map(make_pair_speller(str))
     | st.just(("'''\nit's'''", "it's"))
 )
 yaml_scalars = (
-    plain.map(pair(str))
-    | words.map(pair(lambda text: json.dumps(text, ensure_ascii=False)))
-    | words.map(pair(lambda text: "'" + text.replace("'", "''") + "'"))
-    | st.sampled_from(["12", "true", "~", "1.50", "no"]).map(pair(str))
+    plain.map(make_pair_speller(str))
+    | words.map(make_pair_speller(lambda text: json.dumps(text, ensure_ascii=False)))
+    | words.map(make_pair_speller(lambda text: "'" + text.replace("'", "''") + "'"))
+    | st.sampled_from(["12", "true", "~", "1.50", "no"]).map(make_pair_speller(str))
 )
 
 
 @st.composite
-def yaml_files(draw: Any) -> Pieces:
+def draw_yaml_file(draw: Any) -> Pieces:
     """Mappings in mappings, with lists, mappings in braces, comments and blank lines."""
-    pieces: list[str | Value] = ["\ufeff" if draw(st.booleans()) else ""]
+    pieces: list[str | SpelledValue] = ["\ufeff" if draw(st.booleans()) else ""]
     newline, step = draw(breaks), draw(st.sampled_from([2, 3, 4]))
 
     def mapping(around: str, depth: int, first: str) -> None:
@@ -107,21 +111,27 @@ def yaml_files(draw: Any) -> Pieces:
                 mapping(f"{name}.", depth + 1, " " * (step * (depth + 1)))
                 continue
             if form == "braces":
-                one, two = draw(yaml_scalars), draw(yaml_scalars)
-                pieces.extend([f"{pad}{key}: {{p: ", Value(one[0], f"{name}.p", one[1]), ",  q: "])
-                pieces.extend([Value(two[0], f"{name}.q", two[1]), f" }}{newline}"])
+                first_scalar, second_scalar = draw(yaml_scalars), draw(yaml_scalars)
+                pieces.extend(
+                    [f"{pad}{key}: {{p: ", SpelledValue(first_scalar[0], f"{name}.p", first_scalar[1]), ",  q: "]
+                )
+                pieces.extend([SpelledValue(second_scalar[0], f"{name}.q", second_scalar[1]), f" }}{newline}"])
             elif form == "list":
                 item = draw(yaml_scalars)
                 pieces.extend(
-                    [f"{pad}{key}:{newline}{' ' * (step * depth)}- ", Value(item[0], f"{name}[0]", item[1]), newline]
+                    [
+                        f"{pad}{key}:{newline}{' ' * (step * depth)}- ",
+                        SpelledValue(item[0], f"{name}[0]", item[1]),
+                        newline,
+                    ]
                 )
             elif form == "block":
                 inner = " " * (step * (depth + 1))
                 pieces.append(f"{pad}{key}: ")
-                pieces.extend([Value(f"|{newline}{inner}one{newline}{inner} two", name, "one\n two\n"), newline])
+                pieces.extend([SpelledValue(f"|{newline}{inner}one{newline}{inner} two", name, "one\n two\n"), newline])
             else:
                 source, reads = draw(yaml_scalars)
-                pieces.extend([f"{pad}{key}:{draw(st.sampled_from([' ', '   ']))}", Value(source, name, reads)])
+                pieces.extend([f"{pad}{key}:{draw(st.sampled_from([' ', '   ']))}", SpelledValue(source, name, reads)])
                 pieces.append(f"{draw(st.sampled_from(['', '  # why: it']))}{newline}")
 
     mapping("", 0, "")
@@ -129,17 +139,19 @@ def yaml_files(draw: Any) -> Pieces:
 
 
 @st.composite
-def json_files(draw: Any) -> Pieces:
+def draw_json_file(draw: Any) -> Pieces:
     """Objects and lists, in one line or with any indentation."""
-    pieces: list[str | Value] = []
+    pieces: list[str | SpelledValue] = []
     gap, colon = draw(st.sampled_from(["", " ", "\n\t", "\r\n    "])), draw(st.sampled_from([":", ": ", " : "]))
-    scalars = words.map(lambda text: (json.dumps(text), text)) | st.sampled_from(["1", "true", "null"]).map(pair(str))
+    scalars = words.map(lambda text: (json.dumps(text), text)) | st.sampled_from(["1", "true", "null"]).map(
+        make_pair_speller(str)
+    )
 
     def value(name: str, depth: int) -> None:
         form = draw(st.sampled_from(["{", "[", "", ""])) if depth else "{"
         if not form or depth > 3:
             source, reads = draw(scalars)
-            pieces.append(Value(source, name, reads))
+            pieces.append(SpelledValue(source, name, reads))
             return
         pieces.append(form + gap)
         for number in range(count := draw(st.integers(1, 3))):
@@ -154,12 +166,12 @@ def json_files(draw: Any) -> Pieces:
 
 
 FORMATS = {
-    "a.properties": line_files(property_values, ["=", " = ", ": ", "\t"]),
-    ".env": line_files(env_values, ["="], ["", "export "]),
-    "a.ini": line_files(ini_values, ["=", " = ", " : "]),
-    "a.toml": line_files(toml_values, ["=", " = "]),
-    "a.yaml": yaml_files(),
-    "a.json": json_files(),
+    "a.properties": draw_line_file(property_values, ["=", " = ", ": ", "\t"]),
+    ".env": draw_line_file(env_values, ["="], ["", "export "]),
+    "a.ini": draw_line_file(ini_values, ["=", " = ", " : "]),
+    "a.toml": draw_line_file(toml_values, ["=", " = "]),
+    "a.yaml": draw_yaml_file(),
+    "a.json": draw_json_file(),
 }
 
 
@@ -167,12 +179,12 @@ FORMATS = {
 def test_one_property_changes_and_every_other_byte_stays(name: str) -> None:
     @ANY
     @given(FORMATS[name], st.data(), words | plain | st.sampled_from(["true", "7", "no", "1.10", ""]))
-    def holds(pieces: Pieces, data: st.DataObject, typed: str) -> None:
-        text = joined(pieces)
-        values = {place: piece for place, piece in enumerate(pieces) if isinstance(piece, Value)}
+    def check_edit(pieces: Pieces, data: st.DataObject, typed: str) -> None:
+        text = join_pieces(pieces)
+        values = {place: piece for place, piece in enumerate(pieces) if isinstance(piece, SpelledValue)}
         place = data.draw(st.sampled_from(list(values)))
         key = values[place].name
-        old = read(name, text)
+        old = read_properties(name, text)
         assert {each: value for each, (value, _) in old.items()} == {each.name: each.reads for each in values.values()}
 
         try:
@@ -183,25 +195,25 @@ def test_one_property_changes_and_every_other_byte_stays(name: str) -> None:
 
         assert edit.after
         assert edit.after.value == typed or (old[key][0], typed) == ("true", "no")
-        assert read(name, edit.text) == old | {key: (edit.after.value, edit.after.kind)}
-        assert edit.text.startswith(joined(pieces[:place]))
-        assert edit.text.endswith(joined(pieces[place + 1 :]))
+        assert read_properties(name, edit.text) == old | {key: (edit.after.value, edit.after.kind)}
+        assert edit.text.startswith(join_pieces(pieces[:place]))
+        assert edit.text.endswith(join_pieces(pieces[place + 1 :]))
         assert restore(name, edit.text, edit.lines) == text
 
-    holds()
+    check_edit()
 
 
 @pytest.mark.parametrize("name", FORMATS)
 def test_a_property_comes_and_goes_without_a_trace(name: str) -> None:
     @ANY
     @given(FORMATS[name], st.data(), plain | st.sampled_from(["true", "7", "a b"]))
-    def holds(pieces: Pieces, data: st.DataObject, typed: str) -> None:
-        text = joined(pieces)
-        old = read(name, text)
+    def check_edit(pieces: Pieces, data: st.DataObject, typed: str) -> None:
+        text = join_pieces(pieces)
+        old = read_properties(name, text)
 
         added = set_property(name, text, "new_one", typed)
 
-        assert {each: value for each, (value, _) in read(name, added.text).items()} == {
+        assert {each: value for each, (value, _) in read_properties(name, added.text).items()} == {
             **{each: value for each, (value, _) in old.items()},
             "new_one": typed,
         }
@@ -213,11 +225,11 @@ def test_a_property_comes_and_goes_without_a_trace(name: str) -> None:
         gone = data.draw(st.sampled_from(removable))
         removed = unset_property(name, text, gone)
 
-        assert read(name, removed.text) == {key: value for key, value in old.items() if key != gone}
+        assert read_properties(name, removed.text) == {key: value for key, value in old.items() if key != gone}
         assert restore(name, removed.text, removed.lines) == text
 
-    holds()
+    check_edit()
 
 
-def read(name: str, text: str) -> dict[str, tuple[str, ValueKind]]:
+def read_properties(name: str, text: str) -> dict[str, tuple[str, ValueKind]]:
     return {each.name: (each.value, each.kind) for each in list_properties(name, text)}

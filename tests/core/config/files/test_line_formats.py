@@ -38,10 +38,10 @@ def test_java_properties_keep_their_separators_and_escapes(key: str, value: str,
 
 
 def test_a_space_between_key_and_value_is_a_separator() -> None:
-    found = find_property("app.properties", JAVA, "jdbc")
+    jdbc_property = find_property("app.properties", JAVA, "jdbc")
 
-    assert found
-    assert found.value == "urlnext"
+    assert jdbc_property
+    assert jdbc_property.value == "urlnext"
 
 
 def test_a_file_with_letters_beyond_ascii_gets_more_of_them() -> None:

@@ -22,17 +22,17 @@ FILES = {
 
 @pytest.mark.parametrize("name", FILES)
 def test_an_unchanged_text_gives_back_the_same_bytes_without_showing_a_secret(name: str) -> None:
-    shown = redact_for_form(name, FILES[name])
+    form_text = redact_for_form(name, FILES[name])
 
-    assert SECRET not in shown
-    assert apply_form_text(name, FILES[name], shown) == FILES[name]
+    assert SECRET not in form_text
+    assert apply_form_text(name, FILES[name], form_text) == FILES[name]
 
 
 @pytest.mark.parametrize("name", FILES)
 def test_an_added_line_changes_no_other(name: str) -> None:
-    shown = redact_for_form(name, FILES[name])
+    form_text = redact_for_form(name, FILES[name])
 
-    with_line = apply_form_text(name, FILES[name], f"# new\n{shown}")
+    with_line = apply_form_text(name, FILES[name], f"# new\n{form_text}")
 
     added, old = (text.removeprefix("\ufeff").split() for text in (with_line, FILES[name]))
     assert added == ["#", "new", *old]
@@ -40,6 +40,6 @@ def test_an_added_line_changes_no_other(name: str) -> None:
 
 def test_a_line_with_a_placeholder_may_move() -> None:
     text = f"a=1\npassword={SECRET}\nb=2\n"
-    a, hidden, b = redact_for_form("x.properties", text).split("\n")
+    a, masked_line, b = redact_for_form("x.properties", text).split("\n")
 
-    assert apply_form_text("x.properties", text, "\n".join([hidden, b, a])) == f"password={SECRET}\nb=2\na=1\n"
+    assert apply_form_text("x.properties", text, "\n".join([masked_line, b, a])) == f"password={SECRET}\nb=2\na=1\n"

@@ -24,11 +24,11 @@ DAY = timedelta(days=1)
 
 
 @pytest.fixture
-def found() -> Objects:
+def objects() -> Objects:
     return copy_objects(VirtualCluster().store)
 
 
-def cron_job(last_run: datetime, last_success: datetime, *, spec: Json | None = None, active: int = 0) -> Json:
+def make_cron_job(last_run: datetime, last_success: datetime, *, spec: Json | None = None, active: int = 0) -> Json:
     return {
         "metadata": {"name": "backup", "namespace": NAMESPACE, "creationTimestamp": "2026-01-01T00:00:00Z"},
         "spec": {"schedule": "0 2 * * *", "concurrencyPolicy": "Allow", "suspend": False, **(spec or {})},
@@ -40,64 +40,64 @@ def cron_job(last_run: datetime, last_success: datetime, *, spec: Json | None = 
     }
 
 
-def job(name: str, made: datetime, *conditions: Json, owner: str = "", active: int = 0) -> Json:
+def make_job(name: str, made: datetime, *conditions: Json, owner: str = "", active: int = 0) -> Json:
     owners = [{"kind": "CronJob", "name": owner, "controller": True}] if owner else []
     meta = {"name": name, "namespace": NAMESPACE, "creationTimestamp": format_time(made), "ownerReferences": owners}
     status = {"startTime": format_time(made), "active": active, "conditions": list(conditions)}
     return {"metadata": meta, "spec": {"template": make_template()}, "status": status}
 
 
-def failure(at: datetime) -> Json:
+def make_failed_condition(at: datetime) -> Json:
     return make_condition(
         "Failed", "True", format_time(at), "BackoffLimitExceeded", "Job has reached the specified backoff limit"
     )
 
 
-def test_a_failed_job_counts_at_once_and_is_a_remark_after_a_day(found: Objects) -> None:
-    found["jobs"] = [job("migrate", NIGHT, failure(NIGHT + MINUTE))]
+def test_a_failed_job_counts_at_once_and_is_a_remark_after_a_day(objects: Objects) -> None:
+    objects["jobs"] = [make_job("migrate", NIGHT, make_failed_condition(NIGHT + MINUTE))]
 
-    problem = assert_problem_begins(found, Rule.JOB_FAILED, NIGHT + MINUTE)
+    problem = assert_problem_begins(objects, Rule.JOB_FAILED, NIGHT + MINUTE)
 
     assert (problem.severity, problem.subject.label) == (Severity.WARNING, "job/migrate")
     assert problem.sentence == "Job migrate failed: Job has reached the specified backoff limit."
     assert problem.line == "show job/migrate --cluster lab -n shop"
-    assert find_problems(found, NIGHT + MINUTE + DAY)[Rule.JOB_FAILED].severity is Severity.INFO
+    assert find_problems(objects, NIGHT + MINUTE + DAY)[Rule.JOB_FAILED].severity is Severity.INFO
 
 
-def test_a_cron_job_is_in_trouble_from_a_failed_run_to_its_next_success(found: Objects) -> None:
-    found["jobs"] = [job("backup-1", NIGHT, failure(NIGHT + MINUTE), owner="backup")]
-    found["cronjobs"] = [cron_job(NIGHT, NIGHT - DAY + MINUTE)]
+def test_a_cron_job_is_in_trouble_from_a_failed_run_to_its_next_success(objects: Objects) -> None:
+    objects["jobs"] = [make_job("backup-1", NIGHT, make_failed_condition(NIGHT + MINUTE), owner="backup")]
+    objects["cronjobs"] = [make_cron_job(NIGHT, NIGHT - DAY + MINUTE)]
 
-    problem = find_problems(found, NIGHT + HOUR)[Rule.JOB_FAILED]
+    problem = find_problems(objects, NIGHT + HOUR)[Rule.JOB_FAILED]
 
     assert (problem.severity, problem.subject.label) == (Severity.WARNING, "cronjob/backup")
-    found["cronjobs"] = [cron_job(NIGHT + DAY, NIGHT + DAY + MINUTE)]
-    assert not find_problems(found, NIGHT + DAY + HOUR)
+    objects["cronjobs"] = [make_cron_job(NIGHT + DAY, NIGHT + DAY + MINUTE)]
+    assert not find_problems(objects, NIGHT + DAY + HOUR)
 
 
-def test_a_finished_job_is_a_success_although_its_cron_job_does_not_say_so_yet(found: Objects) -> None:
+def test_a_finished_job_is_a_success_although_its_cron_job_does_not_say_so_yet(objects: Objects) -> None:
     complete = make_condition("Complete", "True", format_time(NIGHT + HOUR))
-    failed = job("backup-1", NIGHT - DAY, failure(NIGHT - DAY), owner="backup")
-    found["jobs"] = [failed, job("backup-2", NIGHT, complete, owner="backup")]
-    found["cronjobs"] = [cron_job(NIGHT, NIGHT - 2 * DAY)]
+    failed = make_job("backup-1", NIGHT - DAY, make_failed_condition(NIGHT - DAY), owner="backup")
+    objects["jobs"] = [failed, make_job("backup-2", NIGHT, complete, owner="backup")]
+    objects["cronjobs"] = [make_cron_job(NIGHT, NIGHT - 2 * DAY)]
 
-    assert not find_problems(found, NIGHT + HOUR)
+    assert not find_problems(objects, NIGHT + HOUR)
 
 
-def test_the_third_failed_run_in_a_row_is_critical_though_the_cluster_keeps_only_one(found: Objects) -> None:
-    found["jobs"] = [job("backup-3", NIGHT, failure(NIGHT + MINUTE), owner="backup")]
-    found["cronjobs"] = [cron_job(NIGHT, NIGHT - 3 * DAY + MINUTE)]
+def test_the_third_failed_run_in_a_row_is_critical_though_the_cluster_keeps_only_one(objects: Objects) -> None:
+    objects["jobs"] = [make_job("backup-3", NIGHT, make_failed_condition(NIGHT + MINUTE), owner="backup")]
+    objects["cronjobs"] = [make_cron_job(NIGHT, NIGHT - 3 * DAY + MINUTE)]
 
-    assert find_problems(found, NIGHT + HOUR)[Rule.JOB_FAILED].severity is Severity.CRITICAL
+    assert find_problems(objects, NIGHT + HOUR)[Rule.JOB_FAILED].severity is Severity.CRITICAL
 
 
 @pytest.mark.parametrize(("deadline", "minutes"), [(None, 5), (1200, 20)])
 def test_a_run_that_did_not_begin_counts_after_five_minutes_or_its_deadline(
-    found: Objects, deadline: int | None, minutes: int
+    objects: Objects, deadline: int | None, minutes: int
 ) -> None:
-    found["cronjobs"] = [cron_job(NIGHT, NIGHT + MINUTE, spec={"startingDeadlineSeconds": deadline})]
+    objects["cronjobs"] = [make_cron_job(NIGHT, NIGHT + MINUTE, spec={"startingDeadlineSeconds": deadline})]
 
-    problem = assert_problem_begins(found, Rule.CRON_JOB_MISSED, NIGHT + DAY + minutes * MINUTE)
+    problem = assert_problem_begins(objects, Rule.CRON_JOB_MISSED, NIGHT + DAY + minutes * MINUTE)
 
     assert problem.sentence == "CronJob backup did not run when its schedule `0 2 * * *` was due."
 
@@ -110,42 +110,44 @@ def test_a_run_that_did_not_begin_counts_after_five_minutes_or_its_deadline(
         ("@every 90m", "", NIGHT + 90 * MINUTE),
     ],
 )
-def test_a_schedule_is_read_on_the_clocks_of_its_zone(found: Objects, schedule: str, zone: str, due: datetime) -> None:
-    found["cronjobs"] = [cron_job(NIGHT, NIGHT + MINUTE, spec={"schedule": schedule, "timeZone": zone})]
+def test_a_schedule_is_read_on_the_clocks_of_its_zone(
+    objects: Objects, schedule: str, zone: str, due: datetime
+) -> None:
+    objects["cronjobs"] = [make_cron_job(NIGHT, NIGHT + MINUTE, spec={"schedule": schedule, "timeZone": zone})]
 
-    assert assert_problem_begins(found, Rule.CRON_JOB_MISSED, due + 5 * MINUTE).since == due
-
-
-def test_a_run_that_waits_for_the_last_one_is_not_missed(found: Objects) -> None:
-    found["cronjobs"] = [cron_job(NIGHT, NIGHT - DAY, spec={"concurrencyPolicy": "Forbid"}, active=1)]
-
-    assert not find_problems(found, NIGHT + 2 * DAY)
+    assert assert_problem_begins(objects, Rule.CRON_JOB_MISSED, due + 5 * MINUTE).since == due
 
 
-def test_a_job_that_runs_for_half_a_day_is_a_remark(found: Objects) -> None:
-    found["jobs"] = [job("train", NIGHT, active=1)]
+def test_a_run_that_waits_for_the_last_one_is_not_missed(objects: Objects) -> None:
+    objects["cronjobs"] = [make_cron_job(NIGHT, NIGHT - DAY, spec={"concurrencyPolicy": "Forbid"}, active=1)]
 
-    assert assert_problem_begins(found, Rule.JOB_RUNS_LONG, NIGHT + 12 * HOUR).severity is Severity.INFO
-    found["jobs"][0]["spec"]["suspend"] = True
-    assert not find_problems(found, NIGHT + DAY)
+    assert not find_problems(objects, NIGHT + 2 * DAY)
 
 
-def test_a_suspended_cron_job_neither_fails_nor_misses_its_runs_and_is_a_remark_after_a_day(found: Objects) -> None:
-    found["jobs"] = [job("backup-1", NIGHT, failure(NIGHT + MINUTE), owner="backup")]
-    found["cronjobs"] = [cron_job(NIGHT, NIGHT - DAY, spec={"suspend": True})]
+def test_a_job_that_runs_for_half_a_day_is_a_remark(objects: Objects) -> None:
+    objects["jobs"] = [make_job("train", NIGHT, active=1)]
 
-    assert not find_problems(found, NIGHT + DAY - SECOND)
-    assert find_problems(found, NIGHT + DAY).keys() == {Rule.CRON_JOB_SUSPENDED}
+    assert assert_problem_begins(objects, Rule.JOB_RUNS_LONG, NIGHT + 12 * HOUR).severity is Severity.INFO
+    objects["jobs"][0]["spec"]["suspend"] = True
+    assert not find_problems(objects, NIGHT + DAY)
 
 
-def test_a_deprecated_api_is_a_remark_until_the_object_is_written_with_another(found: Objects) -> None:
+def test_a_suspended_cron_job_neither_fails_nor_misses_its_runs_and_is_a_remark_after_a_day(objects: Objects) -> None:
+    objects["jobs"] = [make_job("backup-1", NIGHT, make_failed_condition(NIGHT + MINUTE), owner="backup")]
+    objects["cronjobs"] = [make_cron_job(NIGHT, NIGHT - DAY, spec={"suspend": True})]
+
+    assert not find_problems(objects, NIGHT + DAY - SECOND)
+    assert find_problems(objects, NIGHT + DAY).keys() == {Rule.CRON_JOB_SUSPENDED}
+
+
+def test_a_deprecated_api_is_a_remark_until_the_object_is_written_with_another(objects: Objects) -> None:
     old = {"manager": "helm", "apiVersion": "batch/v1beta1", "time": format_time(NIGHT), "fieldsV1": {"f:spec": {}}}
-    found["cronjobs"] = [cron_job(NIGHT, NIGHT)]
-    writers = found["cronjobs"][0]["metadata"]["managedFields"] = [old]
+    objects["cronjobs"] = [make_cron_job(NIGHT, NIGHT)]
+    writers = objects["cronjobs"][0]["metadata"]["managedFields"] = [old]
 
-    (problem,) = find_problems(found, NIGHT + HOUR).values()
+    (problem,) = find_problems(objects, NIGHT + HOUR).values()
     writers.append({**old, "apiVersion": "batch/v1", "time": format_time(NIGHT + MINUTE)})
 
     assert (problem.rule, problem.severity) == (Rule.DEPRECATED_API, Severity.INFO)
     assert problem.sentence.startswith("Helm last wrote it as batch/v1beta1.")
-    assert not find_problems(found, NIGHT + HOUR).values()
+    assert not find_problems(objects, NIGHT + HOUR).values()

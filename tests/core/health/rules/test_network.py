@@ -33,41 +33,41 @@ def lab() -> VirtualCluster:
     return lab
 
 
-def ingress(service: str = "web", port: Json | None = None) -> Json:
+def make_ingress(service: str = "web", port: Json | None = None) -> Json:
     backend = {"service": {"name": service, "port": port or {"name": "http"}}}
     rules = [{"host": "shop.example.com", "http": {"paths": [{"path": "/cart", "backend": backend}]}}]
     meta = {"name": "shop", "namespace": NAMESPACE, "creationTimestamp": "2026-01-01T00:00:00Z"}
     return {"metadata": meta, "spec": {"ingressClassName": "nginx", "rules": rules}, "status": {}}
 
 
-def without_endpoints(lab: VirtualCluster) -> Objects:
-    found = copy_objects(lab.store)
-    for piece in found["endpointslices"]:
+def copy_without_endpoints(lab: VirtualCluster) -> Objects:
+    objects = copy_objects(lab.store)
+    for piece in objects["endpointslices"]:
         notes = piece["metadata"].setdefault("annotations", {})
         notes["endpoints.kubernetes.io/last-change-trigger-time"] = format_time(lab.now)
         for endpoint in piece["endpoints"]:
             endpoint["conditions"] = {"ready": False}
-    return found
+    return objects
 
 
 def test_a_service_without_endpoints_counts_after_three_minutes_and_is_critical_behind_an_ingress(
     lab: VirtualCluster,
 ) -> None:
-    found = without_endpoints(lab)
+    objects = copy_without_endpoints(lab)
 
-    problem = assert_problem_begins(found, Rule.NO_ENDPOINTS, lab.now + 3 * MINUTE)
+    problem = assert_problem_begins(objects, Rule.NO_ENDPOINTS, lab.now + 3 * MINUTE)
 
     assert (problem.severity, problem.subject.label) == (Severity.WARNING, "service/web")
     assert problem.sentence == "Service web does not answer: none of its pods is ready."
-    found["ingresses"] = [ingress()]
-    assert find_problems(found, lab.now + HOUR)[Rule.NO_ENDPOINTS].severity is Severity.CRITICAL
+    objects["ingresses"] = [make_ingress()]
+    assert find_problems(objects, lab.now + HOUR)[Rule.NO_ENDPOINTS].severity is Severity.CRITICAL
 
 
 def test_a_service_without_endpoints_belongs_to_the_workload_that_is_down(lab: VirtualCluster) -> None:
-    found = without_endpoints(lab)
-    found["deployments"][0]["status"] |= {"readyReplicas": 0, "availableReplicas": 0}
+    objects = copy_without_endpoints(lab)
+    objects["deployments"][0]["status"] |= {"readyReplicas": 0, "availableReplicas": 0}
 
-    problems = find_problems(found, lab.now + HOUR)
+    problems = find_problems(objects, lab.now + HOUR)
 
     assert {problem.subject.label for problem in problems.values()} == {"deploy/web"}
 
@@ -75,77 +75,77 @@ def test_a_service_without_endpoints_belongs_to_the_workload_that_is_down(lab: V
 def test_a_service_whose_workload_is_scaled_to_zero_is_no_problem(lab: VirtualCluster) -> None:
     lab.change(DEPLOYMENTS, "web", replicas=0)
     lab.wait(60)
-    found = copy_objects(lab.store)
-    found["ingresses"] = [ingress()]
+    objects = copy_objects(lab.store)
+    objects["ingresses"] = [make_ingress()]
 
-    assert not find_problems(found, lab.now + HOUR)
+    assert not find_problems(objects, lab.now + HOUR)
 
 
 def test_a_service_that_selects_nothing_matters_only_behind_an_ingress(lab: VirtualCluster) -> None:
-    found = without_endpoints(lab)
-    found["services"][0]["spec"]["selector"] = {"app": "wbe"}
-    assert not find_problems(found, lab.now + HOUR)
+    objects = copy_without_endpoints(lab)
+    objects["services"][0]["spec"]["selector"] = {"app": "wbe"}
+    assert not find_problems(objects, lab.now + HOUR)
 
-    found["ingresses"] = [ingress()]
+    objects["ingresses"] = [make_ingress()]
 
-    problem = find_problems(found, lab.now + HOUR)[Rule.NO_ENDPOINTS]
+    problem = find_problems(objects, lab.now + HOUR)[Rule.NO_ENDPOINTS]
     assert problem.sentence == "Service web does not answer: no workload has the labels that it selects."
 
 
 @pytest.mark.parametrize(
     ("backend", "missing"),
     [
-        (ingress("shop"), "service shop"),
-        (ingress(port={"number": 8080}), "port 8080 of service web"),
-        (ingress(port={"name": "https"}), "port https of service web"),
+        (make_ingress("shop"), "service shop"),
+        (make_ingress(port={"number": 8080}), "port 8080 of service web"),
+        (make_ingress(port={"name": "https"}), "port https of service web"),
     ],
 )
 def test_an_ingress_to_what_does_not_exist_names_the_path_and_what_is_missing(
     lab: VirtualCluster, backend: Json, missing: str
 ) -> None:
-    found = copy_objects(lab.store)
-    found["ingresses"] = [backend]
+    objects = copy_objects(lab.store)
+    objects["ingresses"] = [backend]
 
-    problem = find_problems(found, lab.now)[Rule.INGRESS_BROKEN]
+    problem = find_problems(objects, lab.now)[Rule.INGRESS_BROKEN]
 
     assert problem.sentence == f"Ingress shop sends shop.example.com/cart to {missing}, which does not exist."
     backend["metadata"]["creationTimestamp"] = format_time(lab.now)
-    assert_problem_begins(found, Rule.INGRESS_BROKEN, lab.now + 2 * MINUTE)
+    assert_problem_begins(objects, Rule.INGRESS_BROKEN, lab.now + 2 * MINUTE)
 
 
 @pytest.mark.parametrize("port", [{"name": "http"}, {"number": 80}])
 def test_an_ingress_may_name_a_port_or_its_number(lab: VirtualCluster, port: Json) -> None:
-    found = copy_objects(lab.store)
-    found["ingresses"] = [ingress(port=port)]
+    objects = copy_objects(lab.store)
+    objects["ingresses"] = [make_ingress(port=port)]
 
-    assert not find_problems(found, lab.now)
+    assert not find_problems(objects, lab.now)
 
 
 def test_a_load_balancer_without_an_address_counts_after_ten_minutes(lab: VirtualCluster) -> None:
-    found = copy_objects(lab.store)
-    found["services"][0]["metadata"]["creationTimestamp"] = format_time(lab.now)
-    found["services"][0]["spec"]["type"] = "LoadBalancer"
+    objects = copy_objects(lab.store)
+    objects["services"][0]["metadata"]["creationTimestamp"] = format_time(lab.now)
+    objects["services"][0]["spec"]["type"] = "LoadBalancer"
 
-    assert assert_problem_begins(found, Rule.NO_ADDRESS, lab.now + 10 * MINUTE).subject.label == "service/web"
+    assert assert_problem_begins(objects, Rule.NO_ADDRESS, lab.now + 10 * MINUTE).subject.label == "service/web"
 
 
 def test_an_ingress_without_an_address_counts_only_if_others_of_its_class_have_one(lab: VirtualCluster) -> None:
-    found = copy_objects(lab.store)
-    found["ingresses"] = [ingress()]
-    assert not find_problems(found, lab.now)
+    objects = copy_objects(lab.store)
+    objects["ingresses"] = [make_ingress()]
+    assert not find_problems(objects, lab.now)
 
-    other = ingress()
+    other = make_ingress()
     other["metadata"]["name"] = "other"
     other["status"] = {"loadBalancer": {"ingress": [{"ip": "192.0.2.1"}]}}
-    found["ingresses"].append(other)
+    objects["ingresses"].append(other)
 
-    assert find_problems(found, lab.now)[Rule.NO_ADDRESS].subject.label == "ingress/shop"
+    assert find_problems(objects, lab.now)[Rule.NO_ADDRESS].subject.label == "ingress/shop"
 
 
 # -- certificates ------------------------------------------------------------------------------------------------------
 
 
-def certificate(expires: str, renews: str | None = None, *conditions: Json) -> Json:
+def make_certificate(expires: str, renews: str | None = None, *conditions: Json) -> Json:
     status = {"notAfter": expires, "renewalTime": renews, "conditions": list(conditions)}
     meta = {"name": "shop-tls", "namespace": NAMESPACE, "creationTimestamp": "2026-01-01T00:00:00Z"}
     return {"metadata": meta, "spec": {"dnsNames": ["shop.example.com"]}, "status": status}
@@ -163,29 +163,29 @@ def certificate(expires: str, renews: str | None = None, *conditions: Json) -> J
 def test_a_certificate_is_the_more_urgent_the_sooner_it_expires(
     lab: VirtualCluster, left: timedelta, severity: Severity, title: str
 ) -> None:
-    found = copy_objects(lab.store)
-    found["certificates"] = [certificate(format_time(lab.now + left))]
+    objects = copy_objects(lab.store)
+    objects["certificates"] = [make_certificate(format_time(lab.now + left))]
 
-    problem = find_problems(found, lab.now)[Rule.CERTIFICATE_EXPIRES]
+    problem = find_problems(objects, lab.now)[Rule.CERTIFICATE_EXPIRES]
 
     assert (problem.severity, problem.title) == (severity, title)
-    assert not find_problems(found, lab.now + left - 30 * DAY)
+    assert not find_problems(objects, lab.now + left - 30 * DAY)
 
 
 def test_a_certificate_that_lasts_for_days_counts_only_when_its_renewal_is_late(lab: VirtualCluster) -> None:
-    found = copy_objects(lab.store)
-    found["certificates"] = [certificate(format_time(lab.now + 2 * DAY), format_time(lab.now))]
+    objects = copy_objects(lab.store)
+    objects["certificates"] = [make_certificate(format_time(lab.now + 2 * DAY), format_time(lab.now))]
 
-    assert assert_problem_begins(found, Rule.CERTIFICATE_EXPIRES, lab.now + HOUR).severity is Severity.CRITICAL
+    assert assert_problem_begins(objects, Rule.CERTIFICATE_EXPIRES, lab.now + HOUR).severity is Severity.CRITICAL
 
 
 def test_a_certificate_that_is_not_issued_counts_after_an_hour(lab: VirtualCluster) -> None:
-    found = copy_objects(lab.store)
+    objects = copy_objects(lab.store)
     waits = make_condition(
         "Ready", "False", format_time(lab.now), "DoesNotExist", "Issuing certificate as Secret does not exist"
     )
-    found["certificates"] = [certificate("", None, waits)]
+    objects["certificates"] = [make_certificate("", None, waits)]
 
-    problem = assert_problem_begins(found, Rule.CERTIFICATE_NOT_ISSUED, lab.now + HOUR)
+    problem = assert_problem_begins(objects, Rule.CERTIFICATE_NOT_ISSUED, lab.now + HOUR)
 
     assert problem.sentence == "Certificate shop-tls is not ready: Issuing certificate as Secret does not exist."

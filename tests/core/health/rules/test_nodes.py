@@ -28,15 +28,15 @@ def lab() -> VirtualCluster:
     return lab
 
 
-def lost(lab: VirtualCluster, count: int = 1) -> Objects:
-    found = copy_objects(lab.store)
-    for node in found["nodes"][:count]:
+def copy_with_lost_nodes(lab: VirtualCluster, count: int = 1) -> Objects:
+    objects = copy_objects(lab.store)
+    for node in objects["nodes"][:count]:
         node["status"]["conditions"] = [make_condition("Ready", "Unknown", format_time(lab.now), *UNKNOWN)]
-    return found
+    return objects
 
 
 def test_a_lost_node_counts_after_five_minutes(lab: VirtualCluster) -> None:
-    problem = assert_problem_begins(lost(lab), Rule.NODE_NOT_READY, lab.now + 5 * MINUTE)
+    problem = assert_problem_begins(copy_with_lost_nodes(lab), Rule.NODE_NOT_READY, lab.now + 5 * MINUTE)
 
     assert problem.severity is Severity.WARNING
     assert problem.sentence == "Node lab-worker-1 is not ready: Kubelet stopped posting node status."
@@ -44,11 +44,11 @@ def test_a_lost_node_counts_after_five_minutes(lab: VirtualCluster) -> None:
 
 
 def test_two_lost_nodes_are_critical_and_so_is_one_of_five(lab: VirtualCluster) -> None:
-    two, one = lost(lab, 2), lost(lab)
-    del one["nodes"][5]
+    two_lost, one_lost = copy_with_lost_nodes(lab, 2), copy_with_lost_nodes(lab)
+    del one_lost["nodes"][5]
 
-    for found in (two, one):
-        problems = assess_cluster(build_snapshot(found), lab.now + HOUR).problems
+    for objects in (two_lost, one_lost):
+        problems = assess_cluster(build_snapshot(objects), lab.now + HOUR).problems
         assert {problem.severity for problem in problems} == {Severity.CRITICAL}
 
 
@@ -61,29 +61,29 @@ def test_two_lost_nodes_are_critical_and_so_is_one_of_five(lab: VirtualCluster) 
     ],
 )
 def test_a_node_that_is_taken_away_on_purpose_is_not_lost(lab: VirtualCluster, spec: Json) -> None:
-    found = lost(lab)
-    found["nodes"][0]["spec"] |= spec
+    objects = copy_with_lost_nodes(lab)
+    objects["nodes"][0]["spec"] |= spec
 
-    assert not {Rule.NODE_NOT_READY, Rule.NODE_PRESSURE} & find_problems(found, lab.now + HOUR).keys()
+    assert not {Rule.NODE_NOT_READY, Rule.NODE_PRESSURE} & find_problems(objects, lab.now + HOUR).keys()
 
 
 def test_a_node_without_memory_and_disk_space_counts_after_two_minutes(lab: VirtualCluster) -> None:
-    found = copy_objects(lab.store)
-    for one in found["nodes"][0]["status"]["conditions"]:
-        if one["type"] in ("MemoryPressure", "DiskPressure"):
-            one |= {"status": "True", "lastTransitionTime": format_time(lab.now)}
+    objects = copy_objects(lab.store)
+    for condition in objects["nodes"][0]["status"]["conditions"]:
+        if condition["type"] in ("MemoryPressure", "DiskPressure"):
+            condition |= {"status": "True", "lastTransitionTime": format_time(lab.now)}
 
-    problem = assert_problem_begins(found, Rule.NODE_PRESSURE, lab.now + 2 * MINUTE)
+    problem = assert_problem_begins(objects, Rule.NODE_PRESSURE, lab.now + 2 * MINUTE)
 
     assert problem.title == "node is short of memory and disk space"
 
 
 def test_a_forgotten_cordon_is_a_remark_after_half_an_hour(lab: VirtualCluster) -> None:
-    found = copy_objects(lab.store)
-    node = found["nodes"][0]
+    objects = copy_objects(lab.store)
+    node = objects["nodes"][0]
     node["spec"]["unschedulable"] = True
     fields: Json = {"f:spec": {"f:unschedulable": {}}}
     writer = {"manager": "kubectl-cordon", "operation": "Update", "time": format_time(lab.now), "fieldsV1": fields}
     node["metadata"]["managedFields"] = [writer]
 
-    assert assert_problem_begins(found, Rule.NODE_CORDONED, lab.now + 30 * MINUTE).severity is Severity.INFO
+    assert assert_problem_begins(objects, Rule.NODE_CORDONED, lab.now + 30 * MINUTE).severity is Severity.INFO

@@ -26,53 +26,55 @@ def lab() -> VirtualCluster:
     return lab
 
 
-def named(name: str, kind: str, created: str = "2026-01-01T00:00:00Z") -> Json:
+def make_object(name: str, kind: str, created: str = "2026-01-01T00:00:00Z") -> Json:
     return {"kind": kind, "metadata": {"name": name, "namespace": NAMESPACE, "creationTimestamp": created}}
 
 
 # -- volume claims -----------------------------------------------------------------------------------------------------
 
 
-def claimed(lab: VirtualCluster, phase: str, *, used: bool = True, **status: object) -> Objects:
-    found = copy_objects(lab.store)
+def copy_with_claim(lab: VirtualCluster, phase: str, *, used: bool = True, **status: object) -> Objects:
+    objects = copy_objects(lab.store)
     wanted = {"storageClassName": "fast", "resources": {"requests": {"storage": "20Gi"}}}
-    claim = {**named("data", "PersistentVolumeClaim", format_time(lab.now)), "spec": wanted}
-    found["persistentvolumeclaims"] = [{**claim, "status": {"phase": phase, **status}}]
-    for pod in found["pods"] if used else ():
+    claim = {**make_object("data", "PersistentVolumeClaim", format_time(lab.now)), "spec": wanted}
+    objects["persistentvolumeclaims"] = [{**claim, "status": {"phase": phase, **status}}]
+    for pod in objects["pods"] if used else ():
         pod["spec"]["volumes"] = [{"name": "data", "persistentVolumeClaim": {"claimName": "data"}}]
-    return found
+    return objects
 
 
 def test_a_claim_that_pods_wait_for_counts_after_five_minutes_and_belongs_to_their_workload(
     lab: VirtualCluster,
 ) -> None:
-    found = claimed(lab, "Pending")
+    objects = copy_with_claim(lab, "Pending")
     why = 'storageclass.storage.k8s.io "fast" not found'
-    found["events"] = [make_event(found["persistentvolumeclaims"][0], "ProvisioningFailed", why, format_time(lab.now))]
+    objects["events"] = [
+        make_event(objects["persistentvolumeclaims"][0], "ProvisioningFailed", why, format_time(lab.now))
+    ]
 
-    problem = assert_problem_begins(found, Rule.CLAIM_UNBOUND, lab.now + 5 * MINUTE)
+    problem = assert_problem_begins(objects, Rule.CLAIM_UNBOUND, lab.now + 5 * MINUTE)
 
     assert problem.subject.label == "deploy/web"
     assert problem.sentence == f"Volume claim data has no volume: {why}."
 
 
 def test_a_claim_that_waits_for_its_first_pod_is_no_problem(lab: VirtualCluster) -> None:
-    assert not find_problems(claimed(lab, "Pending", used=False), lab.now + HOUR)
+    assert not find_problems(copy_with_claim(lab, "Pending", used=False), lab.now + HOUR)
 
 
 def test_a_claim_is_not_blamed_while_its_pod_finds_no_node(lab: VirtualCluster) -> None:
-    found = claimed(lab, "Pending")
+    objects = copy_with_claim(lab, "Pending")
     full = make_condition(
         "PodScheduled", "False", format_time(lab.now), "Unschedulable", "0/2 nodes: 2 Insufficient cpu."
     )
-    for pod in found["pods"]:
+    for pod in objects["pods"]:
         pod["status"] = {"phase": "Pending", "conditions": [full]}
 
-    assert Rule.CLAIM_UNBOUND not in find_problems(found, lab.now + HOUR)
+    assert Rule.CLAIM_UNBOUND not in find_problems(objects, lab.now + HOUR)
 
 
 def test_a_lost_volume_is_critical_at_once(lab: VirtualCluster) -> None:
-    assert find_problems(claimed(lab, "Lost"), lab.now)[Rule.CLAIM_UNBOUND].severity is Severity.CRITICAL
+    assert find_problems(copy_with_claim(lab, "Lost"), lab.now)[Rule.CLAIM_UNBOUND].severity is Severity.CRITICAL
 
 
 @pytest.mark.parametrize(
@@ -83,10 +85,10 @@ def test_a_lost_volume_is_critical_at_once(lab: VirtualCluster) -> None:
     ],
 )
 def test_a_volume_that_does_not_grow_says_why(lab: VirtualCluster, kind: str, minutes: int, end: str) -> None:
-    told = [make_condition(kind, "True", format_time(lab.now), "", "quota exceeded")]
-    found = claimed(lab, "Bound", capacity={"storage": "10Gi"}, conditions=told)
+    claim_conditions = [make_condition(kind, "True", format_time(lab.now), "", "quota exceeded")]
+    objects = copy_with_claim(lab, "Bound", capacity={"storage": "10Gi"}, conditions=claim_conditions)
 
-    problem = assert_problem_begins(found, Rule.CLAIM_RESIZE, lab.now + minutes * MINUTE)
+    problem = assert_problem_begins(objects, Rule.CLAIM_RESIZE, lab.now + minutes * MINUTE)
 
     assert problem.sentence == f"Volume claim data has 10Gi instead of 20Gi: {end}"
 
@@ -94,31 +96,33 @@ def test_a_volume_that_does_not_grow_says_why(lab: VirtualCluster, kind: str, mi
 # -- autoscalers -------------------------------------------------------------------------------------------------------
 
 
-def scaled(lab: VirtualCluster, *conditions: Json, minimum: int = 1) -> Objects:
-    found = copy_objects(lab.store)
+def copy_with_autoscaler(lab: VirtualCluster, *conditions: Json, minimum: int = 1) -> Objects:
+    objects = copy_objects(lab.store)
     spec = {"scaleTargetRef": {"kind": "Deployment", "name": "web"}, "minReplicas": minimum, "maxReplicas": 3}
-    scaler = {**named("web", "HorizontalPodAutoscaler"), "spec": spec}
-    found["horizontalpodautoscalers"] = [{**scaler, "status": {"currentReplicas": 3, "conditions": list(conditions)}}]
-    return found
+    scaler = {**make_object("web", "HorizontalPodAutoscaler"), "spec": spec}
+    objects["horizontalpodautoscalers"] = [{**scaler, "status": {"currentReplicas": 3, "conditions": list(conditions)}}]
+    return objects
 
 
 def test_an_autoscaler_at_its_maximum_is_a_remark_and_after_an_hour_a_warning(lab: VirtualCluster) -> None:
     limited = make_condition("ScalingLimited", "True", format_time(lab.now), "TooManyReplicas")
 
-    problem = assert_problem_begins(scaled(lab, limited), Rule.AUTOSCALER_AT_MAXIMUM, lab.now + 15 * MINUTE)
+    problem = assert_problem_begins(
+        copy_with_autoscaler(lab, limited), Rule.AUTOSCALER_AT_MAXIMUM, lab.now + 15 * MINUTE
+    )
 
     assert (problem.severity, problem.subject.label) == (Severity.INFO, "deploy/web")
     assert problem.sentence == "Autoscaler web wants more than 3 pods, which is its maximum."
-    later = find_problems(scaled(lab, limited), lab.now + HOUR)
+    later = find_problems(copy_with_autoscaler(lab, limited), lab.now + HOUR)
     assert later[Rule.AUTOSCALER_AT_MAXIMUM].severity is Severity.WARNING
-    assert not find_problems(scaled(lab, limited, minimum=3), lab.now + HOUR)
+    assert not find_problems(copy_with_autoscaler(lab, limited, minimum=3), lab.now + HOUR)
 
 
 def test_an_autoscaler_without_metrics_counts_after_ten_minutes(lab: VirtualCluster) -> None:
     why = "unable to fetch metrics: the server is currently unable to handle the request (get pods.metrics.k8s.io)"
     inactive = make_condition("ScalingActive", "False", format_time(lab.now), "FailedGetResourceMetric", why)
 
-    problem = assert_problem_begins(scaled(lab, inactive), Rule.AUTOSCALER_BROKEN, lab.now + 10 * MINUTE)
+    problem = assert_problem_begins(copy_with_autoscaler(lab, inactive), Rule.AUTOSCALER_BROKEN, lab.now + 10 * MINUTE)
 
     assert problem.sentence == f"Autoscaler web cannot scale: {why}."
     assert problem.shared_cause is not None
@@ -126,59 +130,59 @@ def test_an_autoscaler_without_metrics_counts_after_ten_minutes(lab: VirtualClus
 
 
 def test_the_autoscaler_of_a_workload_at_zero_is_no_problem(lab: VirtualCluster) -> None:
-    found = scaled(lab, make_condition("AbleToScale", "False", format_time(lab.now), "FailedGetScale"))
-    assert find_problems(found, lab.now + HOUR)
+    objects = copy_with_autoscaler(lab, make_condition("AbleToScale", "False", format_time(lab.now), "FailedGetScale"))
+    assert find_problems(objects, lab.now + HOUR)
 
     lab.change(DEPLOYMENTS, "web", replicas=0)
     lab.wait(60)
-    found["deployments"] = copy_objects(lab.store)["deployments"]
+    objects["deployments"] = copy_objects(lab.store)["deployments"]
 
-    assert not find_problems(found, lab.now + HOUR)
+    assert not find_problems(objects, lab.now + HOUR)
 
 
 # -- quotas and disruption budgets -------------------------------------------------------------------------------------
 
 
 def test_a_quota_is_a_remark_at_nine_tenths_and_a_warning_once_it_has_refused_something(lab: VirtualCluster) -> None:
-    found = copy_objects(lab.store)
+    objects = copy_objects(lab.store)
     hard, used = {"pods": "10", "requests.cpu": "2", "services": "0"}, {"pods": "3", "requests.cpu": "1900m"}
-    found["resourcequotas"] = [{**named("compute", "ResourceQuota"), "status": {"hard": hard, "used": used}}]
+    objects["resourcequotas"] = [{**make_object("compute", "ResourceQuota"), "status": {"hard": hard, "used": used}}]
 
-    problem = find_problems(found, lab.now)[Rule.QUOTA_NEARLY_FULL]
+    problem = find_problems(objects, lab.now)[Rule.QUOTA_NEARLY_FULL]
 
     assert (problem.severity, problem.subject.label) == (Severity.INFO, "resourcequota/compute")
     assert problem.sentence == "Quota compute has 1900m of 2 requests.cpu in use."
 
     refusal = 'pods "web-1" is forbidden: exceeded quota: compute, requested: requests.cpu=500m'
     made_by = {"kind": "ReplicaSet", "metadata": {"name": "web-57c8845d69", "namespace": NAMESPACE}}
-    found["events"] = [make_event(made_by, "FailedCreate", refusal, format_time(lab.now))]
-    problem = assert_problem_begins(found, Rule.QUOTA_FULL, lab.now + 15 * MINUTE)
+    objects["events"] = [make_event(made_by, "FailedCreate", refusal, format_time(lab.now))]
+    problem = assert_problem_begins(objects, Rule.QUOTA_FULL, lab.now + 15 * MINUTE)
     assert (problem.severity, problem.subject.label) == (Severity.WARNING, "deploy/web")
 
 
-def protected(lab: VirtualCluster, *, healthy: int, wanted: int, allowed: int, expected: int = 3) -> Objects:
-    found = copy_objects(lab.store)
+def copy_with_budget(lab: VirtualCluster, *, healthy: int, wanted: int, allowed: int, expected: int = 3) -> Objects:
+    objects = copy_objects(lab.store)
     insufficient = make_condition("DisruptionAllowed", "False" if not allowed else "True", format_time(lab.now))
     counts = {"expectedPods": expected, "currentHealthy": healthy, "desiredHealthy": wanted}
     status = {**counts, "disruptionsAllowed": allowed, "conditions": [insufficient]}
     selector = {"matchExpressions": [{"key": "app", "operator": "In", "values": ["web"]}]}
-    budget = {**named("web", "PodDisruptionBudget"), "spec": {"selector": selector}, "status": status}
-    found["poddisruptionbudgets"] = [budget]
-    return found
+    budget = {**make_object("web", "PodDisruptionBudget"), "spec": {"selector": selector}, "status": status}
+    objects["poddisruptionbudgets"] = [budget]
+    return objects
 
 
 def test_a_disruption_budget_that_is_not_met_counts_after_a_quarter_of_an_hour(lab: VirtualCluster) -> None:
-    found = protected(lab, healthy=1, wanted=2, allowed=0)
+    objects = copy_with_budget(lab, healthy=1, wanted=2, allowed=0)
 
-    problem = assert_problem_begins(found, Rule.BUDGET_UNHEALTHY, lab.now + 15 * MINUTE)
+    problem = assert_problem_begins(objects, Rule.BUDGET_UNHEALTHY, lab.now + 15 * MINUTE)
 
     assert problem.subject.label == "deploy/web"
     assert problem.sentence == "Disruption budget web wants 2 healthy pods and has 1."
-    assert not find_problems(protected(lab, healthy=0, wanted=2, allowed=0, expected=0), lab.now + HOUR)
+    assert not find_problems(copy_with_budget(lab, healthy=0, wanted=2, allowed=0, expected=0), lab.now + HOUR)
 
 
 def test_a_disruption_budget_that_never_allows_a_drain_is_a_remark(lab: VirtualCluster) -> None:
-    problem = find_problems(protected(lab, healthy=3, wanted=3, allowed=0), lab.now)[Rule.BUDGET_BLOCKS_DRAINS]
+    problem = find_problems(copy_with_budget(lab, healthy=3, wanted=3, allowed=0), lab.now)[Rule.BUDGET_BLOCKS_DRAINS]
 
     assert problem.severity is Severity.INFO
-    assert not find_problems(protected(lab, healthy=3, wanted=2, allowed=1), lab.now + HOUR)
+    assert not find_problems(copy_with_budget(lab, healthy=3, wanted=2, allowed=1), lab.now + HOUR)

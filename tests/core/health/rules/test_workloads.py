@@ -48,54 +48,58 @@ def test_a_rollout_without_a_deadline_is_stuck_when_no_pod_has_changed_for_a_qua
     lab.wait(300)
     lab.image(resource, "web", "myapp:v-noready")
     lab.wait(100)
-    found = copy_objects(lab.store)
-    newest = max(pod["metadata"]["creationTimestamp"] for pod in found["pods"])
+    objects = copy_objects(lab.store)
+    newest = max(pod["metadata"]["creationTimestamp"] for pod in objects["pods"])
 
     at = next(
-        lab.now + n * SECOND for n in range(2000) if Rule.ROLLOUT_STUCK in find_problems(found, lab.now + n * SECOND)
+        lab.now + n * SECOND for n in range(2000) if Rule.ROLLOUT_STUCK in find_problems(objects, lab.now + n * SECOND)
     )
 
     assert 15 * MINUTE <= at - type(at).fromisoformat(newest) <= 16 * MINUTE
-    assert find_problems(found, at)[Rule.ROLLOUT_STUCK].command.startswith("undo ")
+    assert find_problems(objects, at)[Rule.ROLLOUT_STUCK].command.startswith("undo ")
 
 
 def test_a_missing_replica_counts_after_ten_minutes_and_a_workload_that_is_down_after_two(lab: VirtualCluster) -> None:
     deploy_web(lab, "myapp:v1", replicas=3)
     lab.wait(3600)
-    found = copy_objects(lab.store)
-    status = found["deployments"][0]["status"]
+    objects = copy_objects(lab.store)
+    status = objects["deployments"][0]["status"]
 
     status |= {"readyReplicas": 2, "availableReplicas": 2}
-    found["pods"][0]["status"]["conditions"] = [make_condition("Ready", "False", format_time(lab.now))]
-    problem = assert_problem_begins(found, Rule.UNAVAILABLE, lab.now + 10 * MINUTE)
+    objects["pods"][0]["status"]["conditions"] = [make_condition("Ready", "False", format_time(lab.now))]
+    problem = assert_problem_begins(objects, Rule.UNAVAILABLE, lab.now + 10 * MINUTE)
 
     assert (problem.severity, problem.title) == (Severity.WARNING, "pods are missing")
     assert problem.sentence == "2 of 3 pods are ready."
 
     status |= {"readyReplicas": 0, "availableReplicas": 0}
-    problem = assert_problem_begins(found, Rule.UNAVAILABLE, lab.now + 2 * MINUTE)
+    problem = assert_problem_begins(objects, Rule.UNAVAILABLE, lab.now + 2 * MINUTE)
     assert (problem.severity, problem.title) == (Severity.CRITICAL, "no pod is ready")
 
 
 def test_a_missing_pod_of_a_statefulset_counts_after_fifteen_minutes(lab: VirtualCluster) -> None:
     lab.create(STATEFUL, make_workload("myapp:v1", replicas=3))
     lab.wait(3600)
-    found = copy_objects(lab.store)
-    found["statefulsets"][0]["status"] |= {"readyReplicas": 2, "availableReplicas": 2}
-    found["pods"][2]["status"]["conditions"] = [make_condition("Ready", "False", format_time(lab.now))]
+    objects = copy_objects(lab.store)
+    objects["statefulsets"][0]["status"] |= {"readyReplicas": 2, "availableReplicas": 2}
+    objects["pods"][2]["status"]["conditions"] = [make_condition("Ready", "False", format_time(lab.now))]
 
-    assert_problem_begins(found, Rule.UNAVAILABLE, lab.now + 15 * MINUTE)
+    assert_problem_begins(objects, Rule.UNAVAILABLE, lab.now + 15 * MINUTE)
 
 
 def test_pods_that_a_quota_refuses_count_after_two_minutes_and_name_the_quota(lab: VirtualCluster) -> None:
     lab.create("resourcequotas", {"metadata": {"name": "compute"}, "spec": {"hard": {"pods": "2"}}})
     deploy_web(lab, "myapp:v1", replicas=4)
     lab.wait(60)
-    found = copy_objects(lab.store)
-    refused = next(one for one in found["deployments"][0]["status"]["conditions"] if one["type"] == "ReplicaFailure")
+    objects = copy_objects(lab.store)
+    refused = next(
+        condition
+        for condition in objects["deployments"][0]["status"]["conditions"]
+        if condition["type"] == "ReplicaFailure"
+    )
     since = lab.now.fromisoformat(refused["lastTransitionTime"])
 
-    problem = assert_problem_begins(found, Rule.PODS_REFUSED, since + 2 * MINUTE)
+    problem = assert_problem_begins(objects, Rule.PODS_REFUSED, since + 2 * MINUTE)
 
     assert problem.title == "quota is full"
     assert "exceeded quota: compute" in problem.sentence
@@ -107,13 +111,13 @@ def test_pods_that_a_quota_refuses_count_after_two_minutes_and_name_the_quota(la
 def test_refused_pods_of_a_statefulset_are_known_from_events(lab: VirtualCluster) -> None:
     lab.create(STATEFUL, make_workload("myapp:v1", replicas=2))
     lab.wait(600)
-    found = copy_objects(lab.store)
-    del found["pods"][1]
-    found["events"] = [
-        make_event(found["statefulsets"][0], "FailedCreate", "pods is forbidden: no", format_time(lab.now))
+    objects = copy_objects(lab.store)
+    del objects["pods"][1]
+    objects["events"] = [
+        make_event(objects["statefulsets"][0], "FailedCreate", "pods is forbidden: no", format_time(lab.now))
     ]
 
-    assert assert_problem_begins(found, Rule.PODS_REFUSED, lab.now + 2 * MINUTE).subject.label == "sts/web"
+    assert assert_problem_begins(objects, Rule.PODS_REFUSED, lab.now + 2 * MINUTE).subject.label == "sts/web"
 
 
 @pytest.mark.parametrize("resource", [DEPLOYMENTS, STATEFUL, DAEMONS])

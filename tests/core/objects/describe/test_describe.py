@@ -19,16 +19,16 @@ SEED = Path(bot.demo.__path__[0]) / "seeds" / "myapp.yaml"
 
 
 @cache
-def seed() -> dict[str, Json]:
+def load_seed() -> dict[str, Json]:
     return {item["kind"]: item for item in yaml.safe_load_all(SEED.read_text()) if item}
 
 
-def words(manifest: Json, **more: object) -> str:
+def describe_as_text(manifest: Json, **more: object) -> str:
     return as_text(Reply("", parts=describe_object(manifest, NOW, **more)))
 
 
-def of(kind: str, **more: object) -> Json:
-    return {**seed()[kind], **more}
+def make_manifest(kind: str, **more: object) -> Json:
+    return {**load_seed()[kind], **more}
 
 
 @pytest.mark.parametrize(
@@ -89,7 +89,7 @@ def of(kind: str, **more: object) -> Json:
     ],
 )
 def test_each_kind_of_the_seed_application_is_described(kind: str, told: list[str]) -> None:
-    text = words(seed()[kind])
+    text = describe_as_text(load_seed()[kind])
 
     for line in told:
         assert line in text
@@ -112,7 +112,7 @@ def test_a_secret_shows_keys_and_sizes_and_never_a_value() -> None:
         "stringData": {"LATE": "hunter2"},
     }
 
-    text = words(manifest)
+    text = describe_as_text(manifest)
 
     assert "DB_PASSWORD  7 B" in text
     assert "example.com/note" in text
@@ -138,7 +138,7 @@ def test_a_secret_of_another_group_is_masked_too() -> None:
         },
     }
 
-    text = words(manifest)
+    text = describe_as_text(manifest)
 
     assert "hunter2" not in text
     assert "value: blue" in text
@@ -155,7 +155,7 @@ def test_a_long_manifest_is_cut_and_says_so() -> None:
 
 
 def test_contents_of_a_config_map_are_shortened_and_its_passwords_hidden() -> None:
-    text = words(
+    text = describe_as_text(
         {
             "apiVersion": "v1",
             "kind": "ConfigMap",
@@ -187,14 +187,16 @@ def test_a_service_tells_its_endpoints_and_warns_without_a_ready_one() -> None:
             for n, state in enumerate(ready)
         ]
 
-    assert "10.0.0.0  yes  p0" in words(of("Service"), slices=slices(True, False))
-    assert "no ready endpoint: none of its pods is ready" in words(of("Service"), slices=slices(False))
-    assert "no ready endpoint: no pod matches its selector" in words(of("Service"), slices=[])
-    assert "endpoint" not in words(of("Service"))  # nobody could look
+    assert "10.0.0.0  yes  p0" in describe_as_text(make_manifest("Service"), slices=slices(True, False))
+    assert "no ready endpoint: none of its pods is ready" in describe_as_text(
+        make_manifest("Service"), slices=slices(False)
+    )
+    assert "no ready endpoint: no pod matches its selector" in describe_as_text(make_manifest("Service"), slices=[])
+    assert "endpoint" not in describe_as_text(make_manifest("Service"))  # nobody could look
 
 
 def test_a_pod_tells_the_state_of_each_container_and_why_it_restarted() -> None:
-    text = words(
+    text = describe_as_text(
         {
             "apiVersion": "v1",
             "kind": "Pod",
@@ -240,7 +242,7 @@ def test_a_pod_tells_the_state_of_each_container_and_why_it_restarted() -> None:
 
 
 def test_a_node_tells_taints_capacity_and_that_it_is_cordoned() -> None:
-    text = words(
+    text = describe_as_text(
         {
             "apiVersion": "v1",
             "kind": "Node",
@@ -259,7 +261,9 @@ def test_a_node_tells_taints_capacity_and_that_it_is_cordoned() -> None:
 def test_terminating_object_says_what_it_waits_for() -> None:
     metadata: Json = {"name": "x", "deletionTimestamp": "2026-11-23T08:56:00Z", "finalizers": ["example.com/hold"]}
 
-    assert "It is being deleted since 4 m; waits for example.com/hold." in words(of("Service", metadata=metadata))
+    assert "It is being deleted since 4 m; waits for example.com/hold." in describe_as_text(
+        make_manifest("Service", metadata=metadata)
+    )
 
 
 @pytest.mark.parametrize("kind", ["Deployment", "Pod", "Service", "Ingress", "Secret", "Node", "PersistentVolume"])
@@ -273,9 +277,9 @@ def test_an_object_of_an_unexpected_shape_is_described_without_an_error(kind: st
 
 
 def test_only_the_first_of_thousands_of_keys_are_shown_with_the_total() -> None:
-    manifest = of("ConfigMap", data={f"key-{number}": "on" for number in range(5_000)})
+    manifest = make_manifest("ConfigMap", data={f"key-{number}": "on" for number in range(5_000)})
 
     table = describe_object(manifest, NOW)[0]
 
     assert (len(table.rows), table.total) == (200, 5_000)
-    assert "key-200" not in words(manifest)
+    assert "key-200" not in describe_as_text(manifest)

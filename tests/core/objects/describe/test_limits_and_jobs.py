@@ -12,7 +12,7 @@ NOW = datetime(2026, 11, 23, 9, tzinfo=UTC)
 WEB = {"matchLabels": {"app": "web"}}
 
 
-def words(api_version: str, kind: str, **fields) -> str:
+def describe_as_text(api_version: str, kind: str, **fields) -> str:
     parts = describe_object({"apiVersion": api_version, "kind": kind, "metadata": {"name": "x"}, **fields}, NOW)
     assert not any(isinstance(part, Code) for part in parts)
     return as_text(Reply("", parts=parts))
@@ -21,7 +21,7 @@ def words(api_version: str, kind: str, **fields) -> str:
 def test_a_job_tells_how_far_it_came_and_why_it_failed() -> None:
     failed = {"type": "Failed", "status": "True", "reason": "BackoffLimitExceeded", "message": "too many retries"}
 
-    text = words(
+    text = describe_as_text(
         "batch/v1",
         "Job",
         spec={"completions": 3, "template": {"spec": {"containers": [{"name": "a", "image": "a:1"}]}}},
@@ -36,7 +36,7 @@ def test_a_job_tells_how_far_it_came_and_why_it_failed() -> None:
 def test_a_cron_job_tells_when_it_ran() -> None:
     spec = {"schedule": "0 3 * * *", "timeZone": "Europe/Berlin", "suspend": True, "concurrencyPolicy": "Forbid"}
 
-    text = words("batch/v1", "CronJob", spec=spec, status={"lastScheduleTime": "2026-11-23T02:00:00Z"})
+    text = describe_as_text("batch/v1", "CronJob", spec=spec, status={"lastScheduleTime": "2026-11-23T02:00:00Z"})
 
     assert "Schedule: 0 3 * * * (Europe/Berlin)" in text
     assert "Last run: 7 h ago" in text
@@ -45,7 +45,7 @@ def test_a_cron_job_tells_when_it_ran() -> None:
 
 
 def test_a_quota_tells_what_is_full() -> None:
-    text = words(
+    text = describe_as_text(
         "v1", "ResourceQuota", status={"hard": {"pods": "10", "cpu": "4"}, "used": {"pods": "3", "cpu": "4000m"}}
     )
 
@@ -62,7 +62,9 @@ def test_a_quota_tells_what_is_full() -> None:
     ],
 )
 def test_a_budget_tells_whether_a_node_can_be_drained(status, says: str) -> None:
-    text = words("policy/v1", "PodDisruptionBudget", spec={"minAvailable": 2, "selector": WEB}, status=status)
+    text = describe_as_text(
+        "policy/v1", "PodDisruptionBudget", spec={"minAvailable": 2, "selector": WEB}, status=status
+    )
 
     assert "Rule: at least 2 stay available" in text
     assert says in text
@@ -76,7 +78,7 @@ def test_a_network_policy_tells_who_may_connect() -> None:
         "ingress": [{"from": peers, "ports": [{"port": 5432}]}, {"from": [{"namespaceSelector": {}}]}],
     }
 
-    text = words("networking.k8s.io/v1", "NetworkPolicy", spec=spec)
+    text = describe_as_text("networking.k8s.io/v1", "NetworkPolicy", spec=spec)
 
     assert "from pods with app=web; from 10.0.0.0/8 without 10.1.0.0/16, on TCP 5432" in text
     assert "from all pods in all namespaces" in text
@@ -88,4 +90,4 @@ def test_a_network_policy_tells_who_may_connect() -> None:
 )
 @pytest.mark.parametrize("odd", [{}, {"spec": None, "status": []}, {"spec": "text", "status": {"hard": [1]}}])
 def test_an_unexpected_shape_is_described_without_an_error(kind: str, odd) -> None:
-    assert words(*kind.split(), **odd)
+    assert describe_as_text(*kind.split(), **odd)

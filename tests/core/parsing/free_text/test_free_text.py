@@ -14,8 +14,8 @@ from bot.core.parsing.free_text.interpretation import FreeTextInterpreter
 from bot.core.parsing.free_text.results import Interpretation, Refuse, Run, Suggest, Unknown
 from bot.core.parsing.free_text.word_classifier import KnownNames
 
-GRAMMAR = CommandParser(CommandRegistry.of(commands))
-INTERPRETER = FreeTextInterpreter(GRAMMAR)
+PARSER = CommandParser(CommandRegistry.of(commands))
+INTERPRETER = FreeTextInterpreter(PARSER)
 NAMES = KnownNames(
     clusters={"dev": ("dev",), "prod": ("prod",), "production": ("prod",), "live": ("eu", "us")},
     namespaces=frozenset({"shop", "payments"}),
@@ -31,10 +31,10 @@ PLACES = {"": "", "prod": "prod", "in production": "prod", "on the prod cluster"
 
 
 def interpret(line: str, names: KnownNames = NAMES) -> Interpretation:
-    return INTERPRETER.interpret(GRAMMAR.split_words(line), names)
+    return INTERPRETER.interpret(PARSER.split_words(line), names)
 
 
-def meant(line: str) -> tuple[str, str, str] | None:
+def interpret_command(line: str) -> tuple[str, str, str] | None:
     """The command, its app and its cluster; None for a question, a refusal, or where nothing was understood."""
     if not isinstance(result := interpret(line), Run):
         return None
@@ -47,7 +47,7 @@ def test_a_change_is_about_what_was_named(verb: str) -> None:
         first = "prod" if "prod" in before else ""
         line = " ".join(filter(None, (before, verb, between, app, place)))
 
-        assert meant(line) == (VERBS[verb], app.lower(), PLACES[place] or first), line
+        assert interpret_command(line) == (VERBS[verb], app.lower(), PLACES[place] or first), line
 
 
 @pytest.mark.parametrize(
@@ -62,7 +62,7 @@ def test_a_change_is_about_what_was_named(verb: str) -> None:
     ],
 )  # fmt: skip
 def test_unclear_sentence_changes_nothing(line: str) -> None:
-    assert meant(line) is None
+    assert interpret_command(line) is None
 
 
 @pytest.mark.parametrize(
@@ -77,7 +77,7 @@ def test_unclear_sentence_changes_nothing(line: str) -> None:
 def test_the_numbers_of_options_stay_theirs(typed: str, means: str) -> None:
     parsed = interpret(typed).parsed
 
-    assert parsed.args == GRAMMAR.parse(means).args
+    assert parsed.args == PARSER.parse(means).args
 
 
 def test_an_option_of_kubectl_that_is_not_served_is_named() -> None:
@@ -87,13 +87,11 @@ def test_an_option_of_kubectl_that_is_not_served_is_named() -> None:
     assert "has no option `--force`" in result.error.message
 
 
-def offered_changes(line: str) -> list[str]:
+def list_offered_changes(line: str) -> list[str]:
     """The changes on the buttons that answer a line. The line itself must not be one."""
     result = interpret(line)
     if isinstance(result, Suggest):
-        return [
-            choice.line for choice in result.error.choices if isinstance(GRAMMAR.parse(choice.line).command, Action)
-        ]
+        return [choice.line for choice in result.error.choices if isinstance(PARSER.parse(choice.line).command, Action)]
     assert isinstance(result, Unknown) or not isinstance(result.parsed.command, Action)
     return []
 
@@ -108,7 +106,7 @@ def offered_changes(line: str) -> list[str]:
     ],
 )
 def test_a_change_that_is_asked_about_or_found_by_keywords_waits_for_a_click(line: str, button: str) -> None:
-    assert offered_changes(line)[0] == button
+    assert list_offered_changes(line)[0] == button
 
 
 @pytest.mark.parametrize(
@@ -116,7 +114,7 @@ def test_a_change_that_is_asked_about_or_found_by_keywords_waits_for_a_click(lin
     ["we should never mute cart 1h", "who muted cart for 1h", "mute cart and myapp 1h", "mute cart 1h in staging"],
 )
 def test_keywords_offer_no_change_that_leaves_a_part_of_the_sentence_out(line: str) -> None:
-    assert offered_changes(line) == []
+    assert list_offered_changes(line) == []
 
 
 def test_unsupported_kubectl_command_is_reported_as_unsupported() -> None:
@@ -179,14 +177,14 @@ def test_a_result_names_its_reader_and_rule(line: str, kind: type, reader: str, 
 
 def test_a_new_command_is_found_by_the_words_that_it_declares() -> None:
     warm = replace(
-        GRAMMAR.registry.find("rollout restart"),
+        PARSER.registry.find("rollout restart"),
         name="warm",
         aliases=(),
         synonyms=("heat up", Synonyms(("bounce",), rank=1)),
         keywords=(Keywords("{app}", (("cache", "fill prime"),)),),
         fillers=("cold",),
     )
-    parser = CommandParser(CommandRegistry([*GRAMMAR.registry, warm]))
+    parser = CommandParser(CommandRegistry([*PARSER.registry, warm]))
     interpreter = FreeTextInterpreter(parser)
 
     synonym, shared, keywords = (

@@ -24,21 +24,21 @@ WRITE = make_tracked_write(make_workload())
 class FixedPhase:
     """A phase that gives every write the same verdict at once, and changes the fields in `learns`."""
 
-    verdict: RolloutOutcome
+    outcome: RolloutOutcome
     learns: dict = field(default_factory=dict)
     ran: bool = False
 
-    async def follow(self, writes, on_update, on_ending):
+    async def follow(self, writes, on_update, on_result):
         self.ran = True
-        endings = tuple(
-            FollowResult(replace(write, **self.learns), self.verdict, "fixed", None, "") for write in writes
+        follow_results = tuple(
+            FollowResult(replace(write, **self.learns), self.outcome, "fixed", None, "") for write in writes
         )
-        for follow_result in endings:
-            await on_ending(follow_result)
-        return endings
+        for follow_result in follow_results:
+            await on_result(follow_result)
+        return follow_results
 
 
-async def no_author(_workload) -> str:
+async def find_no_author(_workload) -> str:
     return ""
 
 
@@ -79,11 +79,11 @@ async def test_good_revision_is_recorded_while_another_workload_still_rolls_out(
     async def remember(write, *_outcome) -> None:
         recorded_after.append((write.target.ref.name, (clock.now() - began).total_seconds()))
 
-    async def tell(_update) -> None: ...
+    async def report_update(_update) -> None: ...
 
     reader = PlaybackReader(clock, ROLLED_OUT, {"worker": worker}).reader
-    rollout = RolloutFollower(reader, clock, FollowLimits(), remember, no_author, "")
-    await clock.run(run_phases([rollout], (WRITE, make_tracked_write(slow)), tell, remember))
+    rollout = RolloutFollower(reader, clock, FollowLimits(), remember, find_no_author, "")
+    await clock.run(run_phases([rollout], (WRITE, make_tracked_write(slow)), report_update, remember))
 
     assert recorded_after[0] == ("myapp", 0.0)
     assert (clock.now() - began).total_seconds() >= 60
@@ -95,11 +95,13 @@ async def test_success_is_not_reported_if_the_good_revision_cannot_be_recorded()
     async def remember(*_outcome) -> None:
         raise StoreUnavailable("The database does not answer.")
 
-    async def tell(update) -> None:
+    async def report_update(update) -> None:
         updates.append(update)
 
-    rollout = RolloutFollower(PlaybackReader(clock, ROLLED_OUT).reader, clock, FollowLimits(), remember, no_author, "")
+    rollout = RolloutFollower(
+        PlaybackReader(clock, ROLLED_OUT).reader, clock, FollowLimits(), remember, find_no_author, ""
+    )
     with pytest.raises(StoreUnavailable):
-        await clock.run(run_phases([rollout], (WRITE,), tell, remember))
+        await clock.run(run_phases([rollout], (WRITE,), report_update, remember))
 
     assert Phase.ENDED not in [update.phase for update in updates]
