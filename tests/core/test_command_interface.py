@@ -3,8 +3,12 @@
 import importlib
 
 import pytest
+from rigs.bots.chat import Bot
 
-from bot.core.command import Context
+import commands
+from bot.cli.chat import open_demo_pipeline
+from bot.core.command import CommandRegistry, Context
+from bot.demo.controllers.delays import FAST
 
 NAMES = {
     "args": """
@@ -32,11 +36,57 @@ NAMES = {
 
 @pytest.mark.parametrize(("module", "names"), NAMES.items(), ids=NAMES)
 def test_a_command_file_finds_every_name_that_it_could_import_before(module: str, names: str) -> None:
-    found = vars(importlib.import_module(f"bot.core.{module}"))
+    module_names = vars(importlib.import_module(f"bot.core.{module}"))
 
-    assert set(names.split()) <= found.keys()
+    assert set(names.split()) <= module_names.keys()
 
 
 @pytest.mark.parametrize("name", ["ledger", "holds", "locks", "subscriptions", "alerts", "samples"])
 def test_context_offers_each_service_under_its_own_name(name: str) -> None:
     assert hasattr(Context, name)
+
+
+RELEASED_FILE = """
+from dataclasses import replace
+
+from bot.core.args import AppArgs
+from bot.core.command import Context, Ruling, list_, query
+from bot.core.errors import Forbidden, Judge
+from bot.core.listing import counted
+from bot.core.plan import Followed, Plan, Risk
+from bot.core.reply import Reply
+from bot.core.rollouts import change_warnings
+from bot.core.rollouts.undo_target import title
+from bot.core.workload import Kind
+
+
+@query("glance", needs=(list_("replicasets.apps"),), examples=("glance myapp",))
+async def glance(ctx: Context, args: AppArgs) -> Reply:
+    [workload] = ctx.app.workloads
+    revisions = await ctx.reader.workloads.revisions(workload)
+    locks = await ctx.holds.standing([ctx.place.cluster], ctx.now)
+    fates = await ctx.ledger.fates(workload.uid)
+    ruling: Ruling = ctx.permissions.ruling(glance, ctx.place)
+    plan = replace(Plan("None", (), Risk.CHANGE, follow=(Followed(workload.ref),), told=("a",)), told=("b",))
+    facts = (
+        workload.kind is Kind.DEPLOYMENT,
+        title(revisions[0], ()) != "",
+        len(fates) <= len(revisions),
+        change_warnings.owned(workload) is not None,
+        ruling.way_out == "",
+        plan.told == ("b",),
+        Forbidden("No.", judge=Judge.POLICY).judge is Judge.POLICY,
+    )
+    return Reply(f"{counted(len(locks), 'lock')}, {all(facts)}")
+"""
+
+
+async def test_command_file_with_the_names_of_7f9e23a_loads_and_runs(tmp_path, monkeypatch, settings) -> None:
+    (tmp_path / "glance.py").write_text(RELEASED_FILE)
+    monkeypatch.setattr(commands, "__path__", [*commands.__path__, str(tmp_path)])
+    monkeypatch.setattr("bot.cli.chat.load_registry", lambda: CommandRegistry.of(commands))
+
+    async with open_demo_pipeline(settings, FAST) as (pipeline, _):
+        answer = await Bot(pipeline).says("glance myapp")
+
+    assert answer.reply.headline == "0 locks, True"
