@@ -25,7 +25,7 @@ complete() {
   for program in $PROGRAMS; do test -x "$1/$program" || return 1; done
 }
 
-# Kubernetes requires its own staging modules at v0.0.0, so a module that requires it names every one of them again.
+# Kubernetes requires its own staging modules at v0.0.0, so whoever requires it names every one of them again.
 write_module() {
   echo "controlplane: writing go.mod for Kubernetes $KUBERNETES and etcd $ETCD" >&2
   fresh=$(mktemp -d)
