@@ -1,6 +1,6 @@
 """Locks and freezes: what may not be changed now, who set it, why, and until when.
 
-A "hold" is either of the two. A lock blocks everyone but its owner; a freeze blocks everyone. Both expire by the
+A lock blocks everyone but its owner; a freeze blocks everyone. Both expire by the
 database's clock, and an expired lock passes to the next person in its queue.
 """
 
@@ -114,7 +114,7 @@ class ChangeLock:
 
 @dataclass(frozen=True, slots=True)
 class StoredLock:
-    """A stored hold (None if it has ended) and the action that last wrote it ("" for none)."""
+    """A stored lock (None if it has ended) and the action that last wrote it ("" for none)."""
 
     lock: ChangeLock | None
     action: str = ""
@@ -124,7 +124,7 @@ class LockReader(Protocol):
     """What commands may read. Raises StoreUnavailable."""
 
     async def list_active(self, clusters: Collection[str] = ()) -> tuple[ChangeLock, ...]:
-        """Return the active and future holds of these clusters; of all clusters if none is given.
+        """Return the active and future locks of these clusters; of all clusters if none is given.
 
         They are evaluated at the database's time, and sorted with the widest scope first.
         """

@@ -64,7 +64,7 @@ from bot.core.workload import Kind
 async def glance(ctx: Context, args: AppArgs) -> Reply:
     [workload] = ctx.app.workloads
     revisions = await ctx.reader.workloads.revisions(workload)
-    locks = await ctx.holds.standing([ctx.place.cluster], ctx.now)
+    locks = await ctx.holds.standing()
     fates = await ctx.ledger.fates(workload.uid)
     ruling: Ruling = ctx.permissions.ruling(glance, ctx.place)
     plan = replace(Plan("None", (), Risk.CHANGE, follow=(Followed(workload.ref),), told=("a",)), told=("b",))
