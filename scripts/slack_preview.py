@@ -68,9 +68,11 @@ def _run_chromium(*arguments: str) -> str:
 def _render_block(block: Block) -> str:
     match block.get("type"):
         case "rich_text":
-            return f'<div class="block">{"".join(_render_rich_text(each) for each in _list_objects(block, "elements"))}</div>'
+            texts = "".join(_render_rich_text(each) for each in _list_objects(block, "elements"))
+            return f'<div class="block">{texts}</div>'
         case "actions":
-            return f'<div class="block actions">{"".join(_render_button(each) for each in _list_objects(block, "elements"))}</div>'
+            buttons = "".join(_render_button(each) for each in _list_objects(block, "elements"))
+            return f'<div class="block actions">{buttons}</div>'
         case "table" | "data_table":
             return f'<div class="block">{_render_table(block)}</div>'
         case "data_visualization":

@@ -71,7 +71,8 @@ async def test_headline_without_a_place_has_no_prefix() -> None:
 
 
 async def test_texts_and_notes_wide() -> None:
-    assert await print_to_text(make_reply(Text("One.\nTwo."), Note(LONG, Tone.WARN), Note("By the way."))) == snapshot("""\
+    reply = make_reply(Text("One.\nTwo."), Note(LONG, Tone.WARN), Note("By the way."))
+    assert await print_to_text(reply) == snapshot("""\
 dev/shop  Deploy myapp v2
   One.
   Two.

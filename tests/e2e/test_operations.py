@@ -1,6 +1,7 @@
 """Restarts, upgrades and outages while people work: nothing is lost or doubled, and the probe and the log say so.
 
-They run with STEERSMAN_SOAK=1 only; `-s` shows their figures. test_probes_metrics_and_logs.py and test_crashes*.py have short outages.
+They run with STEERSMAN_SOAK=1 only; `-s` shows their figures.
+test_probes_metrics_and_logs.py and test_crashes*.py have short outages.
 """
 
 import asyncio

@@ -89,19 +89,38 @@ PROBE = {"httpGet": {"port": 80}}
 FROM_FIELD = {"name": "A", "valueFrom": {"fieldRef": {"fieldPath": "metadata.name"}}}
 # Title: the owner's manifest, the one for the bot, what was done in between, and kubectl's line as the oracle.
 AFTER_CLIENT_SIDE = {
-    "a key and a label go": (make_web_config_map({"a": "b"}, A="1", OLD="2"), make_web_config_map(A="3"), "", SERVER_SIDE),
-    "all keys go but another's": (make_web_config_map(A="1"), make_web_config_map(), """patch cm web -p '{"data":{"B":"2"}}'""", SERVER_SIDE),
-    "a container is renamed": (make_web_deployment(), make_web_deployment(make_container("app")), "", SERVER_SIDE),
-    "a container and a probe go": (make_web_deployment(make_container(readinessProbe=PROBE), make_container("side")), make_web_deployment(), "", SERVER_SIDE),
-    "containers swap": (make_web_deployment(make_container(), make_container("side")), make_web_deployment(make_container("side"), make_container()), "", SERVER_SIDE),
-    "variables move around another's": (
-        make_web_deployment(make_container(variables="ABC")), make_web_deployment(make_container(variables="DCA")), "set env deploy/web X=1", SERVER_SIDE
+    "a key and a label go": (
+        make_web_config_map({"a": "b"}, A="1", OLD="2"), make_web_config_map(A="3"), "", SERVER_SIDE,
     ),
-    "one of two ports 53 goes": (make_web_deployment(make_container(ports=list(DNS))), make_web_deployment(make_container(ports=[DNS[1]])), "", SERVER_SIDE),
-    "a selector loses a label": (make_service({"port": 80}, a="1", b="2"), make_service({"port": 80}, a="1"), "", SERVER_SIDE),
+    "all keys go but another's": (
+        make_web_config_map(A="1"), make_web_config_map(), """patch cm web -p '{"data":{"B":"2"}}'""", SERVER_SIDE,
+    ),
+    "a container is renamed": (make_web_deployment(), make_web_deployment(make_container("app")), "", SERVER_SIDE),
+    "a container and a probe go": (
+        make_web_deployment(make_container(readinessProbe=PROBE), make_container("side")), make_web_deployment(), "",
+        SERVER_SIDE,
+    ),
+    "containers swap": (
+        make_web_deployment(make_container(), make_container("side")),
+        make_web_deployment(make_container("side"), make_container()), "", SERVER_SIDE,
+    ),
+    "variables move around another's": (
+        make_web_deployment(make_container(variables="ABC")), make_web_deployment(make_container(variables="DCA")),
+        "set env deploy/web X=1", SERVER_SIDE
+    ),
+    "one of two ports 53 goes": (
+        make_web_deployment(make_container(ports=list(DNS))), make_web_deployment(make_container(ports=[DNS[1]])), "",
+        SERVER_SIDE,
+    ),
+    "a selector loses a label": (
+        make_service({"port": 80}, a="1", b="2"), make_service({"port": 80}, a="1"), "", SERVER_SIDE,
+    ),
     # Server-side, kubectl fails on these: its first request still holds the old field beside the new one.
     "a service gets another port": (make_service({"port": 80}), make_service({"port": 81}), "", "apply"),
-    "a value becomes a reference": (make_web_deployment(make_container(variables="A")), make_web_deployment(make_container(env=[FROM_FIELD])), "", "apply"),
+    "a value becomes a reference": (
+        make_web_deployment(make_container(variables="A")), make_web_deployment(make_container(env=[FROM_FIELD])), "",
+        "apply",
+    ),
     "the strategy changes": (make_web_deployment(), make_web_deployment(strategy={"type": "Recreate"}), "", "apply"),
 }  # fmt: skip
 

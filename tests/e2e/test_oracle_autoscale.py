@@ -28,8 +28,8 @@ def build_cases(kind):
 
 CASES = [
     *(pytest.param(case, marks=recent_kubectl) for kind in ("deploy", "sts") for case in build_cases(kind)),
-    OracleCase("a DaemonSet has no replicas", (make_workload("ds"),), "autoscale ds/web --max 2", "autoscale ds/web --max=2",
-         refused=True),
+    OracleCase("a DaemonSet has no replicas", (make_workload("ds"),), "autoscale ds/web --max 2",
+         "autoscale ds/web --max=2", refused=True),
     OracleCase("without a maximum", (make_workload("deploy"),), "autoscale web --min 2", "autoscale deploy/web --min=2",
          refused=True),
     OracleCase("a minimum above the maximum", (make_workload("deploy"),), "autoscale web --min 5 --max 2",

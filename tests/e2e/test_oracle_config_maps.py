@@ -30,8 +30,10 @@ def build_cases(kind):
         OracleCase(f"{kind}: a key", there, "config set web MODE=loud", (format_patch_command(MODE="loud"), restart)),
         OracleCase(f"{kind}: a property of a file", there, "config set web mode=loud",
              (format_patch_command(**{"app.properties": loud}), restart)),
-        OracleCase(f"{kind}: no restart", there, "config set modes MODE=loud --no-restart", format_patch_command(MODE="loud")),
-        OracleCase(f"{kind}: a key that goes", there, "config unset web MODE", (format_patch_command(MODE=None), restart)),
+        OracleCase(f"{kind}: no restart", there, "config set modes MODE=loud --no-restart",
+             format_patch_command(MODE="loud")),
+        OracleCase(f"{kind}: a key that goes", there, "config unset web MODE",
+             (format_patch_command(MODE=None), restart)),
     ]  # fmt: skip
 
 

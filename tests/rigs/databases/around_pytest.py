@@ -1,7 +1,8 @@
 """PostgreSQL around one pytest run: a folder that all workers know, and a process that cleans up.
 
 `tests/conftest.py` takes these hooks. A test that asks for a server carries the marker `postgres`; the servers
-themselves are `rigs.databases.postgres`'s. Where PostgreSQL is not installed, those tests are left out and the last lines say so.
+themselves are `rigs.databases.postgres`'s. Where PostgreSQL is not installed, those tests are left out and the
+last lines say so.
 """
 
 import os

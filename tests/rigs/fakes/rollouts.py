@@ -196,7 +196,7 @@ class Frame:
 
 @dataclass
 class PlaybackReader:
-    """A Reader that shows one frame after the other; the last one stays. `other_readers` holds other workloads' by name."""
+    """A Reader that shows its frames in turn; the last one stays. `other_readers` holds other workloads' by name."""
 
     clock: SimulatedClock
     frames: Mapping[float, Frame]

@@ -1,8 +1,8 @@
 """One replica of the service as a process of its own: it dies or freezes at a named call where it is told to.
 
-Run by `rigs.replicas.fleet`: it listens on the socket given as its argument, and forks a replica for each connection. Each
-line is an instruction: `request` submits a request as a front end would, and `strike` arms a crash. Posts go to a file.
-Crashes are injected by wrapping the product's methods.
+Run by `rigs.replicas.fleet`: it listens on the socket given as its argument, and forks a replica for each
+connection. Each line is an instruction: `request` submits a request as a front end would, and `strike` arms a crash.
+Posts go to a file. Crashes are injected by wrapping the product's methods.
 """
 
 import asyncio

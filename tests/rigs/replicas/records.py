@@ -166,7 +166,10 @@ def check_endings(records: Records) -> Iterator[str]:
     for action in records.actions:
         audit_kinds = kinds.pop(action.id, [])
         if audit_kinds != _list_expected_kinds(action):
-            yield f"{action.id} ({action.line}, {action.state}) is in the audit as {audit_kinds}, not as {_list_expected_kinds(action)}"
+            yield (
+                f"{action.id} ({action.line}, {action.state}) is in the audit as {audit_kinds}, "
+                f"not as {_list_expected_kinds(action)}"
+            )
     yield from (f"{action} is in the audit and not in the ledger" for action in kinds)
 
 

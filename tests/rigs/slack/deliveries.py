@@ -38,7 +38,7 @@ class _Expected:
 
 
 class Deliveries:
-    """All of them. `complete` makes a payload of the local Slack one of Slack's; `answer` gives it the acknowledgement."""
+    """All of them. `complete` makes a local Slack payload one of Slack's; `answer` gives it the acknowledgement."""
 
     def __init__(
         self,

@@ -24,7 +24,7 @@ _STOPS_WITHIN: Final = 10.0
 
 @dataclass(frozen=True, slots=True)
 class LocalSlack:
-    """A running local Slack with a workspace; `socket_path` is the Unix socket that leads to it, and the only way to it."""
+    """A running local Slack with a workspace; `socket_path` is the Unix socket that is the only way to it."""
 
     socket_path: Path
     workspace: Workspace
