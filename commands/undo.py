@@ -112,7 +112,7 @@ async def _undo_newest(
     app, newest = str(args.app), find_newest_value_change(histories)
     if unfinished := find_unfinished(histories, serving):
         changed = add_companions(unfinished, histories, serving)
-        if isinstance(newest, ActionRecord) and _is_config_restart(newest, unfinished, serving):
+        if isinstance(newest, ActionRecord) and _is_cause_of_restarts(newest, unfinished, serving):
             # The earlier pod template would read the new configuration too.
             restart = Button("Undo only the restart", write_exact_line(ctx, app, changed, serving))
             return await _plan_or_ask_value_undo(ctx, args, newest, histories, restart, "only the restart")
@@ -133,7 +133,7 @@ async def _undo_newest(
             return plan_or_ask(ctx, app, last, serving)
 
 
-def _is_config_restart(change: ActionRecord, unfinished: Sequence[WorkloadHistory], serving: ServingByUid) -> bool:
+def _is_cause_of_restarts(change: ActionRecord, unfinished: Sequence[WorkloadHistory], serving: ServingByUid) -> bool:
     """Return whether the unfinished rollouts are restarts that bring in this change of configuration."""
     configures = any(object_change.ref.kind == "ConfigMap" for object_change in change.previous_values)
     return configures and all(is_only_restarting(history, serving) for history in unfinished)

@@ -187,9 +187,8 @@ def test_a_context_that_cannot_be_used_safely_is_refused(tmp_path: Path, parts: 
 
 
 def test_a_user_is_never_printed_with_its_credential(tmp_path: Path) -> None:
-    context_entry = load_context(
-        str(write_config(tmp_path / "config", HERE, user={"token": "hunter2", "password": "hunter2"}))
-    )
+    user = {"token": "hunter2", "password": "hunter2"}  # pragma: allowlist secret
+    context_entry = load_context(str(write_config(tmp_path / "config", HERE, user=user)))
 
     assert "hunter2" not in repr(context_entry)
 

@@ -34,7 +34,7 @@ def describe_scale_decision(events: Sequence[Event]) -> str:
     if events[-1].reason in SCALE_UP_REASONS:
         return "the cluster autoscaler adds one"
     _, _, reasons = events[-1].message.partition(":")
-    details = ", ".join(_describe_skip_reason(part.strip()) for part in reasons.split(",") if part.strip())
+    details = ", ".join(_describe_skipped_groups(part.strip()) for part in reasons.split(",") if part.strip())
     return f"the cluster autoscaler adds none{f' ({details})' if details else ''}"
 
 
@@ -58,7 +58,7 @@ def _parse_groups(status: str) -> Iterator[str]:
         yield f"`{name}` {size[1]} of {max_size[1]} nodes{full or failed}"
 
 
-def _describe_skip_reason(part: str) -> str:
+def _describe_skipped_groups(part: str) -> str:
     match = _COUNTED.fullmatch(part)
     if match is None or match[2] not in _SKIPPED:
         return part

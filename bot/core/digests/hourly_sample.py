@@ -48,7 +48,7 @@ def add_sample(before: SampledHour | None, snapshot: ClusterSnapshot, now: datet
     )
 
 
-def find_replaced_revisions(before: SampledHour, snapshot: ClusterSnapshot) -> Iterator[tuple[str, str]]:
+def find_replaced_healthy_revisions(before: SampledHour, snapshot: ClusterSnapshot) -> Iterator[tuple[str, str]]:
     """Yield the revisions that ran well until another took their place, each with the uid of its workload."""
     index = ClusterIndex(snapshot, before.at)
     for item in index.workloads:

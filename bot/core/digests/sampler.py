@@ -9,7 +9,7 @@ from types import MappingProxyType
 from bot.core.checks.history import compute_scores
 from bot.core.clock import Clock
 from bot.core.cluster import Clusters, NamespaceScope
-from bot.core.digests.hourly_sample import add_sample, find_replaced_revisions
+from bot.core.digests.hourly_sample import add_sample, find_replaced_healthy_revisions
 from bot.core.errors import Forbidden, SteersmanError, StoreUnavailable, Unavailable
 from bot.core.health.reading import read_snapshot
 from bot.core.ledger import Ledger, RevisionOutcome, RevisionRecord
@@ -58,7 +58,7 @@ class Sampler:
             with suppress(Forbidden, Unavailable):  # the next sample tries again
                 hour = replace(hour, scores=await compute_scores(reader, now))
         if before is not None:
-            for uid, revision in find_replaced_revisions(before, snapshot):
+            for uid, revision in find_replaced_healthy_revisions(before, snapshot):
                 await self.ledger.record_revision(
                     RevisionRecord(uid, revision, RevisionOutcome.HEALTHY_BEFORE, before.at)
                 )

@@ -3,7 +3,7 @@
 import re
 from typing import Final
 
-from bot.core.config.maps.form_text import check_typed
+from bot.core.config.maps.form_text import clean_typed_text
 from bot.core.manifests.reader import read_manifests
 from bot.core.reply import MANIFESTS_FORM, Button
 
@@ -20,4 +20,4 @@ def check_form_answer(button: Button, text: str) -> str:
     if button.form == MANIFESTS_FORM:
         read_manifests(text)
         return text
-    return text if button.draft is None else check_typed(button.draft, text)
+    return text if button.draft is None else clean_typed_text(button.draft, text)

@@ -42,11 +42,14 @@ class RollbackTarget:
         return self.history.workload
 
 
-def plan_rollback(ctx: Context, app: str, to_undo: Sequence[WorkloadHistory], serving: ServingByUid) -> Plan | Reply:
+def plan_rollback(
+    ctx: Context, app: str, to_undo: Sequence[WorkloadHistory], serving: ServingByUid | None = None
+) -> Plan | Reply:
     """Plan the return of each workload to the revision that serves, else to its last good one.
 
     Ask if several serve, or if a newer revision has no recorded outcome. Raises Refused if there is no candidate.
     """
+    serving = serving or {history.workload.uid: ServingState() for history in to_undo}
     if mixed := next((history for history in to_undo if len(serving[history.workload.uid].revisions) > 1), None):
         return _ask_which_serving(ctx, app, mixed, to_undo, serving)
     choices = [(history, choose_target(history, serving[history.workload.uid].revisions)) for history in to_undo]

@@ -1,7 +1,7 @@
 """The one place where words become text that Slack parses: `Mrkdwn`, made of escaped words and of marks of our own.
 
 Words of a cluster or a person are `str`, and nothing that Slack parses takes a `str`: to be sent they go through here,
-or into an element that Slack does not parse at all (`plain_text`, and the `text` elements of `build_rich_text`).
+or into an element that Slack does not parse at all (`plain_text`, and the `text` elements of `rich_text`).
 """
 
 import re

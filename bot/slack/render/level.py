@@ -4,7 +4,7 @@ from enum import IntEnum
 
 
 class Level(IntEnum):
-    """`NATIVE`: `make_data_table` and coloured diffs. `TABLE`: the older `table`.
+    """`NATIVE`: `data_table` and coloured diffs. `TABLE`: the older `table`.
 
     `MONOSPACED`: rich text and buttons only.
     `TEXT` has no blocks at all: buttons are shown as commands to type.

@@ -27,7 +27,7 @@ CONFIRM_TEXT: Final = 300
 CONFIRM_BUTTON: Final = 30
 ID: Final = 255
 
-TABLE_ROWS: Final = 100  # of a `table` all, of a `make_data_table` those below the header
+TABLE_ROWS: Final = 100  # of a `table` all, of a `data_table` those below the header
 TABLE_COLUMNS: Final = 20
 TABLE_CELLS: Final = 10_000  # characters in all cells of all tables of a message
 

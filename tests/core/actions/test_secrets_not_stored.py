@@ -20,7 +20,7 @@ from bot.core.plan import ClusterWrite, ObjectRef, PatchType, Plan, Preview, Ris
 
 ALICE = Impersonated("alice")
 REF = ObjectRef("dev", "apps/v1", "Deployment", "deployments", "shop", "bank")
-SECRET_VALUE = "hunter2-and-more"
+SECRET_VALUE = "hunter2-and-more"  # pragma: allowlist secret
 IMAGE = "spec.template.spec.containers[name=bank].image"
 WRITE_IDS = (WriteIds("a1", "audit-1"),)
 

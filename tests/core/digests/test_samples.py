@@ -7,7 +7,7 @@ from rigs.clusters.health import HOUR, MINUTE, Objects, build_snapshot, copy_obj
 from rigs.clusters.virtual_cluster import DEPLOYMENTS, NAMESPACE, VirtualCluster
 from rigs.samples.digests import make_healthy_cluster, make_samples
 
-from bot.core.digests.hourly_sample import add_sample, find_replaced_revisions
+from bot.core.digests.hourly_sample import add_sample, find_replaced_healthy_revisions
 from bot.core.digests.report import DAY
 from bot.core.digests.trends import Trends, compute_trends
 from bot.core.samples import Counts, SampledHour
@@ -90,13 +90,13 @@ def test_revision_that_ran_well_is_reported_when_it_is_replaced() -> None:
     lab = make_healthy_cluster("api")
     (old,) = {pod["metadata"]["ownerReferences"][0]["name"] for pod in lab.pods()}
     before = take_sample(lab)
-    assert list(find_replaced_revisions(before, build_snapshot(copy_objects(lab.store)))) == []
+    assert list(find_replaced_healthy_revisions(before, build_snapshot(copy_objects(lab.store)))) == []
 
     lab.image(DEPLOYMENTS, "api", "api:v-bad")
     lab.wait(60)
 
     uid = lab.get(DEPLOYMENTS, "api")["metadata"]["uid"]
-    assert list(find_replaced_revisions(before, build_snapshot(copy_objects(lab.store)))) == [(uid, old)]
+    assert list(find_replaced_healthy_revisions(before, build_snapshot(copy_objects(lab.store)))) == [(uid, old)]
     broken = take_sample(lab, before)
     assert uid not in broken.healthy_revisions
 

@@ -167,9 +167,8 @@ def test_other_variable_change_is_shown_in_full() -> None:
 
 
 def test_added_or_removed_secret_variable_is_shown_without_its_value() -> None:
-    (new,) = diff_objects(
-        make_pod_with_variable("COLOR", "blue"), {**make_pod_with_variable("COLOR", "blue"), "password": "hunter2"}
-    )
+    pod = make_pod_with_variable("COLOR", "blue")
+    (new,) = diff_objects(pod, {**pod, "password": "hunter2"})  # pragma: allowlist secret
     (gone,) = diff_objects({"data": {"db.password": "hunter2"}}, {"data": {}})
 
     assert (new.before, new.after) == (None, "***")

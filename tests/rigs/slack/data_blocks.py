@@ -1,4 +1,4 @@
-"""What Slack accepts as tables and charts: `table`, `make_data_table`, `data_visualization`."""
+"""What Slack accepts as tables and charts: `table`, `data_table`, `data_visualization`."""
 
 from __future__ import annotations
 

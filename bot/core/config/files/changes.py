@@ -61,7 +61,7 @@ def diff_lines(name: str, before: str, after: str) -> tuple[LineChange, ...]:
     """Return what differs between two texts of one file, from top to bottom."""
     if before.startswith(BYTE_ORDER_MARK) and after.startswith(BYTE_ORDER_MARK):
         before, after = before[1:], after[1:]
-    old, new = _split_lines(before, after), _split_lines(after, before)
+    old, new = _split_before_breaks(before, after), _split_before_breaks(after, before)
     keys = _index_keys(name, after)
     return tuple(_build_change(old, new, keys, *places) for places in find_differences(old, new))
 
@@ -71,7 +71,7 @@ def restore(name: str, text: str, changes: Sequence[LineChange]) -> str:
     adds_mark = any(each.new_line == 1 and each.new.lstrip("\r\n").startswith(BYTE_ORDER_MARK) for each in changes)
     marked = text.startswith(BYTE_ORDER_MARK) and not adds_mark
     body = text[marked:]
-    lines = _split_lines(body, "".join(change.old + change.new for change in changes))
+    lines = _split_before_breaks(body, "".join(change.old + change.new for change in changes))
     keys = _index_keys(name, body)
     previous_lines: list[str] = []
     unchanged_ranges: list[
@@ -100,7 +100,7 @@ def restore(name: str, text: str, changes: Sequence[LineChange]) -> str:
     return text[:marked] + restored
 
 
-def _split_lines(text: str, other: str) -> list[str]:
+def _split_before_breaks(text: str, other: str) -> list[str]:
     """The lines of a text, each with the break before it. The first gets that of the second, or one of another text."""
     first = BREAK.search(text) or BREAK.search(other)
     return _LINE.findall((first[0] if first else "\n") + text)

@@ -27,7 +27,7 @@ def redact_for_form(name: str, text: str) -> str:
     return "\n".join(_redact_lines(name, _strip_text(text)))
 
 
-def check_typed(draft: Draft, text: str) -> str:
+def clean_typed_text(draft: Draft, text: str) -> str:
     """Return the text that was typed for a draft, with plain line breaks.
 
     Raises Refused for a secret, a placeholder that is in another line than it was, and what programs would reject.
