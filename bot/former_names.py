@@ -3,12 +3,13 @@
 import sys
 from collections import defaultdict
 from collections.abc import Callable, Mapping
-from functools import wraps
+from functools import cache, wraps
 from importlib import import_module, resources
 from pkgutil import resolve_name
 from types import ModuleType
 
 
+@cache
 def install_former_names() -> None:
     """Make each former module, name, member and keyword of the list an alias of the present one."""
     keywords: defaultdict[str, dict[str, str]] = defaultdict(dict)

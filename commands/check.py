@@ -126,3 +126,7 @@ def _build_buttons(
             Button(f"Show {check.id}", f"check --only {check.id} {ctx.at()}") for check in failed[:_MAX_BUTTONS]
         )
         yield Button("All as a file", f"check --csv {ctx.at()}")
+
+
+# Former names, which command files may import.
+inventory_here = read_namespace_inventory

@@ -179,3 +179,8 @@ def _build_row(ctx: Context, subscription: Subscription) -> tuple[str, ...]:
 def build_digest_line(verb: str, subscription: Subscription) -> str:
     """Return the line that pauses, resumes or stops a digest."""
     return f"digest {verb.lower()} --id {subscription.id}{format_lock_place(subscription.place)}"
+
+
+# Former names, which command files may import.
+digest_now = build_digest
+line_for = build_digest_line

@@ -132,3 +132,7 @@ def _build_silence_id(subject: AlertSubject) -> str:
 
 def _describe_silenced(ctx: Context, silences: Iterable[Silence]) -> str:
     return " and ".join(silence.label for silence in silences if silence.label) or f"all of {ctx.place}"
+
+
+# Former names, which command files may import.
+unsilence_line = build_unsilence_line

@@ -18,6 +18,7 @@ from bot.core.alerts.store import AlertsReader
 from bot.core.args import Arg, Args, Opt
 from bot.core.cluster import Reader, Right
 from bot.core.command_words import Keywords, Synonyms
+from bot.core.errors import Invalid
 from bot.core.ledger import ActionRecord, AuditRecord, LedgerReader
 from bot.core.locks import LockReader
 from bot.core.people import Actor, Identity
@@ -393,7 +394,11 @@ class CommandRegistry:
         """The command values of every module in a package."""
         commands_by_id: dict[int, Command] = {}
         for info in pkgutil.iter_modules(package.__path__):
-            module = importlib.import_module(f"{package.__name__}.{info.name}")
+            try:
+                module = importlib.import_module(f"{package.__name__}.{info.name}")
+            except (ImportError, SyntaxError) as error:
+                message = f"The command file {package.__name__}/{info.name}.py cannot be loaded: {error}."
+                raise Invalid(message, hint="Correct the file, or take it out of the folder.") from error
             for value in vars(module).values():
                 if isinstance(value, Query | Action | Decision):
                     commands_by_id[id(value)] = value

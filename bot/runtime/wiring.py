@@ -29,6 +29,7 @@ from bot.core.plan import Place
 from bot.core.policy.engine import Policy
 from bot.core.requests.pipeline import Pipeline, PipelineLimits
 from bot.core.services import WritableServices
+from bot.former_names import install_former_names
 from bot.kube.clusters import ConnectionOptions, KubeClusters, connect
 from bot.kube.credentials import ClusterSource
 from bot.kube.kubeconfig import list_contexts
@@ -176,6 +177,7 @@ async def run_in_background(run: Callable[[], Awaitable[None]]) -> AsyncIterator
 @cache
 def load_registry() -> CommandRegistry:
     """Import the command files, once in a process. Each entry point calls this and passes the registry down."""
+    install_former_names()  # also where the whole folder is an earlier release's
     return CommandRegistry.of(commands)
 
 

@@ -1,6 +1,7 @@
 """The modules that a command file may import keep their names: people have written commands with them."""
 
 import importlib
+from pkgutil import resolve_name
 
 import pytest
 from rigs.bots.chat import Bot
@@ -8,6 +9,7 @@ from rigs.bots.chat import Bot
 import commands
 from bot.cli.chat import open_demo_pipeline
 from bot.core.command import CommandRegistry, Context
+from bot.core.errors import Invalid
 from bot.demo.controllers.delays import FAST
 
 NAMES = {
@@ -90,3 +92,25 @@ async def test_command_file_with_the_names_of_7f9e23a_loads_and_runs(tmp_path, m
         answer = await Bot(pipeline).says("glance myapp")
 
     assert answer.reply.headline == "0 locks, True"
+
+
+def test_command_file_that_cannot_be_imported_is_named(tmp_path, monkeypatch) -> None:
+    (tmp_path / "mistyped.py").write_text("from bot.core.reply import Replay")
+    monkeypatch.setattr(commands, "__path__", [str(tmp_path)])
+
+    with pytest.raises(Invalid, match=r"commands/mistyped\.py cannot be loaded: cannot import name 'Replay'"):
+        CommandRegistry.of(commands)
+
+
+@pytest.mark.parametrize(
+    "name",
+    [
+        "bot.core.diagnosis.faults:Fault.sentence",
+        "bot.core.rollouts.version_undo:to_last_good",
+        "commands.silence:unsilence_line",
+    ],
+)
+def test_former_name_that_a_shipped_command_used_is_still_there(name) -> None:
+    owner_path, _, attribute = name.replace(":", ".").rpartition(".")
+
+    assert attribute in vars(resolve_name(owner_path))

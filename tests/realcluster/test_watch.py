@@ -74,19 +74,29 @@ async def test_expired_version_is_reported_and_everything_is_listed_again(
             word = type(change.error).__name__ if isinstance(change, Disconnected) else type(change).__name__
             if words[-1:] != [word]:
                 words.append(word)
-            if word == "Whole" and not held:
+            if word == "Synced" and not held:
                 await lone.api.patch(
                     "deployments.apps", lone_namespace, "web", {"metadata": {"annotations": {"a": "b"}}}
                 )
-            if words[-2:] == ["Whole", "Seen"] and not held:  # the watch is under way
+            if words[-2:] == ["Synced", "Upserted"] and not held:  # the watch is under way
                 held = True
                 line.stall_traffic()
                 await lone.compact_and_restart(lone_namespace)
                 await line.cut()
-            if words.count("Whole") == 2:
+            if words.count("Synced") == 2:
                 break
 
-    assert words == ["Anew", "Seen", "Whole", "Seen", "Unavailable", Expired.__name__, "Anew", "Seen", "Whole"]
+    assert words == [
+        "RelistStarted",
+        "Upserted",
+        "Synced",
+        "Upserted",
+        "Unavailable",
+        Expired.__name__,
+        "RelistStarted",
+        "Upserted",
+        "Synced",
+    ]
 
 
 async def test_a_version_that_the_cluster_has_not_reached_is_noticed_although_its_watch_ends_well(
@@ -173,4 +183,4 @@ async def test_a_server_that_streams_no_lists_is_read_in_pages(
         aclosing(watch_collection(read_client, watched, kube_clusters._timeouts)) as updates,
     ):
         words = [type(await anext(updates)).__name__ for _ in range(4)]
-    assert words == ["Anew", "Anew", "Seen", "Whole"]
+    assert words == ["RelistStarted", "RelistStarted", "Upserted", "Synced"]

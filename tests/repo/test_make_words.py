@@ -7,7 +7,7 @@ def test_the_list_holds_replies_help_and_messages_of_the_command_line() -> None:
     sentences = "\n".join(list_all_sentences())
 
     assert "  Change the number of replicas.\n" in sentences
-    assert "  {name} already has {counted(now, 'replica')}\n" in sentences
+    assert "  {name} already has {pluralize(current_replicas, 'replica')}\n" in sentences
     assert len(sentences.splitlines()) > 1000
 
 

@@ -84,7 +84,7 @@ class StoreMachine(RuleBasedStateMachine):
     def claim(self, owner: str, limit: int) -> None:
         self.run_step(owner, lambda view: view.inbox.claim(limit))
 
-    @rule(owner=owners, key=keys, how=st.sampled_from(["renew", "finish", "give_back"]))
+    @rule(owner=owners, key=keys, how=st.sampled_from(["renew", "finish", "release"]))
     def settle_request(self, owner: str, key: str, how: str) -> None:
         self.run_step(
             owner, lambda view: view.inbox.renew_leases([key]) if how == "renew" else getattr(view.inbox, how)(key)
@@ -111,7 +111,7 @@ class StoreMachine(RuleBasedStateMachine):
         )
 
     @precondition(lambda self: self.known_actions)
-    @rule(owner=owners, at=which, how=st.sampled_from(["confirm_lease", "release", "renew"]))
+    @rule(owner=owners, at=which, how=st.sampled_from(["confirm_lease", "release_lease", "renew"]))
     def keep_action(self, owner: str, at: int, how: str) -> None:
         known_action = self.known_actions[-1 - at % len(self.known_actions)]
         self.run_step(
