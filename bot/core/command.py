@@ -18,7 +18,7 @@ from bot.core.alerts.store import AlertsReader
 from bot.core.args import Arg, Args, Opt
 from bot.core.cluster import Reader, Right
 from bot.core.command_words import Keywords, Synonyms
-from bot.core.errors import Invalid
+from bot.core.errors import Refused
 from bot.core.ledger import ActionRecord, AuditRecord, LedgerReader
 from bot.core.locks import LockReader
 from bot.core.people import Actor, Identity
@@ -398,7 +398,7 @@ class CommandRegistry:
                 module = importlib.import_module(f"{package.__name__}.{info.name}")
             except (ImportError, SyntaxError) as error:
                 message = f"The command file {package.__name__}/{info.name}.py cannot be loaded: {error}."
-                raise Invalid(message, hint="Correct the file, or take it out of the folder.") from error
+                raise Refused(message, hint="Correct the file, or take it out of the folder.") from error
             for value in vars(module).values():
                 if isinstance(value, Query | Action | Decision):
                     commands_by_id[id(value)] = value

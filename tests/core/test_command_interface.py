@@ -9,7 +9,7 @@ from rigs.bots.chat import Bot
 import commands
 from bot.cli.chat import open_demo_pipeline
 from bot.core.command import CommandRegistry, Context
-from bot.core.errors import Invalid
+from bot.core.errors import Refused
 from bot.demo.controllers.delays import FAST
 
 NAMES = {
@@ -98,7 +98,7 @@ def test_command_file_that_cannot_be_imported_is_named(tmp_path, monkeypatch) ->
     (tmp_path / "mistyped.py").write_text("from bot.core.reply import Replay")
     monkeypatch.setattr(commands, "__path__", [str(tmp_path)])
 
-    with pytest.raises(Invalid, match=r"commands/mistyped\.py cannot be loaded: cannot import name 'Replay'"):
+    with pytest.raises(Refused, match=r"commands/mistyped\.py cannot be loaded: cannot import name 'Replay'"):
         CommandRegistry.of(commands)
 
 
