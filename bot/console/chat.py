@@ -54,13 +54,13 @@ class Chat:
     async def run(self) -> None:
         """Until `quit`, Ctrl-D or the end of the input."""
         output = self.session.output
-        output.print_note(self.header, "dim")
+        output.note(self.header, "dim")
         self._go_to_step(0)
         self._explain_next_step()
         with suppress_echo():
             await self._run_prompt_loop()
         for task in self._background_tasks:
-            output.print_note(f"Not followed any further: {task.get_name()}")
+            output.note(f"Not followed any further: {task.get_name()}")
 
     async def _run_prompt_loop(self) -> None:
         keep_running = True
@@ -71,7 +71,7 @@ class Chat:
                         self._build_prompt, placeholder=self._build_placeholder
                     )
             except KeyboardInterrupt:
-                self.session.output.print_note("`quit` or Ctrl-D leaves.", "dim")
+                self.session.output.note("`quit` or Ctrl-D leaves.", "dim")
                 continue
             except EOFError:
                 return
@@ -120,7 +120,7 @@ class Chat:
                 output.redraw, output.live_key = None, ""
         output.flush_message(key)
         if not task.done():
-            output.print_note("It continues in the background; the result will appear here.", "dim")
+            output.note("It continues in the background; the result will appear here.", "dim")
             self._move_to_background(task, key)
             return
         await task
@@ -168,7 +168,7 @@ class Chat:
 
     async def _edit_draft(self, button: Button, draft: Draft) -> str:
         """Let the person edit a text until it can be saved; "" where they leave it."""
-        self.session.output.print_note(f"{draft.name}: Esc, then Enter saves it. Ctrl-C leaves it as it is.", "dim")
+        self.session.output.note(f"{draft.name}: Esc, then Enter saves it. Ctrl-C leaves it as it is.", "dim")
         text = draft.text
         while True:
             prompt = PromptSession[str](multiline=True)
@@ -180,7 +180,7 @@ class Chat:
             except (KeyboardInterrupt, EOFError):
                 return ""
             except Refused as error:
-                self.session.output.print_note(f"{error.message} {error.hint}")
+                self.session.output.note(f"{error.message} {error.hint}")
 
     async def _ask_yes_no(self, question: str) -> bool:
         return (await self._read_answer(question)).casefold() in _YES
@@ -204,12 +204,12 @@ class Chat:
         if (step := self._get_tour_step()) is not None:
             self.session.current_person = step.by
         elif self.tour_steps:
-            self.session.output.print_note(f"\n{self.farewell}", "dim")
+            self.session.output.note(f"\n{self.farewell}", "dim")
 
     def _explain_next_step(self) -> None:
         """Say what the next step shows."""
         step = self._get_tour_step()
-        self.session.output.print_note(f"\n{step.explanation}" if step is not None else "", "italic")
+        self.session.output.note(f"\n{step.explanation}" if step is not None else "", "italic")
 
     def _build_prompt(self) -> FormattedText:
         """Return the prompt: the speaker and, while the input is empty, a hint that Enter runs the tour's next step."""

@@ -117,7 +117,7 @@ class TerminalOutput:
             f"[{numbers[button.id]}] {button.label}" for button in self._iter_buttons() if button.id in numbers
         )
 
-    def print_note(self, text: str, style: str = "") -> None:
+    def note(self, text: str, style: str = "") -> None:
         """Print a line of the chat itself: what was typed, a hint."""
         self._write(Line(sanitize(text), style))
 

@@ -46,12 +46,12 @@ async def run_script(session: Session, lines: AsyncIterator[str], *, needs_confi
                     console_input = TypedCommand(by, text.removesuffix("<<EOF"), await _read_heredoc(lines))
             case _:
                 assert_never(console_input)
-        session.output.print_note(f"\n{to_one_line(by, _MAX_ECHO_LENGTH)} ▸ {to_one_line(echo, _MAX_ECHO_LENGTH)}")
+        session.output.note(f"\n{to_one_line(by, _MAX_ECHO_LENGTH)} ▸ {to_one_line(echo, _MAX_ECHO_LENGTH)}")
         key = session.create_key()
         reply = await session.send(console_input, key)
         await session.wait_until_settled(key)
         if needs_confirmation and session.find_confirm_button(reply) is not None:
-            session.output.print_note("  Not applied: a script confirms nothing by itself. Run it with --yes.")
+            session.output.note("  Not applied: a script confirms nothing by itself. Run it with --yes.")
 
 
 async def _read_heredoc(lines: AsyncIterator[str]) -> str:

@@ -181,6 +181,6 @@ async def test_an_old_message_is_forgotten_in_the_end(piped_output: CapturedOutp
 
 
 async def test_chats_own_text_is_sanitized_too(piped_output: CapturedOutput) -> None:
-    piped_output.output.print_note("\x1b[31m[red]evil\u202e")
+    piped_output.output.note("\x1b[31m[red]evil\u202e")
 
     assert piped_output.text == "[red]evil\n"
