@@ -51,6 +51,9 @@ def _list_changed(edit: FieldsEdit, kind: WorkloadKind, revision: Revision, revi
     """Return the paths in which a revision differs from the one before, if this write made it; else none."""
     if edit.at is None or not edit.at <= revision.created <= edit.at + _CONTROLLER_DELAY:
         return []
+    # One write makes one revision. A second one so soon after it is another writer's.
+    if any(edit.at <= other.created < revision.created for other in revisions):
+        return []
     before = next((other for other in revisions if other.number == revision.number - 1), None)
     # A rollback gives an old revision a new number: then its neighbour is not the one that it replaced at first.
     if before is None or before.created > revision.created or _REUSED in revision.annotations:

@@ -35,7 +35,8 @@ def test_edit_is_described_by_the_revision_that_it_made():
         (OLD, build_revision(2, 60, "web:v2")),
         (OLD, replace(NEW, number=3)),
         (OLD, replace(NEW, annotations={"deployment.kubernetes.io/revision-history": "1"})),
-        (OLD, NEW, build_revision(3, 2, "web:v3")),
+        (OLD, NEW, build_revision(3, 1, "web:v3")),
+        (build_revision(1, 0, "web:v1"), build_revision(2, 8, "web:v2")),  # it created the workload; another wrote next
     ],
 )
 def test_an_edit_that_no_revision_explains_names_what_its_tool_manages(revisions):
