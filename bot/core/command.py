@@ -402,7 +402,11 @@ class CommandRegistry:
             for value in vars(module).values():
                 if isinstance(value, Query | Action | Decision):
                     commands_by_id[id(value)] = value
-        return cls(sorted(commands_by_id.values(), key=lambda command: command.name))
+        try:
+            return cls(sorted(commands_by_id.values(), key=lambda command: command.name))
+        except ValueError as error:
+            message = f"The command files cannot be loaded: {error}."
+            raise Refused(message, hint="Give your own command another name.") from error
 
     def __iter__(self) -> Iterator[Command]:
         """Each command once, by name."""

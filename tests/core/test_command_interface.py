@@ -1,6 +1,7 @@
 """The modules that a command file may import keep their names: people have written commands with them."""
 
 import importlib
+from pathlib import Path
 from pkgutil import resolve_name
 
 import pytest
@@ -114,3 +115,11 @@ def test_former_name_that_a_shipped_command_used_is_still_there(name) -> None:
     owner_path, _, attribute = name.replace(":", ".").rpartition(".")
 
     assert attribute in vars(resolve_name(owner_path))
+
+
+def test_command_file_whose_command_name_is_taken_is_refused(tmp_path, monkeypatch) -> None:
+    (tmp_path / "my_nodes.py").write_text(Path(commands.__file__).with_name("nodes.py").read_text())
+    monkeypatch.setattr(commands, "__path__", [*commands.__path__, str(tmp_path)])
+
+    with pytest.raises(Refused, match="two commands are called 'nodes'"):
+        CommandRegistry.of(commands)
