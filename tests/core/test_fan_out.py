@@ -25,7 +25,7 @@ async def query_cluster(cluster: str) -> str:
     return cluster.upper()
 
 
-@pytest.mark.usefixtures("hurried")
+@pytest.mark.usefixtures("short_timeout")
 async def test_one_cluster_answers_though_others_do_not() -> None:
     results, failed = await query_clusters(["dev", "slow", "down"], query_cluster)
 
@@ -36,7 +36,7 @@ async def test_one_cluster_answers_though_others_do_not() -> None:
     ]
 
 
-@pytest.mark.usefixtures("hurried")
+@pytest.mark.usefixtures("short_timeout")
 async def test_single_cluster_is_waited_for() -> None:
     assert await query_clusters(["slow"], query_cluster) == ({"slow": "SLOW"}, [])
 

@@ -186,7 +186,7 @@ class ApprovalStateMachine(RuleBasedStateMachine):
         self.run(together)
 
     @invariant()
-    def check_invariants(self) -> None:
+    def check_approval_invariants(self) -> None:
         self.run(self.room.check)
 
     def run(self, operation: Callable[[], object]) -> None:

@@ -222,7 +222,7 @@ class PlanningPods:
 
 class PlanningEvents:
     async def list(
-        self, namespace: str | None, about: Sequence[tuple[str, str]] = (), **_: object
+        self, namespace: str | None, subjects: Sequence[tuple[str, str]] = (), **_: object
     ) -> tuple[Event, ...]:
         return ()
 

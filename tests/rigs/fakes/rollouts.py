@@ -275,10 +275,12 @@ class _PlaybackEvents:
     play: PlaybackReader
 
     async def list(
-        self, namespace: str | None, about: Sequence[tuple[str, str]] = (), *, without: Sequence[str] = ()
+        self, namespace: str | None, subjects: Sequence[tuple[str, str]] = (), *, skip_reasons: Sequence[str] = ()
     ) -> tuple[Event, ...]:
-        events = _get_or_raise(self.play.of(about[0][1]).frame.events)
-        return tuple(event for event in events if (event.kind, event.name) in about and event.reason not in without)
+        events = _get_or_raise(self.play.of(subjects[0][1]).frame.events)
+        return tuple(
+            event for event in events if (event.kind, event.name) in subjects and event.reason not in skip_reasons
+        )
 
 
 def _get_or_raise(value: Sequence[T] | SteersmanError) -> Sequence[T]:
