@@ -133,6 +133,8 @@ async def _run_steps(steps: list[TypeLine | PressButton | InjectFault | AdvanceT
         for action in whole_bot.ledger.actions:
             if action.state is ActionState.WAITING:
                 await whole_bot.bot.says(f"confirm {action.id}", by=action.actor.id)
+            elif action.state is ActionState.PENDING:  # an approval waits longer than a confirmation
+                await whole_bot.bot.says(f"cancel {action.id}", by=action.actor.id)
         await whole_bot.pipeline.close()
 
         assert whole_bot.bugs == []

@@ -112,7 +112,7 @@ async def test_kubectl_applies_after_every_kind_of_change(dev, bot, options) -> 
 
     replies = await change_between_runs(dev, bot, space, apply)
 
-    assert "was made by `kubectl apply`: the next apply may revert this" in replies[0]
+    assert "was made by `kubectl apply`: the next apply may revert this" in replies[CHANGES.index("deploy web v2")]
     await dev.api.clear(space)
 
 
