@@ -7,7 +7,7 @@ from rigs.bots.child import run_child
 from rigs.databases.stores import MORE_THAN_A_LEASE, open_sql_stores
 from rigs.fakes.store_values import ALICE, SHOP
 
-from bot.core.outbox import OutgoingMessage
+from bot.core.outbox import Message
 from bot.core.plan import Absent
 from bot.core.reply import Reply
 from bot.core.schedules.schedule import Schedule
@@ -19,7 +19,7 @@ POSTS = """
 import asyncio, sys
 from rigs.databases.stores import open_test_store
 from bot.runtime.wiring import SystemClock
-from bot.core.outbox import OutgoingMessage
+from bot.core.outbox import Message
 from bot.core.reply import Reply
 from bot.core.schedules.slot_poster import RenderedSlot, SlotPoster
 from bot.store.subscriptions import SqlSubscriptions
@@ -39,7 +39,7 @@ class Watched(SqlSubscriptions):
 
 async def render(slot):
     await reached("claimed")
-    return RenderedSlot([OutgoingMessage(slot.key, "C1", "alice", Reply("All is well."))])
+    return RenderedSlot([Message(slot.key, "C1", "alice", Reply("All is well."))])
 
 async def main():
     async with open_test_store(url, "the killed one") as store:
@@ -52,7 +52,7 @@ asyncio.run(main())
 
 
 async def render_slot(slot: Slot) -> RenderedSlot:
-    return RenderedSlot([OutgoingMessage(slot.key, "C1", "alice", Reply("All is well."))])
+    return RenderedSlot([Message(slot.key, "C1", "alice", Reply("All is well."))])
 
 
 @pytest.mark.parametrize("stage", ["claimed", "rendered", "posted"])

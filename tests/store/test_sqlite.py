@@ -165,7 +165,9 @@ async def test_a_file_is_still_its_writers_alone_when_the_commit_is_done(sqlite_
         assert await is_free()
 
 
-SHARES_UNTIL_KILLED = WRITES_UNTIL_KILLED.replace("opened(url, life)", "opened(url, life, shared=True)")
+SHARES_UNTIL_KILLED = WRITES_UNTIL_KILLED.replace(
+    "open_test_store(url, life)", "open_test_store(url, life, shared=True)"
+)
 
 
 async def test_a_shared_file_is_whole_after_all_its_processes_were_killed(sqlite_url: str) -> None:
