@@ -3,6 +3,8 @@
 from collections.abc import Mapping
 from dataclasses import dataclass
 from datetime import datetime
+from functools import lru_cache
+from sys import intern
 from typing import Final
 
 STARTING_REASONS: Final = frozenset({"", "ContainerCreating", "PodInitializing", "RestartingAllContainers"})
@@ -73,7 +75,8 @@ class Pod:
     something ends it on purpose (EvictionByEvictionAPI, PreemptionByScheduler …). `claims` are the volume claims that
     it mounts.
 
-    A compact pod, of which health keeps thousands, has no labels, and its messages are cut to one short line.
+    A compact pod, of which health keeps thousands, shares its labels with its like, and its messages are cut to one
+    short line.
     """
 
     name: str
@@ -104,6 +107,16 @@ class Pod:
     @property
     def restarts(self) -> int:
         return sum(container.restarts for container in self.containers)
+
+
+def share_labels(labels: Mapping[str, str]) -> Mapping[str, str]:
+    """Return the labels as one object for all that have the same, so that thousands of pods take little memory."""
+    return _build_shared_labels(tuple(labels.items()))
+
+
+@lru_cache(maxsize=1024)
+def _build_shared_labels(labels: tuple[tuple[str, str], ...]) -> Mapping[str, str]:
+    return {intern(key): intern(text) for key, text in labels}
 
 
 @dataclass(frozen=True, slots=True)

@@ -4,7 +4,6 @@ from collections.abc import Callable, Mapping
 from datetime import datetime
 from functools import partial
 from sys import intern
-from types import MappingProxyType
 from typing import Final
 
 import msgspec
@@ -14,7 +13,7 @@ from bot.core.errors import Invalid, NotFound, Refused, SteersmanError
 from bot.core.masking import redact
 from bot.core.objects.log_lines import keep_newest_lines
 from bot.core.objects.revisions import TEMPLATE_HASH
-from bot.core.pod import ContainerState, LogRequest, Pod, Terminated, Waiting
+from bot.core.pod import ContainerState, LogRequest, Pod, Terminated, Waiting, share_labels
 from bot.core.text.sanitize import sanitize
 from bot.kube.meta import DEFAULT_CONTAINER, Meta
 from bot.kube.namespaces import fetch_all_namespaces
@@ -25,7 +24,6 @@ from bot.kube.request import ResourceAddress
 # was cut: fewer lines are asked for then.
 _MAX_LOG_BYTES: Final = 1024 * 1024
 _TAIL_DIVISOR: Final = 4
-_NO_LABELS: Final[Mapping[str, str]] = MappingProxyType({})
 
 
 class _Waiting(msgspec.Struct, gc=False):
@@ -212,7 +210,7 @@ def decode_pod(raw: RawPod, *, compact: bool = False) -> Pod:
         phase=intern(status.phase),
         node=intern(spec.node_name),
         owner=intern(meta.controller.name) if meta.controller else "",
-        labels=_NO_LABELS if compact else meta.labels or {},
+        labels=share_labels(meta.labels or {}),
         containers=(
             *_build_container_states(spec.containers, status.container_statuses, images, clean_message, init=False),
             *_build_container_states(

@@ -134,7 +134,7 @@ def assess_cluster(snapshot: ClusterSnapshot, now: datetime) -> Assessment:
         if (missing := tuple(need for need in needs if getattr(snapshot, need) is None))
     }
     problems = [
-        problem
+        replace(problem, labels=index.get_labels(problem.subject))
         for detector in _DETECTORS
         for problem in detector(index)
         if problem.rule not in unassessed and not _is_ignored(index, problem)

@@ -1,6 +1,7 @@
 """A problem of a cluster as a value: which rule found it, whose it is, how bad it is, since when, and what to do."""
 
-from dataclasses import dataclass
+from collections.abc import Mapping
+from dataclasses import dataclass, field
 from datetime import datetime, timedelta
 from enum import StrEnum
 
@@ -85,7 +86,8 @@ class Problem:
     at, as names and texts. `command` is the next step without the place, which `line` adds.
 
     `pods` are the pods that it was seen on and `nodes` the nodes under them, "" for a pod without
-    one. `shared_cause` is what others may fail on too: a registry, a missing Secret.
+    one. `shared_cause` is what others may fail on too: a registry, a missing Secret. `labels` are the subject's own
+    and, for other keys, those of its pods; `assess_cluster` fills them in.
     """
 
     rule: Rule
@@ -100,6 +102,7 @@ class Problem:
     pods: tuple[str, ...] = ()
     nodes: frozenset[str] = frozenset()
     shared_cause: Subject | None = None
+    labels: Mapping[str, str] = field(default_factory=dict, compare=False)
 
     @property
     def due(self) -> datetime | None:

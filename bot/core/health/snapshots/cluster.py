@@ -83,8 +83,9 @@ class ClusterIndex:
             ),
             *(self.services, self.ingresses, self.certificates),
         )
+        self._objects = {self.get_subject(item): item for item in objects}
         self._ignores = {
-            **{self.get_subject(item): item.ignores for item in objects if item.ignores},
+            **{subject: item.ignores for subject, item in self._objects.items() if item.ignores},
             **{subject: item.ignores for subject, item in self._workloads.items() if item.ignores},
         }
         self._events: defaultdict[tuple[str, str, str], list[Event]] = defaultdict(list)
@@ -123,6 +124,13 @@ class ClusterIndex:
     def list_pods(self, subject: Subject) -> Sequence[Pod]:
         """Return the pods that belong to a subject."""
         return self._pods.get(subject, ())
+
+    def get_labels(self, subject: Subject) -> Mapping[str, str]:
+        """Return the labels of a subject: its own and, for other keys, those of its pods."""
+        labels = {key: text for pod in self.list_pods(subject) for key, text in pod.labels.items()}
+        if workload := self._workloads.get(subject):
+            return {**labels, **workload.pod_labels, **workload.workload.labels}
+        return {**labels, **self._objects[subject].labels} if subject in self._objects else labels
 
     def get_ignored_rules(self, subject: Subject) -> str:
         """Return which rules annotations switch off for an object or its namespace, separated by commas."""

@@ -1,7 +1,7 @@
 """What all snapshots share: identity, age, conditions with their times, and the ignore annotation."""
 
-from collections.abc import Iterable
-from dataclasses import dataclass
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass, field
 from datetime import UTC, datetime
 from typing import ClassVar, Final, TypedDict
 
@@ -9,6 +9,7 @@ from bot.core.diagnosis.faults import trim_message
 from bot.core.json_values import Json, JsonValue, get_items, get_mapping, get_path, get_text, get_time
 from bot.core.masking import redact
 from bot.core.objects.managed_fields import OWN_FIELD_MANAGER, name_tool
+from bot.core.pod import share_labels
 from bot.core.workload import Condition
 
 IGNORE_ANNOTATION: Final = "steersman.dev/ignore"
@@ -30,6 +31,7 @@ class ObjectSnapshot:
     name: str
     created: datetime
     ignores: str
+    labels: Mapping[str, str] = field(default_factory=dict, compare=False)
     deprecated_api: tuple[str, str] | None = None
 
 
@@ -40,6 +42,7 @@ class CommonFields(TypedDict):
     name: str
     created: datetime
     ignores: str
+    labels: Mapping[str, str]
 
 
 def parse_common_fields(manifest: Json) -> CommonFields:
@@ -49,6 +52,7 @@ def parse_common_fields(manifest: Json) -> CommonFields:
         "name": get_text(manifest, "metadata.name"),
         "created": get_time(manifest, "metadata.creationTimestamp") or LONG_AGO,
         "ignores": get_text(manifest, f'metadata.annotations."{IGNORE_ANNOTATION}"'),
+        "labels": share_labels({key: get_text(text) for key, text in get_mapping(manifest, "metadata.labels").items()}),
     }
 
 

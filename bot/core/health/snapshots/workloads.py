@@ -5,10 +5,10 @@ from dataclasses import dataclass, replace
 from datetime import datetime
 from typing import Final
 
-from bot.core.apps import APP_LABELS
 from bot.core.health.snapshots.objects import IGNORE_ANNOTATION
 from bot.core.json_values import Json, get_items, get_mapping, get_text
 from bot.core.objects.managed_fields import CONTROLLERS, OWN_FIELD_MANAGER, list_edits
+from bot.core.pod import share_labels
 from bot.core.rollouts.app_state import WorkloadHealth, assess_workload
 from bot.core.undo.exact_option import ExactUndo
 from bot.core.workload import Workload, WorkloadKind
@@ -19,7 +19,7 @@ _REVISION: Final = "deployment.kubernetes.io/revision"
 
 @dataclass(frozen=True, slots=True)
 class WorkloadSnapshot:
-    """A workload with the labels that name its app, the edits by other tools, and of its manifest only memory limits.
+    """A workload with its labels, the edits by other tools, and of its manifest only memory limits.
 
     `pod_labels` are those of its pods, which Services and disruption budgets select. `edited` is when it was last
     written to. `undo` is the command that takes back this very rollout: "" if it is complete, or if there was no other
@@ -40,7 +40,7 @@ def build_workload_snapshot(workload: Workload) -> WorkloadSnapshot:
     return WorkloadSnapshot(
         workload=replace(
             workload,
-            labels={key: workload.labels[key] for key in APP_LABELS if key in workload.labels},
+            labels=share_labels(workload.labels),
             annotations={},
             edits=tuple(edit for edit in workload.edits if edit.manager not in _IGNORED_MANAGERS),
             manifest=_extract_memory_limits(template),
