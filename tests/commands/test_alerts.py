@@ -30,7 +30,7 @@ async def test_alerts_lists_problems_of_this_place_only(chat: LockRig) -> None:
     reply_text = await chat.says("alerts")
 
     assert "2 open alerts in dev/shop, 2 critical." in reply_text
-    assert f"{CRASHES}  deploy/myapp  crashes on start  12 m  critical" in reply_text
+    assert f"{CRASHES}  deploy/myapp  crashes on start  12 min  critical" in reply_text
     assert f"{NODE}  deploy/cart-web" in reply_text
     assert "salaries" not in reply_text
 
@@ -184,7 +184,7 @@ async def test_why_tells_the_rule_its_values_and_why_this_channel_gets_it(chat: 
 
     reply_text = await chat.says(f"why {CRASHES}")
 
-    assert "Rule: crash-loop, once it lasts 2 m" in reply_text
+    assert "Rule: crash-loop, once it lasts 2 min" in reply_text
     assert "restarts: 17" in reply_text
     assert "This channel gets alerts of dev/shop: @alice set it up." in reply_text
     assert "[Acknowledge]" in reply_text

@@ -122,7 +122,7 @@ async def test_card_names_the_user_who_changed_the_app_through_the_bot() -> None
 
     answer = await make_reading_bot(FakeCluster(all_workloads=[app]), ledger=ledger).says("app myapp")
 
-    assert "Changed: 4 m ago by @alice: Deploy myapp v1" in answer.text
+    assert "Changed: 4 min ago by @alice: Deploy myapp v1" in answer.text
 
 
 async def test_card_shows_the_newest_warning() -> None:
@@ -135,7 +135,7 @@ async def test_card_shows_the_newest_warning() -> None:
         FakeCluster(all_workloads=[make_app_workload(status=DOWN)], all_pods=[make_pod()], all_events=events)
     )
 
-    assert "pod/myapp-1 Unhealthy, 4 m ago: Unhealthy happened" in (await bot.says("myapp")).text
+    assert "pod/myapp-1 Unhealthy, 4 min ago: Unhealthy happened" in (await bot.says("myapp")).text
 
 
 async def test_a_warning_that_was_overcome_is_not_shown_on_a_healthy_card() -> None:
@@ -175,7 +175,7 @@ async def test_last_change_is_not_credited_with_all_versions_of_an_app() -> None
     web, worker = make_app_workload("cart-web"), make_app_workload("cart-worker", images={"worker": "cart:v2"})
     bot = make_reading_bot(FakeCluster(all_workloads=[replace(web, edits=applied), worker]))
 
-    assert "Last change: cart, 4 m ago by kubectl apply." in (await bot.says("apps")).text
+    assert "Last change: cart, 4 min ago by kubectl apply." in (await bot.says("apps")).text
 
 
 async def test_card_omits_data_that_may_not_be_read() -> None:

@@ -28,7 +28,7 @@ async def test_events_of_an_app_are_those_of_its_workloads_and_pods() -> None:
     assert answer.reply.headline == "2 events about myapp, 1 warning."
     assert answer.text.index("Scaled") < answer.text.index("BackOff")
     assert "Foreign" not in answer.text
-    assert "2 m  Warning  BackOff  pod/myapp-1  BackOff happened" in answer.text
+    assert "2 min  Warning  BackOff  pod/myapp-1  BackOff happened" in answer.text
 
 
 async def test_only_warnings_on_demand() -> None:

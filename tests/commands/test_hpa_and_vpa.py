@@ -37,15 +37,15 @@ ABLE = ("AbleToScale", "True", "ReadyForNewScale", "")
         ([ABLE], "That is what cpu (200%, target 80%) asks for."),
         (
             [ABLE, ("ScalingLimited", "True", "TooManyReplicas", "")],
-            "It is at its maximum of 10 for 47 m, and cpu (200%, target 80%) asks for more.",
+            "It is at its maximum of 10 for 47 min, and cpu (200%, target 80%) asks for more.",
         ),
-        ([ABLE, ("ScalingLimited", "True", "TooFewReplicas", "")], "It is at its minimum of 3 for 47 m"),
+        ([ABLE, ("ScalingLimited", "True", "TooFewReplicas", "")], "It is at its minimum of 3 for 47 min"),
         ([ABLE, ("ScalingLimited", "True", "ScaleUpLimit", "")], "as fast as its rules allow: cpu"),
         ([("AbleToScale", "True", "ScaleDownStabilized", "")], "once it has been low for 300 s"),
         ([ABLE, ("ScalingActive", "False", "ScalingDisabled", "")], "It is scaled to 0"),
         (
             [ABLE, ("ScalingActive", "False", "FailedGetResourceMetric", "no metrics API.")],
-            "The autoscaler does not work for 47 m: no metrics API.",
+            "The autoscaler does not work for 47 min: no metrics API.",
         ),
     ],
 )

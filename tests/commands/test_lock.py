@@ -78,10 +78,10 @@ async def test_waiting_user_gets_the_lock_on_unlock_and_is_notified(chat: LockRi
 
     reply_text = await chat.says("unlock myapp")
 
-    assert "You are in the queue: myapp in dev/shop is yours for 1 h 30 m, from 10:00 UTC unless it is" in queued
+    assert "You are in the queue: myapp in dev/shop is yours for 1 h 30 min, from 10:00 UTC unless it is" in queued
     assert "at the latest" not in queued
-    assert "myapp in dev/shop is @bob's now, for 1 h 30 m" in reply_text
-    assert "@bob you are next: myapp in dev/shop is yours for 1 h 30 m." in reply_text
+    assert "myapp in dev/shop is @bob's now, for 1 h 30 min" in reply_text
+    assert "@bob you are next: myapp in dev/shop is yours for 1 h 30 min." in reply_text
     change_lock = await chat.only()
     assert (change_lock.owner.name, change_lock.reason, change_lock.queue) == ("bob", "hotfix", ())
 

@@ -240,7 +240,7 @@ async def test_previous_run_that_vanished_meanwhile_is_reported() -> None:
 async def test_empty_log_names_its_time_span() -> None:
     answer = await make_reading_bot(make_shop_cluster(make_pod())).says("logs myapp --since 5m")
 
-    assert answer.reply.headline == "Pod myapp-1 wrote nothing in the last 5 m."
+    assert answer.reply.headline == "Pod myapp-1 wrote nothing in the last 5 min."
 
 
 async def test_a_long_log_keeps_its_newest_lines_and_says_so() -> None:

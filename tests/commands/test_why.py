@@ -66,9 +66,9 @@ async def test_change_through_the_bot_shows_its_author_and_diff() -> None:
         "why myapp"
     )
 
-    assert answer.reply.headline == "@alice changed deploy/myapp last, 4 m ago: Deploy myapp v2."
+    assert answer.reply.headline == "@alice changed deploy/myapp last, 4 min ago: Deploy myapp v2."
     assert answer.reply.tone is Tone.PLAIN
-    assert list_rows(answer) == [("4 m", "@alice", "/k8s deploy myapp v2", "myapp v2 rolled out (9 s)")]
+    assert list_rows(answer) == [("4 min", "@alice", "/k8s deploy myapp v2", "myapp v2 rolled out (9 s)")]
     assert [part for part in answer.reply.parts if isinstance(part, Diff)] == [
         Diff(
             "deployment/myapp",
@@ -91,8 +91,8 @@ async def test_external_edit_shows_its_tool_and_fields() -> None:
     )
     answer = await make_bot(app, ledger=ledger).says("why myapp")
 
-    assert answer.reply.headline == "kubectl edit changed deploy/myapp last, 3 m ago, not through me."
-    assert list_rows(answer)[0] == ("3 m", "kubectl edit", "update", "image of myapp")
+    assert answer.reply.headline == "kubectl edit changed deploy/myapp last, 3 min ago, not through me."
+    assert list_rows(answer)[0] == ("3 min", "kubectl edit", "update", "image of myapp")
     assert list_rows(answer)[1][1] == "@alice"
     assert "audit log names the person" in answer.text
     assert not [part for part in answer.reply.parts if isinstance(part, Diff)]
@@ -109,11 +109,11 @@ async def test_autoscaling_and_scaling_are_distinguished_and_are_not_the_last_ch
 
     answer = await make_bot(app).says("why deploy/myapp")
 
-    assert answer.reply.headline == "kubectl scale changed deploy/myapp last, 7 m ago, not through me."
+    assert answer.reply.headline == "kubectl scale changed deploy/myapp last, 7 min ago, not through me."
     assert list_rows(answer) == [
         ("60 s", "an autoscaler", "update of scale", "replicas"),
-        ("7 m", "kubectl scale", "update of scale", "replicas"),
-        ("80 m", "Argo CD", "server-side apply", "image of myapp"),
+        ("7 min", "kubectl scale", "update of scale", "replicas"),
+        ("80 min", "Argo CD", "server-side apply", "image of myapp"),
     ]
 
 
@@ -122,7 +122,7 @@ async def test_bot_write_missing_from_the_ledger_is_still_reported() -> None:
         "why myapp"
     )
 
-    assert answer.reply.headline.startswith("steersman changed deploy/myapp last, 4 m ago")
+    assert answer.reply.headline.startswith("steersman changed deploy/myapp last, 4 min ago")
 
 
 async def test_action_that_never_ran_is_not_a_change() -> None:
@@ -146,10 +146,10 @@ async def test_newest_change_of_several_workloads_comes_first() -> None:
         "why cart"
     )
 
-    assert answer.reply.headline == "Helm changed deploy/cart-worker last, 5 m ago, not through me."
+    assert answer.reply.headline == "Helm changed deploy/cart-worker last, 5 min ago, not through me."
     assert [row[:3] for row in list_rows(answer)] == [
-        ("5 m", "deploy/cart-worker", "Helm"),
-        ("30 m", "deploy/cart-web", "@alice"),
+        ("5 min", "deploy/cart-worker", "Helm"),
+        ("30 min", "deploy/cart-web", "@alice"),
     ]
 
 
@@ -160,8 +160,8 @@ async def test_change_of_several_workloads_is_listed_once() -> None:
 
     answer = await make_bot(web, worker, ledger=ledger).says("why cart")
 
-    assert answer.reply.headline.startswith("@alice changed 2 workloads last, 30 m ago")
-    assert [row[:3] for row in list_rows(answer)] == [("30 m", "deploy/cart-web, deploy/cart-worker", "@alice")]
+    assert answer.reply.headline.startswith("@alice changed 2 workloads last, 30 min ago")
+    assert [row[:3] for row in list_rows(answer)] == [("30 min", "deploy/cart-web, deploy/cart-worker", "@alice")]
 
 
 async def test_a_broken_app_says_its_cause_and_what_to_do_first() -> None:
@@ -192,7 +192,7 @@ async def test_author_is_shown_without_pod_access() -> None:
         "why myapp"
     )
 
-    assert answer.reply.headline == "@alice changed deploy/myapp last, 4 m ago: Deploy myapp v2."
+    assert answer.reply.headline == "@alice changed deploy/myapp last, 4 min ago: Deploy myapp v2."
 
 
 async def test_an_owner_that_puts_things_back_is_named() -> None:

@@ -37,7 +37,7 @@ async def test_an_end_after_more_than_a_minute_mentions_the_requester(whole_bot:
     await eventually(lambda: all(state.is_final for state in whole_bot.ledger.states))
 
     [notice] = list_notices(whole_bot)
-    assert "myapp v2 rolled out (2 m)" in notice
+    assert "myapp v2 rolled out (2 min)" in notice
     assert "@alice your change is done." in notice
 
 

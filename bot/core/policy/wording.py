@@ -2,8 +2,7 @@
 
 from collections.abc import Sequence
 from dataclasses import replace
-from datetime import timedelta
-from typing import Final, assert_never
+from typing import assert_never
 
 from bot.core.command import Action, Command
 from bot.core.people import Actor
@@ -12,9 +11,8 @@ from bot.core.policy.engine import Confirm, Deny, NeedsApproval, Policy, PolicyD
 from bot.core.policy.rules import ApprovalRule, BreakGlassRule, Environment, Gate, get_min_risk
 from bot.core.policy.usual_effects import ALWAYS_GATED_AS, CONCERNS_NO_APP, MAY_NEED_OTHERS, SOMETIMES_GATED_AS
 from bot.core.rights import writes_to_cluster
+from bot.core.text.calendar import format_duration
 from bot.core.text.suggest import join_names
-
-_UNITS: Final = ((86400, "d"), (3600, "h"), (60, "min"), (1, "s"))
 
 
 def describe_condition(decision: Confirm | NeedsApproval) -> str:
@@ -119,15 +117,6 @@ def describe_break_glass(rule: BreakGlassRule, policy: Policy) -> str:
 def format_people(ids: Sequence[str], policy: Policy) -> str:
     """Their names, `@bob or @dave`; of many the first, and how many more."""
     return join_first_names(policy.format_names(ids)) or "nobody"
-
-
-def format_duration(duration: timedelta) -> str:
-    """A duration to the second, as it was set: `30 min`, `1 h 30 min`, `7 d`."""
-    remaining, phrases = int(duration.total_seconds()), []
-    for size, unit in _UNITS:
-        count, remaining = divmod(remaining, size)
-        phrases += [f"{count} {unit}"] if count else []
-    return " ".join(phrases) or "0 s"
 
 
 def _describe_approval_rule(approval_rule: ApprovalRule, policy: Policy) -> str:

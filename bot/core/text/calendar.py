@@ -94,12 +94,12 @@ def format_time(at: datetime, zone: ZoneInfo, now: datetime | None = None) -> st
 
 
 def format_duration(length: timedelta) -> str:
-    """A duration exactly, to the second: `1 h 45 m`."""
+    """A duration exactly, to the second: `1 h 45 min`."""
     minutes, seconds = divmod(length // timedelta(seconds=1), 60)
     hours, minutes = divmod(minutes, 60)
     days, hours = divmod(hours, 24)
-    units = ((days, "d"), (hours, "h"), (minutes, "m"), (seconds, "s"))
-    return " ".join(f"{count} {unit}" for count, unit in units if count)
+    units = ((days, "d"), (hours, "h"), (minutes, "min"), (seconds, "s"))
+    return " ".join(f"{count} {unit}" for count, unit in units if count) or "0 s"
 
 
 def describe_weekly_window(week: WeeklyWindow, zone: ZoneInfo) -> str:

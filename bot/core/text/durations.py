@@ -1,15 +1,15 @@
-"""Ages and durations in words: `5 s`, `4 m`, `6 d`. One unit, as coarse as a person would say it."""
+"""Ages and durations in words: `5 s`, `4 min`, `6 d`. One unit, as coarse as a person would say it."""
 
 from datetime import datetime, timedelta
 from typing import Final
 
 # (seconds a unit holds, its sign, from how many seconds on it is used): `kubectl` too stays with the smaller unit a
-# little longer (90 s, 90 m, 47 h), because "1 m" hides half of what it means.
+# little longer (90 s, 90 min, 47 h), because "1 min" hides half of what it means.
 _UNITS: Final = (
     (365 * 86400, "y", 2 * 365 * 86400),
     (86400, "d", 2 * 86400),
     (3600, "h", 90 * 60),
-    (60, "m", 90),
+    (60, "min", 90),
 )
 
 
@@ -28,5 +28,5 @@ def format_age(since: datetime, now: datetime) -> str:
 
 
 def format_ago(since: datetime, now: datetime) -> str:
-    """How long ago something was, for a sentence: `just now`, `4 m ago`."""
+    """How long ago something was, for a sentence: `just now`, `4 min ago`."""
     return "just now" if (now - since).total_seconds() < 1 else f"{format_age(since, now)} ago"

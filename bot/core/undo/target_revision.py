@@ -133,7 +133,7 @@ def describe_undo_target(
 
 
 def describe_revision_outcome(record: RevisionRecord, now: datetime) -> str:
-    """What became of a revision, and when: `failed 4 m ago`."""
+    """What became of a revision, and when: `failed 4 min ago`."""
     return f"{_OUTCOME_VERBS[record.outcome]} {format_ago(record.at, now)}"
 
 

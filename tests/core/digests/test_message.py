@@ -69,7 +69,7 @@ Got worse
 • `deploy/api`: 31 restarts (before: 0), some for lack of memory
 
 Recovered
-• `deploy/web`: crashes again and again, for about 35 m until 09:00
+• `deploy/web`: crashes again and again, for about 35 min until 09:00
 
 Changed
 • 11:00 @alice: Deploy cart v-bad (failed)
@@ -93,7 +93,7 @@ Got worse
 • `deploy/api`: 31 restarts (before: 0), some for lack of memory
 
 Recovered
-• `deploy/web`: crashes again and again, for about 35 m until 09:00
+• `deploy/web`: crashes again and again, for about 35 min until 09:00
 
 Changed
 • 11:00 @alice: Deploy cart v-bad (failed)\
@@ -105,7 +105,7 @@ def test_a_lost_node_is_one_problem_with_what_it_takes_down() -> None:
 lab/shop  1 critical problem. 0 of 5 workloads have all replicas.
 
 Broken now
-• `node/lab-worker-1`: node is not ready, for 20 m; 5 workloads in trouble because of it
+• `node/lab-worker-1`: node is not ready, for 20 min; 5 workloads in trouble because of it
 
 Since Sun 11:20 Europe/Berlin.
 
@@ -191,7 +191,7 @@ def test_the_first_digest_says_that_there_is_no_history() -> None:
 lab/shop  1 critical problem. 3 of 4 workloads have all replicas.
 
 Broken now
-• `deploy/payments`: image cannot be pulled, for 10 m
+• `deploy/payments`: image cannot be pulled, for 10 min
 
 Since Sun 11:10 Europe/Berlin. There is not enough history yet to compare with.
 
@@ -205,11 +205,11 @@ def test_first_problems_are_listed_and_the_rest_counted() -> None:
 lab  20 critical problems. 480 of 500 workloads have all replicas.
 
 Broken now
-• `team00` `deploy/api-0`: image cannot be pulled, for 30 m
-• `team01` `deploy/api-0`: image cannot be pulled, for 30 m
-• `team02` `deploy/api-0`: image cannot be pulled, for 30 m
-• `team03` `deploy/api-0`: image cannot be pulled, for 30 m
-• `team04` `deploy/api-0`: image cannot be pulled, for 30 m
+• `team00` `deploy/api-0`: image cannot be pulled, for 30 min
+• `team01` `deploy/api-0`: image cannot be pulled, for 30 min
+• `team02` `deploy/api-0`: image cannot be pulled, for 30 min
+• `team03` `deploy/api-0`: image cannot be pulled, for 30 min
+• `team04` `deploy/api-0`: image cannot be pulled, for 30 min
 • and 15 more
 
 Since Sun 10:30 Europe/Berlin. There is not enough history yet to compare with.

@@ -14,7 +14,7 @@ from bot.demo.objects import Json
 from bot.slack.render.plain_text import format_reply
 
 DAY: Final = timedelta(days=1)
-UNITS: Final = {"m": timedelta(minutes=1), "h": timedelta(hours=1), "d": DAY}
+UNITS: Final = {"min": timedelta(minutes=1), "h": timedelta(hours=1), "d": DAY}
 SECTION_LINES: Final = 5  # lines of a section
 SEVEN: Final = ("green", "one app down", "node lost", "quota full", "unreachable", "first day", "large")
 
@@ -169,7 +169,7 @@ def _(kubectl: ReferenceCounter, some: str) -> bool:
     return kubectl.count_problems() - SECTION_LINES == int(some)
 
 
-@register_claim(rf"{SPACE}`deploy/([\w-]+)`: image cannot be pulled, for (\d+) (\w)")
+@register_claim(rf"{SPACE}`deploy/([\w-]+)`: image cannot be pulled, for (\d+) (\w+)")
 def _(kubectl: ReferenceCounter, namespace: str | None, name: str, number: str, unit: str) -> bool:
     pods = kubectl.list_unready_pods(kubectl.find_deployment(namespace, name))
     return has_duration(
@@ -183,7 +183,7 @@ def _(kubectl: ReferenceCounter, namespace: str | None, name: str, some: str, ev
     return (manifest["status"].get("readyReplicas", 0), manifest["spec"]["replicas"]) == (int(some), int(every))
 
 
-@register_claim(r"`node/([\w-]+)`: node is not ready, for (\d+) (\w)")
+@register_claim(r"`node/([\w-]+)`: node is not ready, for (\d+) (\w+)")
 def _(kubectl: ReferenceCounter, name: str, number: str, unit: str) -> bool:
     (node,) = (manifest for manifest in kubectl.objects["nodes"] if manifest["metadata"]["name"] == name)
     (since,) = (
@@ -192,7 +192,7 @@ def _(kubectl: ReferenceCounter, name: str, number: str, unit: str) -> bool:
     return has_duration(number, unit, kubectl.now - parse_time(since))
 
 
-@register_claim(r"`certificate/([\w-]+)`:.* expires in (\d+) (\w)")
+@register_claim(r"`certificate/([\w-]+)`:.* expires in (\d+) (\w+)")
 def _(kubectl: ReferenceCounter, name: str, number: str, unit: str) -> bool:
     return has_duration(number, unit, kubectl.compute_time_to_expiry(name))
 
@@ -208,7 +208,7 @@ def _(kubectl: ReferenceCounter, name: str, now: str, before: str) -> bool:
     return [kubectl.count_restarts(f"shop/{name}", day) for day in (0, 1)] == [int(now), int(before)]
 
 
-@register_claim(r"`(deploy/[\w-]+)`: [\w ]+, for about (\d+) m until (\d\d:\d\d)")
+@register_claim(r"`(deploy/[\w-]+)`: [\w ]+, for about (\d+) min until (\d\d:\d\d)")
 def _(kubectl: ReferenceCounter, label: str, minutes: str, clock: str) -> bool:
     (sampled_problem,) = (problem for hour in kubectl.samples for problem in hour.problems if problem.label == label)
     return sampled_problem.samples * 5 == int(minutes) and f"{sampled_problem.last.astimezone(BERLIN):%H:%M}" == clock

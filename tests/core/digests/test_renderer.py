@@ -142,7 +142,7 @@ async def test_rights_that_the_observer_lacks_are_named_with_how_to_apply_them()
 async def test_a_digest_that_comes_late_says_so() -> None:
     (reply,), _ = await RendererRig(FailingClusters(SILENT)).render_slot(late=timedelta(minutes=25))
 
-    assert "This digest is 25 m late" in format_reply(reply)
+    assert "This digest is 25 min late" in format_reply(reply)
 
 
 async def test_a_channel_that_is_not_ours_any_more_pauses_the_digest() -> None:

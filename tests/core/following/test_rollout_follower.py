@@ -243,7 +243,7 @@ async def test_stalled_rollout_without_an_api_deadline_fails_after_the_limit() -
         limits=FollowLimits(stall=timedelta(minutes=3)),
     )
 
-    assert story.only.text == "myapp v2 failed: nothing moved for 3 m; v1 still serves 1/2"
+    assert story.only.text == "myapp v2 failed: nothing moved for 3 min; v1 still serves 1/2"
     assert 180 <= story.times[-1] <= 190
     assert story.outcomes == [("myapp-2", RevisionOutcome.FAILED)]
 
@@ -299,7 +299,7 @@ async def test_endless_rollout_is_no_longer_followed_and_the_message_says_so() -
     story = await play_frames({0.0: ROLLING[1.0]}, TRACKED_WRITE, limits=FollowLimits(total=timedelta(minutes=30)))
 
     assert story.only.outcome is RolloutOutcome.UNKNOWN
-    assert story.only.text == "I can no longer follow myapp v2: it has not ended after 30 m, and I stopped watching"
+    assert story.only.text == "I can no longer follow myapp v2: it has not ended after 30 min, and I stopped watching"
     assert list_buttons(story.last.parts) == (Button("Status", f"rollout status deploy/myapp {AT}"),)
 
 

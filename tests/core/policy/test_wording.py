@@ -12,28 +12,11 @@ from bot.core.policy.wording import (
     describe_condition,
     describe_gate,
     describe_gate_scope,
-    format_duration,
     format_people,
 )
 
 NAMES = ("ann", "bob", "cat", "dan", "eve", "fay", "gus", "hal")
 POLICY = Policy("test", (), tuple(Person(name.upper(), name, name) for name in NAMES), (), ())
-
-
-@pytest.mark.parametrize(
-    ("length", "said"),
-    [
-        (timedelta(minutes=1), "1 min"),
-        (timedelta(minutes=30), "30 min"),
-        (timedelta(seconds=90), "1 min 30 s"),
-        (timedelta(minutes=90), "1 h 30 min"),
-        (timedelta(days=7), "7 d"),
-        (timedelta(days=1, hours=2, minutes=3, seconds=4), "1 d 2 h 3 min 4 s"),
-        (timedelta(), "0 s"),
-    ],
-)
-def test_time_is_shown_as_it_was_set(length: timedelta, said: str) -> None:
-    assert format_duration(length) == said
 
 
 @pytest.mark.parametrize(

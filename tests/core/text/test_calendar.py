@@ -176,9 +176,11 @@ def test_moment_is_shown_with_zone_and_utc_and_the_day_unless_today() -> None:
     ("length", "words"),
     [
         (timedelta(hours=1), "1 h"),
-        (timedelta(minutes=105), "1 h 45 m"),
+        (timedelta(minutes=105), "1 h 45 min"),
         (timedelta(days=7), "7 d"),
-        (timedelta(seconds=90), "1 m 30 s"),
+        (timedelta(seconds=90), "1 min 30 s"),
+        (timedelta(days=1, hours=2, minutes=3, seconds=4), "1 d 2 h 3 min 4 s"),
+        (timedelta(), "0 s"),
     ],
 )
 def test_length_is_shown_exactly(length: timedelta, words: str) -> None:

@@ -306,7 +306,7 @@ def test_briefly_healthy_revision_is_described_by_its_rollout_time() -> None:
 
     assert (
         describe_undo_target(require_target(find_last_good(now, revisions, revision_records)), now.containers, NOW)
-        == "Back to v1, rolled out 14 m ago"
+        == "Back to v1, rolled out 14 min ago"
     )
 
 

@@ -160,7 +160,7 @@ def test_a_long_table_shows_its_first_rows_says_so_and_the_file_has_them_all() -
 
 @pytest.mark.parametrize("level", list(Level))
 def test_events_table_keeps_the_newest_rows(level: Level) -> None:
-    rows = tuple((f"{90 - n} m", "Warning", "BackOff", f"event {n}. {'x' * 200}") for n in range(90))
+    rows = tuple((f"{90 - n} min", "Warning", "BackOff", f"event {n}. {'x' * 200}") for n in range(90))
     events = Table(("Age", "Type", "Reason", "Message"), rows, newest_last=True)
 
     rendered = render(Reply("90 events.", parts=(events,)), level)
@@ -171,7 +171,7 @@ def test_events_table_keeps_the_newest_rows(level: Level) -> None:
 
 
 def test_events_are_on_one_page_for_slack_opens_a_table_at_the_first() -> None:
-    rows = tuple((f"{50 - n} m", "Normal", "Pulled", f"event {n}.") for n in range(50))
+    rows = tuple((f"{50 - n} min", "Normal", "Pulled", f"event {n}.") for n in range(50))
 
     (native,) = find_by_type(
         render_part(Table(("Age", "Type", "Reason", "Message"), rows, newest_last=True)), "data_table"

@@ -93,7 +93,7 @@ def build_event_table(events: Sequence[Event], now: datetime, *, limit: int, nam
 
 
 def format_event_age(event: Event, now: datetime) -> str:
-    """How `kubectl describe` says it: `4 m (x3 over 20 m)`."""
+    """How `kubectl describe` says it: `4 min (x3 over 20 min)`."""
     last = format_age(event.last, now)
     if event.count <= 1:
         return last

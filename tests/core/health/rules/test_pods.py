@@ -267,7 +267,7 @@ def test_a_deleted_pod_that_stays_is_a_remark_and_after_half_an_hour_a_warning(l
     problem = assert_problem_begins(objects, Rule.STUCK_DELETING, gone_by + 5 * MINUTE)
 
     assert problem.severity is Severity.INFO
-    assert problem.sentence == f"Pod {problem.pods[0]} was deleted and should have ended 5 m ago."
+    assert problem.sentence == f"Pod {problem.pods[0]} was deleted and should have ended 5 min ago."
     assert find_problems(objects, gone_by + 30 * MINUTE)[Rule.STUCK_DELETING].severity is Severity.WARNING
 
 

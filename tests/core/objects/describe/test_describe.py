@@ -233,7 +233,7 @@ def test_a_pod_tells_the_state_of_each_container_and_why_it_restarted() -> None:
     )
 
     assert "State: waiting: CrashLoopBackOff (back-off 40s)" in text
-    assert "Before: ended 4 m ago with exit code 137 (OOMKilled)" in text
+    assert "Before: ended 4 min ago with exit code 137 (OOMKilled)" in text
     assert "Restarts: 4" in text
     assert "Controlled by: replicaset/myapp-1" in text
     assert "DB_USER: key user of secret/s" in text
@@ -261,7 +261,7 @@ def test_a_node_tells_taints_capacity_and_that_it_is_cordoned() -> None:
 def test_terminating_object_says_what_it_waits_for() -> None:
     metadata: Json = {"name": "x", "deletionTimestamp": "2026-11-23T08:56:00Z", "finalizers": ["example.com/hold"]}
 
-    assert "It is being deleted since 4 m; waits for example.com/hold." in describe_as_text(
+    assert "It is being deleted since 4 min; waits for example.com/hold." in describe_as_text(
         make_manifest("Service", metadata=metadata)
     )
 
