@@ -20,6 +20,7 @@ RUN python3 -m venv --without-pip /opt/steersman \
 COPY pyproject.toml README.md ./
 COPY bot bot
 COPY commands commands
+COPY deploy/chart deploy/chart
 RUN tools/bin/python -m hatchling build --target wheel \
  && tools/bin/pip --python /opt/steersman install --no-compile --no-deps dist/*.whl
 # Steersman does not import the API classes and models of the Kubernetes client, which are half of all code here.
