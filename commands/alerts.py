@@ -64,6 +64,7 @@ class AlertsOffArgs(ChangeArgs, WidePlaceArgs):
     needs=(list_("namespaces"),),
     examples=("alerts", "alerts on prod"),
     then="alerts here",
+    group="Monitoring",
     synonyms=("incidents", "incident", "outage", "alarms", "whats firing", "firing"),
     keywords=(Keywords("", ("alert alarm firing incident page outage",), rank=1130),),
 )
@@ -121,6 +122,7 @@ async def alerts(ctx: Context, args: AlertsArgs) -> Reply:
     risk=Risk.LOW,
     needs=(list_("namespaces"),),
     examples=("alerts here", "alerts here critical on prod", "alerts here critical in shop --mention oncall"),
+    group="Monitoring",
     keywords=(
         Keywords(
             "critical [--mention={person}]",
@@ -183,6 +185,7 @@ async def here(ctx: Context, args: AlertsHereArgs) -> Plan:
     risk=Risk.LOW,
     needs=(list_("namespaces"),),
     examples=("alerts off", "alerts off on prod"),
+    group="Monitoring",
     keywords=(Keywords("", (("alert notification", "off disable stop unsubscribe"),), rank=630),),
     fillers=("post",),
 )

@@ -58,6 +58,7 @@ class AppsArgs(WidePlaceArgs):
     "apps",
     needs=(*FIND, *REVISIONS, *PODS),
     examples=("apps", "apps in shop", "apps -A"),
+    group="Troubleshoot",
     synonyms=(
         "what is deployed",
         "whats deployed",
@@ -131,6 +132,7 @@ class AppCardArgs(AppArgs):
     "app",
     needs=(*FIND, *REVISIONS, *PODS, list_("horizontalpodautoscalers.autoscaling")),
     examples=("app myapp",),
+    group="Troubleshoot",
     synonyms=("where is", "open"),
     keywords=(Keywords("{app}", ("own owner about detail info",), rank=1200),),
 )

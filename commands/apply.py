@@ -46,6 +46,7 @@ class ApplyArgs(ChangeArgs, PlaceArgs):
     ),
     examples=("apply", "apply to prod", "apply -f myapp.yaml -n shop"),
     plan_undo=plan_undo,
+    group="Objects",
     keywords=(Keywords("", (("yaml manifest", "apply deploy upload paste"),), rank=100),),
 )
 async def apply(ctx: Context, args: ApplyArgs) -> Plan | Reply:

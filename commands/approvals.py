@@ -30,6 +30,7 @@ class ApprovalsArgs(Args):
     "approvals",
     examples=("approvals", "approvals 7k2m4q", "approvals --review"),
     open_to_all=True,
+    group="Teamwork",
     synonyms=(
         "do i need to approve",
         "show request",

@@ -144,7 +144,7 @@ class _AuditFilter:
     "audit",
     needs=(list_("namespaces"),),
     examples=("audit", "audit 7d myapp", "audit 2026-11-01..2026-11-08 --csv", "audit yesterday @bob in shop"),
-    group="Explain",
+    group="Access",
     synonyms=("audit log", "audit logs", "audit trail"),
     keywords=(
         Keywords(

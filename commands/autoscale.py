@@ -105,6 +105,7 @@ async def _plan_undo(ctx: Context, change: ActionRecord) -> Plan:
         "autoscale myapp --down-after 10m --down-by 1/m",
     ),
     plan_undo=_plan_undo,
+    group="Capacity",
     keywords=(
         Keywords(
             "{app} --min={number} --max={number2} [--cpu={percent}]", ("autoscale autoscaler hpa between",), rank=130

@@ -39,7 +39,7 @@ class CanArgs(WidePlaceArgs):
     "can",
     needs=(list_("namespaces"),),
     examples=("can", "can deploy to prod", "can rollout undo in shop"),
-    group="Explain",
+    group="Access",
     synonyms=("what can i do", "what am i allowed to do", "can i", "am i allowed to", "may i", "can-i"),
     keywords=(Keywords("", ("permission right allow access",), rank=1140),),
 )

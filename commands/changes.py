@@ -69,6 +69,7 @@ class _TimelineEntry:
     "changes",
     needs=(*FIND, *REVISIONS, *(list_(kind) for kind in _KINDS if kind not in WORKLOAD_RESOURCES), list_("nodes")),
     examples=("changes", "changes 1h", "changes myapp 7d", "changes yesterday on prod -A"),
+    group="Troubleshoot",
     synonyms=("what changed", "whats changed", "what's changed", "whats new", "recent changes"),
     keywords=(
         Keywords("[{app}] [{span}]", ("change deploy release ship push happen timeline", ("went", "out")), rank=910),

@@ -44,6 +44,7 @@ class CheckArgs(PlaceArgs):
     needs=(*FIND, *INVENTORY_RIGHTS),
     examples=("check", "check myapp", "check --only memory-request", "check in shop on prod --csv"),
     aliases=("score",),
+    group="Monitoring",
     synonyms=("production ready", "ready for production"),
     keywords=(
         Keywords("--only=memory-limit", (("no missing without", "memory", "limit"),), rank=750),

@@ -36,6 +36,7 @@ class CheckUnexemptArgs(ChangeArgs, AppArgs):
     risk=Risk.CHANGE,
     needs=_NEEDS,
     examples=("check exempt myapp writable-root --until 2027-01-31 --reason 'the vendor changes its image'",),
+    group="Monitoring",
     keywords=(Keywords("{app} {name} --until={date}", ("exempt waive ignore exception",), rank=710),),
 )
 async def check_exempt(ctx: Context, args: CheckExemptArgs) -> Plan:
@@ -66,6 +67,7 @@ async def check_exempt(ctx: Context, args: CheckExemptArgs) -> Plan:
     risk=Risk.CHANGE,
     needs=_NEEDS,
     examples=("check unexempt myapp writable-root",),
+    group="Monitoring",
     keywords=(Keywords("{app} {name}", ("unexempt", ("exemption exception", "remove revoke drop end")), rank=720),),
 )
 async def check_unexempt(ctx: Context, args: CheckUnexemptArgs) -> Plan:

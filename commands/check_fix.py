@@ -39,6 +39,7 @@ _MAX_BUTTONS: Final = 8
         "check fix seccomp",
         "check fix myapp memory-limit --value 512Mi",
     ),
+    group="Monitoring",
     keywords=(
         Keywords("{app} disruption-budget", (("add create fix", "pdb budget"),), rank=730),
         Keywords("{app} [{name}]", ("harden", ("fix autofix", "finding check practice security seccomp")), rank=740),

@@ -33,6 +33,7 @@ class ConfigGetArgs(ConfigArgs):
     needs=(*FIND, get("configmaps"), list_("configmaps")),
     examples=("config get myapp", "config get myapp feature.beta-api", "config get myapp-config nginx.conf"),
     aliases=("config",),
+    group="Settings",
     synonyms=("settings", "configuration", "configmap"),
     keywords=(
         Keywords("{app} {property}", ("enable disable value set what",), rank=1000),

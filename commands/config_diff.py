@@ -36,6 +36,7 @@ class ConfigDiffArgs(ConfigArgs):
     "config diff",
     needs=(*FIND, get("configmaps"), list_("configmaps")),
     examples=("config diff myapp", "config diff myapp --with prod"),
+    group="Settings",
     synonyms=("compare config", "compare settings", "compare configuration"),
     keywords=(
         Keywords("{app} --with={cluster2}", ((CONFIG_WORDS, "drift diff differ different compare vs same"),), rank=840),

@@ -43,6 +43,7 @@ class ConfigEditArgs(ChangeArgs, ConfigArgs):
     ),
     examples=("config edit myapp", "config edit myapp-config nginx.conf"),
     plan_undo=plan_config_undo,
+    group="Settings",
     keywords=(Keywords("{app} [{property}]", ("edit", (CONFIG_WORDS, "edit change update modify")), rank=260),),
 )
 async def config_edit(ctx: Context, args: ConfigEditArgs) -> Plan | Reply:

@@ -59,6 +59,7 @@ class ConfigCopyArgs(ChangeArgs, ConfigArgs):
     needs=_NEEDS,
     examples=("config set myapp feature.beta-api=true", "config set myapp-config LOG_LEVEL=debug --no-restart"),
     plan_undo=plan_config_undo,
+    group="Settings",
     synonyms=("set config",),
     keywords=(Keywords("{app} {setting}", ("set change add update config",), rank=240),),
 )
@@ -100,6 +101,7 @@ async def config_set(ctx: Context, args: ConfigSetArgs) -> Plan:
     needs=_NEEDS,
     examples=("config unset myapp feature.beta-api",),
     plan_undo=plan_config_undo,
+    group="Settings",
     keywords=(Keywords("{app} {property}", ("remove unset delete drop",), rank=250),),
 )
 async def config_unset(ctx: Context, args: ConfigUnsetArgs) -> Plan:
@@ -123,6 +125,7 @@ async def config_unset(ctx: Context, args: ConfigUnsetArgs) -> Plan:
     risk=Risk.CHANGE,
     needs=(*_NEEDS, create("configmaps")),
     examples=("config copy myapp-config myapp-config-2 feature.beta-api=true",),
+    group="Settings",
 )
 async def config_copy(ctx: Context, args: ConfigCopyArgs) -> Plan | Reply:
     """The way to change an immutable ConfigMap, as Kubernetes means it: a new one, and new pods that read it."""

@@ -45,6 +45,7 @@ class ConfigUndoArgs(ChangeArgs, ConfigArgs):
         patch("configmaps"),
     ),
     examples=("config undo myapp", "config undo myapp-config on prod"),
+    group="Settings",
     keywords=(
         Keywords(
             "{app}",

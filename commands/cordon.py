@@ -60,6 +60,7 @@ class DrainArgs(CordonArgs):
     risk=Risk.CHANGE,
     needs=_NEEDS,
     examples=("cordon worker-1", "cordon worker-1 on prod"),
+    group="Objects",
     keywords=(Keywords("{name} [--reason={rest}]", ("cordon unschedulable", ("stop no", "schedule")), rank=320),),
     fillers=("mark",),
 )
@@ -88,6 +89,7 @@ async def cordon(ctx: Context, args: CordonArgs) -> Plan:
     risk=Risk.CHANGE,
     needs=_NEEDS,
     examples=("uncordon worker-1", "uncordon worker-1 on prod"),
+    group="Objects",
     keywords=(Keywords("{name}", ("uncordon schedulable", ("node worker", "back")), rank=310),),
     fillers=("put",),
 )
@@ -110,6 +112,7 @@ async def uncordon(ctx: Context, args: UncordonArgs) -> Plan:
     needs=(*_NEEDS, _EVICT, get("poddisruptionbudgets.policy")),
     optional=(list_("poddisruptionbudgets.policy"), get("persistentvolumeclaims"), get("persistentvolumes")),
     examples=("drain worker-1", "drain worker-1 --delete-emptydir-data on prod"),
+    group="Objects",
     keywords=(
         Keywords("{name} [--reason={rest}]", ("drain evacuate", ("node worker", "empty evict maintenance")), rank=340),
     ),

@@ -32,6 +32,7 @@ confirm = Decision(
     ConfirmArgs,
     ("confirm 7k2m4q",),
     DecisionKind.CONFIRM,
+    group="Teamwork",
     keywords=(Keywords("{id}", ("confirm yes", ("go", "ahead")), rank=500),),
 )
 cancel = Decision(
@@ -39,6 +40,7 @@ cancel = Decision(
     CancelArgs,
     ("cancel 7k2m4q",),
     DecisionKind.CANCEL,
+    group="Teamwork",
     keywords=(Keywords("{id}", ("cancel withdraw abort drop",), rank=510),),
     fillers=("request",),
 )
@@ -47,6 +49,7 @@ approve = Decision(
     ApproveArgs,
     ("approve 7k2m4q",),
     DecisionKind.APPROVE,
+    group="Teamwork",
     keywords=(
         Keywords("{id}", ("approve lgtm ok accept", ("ship", "it"), ("look", "good"), ("sign", "off")), rank=480),
     ),
@@ -57,6 +60,7 @@ deny = Decision(
     DenyArgs,
     ("deny 7k2m4q --reason 'not on a Friday'",),
     DecisionKind.DENY,
+    group="Teamwork",
     keywords=(Keywords("{id} [--reason={rest}]", ("deny reject decline refuse veto",), rank=490),),
     fillers=("request",),
 )
@@ -65,6 +69,7 @@ review = Decision(
     ReviewArgs,
     ("review 7k2m4q", "review 7k2m4q --reason 'was needed'"),
     DecisionKind.REVIEW,
+    group="Teamwork",
     keywords=(Keywords("{id}", ("review",), rank=520),),
     fillers=("mark",),
 )

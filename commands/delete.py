@@ -53,6 +53,7 @@ class DeleteArgs(ChangeArgs, ObjectArgs):
     needs=(*FIND, *(right for kind in _KINDS for right in (get(kind), list_(kind), delete_(kind)))),
     optional=(get("persistentvolumes"),),
     examples=("delete pod/myapp-7f9c-x2x4v", "delete job/nightly-1219-020000", "delete ingress old -n shop"),
+    group="Objects",
     keywords=(Keywords("pod/{pod}", ("delete kill remove evict restart bounce nuke",), rank=110),),
 )
 async def delete(ctx: Context, args: DeleteArgs) -> Plan | Reply:

@@ -57,6 +57,7 @@ class DeployArgs(ChangeArgs, AppArgs):
         "deploy deploy/web registry.example.com/shop/web:1.4.2 --container web --reason 'Fix the cart'",
     ),
     aliases=("ship",),
+    group="Release",
     synonyms=("update", "upgrade", "release", "roll out", "push", "install", "bump", "put"),
     keywords=(
         Keywords(

@@ -45,6 +45,7 @@ class DigestsArgs(Args):
     examples=("digest", "digest on prod -A", "digest myapp", "digest on dev and prod"),
     aliases=("health", "cluster status"),
     then="digest schedule",
+    group="Monitoring",
     synonyms=(
         "whats broken",
         "what is broken",
@@ -98,6 +99,7 @@ async def digest(ctx: Context, args: DigestArgs) -> Reply:
     "digests",
     examples=("digests",),
     open_to_all=True,
+    group="Monitoring",
     keywords=(Keywords("", (("digest report summary", "schedule next list which when"),), rank=700),),
 )
 async def digests(ctx: Context, args: DigestsArgs) -> Reply:

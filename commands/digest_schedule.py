@@ -73,6 +73,7 @@ class DigestStopArgs(OneDigestArgs):
         'digest cron "0 9 * * 1-5"',
         "digest daily 09:00 for myapp",
     ),
+    group="Monitoring",
     keywords=(
         Keywords(
             "[{days}] {time} [{zone}] [--app={app}]", ("every schedule send post digest report summary",), rank=690
@@ -115,6 +116,7 @@ async def schedule(ctx: Context, args: DigestScheduleArgs) -> Plan:
     risk=Risk.LOW,
     needs=(list_("namespaces"),),
     examples=("digest pause 3d", "digest pause"),
+    group="Monitoring",
     keywords=(Keywords("[{span}]", (("digest report summary", "pause skip snooze mute"),), rank=670),),
 )
 async def pause(ctx: Context, args: DigestPauseArgs) -> Plan:
@@ -142,6 +144,7 @@ async def pause(ctx: Context, args: DigestPauseArgs) -> Plan:
     risk=Risk.LOW,
     needs=(list_("namespaces"),),
     examples=("digest resume",),
+    group="Monitoring",
     keywords=(Keywords("", (("digest report summary", "resume unpause restart"),), rank=680),),
 )
 async def resume(ctx: Context, args: DigestResumeArgs) -> Plan:
@@ -165,6 +168,7 @@ async def resume(ctx: Context, args: DigestResumeArgs) -> Plan:
     risk=Risk.LOW,
     needs=(list_("namespaces"),),
     examples=("digest stop", "digest stop in shop"),
+    group="Monitoring",
     keywords=(Keywords("", (("digest report summary", "stop off disable cancel unsubscribe"),), rank=660),),
     fillers=("daily", "weekly"),
 )

@@ -58,6 +58,7 @@ class EnvUnsetArgs(ChangeArgs, AppArgs):
     needs=FIND,
     examples=("env get myapp", "env get myapp on prod"),
     aliases=("env",),
+    group="Settings",
     synonyms=("variables", "env vars", "environment variables", "envs"),
     keywords=(Keywords("{app}", ("env var variable",), rank=990),),
 )
@@ -88,6 +89,7 @@ async def env_get(ctx: Context, args: EnvGetArgs) -> Reply:
     risk=Risk.CHANGE,
     needs=_NEEDS,
     examples=("env set myapp LOG_LEVEL=debug", "env set myapp LOG_LEVEL=info CACHE=on --reason 'too much log'"),
+    group="Settings",
     synonyms=("set env", "set an environment variable", "set a variable"),
     keywords=(Keywords("{app} {variable}", ("set change add update env variable",), rank=220),),
     fillers=("var",),
@@ -107,6 +109,7 @@ async def env_set(ctx: Context, args: EnvSetArgs) -> Plan:
     risk=Risk.CHANGE,
     needs=_NEEDS,
     examples=("env unset myapp LOG_LEVEL",),
+    group="Settings",
     keywords=(Keywords("{app} {key}", ("remove unset delete drop",), rank=230),),
     fillers=("var", "variable"),
 )

@@ -26,6 +26,7 @@ class EventsArgs(WidePlaceArgs):
     "events",
     needs=(*FIND, *REVISIONS, list_("pods"), list_("events"), list_("horizontalpodautoscalers.autoscaling")),
     examples=("events", "events myapp", "events --warnings in shop", "events -A -w"),
+    group="Troubleshoot",
     synonyms=("event", Synonyms(("warnings", "warning events"), arguments="--warnings")),
     keywords=(
         Keywords("[{app}] --warnings", ("warning", ("warning", "event")), rank=1030),

@@ -38,6 +38,7 @@ class ExpandArgs(ChangeArgs, PlaceArgs):
         list_("pods"),
     ),
     examples=("expand myapp-data 20Gi", "expand data-db-0 50Gi in data"),
+    group="Capacity",
     keywords=(
         Keywords("{name} {size}", ("expand grow resize increase extend bump bigger larger volume disk pvc",), rank=300),
     ),

@@ -59,6 +59,7 @@ class UnfreezeArgs(ChangeArgs, WidePlaceArgs):
         "freeze -A --from '2026-12-24 12:00' --until 2026-12-27T08:00 --zone Europe/Berlin --reason holidays",
         "freeze --from 'fri 16:00' --until 'mon 08:00' --weekly --zone Europe/Berlin --reason weekend",
     ),
+    group="Teamwork",
     keywords=(
         Keywords("--for={span} [--reason={rest}]", ("freeze", ("block stop no", "deploy change deployment")), rank=590),
         Keywords(
@@ -113,6 +114,7 @@ async def freeze(ctx: Context, args: FreezeArgs) -> Plan | Reply:
     risk=Risk.CHANGE,
     needs=(list_("namespaces"),),
     examples=("unfreeze 3fa91c07", "unfreeze 3fa91c07 in shop", "unfreeze 3fa91c07 on prod -A --reason 'hotfix'"),
+    group="Teamwork",
     keywords=(Keywords("{id}", ("unfreeze thaw", ("freeze", "lift end remove cancel")), rank=530),),
 )
 async def unfreeze(ctx: Context, args: UnfreezeArgs) -> Plan:

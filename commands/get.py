@@ -47,6 +47,7 @@ class GetArgs(WidePlaceArgs):
     "get",
     needs=(list_("namespaces"), *ANY_KIND),
     examples=("get ingresses", "get svc myapp -n shop", "get pods -l app=myapp --wide", "get deploy myapp -o yaml"),
+    group="Troubleshoot",
     synonyms=(
         Synonyms(("show resource quotas",), arguments="resourcequotas"),
         Synonyms(("namespaces", "which namespaces"), arguments="ns"),

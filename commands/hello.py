@@ -14,7 +14,7 @@ class HelloArgs(Args):
     """Say what I can do for you here."""
 
 
-@query("hello", examples=("hello",), aliases=("hi", "hey"), open_to_all=True, group="Explain")
+@query("hello", examples=("hello",), aliases=("hi", "hey"), open_to_all=True, group="Access")
 async def hello(ctx: Context, args: HelloArgs) -> Reply:
     clusters = [cluster for cluster, _ in ctx.identities]
     greeting = f"Hello @{ctx.actor.name}. I show what runs on Kubernetes, and I change it for you."
@@ -30,7 +30,7 @@ async def hello(ctx: Context, args: HelloArgs) -> Reply:
     buttons = (
         Button("What runs here?", f"apps{place_options}"),
         Button("Is anything broken?", f"digest{place_options}"),
-        Button("All commands", "help"),
+        Button("Commands", "help"),
     )
     return Reply(greeting, parts=(detail_fields, usage_note, Buttons(buttons)))
 

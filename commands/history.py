@@ -34,7 +34,7 @@ class HistoryArgs(AppArgs):
     needs=(*FIND, *REVISIONS),
     examples=("rollout history myapp", "rollout history deploy/myapp --revision 2"),
     aliases=("history",),
-    group="Explain",
+    group="Release",
     synonyms=(
         "previous deployments",
         "previous releases",

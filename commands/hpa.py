@@ -25,6 +25,7 @@ class HpaArgs(AppArgs):
     "hpa",
     needs=(*FIND, list_("horizontalpodautoscalers.autoscaling"), get("horizontalpodautoscalers.autoscaling")),
     examples=("hpa myapp", "hpa deploy/cart-web on prod"),
+    group="Capacity",
     synonyms=("autoscaler", "how many replicas", "how many pods", Synonyms(("replicas",), fallback=True)),
     keywords=(Keywords("{app}", ("autoscale autoscaler hpa scale replica max",), rank=980),),
 )

@@ -22,6 +22,7 @@ class ImagePinArgs(ChangeArgs, AppArgs):
     risk=Risk.CHANGE,
     needs=CHANGE_PODS,
     examples=("image pin myapp", "image pin myapp to prod"),
+    group="Release",
     keywords=(Keywords("{app}", ("pin", ("pin", "image digest")), rank=90),),
 )
 async def image_pin(ctx: Context, args: ImagePinArgs) -> Plan:

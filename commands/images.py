@@ -29,6 +29,7 @@ class ImagesArgs(PlaceArgs):
     "images",
     needs=(*FIND, list_("pods")),
     examples=("images", "images myapp", "images in shop on prod"),
+    group="Release",
     synonyms=("which image", "what image", "image"),
     keywords=(Keywords("[{app}]", ("image sha",), rank=1020),),
 )

@@ -41,6 +41,7 @@ class JobResumeArgs(ChangeArgs, PlaceArgs):
     needs=(*_READ_RIGHTS, get("jobs.batch"), create("jobs.batch"), list_("pods")),
     optional=(watch("jobs.batch"), list_("events")),
     examples=("job run nightly-report", "job run nightly-report -n shop"),
+    group="Objects",
     keywords=(Keywords("{job}", ("run trigger start kick rerun",), rank=350),),
 )
 async def job_run(ctx: Context, args: JobRunArgs) -> Plan:
@@ -65,6 +66,7 @@ async def job_run(ctx: Context, args: JobRunArgs) -> Plan:
     risk=Risk.CHANGE,
     needs=(*_READ_RIGHTS, patch("cronjobs.batch")),
     examples=("job suspend nightly",),
+    group="Objects",
     keywords=(Keywords("{job}", ("suspend pause disable stop",), rank=360),),
 )
 async def job_suspend(ctx: Context, args: JobSuspendArgs) -> Plan:
@@ -85,6 +87,7 @@ async def job_suspend(ctx: Context, args: JobSuspendArgs) -> Plan:
     risk=Risk.CHANGE,
     needs=(*_READ_RIGHTS, patch("cronjobs.batch")),
     examples=("job resume nightly",),
+    group="Objects",
     keywords=(Keywords("{job}", ("resume unsuspend enable unpause",), rank=370),),
 )
 async def job_resume(ctx: Context, args: JobResumeArgs) -> Plan:

@@ -76,6 +76,7 @@ class UnlockArgs(ChangeArgs, PlaceArgs):
         "lock myapp --queue --reason 'hotfix next'",
         "lock in shop --reason 'moving the namespace'",
     ),
+    group="Teamwork",
     synonyms=(Synonyms(("hold",), rank=1),),
     keywords=(Keywords("{app} [--for={span}] [--reason={rest}]", ("lock reserve claim block",), rank=580),),
 )
@@ -122,6 +123,7 @@ async def lock(ctx: Context, args: LockArgs) -> Plan | Reply:
         "unlock myapp --to bob",
         "unlock in shop",
     ),
+    group="Teamwork",
     keywords=(
         Keywords("{app} --to={person}", (("lock", "hand give pass transfer"),), rank=560),
         Keywords("{app}", ("unlock", ("lock", "release remove lift drop free"), ("done", "with")), rank=570),

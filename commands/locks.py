@@ -21,7 +21,7 @@ class LocksArgs(WidePlaceArgs):
     "locks",
     needs=(list_("namespaces"),),
     examples=("locks", "locks in shop", "locks on prod -A"),
-    group="Explain",
+    group="Teamwork",
     synonyms=("show active freezes", "show active locks", "who locked", "freezes"),
     keywords=(Keywords("", ("lock freeze frozen unfreeze reserve block",), rank=790),),
 )

@@ -40,6 +40,7 @@ class LogsArgs(PlaceArgs):
     "logs",
     needs=(*FIND, list_("pods"), get("pods"), get("pods/log")),
     examples=("logs myapp", "logs myapp -c myapp --previous", "logs pod/myapp-0 --since 10m --tail 200", "logs sts/db"),
+    group="Troubleshoot",
     synonyms=(
         "get logs",
         "get log",

@@ -21,6 +21,7 @@ class NodesArgs(ClusterArgs):
     "nodes",
     needs=(list_("nodes"),),
     examples=("nodes", "nodes on prod", "nodes --wide"),
+    group="Objects",
     synonyms=("machines", "node", "cluster-info"),
     keywords=(
         Keywords("", (("kubernetes k8s kubelet", "version"),), rank=870),

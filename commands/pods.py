@@ -31,6 +31,7 @@ class PodsArgs(WidePlaceArgs):
     needs=(*FIND, list_("pods")),
     examples=("pods", "pods myapp --wide", "pods in shop", "pods -A"),
     aliases=("ps",),
+    group="Troubleshoot",
     synonyms=("containers", "instances", "pod", "po", "which pods", "pending pods", "restarts"),
     keywords=(Keywords("[{app}]", ("pod container instance restart pending evict",), rank=1050),),
 )

@@ -39,6 +39,7 @@ class PromoteArgs(ChangeArgs, AppArgs):
     risk=Risk.CHANGE,
     needs=CHANGE_PODS,
     examples=("promote myapp --from dev --to prod", "promote myapp --from dev/shop to prod"),
+    group="Release",
     keywords=(
         Keywords(
             "{app} --from={cluster} --cluster={cluster2}",

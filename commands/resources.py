@@ -39,6 +39,7 @@ class ResourcesArgs(ChangeArgs, AppArgs):
     risk=Risk.CHANGE,
     needs=CHANGE_PODS,
     examples=("resources myapp", "resources myapp cpu=100m/500m memory=128Mi/512Mi", "resources myapp memory=256Mi"),
+    group="Capacity",
     synonyms=("set resources",),
     keywords=(
         Keywords("{app} cpu={span}/{span2}", (("cpu", "request", "limit"),), rank=380),

@@ -56,6 +56,7 @@ class RolloutResumeArgs(ChangeArgs, AppArgs):
     risk=Risk.CHANGE,
     needs=CHANGE_PODS,
     examples=("rollout undo myapp", "rollout undo deploy/myapp --to 12", "rollout undo sts/db --to-revision 3"),
+    group="Release",
     keywords=(Keywords("{app} --to-revision={revision}", ("undo revert rollback back",), rank=40),),
 )
 async def rollout_undo(ctx: Context, args: RolloutUndoArgs) -> Plan:
@@ -103,6 +104,7 @@ async def rollout_undo(ctx: Context, args: RolloutUndoArgs) -> Plan:
     needs=CHANGE_PODS,
     examples=("restart myapp", "rollout restart ds/agent on dev"),
     aliases=("restart",),
+    group="Release",
     synonyms=(
         "reboot",
         "bounce",
@@ -150,6 +152,7 @@ async def restart(ctx: Context, args: RestartArgs) -> Plan:
     risk=Risk.CHANGE,
     needs=(*FIND, *map(get, _PAUSABLE), *map(patch, _PAUSABLE)),
     examples=("rollout pause myapp", "rollout pause deploy/myapp in shop"),
+    group="Release",
     synonyms=("pause", "hold", Synonyms(("stop", "shut down", "turn off", "halt"), rank=1)),
     keywords=(
         Keywords("{app}", ("pause", ("halt stop hold abort cancel", "rollout deploy deployment release")), rank=200),
@@ -177,6 +180,7 @@ async def pause(ctx: Context, args: RolloutPauseArgs) -> Plan:
     risk=Risk.CHANGE,
     needs=(*FOLLOW, *map(patch, _PAUSABLE)),
     examples=("rollout resume myapp", "rollout resume deploy/myapp in shop"),
+    group="Release",
     synonyms=("resume", "unpause", "continue", "start", "turn on"),
     keywords=(Keywords("{app}", ("resume unpause continue",), rank=210),),
 )

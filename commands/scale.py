@@ -73,6 +73,7 @@ async def _plan_undo(ctx: Context, change: ActionRecord) -> Plan:
     ),
     examples=("scale myapp 5", "scale deploy/myapp 10 --current 3 -n shop", "scale sts/db 3"),
     plan_undo=_plan_undo,
+    group="Capacity",
     synonyms=(
         "scale up",
         "scale down",

@@ -53,6 +53,7 @@ class SecretUnsetArgs(SecretSetArgs):
     needs=(*FIND, get("secrets")),
     examples=("secret keys myapp-secrets",),
     aliases=("secret get",),
+    group="Settings",
     keywords=(Keywords("{name}", ("key secret",), rank=290),),
 )
 async def secret_keys(ctx: Context, args: SecretKeysArgs) -> Reply:
@@ -70,6 +71,7 @@ async def secret_keys(ctx: Context, args: SecretKeysArgs) -> Reply:
     risk=Risk.CHANGE,
     needs=(*CHANGE_PODS, get("secrets"), create("secrets"), patch("secrets")),
     examples=("secret set myapp-secrets API_KEY", "secret set myapp-secrets DB_PASSWORD in prod"),
+    group="Settings",
     keywords=(Keywords("{name} {key}", ("set change update rotate add replace new",), rank=270),),
 )
 async def secret_set(ctx: Context, args: SecretSetArgs) -> Plan:
@@ -97,6 +99,7 @@ async def secret_set(ctx: Context, args: SecretSetArgs) -> Plan:
     risk=Risk.CHANGE,
     needs=(*CHANGE_PODS, get("secrets"), patch("secrets")),
     examples=("secret unset myapp-secrets API_KEY",),
+    group="Settings",
     keywords=(Keywords("{name} {key}", ("remove unset delete drop",), rank=280),),
 )
 async def secret_unset(ctx: Context, args: SecretUnsetArgs) -> Plan:

@@ -44,6 +44,7 @@ class ShowArgs(ObjectArgs):
     ),
     examples=("show myapp", "show deploy/myapp", "show ingress myapp", "show secret/myapp-secrets -n shop"),
     aliases=("describe",),
+    group="Troubleshoot",
     keywords=(Keywords("node/{name}", ("node worker",), rank=1060),),
 )
 async def show(ctx: Context, args: ShowArgs) -> Reply:

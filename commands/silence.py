@@ -36,6 +36,7 @@ class UnsilenceArgs(ChangeArgs, WidePlaceArgs):
     risk=Risk.LOW,
     needs=FIND,
     examples=("silence 2h", 'silence 2h "database migration" for myapp', "silence 3fa91c 30m", "silence 1d in shop"),
+    group="Monitoring",
     keywords=(
         Keywords(
             "[{id}] {span} [--app={app}]",
@@ -76,6 +77,7 @@ async def silence(ctx: Context, args: SilenceArgs) -> Plan:
     risk=Risk.LOW,
     needs=FIND,
     examples=("unsilence myapp", "unsilence 3fa91c", "unsilence in shop"),
+    group="Monitoring",
     keywords=(
         Keywords("[{app}]", ("unmute unsilence unsnooze", ("silence mute", "end lift remove cancel stop")), rank=440),
     ),

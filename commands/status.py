@@ -30,6 +30,7 @@ class StatusArgs(AppArgs):
     needs=(*FIND, *REVISIONS, *PODS),
     examples=("status myapp", "rollout status sts/db -n data", "status myapp on prod"),
     aliases=("status",),
+    group="Release",
     synonyms=(
         "is",
         "are",

@@ -33,6 +33,7 @@ class TopNodesArgs(ClusterArgs):
     needs=(*FIND, list_("pods.metrics.k8s.io")),
     examples=("top", "top pods", "top myapp --by memory", "top -A"),
     aliases=("top pods",),
+    group="Capacity",
     synonyms=("usage", "memory", "cpu", "ram", "load", "metrics"),
     keywords=(
         Keywords("[{app}] --by=memory", (("memory mem ram", "most biggest top hog eat consumer highest"),), rank=960),
@@ -68,6 +69,7 @@ async def top(ctx: Context, args: TopArgs) -> Reply:
     "top nodes",
     needs=(list_("nodes"), list_("nodes.metrics.k8s.io")),
     examples=("top nodes", "top nodes on prod"),
+    group="Capacity",
     synonyms=("how full are the nodes",),
     keywords=(
         Keywords(

@@ -53,6 +53,7 @@ from bot.core.workload import Workload
     needs=CHANGE_PODS,
     examples=("undo myapp", "undo myapp to v1", "undo --mine", "undo deploy/myapp on prod", "undo sts/db -n data"),
     aliases=("rollback",),
+    group="Release",
     synonyms=("revert", "roll back", "rollback", "go back", "take back", "unship", "undeploy", "back out"),
     keywords=(
         Keywords(

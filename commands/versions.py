@@ -56,7 +56,7 @@ class _ClusterApps:
     "versions",
     needs=FIND,
     examples=("versions", "versions myapp"),
-    group="Explain",
+    group="Release",
     synonyms=(
         "version drift",
         "compare versions",

@@ -28,6 +28,7 @@ class VpaArgs(AppArgs):
     "vpa",
     needs=(*FIND, list_("verticalpodautoscalers.autoscaling.k8s.io")),
     examples=("vpa cart-web", "vpa sts/db in data"),
+    group="Capacity",
     keywords=(Keywords("{app}", ("recommend recommendation rightsize oversize overprovision",), rank=940),),
 )
 async def vpa(ctx: Context, args: VpaArgs) -> Reply:

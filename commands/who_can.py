@@ -32,7 +32,7 @@ class WhoCanArgs(WidePlaceArgs):
     "who-can",
     needs=FIND,
     examples=("who-can deploy", "who-can deploy myapp", "who-can rollout undo to prod"),
-    group="Explain",
+    group="Access",
     synonyms=("who can", "who may", "who is allowed to", "who has rights to", "who has permission to"),
 )
 async def who_can(ctx: Context, args: WhoCanArgs) -> Reply:

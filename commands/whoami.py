@@ -18,7 +18,7 @@ class WhoamiArgs(Args):
     "whoami",
     examples=("whoami",),
     open_to_all=True,
-    group="Explain",
+    group="Access",
     synonyms=("who am i", "my roles", "my rights", "my permissions"),
     keywords=(Keywords("", ("role identity",), rank=1150),),
 )

@@ -85,7 +85,7 @@ class _ExternalChange:
     "why",
     needs=(*FIND, *REVISIONS, *PODS, get("configmaps")),
     examples=("why myapp", "why deploy/cart-web in shop", "why 3fa91c"),
-    group="Explain",
+    group="Troubleshoot",
     synonyms=(
         "what is wrong",
         "whats wrong",

@@ -73,6 +73,10 @@ class Permissions(Protocol):
         """(role, where it holds) pairs."""
         ...
 
+    def may_use(self, command: "Command") -> bool:
+        """Tell whether one of the person's roles covers the command at any place."""
+        ...
+
     def permission_for(self, command: "Command", place: Place, app: str = "") -> Permission:
         """Return the ruling for the command's default risk. A riskier plan may face a stricter condition."""
         ...
@@ -179,7 +183,7 @@ class _Findable:
     """How people find a command without knowing its name. Every kind of command has these fields."""
 
     group: str = ""
-    """Its table in `help`. The default is "Look" for a query, "Ship" for an action and "Decide" for a decision."""
+    """The task under which `help` lists it: one of `GROUPS` in `parsing/help.py`, or a new one. Default: "Other"."""
     synonyms: tuple[str | Synonyms, ...] = ()
     """Phrases of up to five words that stand for its name in a sentence: `roll back`."""
     keywords: tuple[Keywords, ...] = ()

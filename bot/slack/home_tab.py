@@ -10,6 +10,7 @@ from bot.core.clock import Clock
 from bot.core.command import Action, CommandRegistry
 from bot.core.errors import SteersmanError
 from bot.core.ledger import ActionState, AuditQuery, AuditRecord, Ledger
+from bot.core.parsing.help import build_first_page
 from bot.core.people import Actor, Directory
 from bot.core.plan import Place
 from bot.core.policy.engine import Policy
@@ -62,33 +63,32 @@ class HomeTab:
             permissions = PolicyPermissions(self._policy(), actor, self._registry)
             ledger = restrict_ledger(self._ledger, permissions.policy, actor, self._registry)
             waiting = await self._build_approval_cards(ledger, permissions)
-            return [*waiting, await self._describe_running_actions(ledger), self._describe_permissions(permissions)]
+            return [*waiting, await self._describe_running_actions(ledger), *await self._build_help(permissions)]
         except SteersmanError as error:
             return [build_error_reply(error)]
 
-    def _describe_permissions(self, permissions: PolicyPermissions) -> Reply:
-        """Describe what the person may change: one line per cluster, because phones cannot show a table."""
-        policy, actor = self._policy(), permissions.actor
-        action_commands = [command for command in self._registry if isinstance(command, Action)]
-        help_line = Text(f"Type `{self._prefix} help` anywhere, or write to me under Messages.")
-        rows: list[tuple[str, str]] = []
+    async def _build_help(self, permissions: PolicyPermissions) -> Sequence[Reply]:
+        """Build the first page of `help`, and say where the person may make changes."""
+        policy, actor = permissions.policy, permissions.actor
+        clusters_by_terms: dict[str, list[str]] = {}
         for cluster in policy.list_clusters(actor):
-            permissions_by_name = [
-                (command.name, permissions.permission_for(command, Place(cluster, ""))) for command in action_commands
-            ]
-            unrestricted = ", ".join(
-                name for name, permission in permissions_by_name if permission.allowed and not permission.words
-            )
-            gated = ", ".join(
-                name for name, permission in permissions_by_name if permission.allowed and permission.words
-            )
-            lines = (unrestricted, f"with approval or confirmation: {gated}" if gated else "")
-            rows.append(
-                (f"{cluster} ({policy.get_environment(cluster).value})", "\n".join(filter(None, lines)) or "read only")
-            )
-        if not rows:
-            return Reply(f"Hello {actor.name}. You hold no role yet.", parts=(help_line,))
-        return Reply("What you may change:", parts=(Fields(tuple(rows)), help_line))
+            clusters_by_terms.setdefault(self._describe_terms(permissions, cluster), []).append(cluster)
+        if not clusters_by_terms:
+            return [Reply(f"Hello {actor.name}. You hold no role yet. The owner of the policy can give you one.")]
+        rows = tuple((", ".join(clusters), terms) for terms, clusters in clusters_by_terms.items())
+        page = build_first_page(self._registry, self._prefix, permissions.may_use)
+        return [await self._keep_pressable_buttons(replace(page, parts=(*page.parts, Fields(rows))), actor)]
+
+    def _describe_terms(self, permissions: PolicyPermissions, cluster: str) -> str:
+        """Say in a few words whether the person's changes to a cluster's objects meet a gate. `can` has the details."""
+        commands = (command for command in self._registry if isinstance(command, Action) and command.needs)
+        answers = (permissions.permission_for(command, Place(cluster, "")) for command in commands)
+        gated = {bool(answer.words) for answer in answers if answer.allowed}
+        if not gated:
+            return "read only"
+        if True not in gated:
+            return "changes run at once"
+        return f"{'some ' if False in gated else ''}changes need approval or confirmation"
 
     async def _build_approval_cards(self, ledger: VisibleLedger, permissions: PolicyPermissions) -> Sequence[Reply]:
         """Show the first pending approvals as cards with buttons, and list the rest by name."""

@@ -43,6 +43,6 @@ async def test_warnings_are_selected_by_the_cluster(bot: Bot, event_lists: list[
 
 
 async def test_help_fits_into_one_slack_message(bot: Bot) -> None:
-    answer = await bot.says("help")
+    answer = await bot.says("help all")
 
     assert render(answer.reply).overflow is None

@@ -86,8 +86,9 @@ async def test_home_tab_lists_the_users_rights(slack: SlackRig, home: HomeTab) -
     words = await read_home(slack, home, ALICE.id)
 
     assert words.startswith("white_check_mark\n \nNothing waits for your approval.")
-    assert "prod (production)\n  with approval or confirmation: deploy, scale" in words
-    assert "/k8s help" in words
+    assert "prod\n  changes need approval or confirmation" in words
+    assert "deploy <app> <version>" in words
+    assert "undo <app>" not in words
 
 
 async def test_home_tab_tells_a_user_without_rights(slack: SlackRig, home: HomeTab) -> None:
@@ -155,3 +156,12 @@ async def test_changes_under_way_are_shown_only_where_one_may_read(
 
     assert "--reason a1" in await read_home(slack, home, BOB.id)
     assert "Nothing is under way where you may read." in await read_home(slack, home, EVE.id)
+
+
+async def test_home_tab_without_waiting_work_fits_a_phone(slack: SlackRig, home: HomeTab) -> None:
+    await home.publish(ALICE.id)
+
+    view = slack.record.homes[ALICE.id]
+    texts = [block for block in view["blocks"] if block["type"] == "rich_text"]
+    assert len(texts) + sum(text.count("\n") for text in iter_texts(texts)) <= 20
+    assert "Release" in iter_texts(view["blocks"])

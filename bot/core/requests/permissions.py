@@ -39,6 +39,9 @@ class PolicyPermissions:
     def roles(self) -> tuple[tuple[str, str], ...]:
         return self.policy.list_roles(self.actor)
 
+    def may_use(self, command: Command) -> bool:
+        return bool(self.policy.list_clusters(self.actor, command))
+
     def permission_for(self, command: Command, place: Place, app: str = "") -> Permission:
         if place.namespace == "*":  # it takes a grant for all namespaces, and meets the gates of each
             if denial := self.policy.check_grant(self.actor, command, place):

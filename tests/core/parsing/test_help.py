@@ -6,9 +6,9 @@ from rigs.samples.commands import make_sample_registry
 import commands
 from bot.core.command import CommandRegistry
 from bot.core.parsing.command_parser import CommandParser
-from bot.core.parsing.help import build_command_help, build_overview
+from bot.core.parsing.help import DAILY_COMMANDS, GROUPS, build_command_help, build_overview
 from bot.core.parsing.usage import format_usage, get_summary, list_parameters
-from bot.core.reply import Code, Note, Reply, Table, Tone
+from bot.core.reply import Bullets, Code, Fields, Note, Reply, Table, Tone
 
 
 @pytest.fixture(scope="module")
@@ -25,32 +25,33 @@ def _read_rows(reply: Reply) -> dict[str, str]:
     return {row[0]: row[1] for part in reply.parts if isinstance(part, Table) for row in part.rows}
 
 
+def _read_lists(reply: Reply) -> dict[str, tuple[str, ...]]:
+    return {part.title: part.lines for part in reply.parts if isinstance(part, Bullets)}
+
+
+def _read_groups(reply: Reply) -> dict[str, list[str]]:
+    return {group: names.split(", ") for part in reply.parts if isinstance(part, Fields) for group, names in part.items}
+
+
 class TestOverview:
-    def test_overview_lists_every_command_once_with_its_summary(self, real_registry: CommandRegistry) -> None:
-        rows = [row for part in build_overview(real_registry).parts if isinstance(part, Table) for row in part.rows]
+    def test_overview_names_every_command_once(self, real_registry: CommandRegistry) -> None:
+        names = [name for names in _read_groups(build_overview(real_registry)).values() for name in names]
 
-        assert len(rows) == len(list(real_registry))
-        for command in real_registry:
-            assert any(row[0].startswith(command.name) and row[1] == get_summary(command) for row in rows)
-
-    def test_overview_groups_commands_by_task(self, sample_registry: CommandRegistry) -> None:
-        tables = {part.columns[0]: part for part in build_overview(sample_registry).parts if isinstance(part, Table)}
-
-        assert [row[0] for row in tables["Ship"].rows] == [
-            "deploy <app> [version]", "label <name> <labels…>", "rollout undo <app>", "scale <app> <replicas>"
-        ]  # fmt: skip
-        assert ("nodes", "List the nodes.") in tables["Look"].rows
+        assert sorted(names) == [command.name for command in real_registry]
 
     def test_a_command_declares_its_group_and_a_new_group_comes_last(self, sample_registry: CommandRegistry) -> None:
-        groups = {"help": "Explain", "label": "Billing"}
+        groups = {"help": "Access", "label": "Billing"}
         registry = CommandRegistry(
-            [replace(command, group=groups.get(command.name, "")) for command in sample_registry]
+            [replace(command, group=groups.get(command.name, "Release")) for command in sample_registry]
         )
 
-        tables = {part.columns[0]: part for part in build_overview(registry).parts if isinstance(part, Table)}
+        listed = _read_groups(build_overview(registry))
 
-        assert list(tables) == ["Ship", "Look", "Explain", "Billing"]
-        assert tables["Explain"].rows == (("help [command…]", "Explain."),)
+        assert list(listed) == ["Release", "Access", "Billing"]
+        assert listed["Billing"] == ["label"]
+
+    def test_a_command_without_a_group_is_listed_under_other(self, sample_registry: CommandRegistry) -> None:
+        assert "nodes" in _read_groups(build_overview(sample_registry))["Other"]
 
     def test_overview_uses_the_configured_slash_command(self, sample_registry: CommandRegistry) -> None:
         notes = [part.text for part in build_overview(sample_registry, "/ops").parts if isinstance(part, Note)]
@@ -83,7 +84,7 @@ class TestOneCommand:
     def test_help_for_a_first_word_lists_its_subcommands(self, sample_registry: CommandRegistry) -> None:
         reply = build_command_help(sample_registry, "rollout")
 
-        assert set(_read_rows(reply)) == {"rollout undo <app>", "rollout status <app>"}
+        assert {line.split("`")[1] for line in _read_lists(reply)[""]} == {"rollout undo <app>", "rollout status <app>"}
 
     def test_help_for_an_unknown_word_offers_the_nearest(self, sample_registry: CommandRegistry) -> None:
         reply = build_command_help(sample_registry, "sacle")
@@ -94,11 +95,23 @@ class TestOneCommand:
     def test_help_for_a_misspelt_first_word_offers_the_correct_one(self, sample_registry: CommandRegistry) -> None:
         assert [button.line for button in build_command_help(sample_registry, "rolout").buttons()] == ["help rollout"]
 
-    def test_help_for_a_word_without_a_match_lists_all_commands(self, sample_registry: CommandRegistry) -> None:
-        assert build_command_help(sample_registry, "zzz").parts == build_overview(sample_registry).parts
+    def test_help_for_a_word_without_a_match_offers_the_lists(self, sample_registry: CommandRegistry) -> None:
+        assert [button.line for button in build_command_help(sample_registry, "zzz").buttons()] == ["help", "help all"]
 
 
 class TestRealCommands:
+    def test_every_command_belongs_to_a_task(self, real_registry: CommandRegistry) -> None:
+        assert [command.name for command in real_registry if command.group not in GROUPS] == []
+
+    def test_no_command_hides_the_page_of_a_task(self, real_registry: CommandRegistry) -> None:
+        assert {"all", *map(str.lower, GROUPS)} & {name.split()[0] for name in real_registry.names} == set()
+
+    def test_every_daily_line_runs_its_command(self, real_registry: CommandRegistry) -> None:
+        for name, text in DAILY_COMMANDS.items():
+            line = text.split("`")[1].replace("<app>", "myapp").replace("<version>", "v2")
+
+            assert CommandParser(real_registry).parse(line).command.name == name
+
     def test_every_command_has_a_one_sentence_summary(self, real_registry: CommandRegistry) -> None:
         for command in real_registry:
             assert get_summary(command).endswith("."), command.name
