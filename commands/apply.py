@@ -19,21 +19,26 @@ from bot.core.rights import FOLLOW
 class ApplyArgs(ChangeArgs, PlaceArgs):
     """Create and change objects from YAML."""
 
-    filename: Annotated[str, Opt("-f", help="in the console: a file, or - for standard input", metavar="file")] = ""
-    server_side: Annotated[bool, Opt(help="as with kubectl; every apply is server-side")] = False
+    filename: Annotated[
+        str, Opt("-f", help="in the console: a file, or - for standard input", metavar="file", in_form=False)
+    ] = ""
+    server_side: Annotated[bool, Opt(help="as with kubectl; every apply is server-side", in_form=False)] = False
     force_conflicts: Annotated[bool, Opt(help="overwrite fields that other tools have set")] = False
     skip_unsupported: Annotated[bool, Opt(help="leave out the kinds of objects that I do not apply")] = False
-    draft: Annotated[str, Opt(help="the YAML that was sent, by its id; the form sets it", metavar="id")] = ""
+    draft: Annotated[
+        str, Opt(help="the YAML that was sent, by its id; the form sets it", metavar="id", in_form=False)
+    ] = ""
     undo: Annotated[
         str,
         Opt(
             help="take this apply back; its Undo button sets it",
             metavar="id",
             excludes=("draft", "filename", "force_conflicts", "skip_unsupported"),
+            in_form=False,
         ),
     ] = ""
-    only: Annotated[str, Opt(help="with --undo: only this object", metavar="what")] = ""
-    delete: Annotated[bool, Opt(help="with --undo: agree to delete the objects that it created")] = False
+    only: Annotated[str, Opt(help="with --undo: only this object", metavar="what", in_form=False)] = ""
+    delete: Annotated[bool, Opt(help="with --undo: agree to delete the objects that it created", in_form=False)] = False
 
 
 @action(

@@ -28,7 +28,9 @@ class ConfigEditArgs(ChangeArgs, ConfigArgs):
     """Edit a file of a ConfigMap in a form, and restart what needs it."""
 
     name: Annotated[str | None, Arg(help="a file, a key, or a property in the file", metavar="file")] = None
-    draft: Annotated[str, Opt(help="the text that a form returned, by its id; the form sets it", metavar="id")] = ""
+    draft: Annotated[
+        str, Opt(help="the text that a form returned, by its id; the form sets it", metavar="id", in_form=False)
+    ] = ""
     no_restart: Annotated[bool, Opt(help="leave the workloads that read it as they are")] = False
 
 

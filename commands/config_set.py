@@ -49,7 +49,13 @@ class ConfigCopyArgs(ChangeArgs, ConfigArgs):
     name: Annotated[Name, Arg(help="the name of the copy", metavar="new-name")]
     values: Annotated[tuple[str, ...], Arg(help="settings that are to differ", metavar="name=value")] = ()
     draft: Annotated[
-        str, Opt(help="the text that a form returned, by its id; the form sets it", metavar="id", excludes=("values",))
+        str,
+        Opt(
+            help="the text that a form returned, by its id; the form sets it",
+            metavar="id",
+            excludes=("values",),
+            in_form=False,
+        ),
     ] = ""
 
 

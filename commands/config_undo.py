@@ -32,7 +32,7 @@ _UNDOABLE_COMMANDS: Final = frozenset({"apply", "config edit", "config set", "co
 class ConfigUndoArgs(ChangeArgs, ConfigArgs):
     """Take back the newest change of an app's ConfigMaps."""
 
-    change: Annotated[str, Opt(help="take back exactly this action, by its id", metavar="id")] = ""
+    change: Annotated[str, Opt(help="take back exactly this action, by its id", metavar="id", in_form=False)] = ""
 
 
 @action(

@@ -52,7 +52,9 @@ class DrainArgs(CordonArgs):
 
     force: Annotated[bool, Opt(help="also evict pods that no controller starts again")] = False
     delete_emptydir_data: Annotated[bool, Opt(help="also evict pods whose emptyDir data is then lost")] = False
-    ignore_daemonsets: Annotated[bool, Opt(help="as with kubectl; pods of DaemonSets always stay")] = False
+    ignore_daemonsets: Annotated[bool, Opt(help="as with kubectl; pods of DaemonSets always stay", in_form=False)] = (
+        False
+    )
 
 
 @action(

@@ -50,7 +50,8 @@ class LockArgs(ChangeArgs, PlaceArgs):
     for_: Annotated[Duration | None, Opt(help="for how long: 1h, or up to 7d; repeat to extend", metavar="2h")] = None
     queue: Annotated[bool, Opt(help="wait until the lock is free; then it is yours")] = False
     restore: Annotated[
-        str, Opt(help="the former end; the Undo button sets it", metavar="id", excludes=("for_", "queue"))
+        str,
+        Opt(help="the former end; the Undo button sets it", metavar="id", excludes=("for_", "queue"), in_form=False),
     ] = ""
 
     @property

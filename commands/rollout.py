@@ -36,7 +36,9 @@ class RolloutUndoArgs(ChangeArgs, AppArgs):
     to_revision: Annotated[
         int, Opt("--to", help="which revision (`rollout history` lists them); 0 is the one before", metavar="n", ge=0)
     ] = 0
-    exactly: Annotated[ExactUndos, Opt(help="the pod template to leave; Undo sets it", metavar="id")] = ()
+    exactly: Annotated[
+        ExactUndos, Opt(help="the pod template to leave; Undo sets it", metavar="id", in_form=False)
+    ] = ()
 
 
 class RestartArgs(ChangeArgs, AppArgs):

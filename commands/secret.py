@@ -45,7 +45,7 @@ class SecretSetArgs(ChangeArgs, SecretKeysArgs):
 class SecretUnsetArgs(SecretSetArgs):
     """Remove a key from a Secret."""
 
-    change: Annotated[str, Opt(help="only if this action set it last; Undo sets it", metavar="id")] = ""
+    change: Annotated[str, Opt(help="only if this action set it last; Undo sets it", metavar="id", in_form=False)] = ""
 
 
 @query(

@@ -67,10 +67,14 @@ class Arg:
 
 @dataclass(frozen=True, slots=True, init=False)
 class Opt(Arg):
-    """An option. `names` are spellings besides `--field-name`; `excludes` are fields that must not be given with it."""
+    """An option. `names` are spellings besides `--field-name`; `excludes` are fields that must not be given with it.
+
+    Without `in_form` the command's form leaves it out: for an option that only buttons set.
+    """
 
     names: tuple[str, ...] = ()
     excludes: tuple[str, ...] = ()
+    in_form: bool = True
 
     def __init__(
         self,
@@ -80,10 +84,12 @@ class Opt(Arg):
         ge: int | None = None,
         le: int | None = None,
         excludes: tuple[str, ...] = (),
+        in_form: bool = True,
     ) -> None:
         Arg.__init__(self, help, metavar, ge, le)
         object.__setattr__(self, "names", names)
         object.__setattr__(self, "excludes", excludes)
+        object.__setattr__(self, "in_form", in_form)
 
 
 def label(text: str) -> str:

@@ -138,8 +138,10 @@ SECRET_FORM: Final = "secret value"  # noqa: S105 - the name of a form  # pragma
 """The `form` of a button whose answer is never stored, logged or shown."""
 MANIFESTS_FORM: Final = "manifests"
 """The `form` of a button that asks for Kubernetes objects as YAML, typed or as a file."""
+COMMAND_FORM: Final = "command form"
+"""The `form` of a button that asks for all arguments of the command that its line names."""
 NO_MANIFESTS: Final = Draft("YAML", "", "")
-"""What that form begins with."""
+"""What the form for YAML begins with."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -152,6 +154,7 @@ class Button:
     each press.
 
     With a `draft` the form shows that text, and what becomes of it is stored: the line gets its id as `--draft`.
+    `answers` are the names and values that a command's form is filled with.
     """
 
     label: str
@@ -164,6 +167,7 @@ class Button:
     id: str = ""
     shown_to: tuple[str, ...] = field(default=(), metadata=ADDED)
     draft: Draft | None = field(default=None, metadata=ADDED)
+    answers: tuple[tuple[str, str], ...] = field(default=(), metadata=ADDED)
 
 
 @dataclass(frozen=True, slots=True)

@@ -39,6 +39,7 @@ class Parameter:
     free_text: bool = False
     kind_words: tuple[str, ...] = ()
     excludes: tuple[str, ...] = ()
+    in_form: bool = True
 
     @property
     def positional(self) -> bool:
@@ -137,14 +138,14 @@ def _format_arguments(args: Args) -> list[str]:
             if parameter.flag:
                 words.append(parameter.name)
             elif parameter.spellings:
-                words.append(f"{parameter.name} {quote(_format_value(item))}")
+                words.append(f"{parameter.name} {quote(format_value(item))}")
             else:
-                text = _format_value(item)
+                text = format_value(item)
                 words.append(quote_literal(text) if quote(text) == text else quote(text))
     return words
 
 
-def _format_value(value: object) -> str:
+def format_value(value: object) -> str:
     if isinstance(value, Enum):
         return str(value.value)
     return durationpy.to_str(value) if isinstance(value, timedelta) else str(value)
@@ -172,6 +173,7 @@ def _build_parameter(field: str, info: FieldInfo) -> Parameter:
         item is str and metavar not in _NAME_METAVARS and _is_unchecked(info),
         list_kind_words(info),
         mark.excludes if isinstance(mark, Opt) else (),
+        mark.in_form if isinstance(mark, Opt) else True,
     )
 
 

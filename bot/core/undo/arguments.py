@@ -23,16 +23,28 @@ class UndoArgs(ChangeArgs, PlaceArgs):
     to: Annotated[str, Opt("--to", help="go back to this version", metavar="v1")] = ""
     from_version: Annotated[str, Opt("--from", help="refuse unless this version runs now", metavar="v2")] = ""
     change: Annotated[
-        str, Opt(help="take back exactly this action, by its id", metavar="id", excludes=("to", "from_version"))
+        str,
+        Opt(
+            help="take back exactly this action, by its id",
+            metavar="id",
+            excludes=("to", "from_version"),
+            in_form=False,
+        ),
     ] = ""
     mine: Annotated[
         bool, Opt(help="only your own newest change; needs no app", excludes=("to", "from_version", "change"))
     ] = False
     deploy: Annotated[
-        bool, Opt(help="ask first if the change is no deploy", excludes=("to", "from_version", "change"))
+        bool, Opt(help="ask first if the change is no deploy", excludes=("to", "from_version", "change"), in_form=False)
     ] = False
     exactly: Annotated[
-        ExactUndos, Opt(help="the revisions to leave and to return to; Undo sets it", metavar="id", excludes=("mine",))
+        ExactUndos,
+        Opt(
+            help="the revisions to leave and to return to; Undo sets it",
+            metavar="id",
+            excludes=("mine",),
+            in_form=False,
+        ),
     ] = ()
 
     @model_validator(mode="after")
