@@ -1,9 +1,19 @@
-"""Label selectors of manifests, and whether labels meet them; pure."""
+"""Label selectors of manifests and of command lines, and whether labels meet them; pure."""
 
+import re
 from collections.abc import Mapping
 from dataclasses import dataclass
+from typing import Final
 
 from bot.core.json_values import Json, get_items, get_mapping, get_strings, get_text
+
+_VALUE: Final = r"[A-Za-z0-9](?:[-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?"
+_KEY: Final = rf"(?:[a-z0-9](?:[-a-z0-9.]{{0,251}}[a-z0-9])?/)?{_VALUE}"
+_TERM: Final = re.compile(
+    rf"(?P<absent>!)? *(?P<key>{_KEY})(?(absent)|(?: *(?P<sign>==?|!=) *(?P<value>{_VALUE})?"
+    rf"| +(?P<word>in|notin) *\( *(?P<values>{_VALUE}(?: *, *{_VALUE})*) *\))?)"
+)
+_TERM_SEPARATOR: Final = re.compile(r",(?![^(]*\))")
 
 
 @dataclass(frozen=True, slots=True)
@@ -41,3 +51,20 @@ def parse_requirements(selector: Json) -> tuple[Requirement, ...]:
             for item in get_items(selector, "matchExpressions")
         ),
     )
+
+
+def parse_selector_text(text: str) -> tuple[Requirement, ...]:
+    """Return the terms of a selector as kubectl takes it: `team=a,tier!=cache`, `team in (a,b)`, `team`, `!team`.
+
+    Raises ValueError, finishing a sentence that begins with "it".
+    """
+    return tuple(_parse_term(term.strip()) for term in _TERM_SEPARATOR.split(text))
+
+
+def _parse_term(term: str) -> Requirement:
+    if (match := _TERM.fullmatch(term)) is None:
+        raise ValueError("is not a label selector such as `team=payments` or `team=payments,tier!=cache`")
+    if not match["sign"] and not match["word"]:
+        return Requirement(match["key"], "DoesNotExist" if match["absent"] else "Exists", frozenset())
+    values = frozenset(value.strip() for value in (match["values"] or match["value"] or "").split(","))
+    return Requirement(match["key"], "NotIn" if match["sign"] == "!=" or match["word"] == "notin" else "In", values)
