@@ -41,10 +41,11 @@ def read_slack_credentials(settings: Settings) -> SlackCredentials:
 def find_clusters(settings: Settings, policy: Policy) -> tuple[Mapping[str, ClusterSource], tuple[str, ...]]:
     """Return the connection for each cluster of the policy, and the clusters that have none.
 
-    A cluster is called as its context of the kubeconfig. Without a kubeconfig, a policy with one cluster means the one
-    that this runs in. Raises NotFound where none is reached.
+    Without a kubeconfig, a policy with one cluster means the one that this runs in. Raises NotFound where none is
+    reached.
     """
-    names = [rule.name for rule in policy.clusters]
+    contexts = {rule.name: rule.context_name for rule in policy.clusters}
+    names = list(contexts)
     path = find_kubeconfig(settings)
     try:
         context_names = {context.name for context in list_contexts(path)}
@@ -52,13 +53,15 @@ def find_clusters(settings: Settings, policy: Policy) -> tuple[Mapping[str, Clus
         if "KUBERNETES_SERVICE_HOST" in os.environ and len(names) == 1:
             return {names[0]: InCluster()}, ()
         raise
-    if not context_names.intersection(names):
+    if not context_names.intersection(contexts.values()):
         raise NotFound(
-            f"{path} has no context called {join_names(names, 'or')}, as the policy calls its clusters.",
-            hint="`kubectl config rename-context` gives one the cluster's name; STEERSMAN_KUBECONFIG says which file.",
+            f"{path} has no context called {join_names(list(contexts.values()), 'or')}, as the policy calls its clusters.",
+            hint="Give each cluster its `context` in the policy; STEERSMAN_KUBECONFIG says which file is read.",
         )
-    sources: dict[str, ClusterSource] = {name: Kubeconfig(path, name) for name in names if name in context_names}
-    return sources, tuple(name for name in names if name not in context_names)
+    sources: dict[str, ClusterSource] = {
+        name: Kubeconfig(path, context) for name, context in contexts.items() if context in context_names
+    }
+    return sources, tuple(name for name in names if name not in sources)
 
 
 async def find_missing(

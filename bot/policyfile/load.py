@@ -8,6 +8,7 @@ from bot.core.command import CommandRegistry
 from bot.core.plan import Place, Risk
 from bot.core.policy.engine import Policy
 from bot.core.policy.rules import (
+    Admission,
     AlertRule,
     ApprovalRule,
     AppRule,
@@ -18,14 +19,13 @@ from bot.core.policy.rules import (
     Gate,
     Grant,
     Group,
-    Person,
     Role,
     UserGroup,
 )
 from bot.core.severity import Severity
 from bot.policyfile.models import ApprovalPart, GatePart, PolicyShape, RiskLevel, is_user_group
 from bot.policyfile.problem import BadPolicy
-from bot.policyfile.references import READS, check_references, list_member_ids
+from bot.policyfile.references import READS, check_references, is_address, list_member_ids, list_people
 from bot.policyfile.validation_messages import translate_errors
 from bot.policyfile.yaml_reader import YamlDocument, read_policy_yaml
 
@@ -51,11 +51,20 @@ def build_schema() -> str:
 
 
 def _build_policy(shape: PolicyShape, document: YamlDocument) -> Policy:
+    people = list_people(shape)
     return Policy(
         name=shape.name,
         mode=shape.identity,
-        clusters=tuple(ClusterRule(name, part.environment) for name, part in shape.clusters.items()),
-        people=tuple(Person(key, part.name, part.user, part.accounts) for key, part in shape.people.items()),
+        clusters=tuple(
+            ClusterRule(name, part.environment, part.context or "") for name, part in shape.clusters.items()
+        ),
+        people=people,
+        owner=next((f"@{person.name}" for person in people if person.id == shape.owner), shape.owner or ""),
+        admission=Admission(
+            unlisted=shape.members == "slack",
+            trusted_groups=tuple(shape.groups[name][0] for name in shape.trusted_groups),
+            addresses=tuple(person.id for person in people if is_address(shape, person.id)),
+        ),
         roles=tuple(
             Role(name, tuple(pattern for pattern in part.commands if pattern != READS), reads=READS in part.commands)
             for name, part in shape.roles.items()

@@ -10,11 +10,21 @@ from datetime import timedelta
 from enum import StrEnum
 from typing import Annotated, Final, Literal, Self, TypeVar
 
-from pydantic import AfterValidator, BaseModel, BeforeValidator, ConfigDict, Field, WithJsonSchema, model_validator
+from pydantic import (
+    AfterValidator,
+    BaseModel,
+    BeforeValidator,
+    ConfigDict,
+    Field,
+    ValidatorFunctionWrapHandler,
+    WithJsonSchema,
+    WrapValidator,
+    model_validator,
+)
 
 from bot.core.args import ClusterName, Duration, Label, Name, label
 from bot.core.errors import UsageError
-from bot.core.policy.rules import GROUP_PREFIX, NOBODY, OBSERVER, Environment, Mode
+from bot.core.policy.rules import GROUP_PREFIX, NOBODY, OBSERVER, WORKSPACE, Environment, Mode
 from bot.core.schedules.parser import parse_schedule
 from bot.core.schedules.schedule import Schedule
 from bot.core.text.tokenizer import strip_invisible
@@ -26,6 +36,7 @@ _APPS: Final = re.compile(r"[a-z0-9*]([-a-z0-9.*]*[a-z0-9*])?", re.ASCII)
 _COMMANDS: Final = re.compile(r"[a-z*][-a-z* ]*", re.ASCII)
 _USER_GROUP: Final = re.compile(r"S[A-Z0-9]{2,20}", re.ASCII)
 _KIND: Final = re.compile(r"[a-z0-9]+(\.[a-z0-9]([-a-z0-9.]*[a-z0-9])?)?", re.ASCII)
+_DOMAIN: Final = re.compile(r"([a-z0-9]([-a-z0-9]*[a-z0-9])?\.)+[a-z][-a-z0-9]*[a-z0-9]", re.ASCII)
 
 T = TypeVar("T")
 
@@ -78,13 +89,15 @@ def _check_unique(items: tuple[T, ...]) -> tuple[T, ...]:
 
 
 def is_user_group(member: str) -> bool:
-    """Whether this is the id of a user group of Slack."""
-    return _USER_GROUP.fullmatch(member) is not None
+    """Whether this is the id of a user group of Slack, or stands for the whole workspace."""
+    return member == WORKSPACE or _USER_GROUP.fullmatch(member) is not None
 
 
-def _wrap_user_group(value: object) -> object:
-    """Accept a single user group in place of a list."""
-    return (value,) if isinstance(value, str) and is_user_group(value) else value
+def _wrap_user_group(value: object, validate: ValidatorFunctionWrapHandler) -> object:
+    """Accept a single user group, or `workspace`, in place of a list."""
+    if value == "workspace":
+        return (WORKSPACE,)
+    return validate((value,) if isinstance(value, str) and is_user_group(value) else value)
 
 
 def _parse_schedule(value: object) -> Schedule:
@@ -113,6 +126,7 @@ RoleName = Annotated[
     AfterValidator(label),
     AfterValidator(_check_not_builtin_role),
 ]
+Domain = Annotated[str, _require_pattern(_DOMAIN, "must be a domain in lower case, such as `example.com`")]
 Namespaces = Annotated[str, _require_pattern(_NAMESPACES, _PATTERN, 63)]
 Clusters = Annotated[str, _require_pattern(_CLUSTERS, _PATTERN)]
 Apps = Annotated[str, _require_pattern(_APPS, _PATTERN)]
@@ -130,13 +144,14 @@ Within = Annotated[
 ]
 
 
-_People = Annotated[tuple[PersonId, ...], Field(min_length=1, description="People by their ids.")]
+_People = Annotated[tuple[PersonId, ...], Field(min_length=1, description="People by their ids or e-mail addresses.")]
 _UserGroup = Annotated[str, Field(pattern=f"^{_USER_GROUP.pattern}$", description="A user group of Slack by its id.")]
+_Workspace = Annotated[Literal["workspace"], Field(description="All full members of the Slack workspace.")]
 Members = Annotated[
     tuple[PersonId, ...],
     Field(strict=False),
     *_ONCE,
-    BeforeValidator(_wrap_user_group, json_schema_input_type=_People | _UserGroup),
+    WrapValidator(_wrap_user_group, json_schema_input_type=_People | _UserGroup | _Workspace),
 ]
 
 
@@ -155,13 +170,16 @@ class _Part(BaseModel):
 
 
 class ClusterPart(_Part):
-    """A cluster, called as its context in the bot's kubeconfig."""
+    """A cluster, under the name that people type and read."""
 
     environment: Annotated[Environment, Field(strict=False)] = Environment.PRODUCTION
+    context: Annotated[
+        Line | None, Field(description="Its context in the bot's kubeconfig, if that has another name.")
+    ] = None
 
 
 class PersonPart(_Part):
-    """A person, under their id (in Slack the member id, U…): a name to read, and the Kubernetes user they act as."""
+    """A person, under their member id (U…) or e-mail address: a name to read, and the Kubernetes user they act as."""
 
     name: Name
     user: User
@@ -277,9 +295,34 @@ class PolicyShape(_Part):
 
     version: Literal[1]
     name: Line
+    owner: Annotated[
+        Line | None, Field(description="Whom people ask for access: a listed person, or a text such as `#platform`.")
+    ] = None
     identity: Annotated[Mode, Field(strict=False)] = Mode.PERSON
+    members: Annotated[
+        Literal["listed", "slack"],
+        Field(description="With `slack`, a grant to a group of Slack also counts for members who are not listed."),
+    ] = "listed"
+    trusted_groups: Annotated[
+        tuple[Label, ...],
+        Field(
+            strict=False,
+            alias="trusted-groups",
+            description="Groups of Slack whose unlisted members may also approve, use break-glass or be exempt.",
+        ),
+        *_ONCE,
+    ] = ()
+    email_domains: Annotated[
+        tuple[Domain, ...],
+        Field(
+            strict=False,
+            alias="email-domains",
+            description="People may be named by an e-mail address of these domains in place of a member id.",
+        ),
+        *_ONCE,
+    ] = ()
     clusters: Annotated[Mapping[ClusterName, ClusterPart], Field(min_length=1)]
-    people: Annotated[Mapping[PersonId, PersonPart], Field(min_length=1)]
+    people: Annotated[Mapping[PersonId, PersonPart], Field(min_length=1)] = {}
     groups: Mapping[Label, Members] = {}
     roles: Annotated[Mapping[RoleName, RolePart], Field(min_length=1)]
     grants: Annotated[tuple[GrantPart, ...], Field(strict=False, min_length=1)]

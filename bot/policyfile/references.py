@@ -1,17 +1,21 @@
 """Check the references in a policy: every name that is used is defined, and no person appears twice."""
 
+import re
+from collections import Counter
 from collections.abc import Collection, Iterator, Mapping
 from fnmatch import fnmatchcase
 from itertools import chain, islice
 
 from bot.core.command import Action, Command, CommandRegistry, Decision
-from bot.core.policy.rules import matches_any
+from bot.core.policy.rules import WORKSPACE, Mode, Person, matches_any
 from bot.core.text.suggest import find_nearest, format_did_you_mean, join_names
 from bot.policyfile.models import ApprovalPart, GatePart, PeoplePart, PolicyShape, is_user_group
 from bot.policyfile.problem import PolicyProblem
 from bot.policyfile.yaml_reader import Path, YamlDocument
 
 _MOST = 100  # each unknown name is compared with all known ones
+_MAILBOX = re.compile(r"[-a-z0-9_.+']+", re.ASCII)
+_SLACK_ID = re.compile(r"[UWS][A-Z0-9]{8,}", re.ASCII)
 READS = "reads"
 """Among a role's commands: all that change nothing."""
 
@@ -19,6 +23,8 @@ READS = "reads"
 def check_references(shape: PolicyShape, document: YamlDocument, registry: CommandRegistry) -> Iterator[PolicyProblem]:
     """Everything that does not fit together, each with its line."""
     errors = chain(
+        _check_admission(shape),
+        _check_contexts(shape),
         _check_people(shape),
         _check_groups(shape),
         _check_commands(shape, registry),
@@ -39,13 +45,82 @@ def list_member_ids(shape: PolicyShape, members_part: PeoplePart) -> tuple[str, 
     return tuple(dict.fromkeys([*members_part.people, *members]))
 
 
+def is_address(shape: PolicyShape, key: str) -> bool:
+    """Whether a person is named by e-mail address. Without `email-domains`, everything is an id."""
+    return bool(shape.email_domains) and "@" in key
+
+
+def list_people(shape: PolicyShape) -> tuple[Person, ...]:
+    """Return those under `people`, then those who are only named by address in a group or a rule."""
+    listed = [Person(key, part.name, part.user, part.accounts) for key, part in shape.people.items()]
+    asks = [gate.ask for gate in shape.gates if gate.ask]
+    parts = (*shape.grants, *shape.break_glass, *asks, *(gate.exempt for gate in shape.gates))
+    rules = (part.people for part in (*parts, *(ask.undo_alone for ask in asks)) if part)
+    keys = dict.fromkeys(chain(*shape.groups.values(), *rules))
+    mailboxes = {key: key.partition("@")[0] for key in keys if is_address(shape, key) and key not in shape.people}
+    uses = Counter([*mailboxes.values(), *(person.name for person in listed)])
+    return (*listed, *(Person(key, name if uses[name] == 1 else key, key) for key, name in mailboxes.items()))
+
+
 _PathErrors = Iterator[tuple[Path, str]]
+
+
+def _check_admission(shape: PolicyShape) -> _PathErrors:
+    if shape.members == "slack":
+        if shape.identity is not Mode.ROLE:
+            yield ("members",), "`members: slack` needs `identity: role`: an unlisted person has no Kubernetes user"
+    elif not list_people(shape):
+        yield (), "`people` is missing: list them, or add `members: slack` to admit the members of Slack's groups"
+    elif shape.trusted_groups:
+        yield ("trusted-groups",), "`trusted-groups` is about unlisted people, so it needs `members: slack`"
+    for at, group in enumerate(shape.trusted_groups):
+        yield from _check_defined(group, shape.groups, "group", ("trusted-groups", at))
+        if group in shape.groups and not is_user_group(shape.groups[group][0]):
+            yield (
+                ("trusted-groups", at),
+                f"`{group}` is no group of Slack: its people are listed, so they count already",
+            )
+    if shape.owner and _SLACK_ID.fullmatch(shape.owner) and shape.owner not in shape.people:
+        yield ("owner",), f"`{shape.owner}` is not under `people`: write whom to ask, such as `Dave in #platform`"
+
+
+def _check_contexts(shape: PolicyShape) -> _PathErrors:
+    names: dict[str, str] = {}
+    for name, part in shape.clusters.items():
+        if (other := names.setdefault(part.context or name, name)) != name:
+            yield ("clusters", name), f"`{name}` and `{other}` have the same context: each cluster has one name"
+
+
+def _check_address(shape: PolicyShape, address: str, path: Path) -> _PathErrors:
+    mailbox, _, domain = address.partition("@")
+    if not _MAILBOX.fullmatch(mailbox) or address != address.lower():
+        yield path, f"`{address}` must be an e-mail address in lower-case ASCII"
+    elif domain not in shape.email_domains:
+        yield path, f"`{address}` is not of a domain under `email-domains`: {join_names(shape.email_domains)}"
+
+
+def _check_trust(shape: PolicyShape, part: PeoplePart, path: Path) -> _PathErrors:
+    """Refuse a group that could never count: only listed people count in an untrusted one, and there are none."""
+    for at, group in enumerate(part.groups):
+        if (
+            shape.members == "slack"
+            and group in shape.groups
+            and group not in shape.trusted_groups
+            and not list_people(shape)
+        ):
+            yield (
+                (*path, "groups", at),
+                f"nobody in `{group}` counts here, because nobody is listed: list them under `people`, or add "
+                f"`trusted-groups: [{group}]` if you trust everyone who can change that group in Slack",
+            )
 
 
 def _check_people(shape: PolicyShape) -> _PathErrors:
     names: dict[str, str] = {}
     users: dict[str, str] = {}
     for key, person in shape.people.items():
+        if is_address(shape, key):
+            yield from _check_address(shape, key, ("people", key))
         if (other := names.setdefault(person.name, key)) != key:
             yield ("people", key, "name"), f"`{key}` and `{other}` are both called `{person.name}`"
         if (other := users.setdefault(person.user, key)) != key:
@@ -57,6 +132,8 @@ def _check_people(shape: PolicyShape) -> _PathErrors:
             item_path: Path = ("people", key, "accounts", at)
             if account in shape.people:
                 yield item_path, f"`{account}` is under `people` already: each person is listed once"
+            elif is_address(shape, account):
+                yield item_path, f"accounts are member ids: `{account}` is an e-mail address"
             elif account in names:
                 yield item_path, f"accounts are ids: `{account}` is a name, that of `{names[account]}`"
             elif (other := owners.setdefault(account, key)) != key:
@@ -69,6 +146,8 @@ def _check_groups(shape: PolicyShape) -> _PathErrors:
         for at, member in enumerate(members):
             if not is_user_group(member):
                 yield from _check_person(shape, member, ("groups", group, at))
+            elif member == WORKSPACE and shape.members != "slack":
+                yield ("groups", group), "`workspace` admits people who are not listed, so it needs `members: slack`"
             elif len(members) > 1:
                 yield ("groups", group, at), f"a user group stands alone: `{group}: {member}`, and the others elsewhere"
             elif (other := group_names.setdefault(member, group)) != group:
@@ -118,6 +197,7 @@ def _check_gates(shape: PolicyShape) -> _PathErrors:
         yield from _check_environments(shape, gate, at)
         if gate.exempt is not None:
             yield from _check_members(shape, gate.exempt, (*at, "exempt"))
+            yield from _check_trust(shape, gate.exempt, (*at, "exempt"))
         if gate.ask is not None:
             exempt = list_member_ids(shape, gate.exempt) if gate.exempt else ()
             yield from _check_approvers(shape, gate.ask, exempt, (*at, "ask"))
@@ -134,7 +214,9 @@ def _check_environments(shape: PolicyShape, gate: GatePart, at: Path) -> _PathEr
 def _check_approvers(shape: PolicyShape, ask: ApprovalPart, exempt: Collection[str], at: Path) -> _PathErrors:
     """Check the approvers. A sole approver must be exempt, or their own requests could never be approved."""
     yield from (unknown := list(_check_members(shape, ask, at)))
+    yield from _check_trust(shape, ask, at)
     if ask.undo_alone is not None:
+        yield from _check_trust(shape, ask.undo_alone, (*at, "undo-alone"))
         yield from _check_members(shape, ask.undo_alone, (*at, "undo-alone"))
     approvers = list_member_ids(shape, ask)
     if unknown or any(
@@ -156,6 +238,7 @@ def _check_approvers(shape: PolicyShape, ask: ApprovalPart, exempt: Collection[s
 def _check_break_glass(shape: PolicyShape) -> _PathErrors:
     for number, break_glass in enumerate(shape.break_glass):
         yield from _check_members(shape, break_glass, ("break-glass", number))
+        yield from _check_trust(shape, break_glass, ("break-glass", number))
         yield from _check_clusters(shape, break_glass.clusters, ("break-glass", number))
 
 
@@ -188,7 +271,16 @@ def _check_clusters(shape: PolicyShape, clusters: Collection[str], path: Path) -
 def _check_person(shape: PolicyShape, name: str, path: Path) -> _PathErrors:
     if name in shape.people:
         return
-    if is_user_group(name) and name not in shape.people:
+    if is_address(shape, name):
+        yield from _check_address(shape, name, path)
+        if other := next((key for key, person in shape.people.items() if person.user == name), None):
+            yield path, f"`{name}` is the Kubernetes user of `{other}`: use that id"
+    elif "@" in name:
+        yield (
+            path,
+            f"`{name}` is an e-mail address: add `email-domains: [{name.rpartition('@')[2]}]`, or use the member id",
+        )
+    elif is_user_group(name):
         yield path, f"`{name}` is a user group of Slack: give it a name under `groups`, and use that"
     elif ids := [key for key, person in shape.people.items() if name == person.name and name not in shape.people]:
         yield path, f"people are named by their id here: `{name}` is {join_names(ids)}"

@@ -10,7 +10,7 @@ DOCS = (Path(__file__).parents[2] / "docs/policy.md").read_text()
 
 
 def test_the_example_of_gates_is_a_policy(tmp_path: Path) -> None:
-    documented = yaml.safe_load(re.findall(r"```yaml\n(.*?)```", DOCS, re.S)[0])
+    documented = yaml.safe_load(re.findall(r"## Gates and approvals\s+```yaml\n(.*?)```", DOCS, re.S)[0])
     example_policy = yaml.safe_load(Path(EXAMPLE).read_text())
     file = tmp_path / "policy.yaml"
     file.write_text(

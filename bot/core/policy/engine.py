@@ -21,6 +21,7 @@ from bot.core.policy.rules import (
     GROUP_PREFIX,
     NOBODY,
     PERSON_KEY,
+    Admission,
     AlertRule,
     ApprovalRule,
     AppRule,
@@ -130,6 +131,9 @@ class Policy:
     digests: tuple[DigestRule, ...] = field(default=(), repr=False)
     alerts: tuple[AlertRule, ...] = field(default=(), repr=False)
     groups: tuple[Group, ...] = field(default=(), repr=False)
+    owner: str = field(default="", repr=False)
+    # This counts towards `version` only where it is used, so that older policies keep theirs.
+    admission: Admission = field(default=Admission(), repr=False)
 
     @cached_property
     def _people_by_account(self) -> Mapping[str, Person]:

@@ -27,6 +27,8 @@ OBSERVER_IDENTITY: Final = Impersonated(f"{GROUP_PREFIX}{OBSERVER}", (f"{GROUP_P
 """The identity that reads clusters when no person asks."""
 NOBODY: Final = "nobody"
 """The role, in `Mode.ROLE`, of a person without one: no cluster lets the bot impersonate it."""
+WORKSPACE: Final = "all members"
+"""The id of the user group of all full members of the workspace. No person's id has a space."""
 
 
 class Mode(StrEnum):
@@ -50,23 +52,32 @@ class Environment(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class ClusterRule:
-    """A cluster that the bot serves. It counts as production unless stated otherwise, as in the policy file."""
+    """A cluster that the bot serves. It counts as production unless stated otherwise, as in the policy file.
+
+    `context` is its context in the kubeconfig, "" where that is its name.
+    """
 
     name: str
     environment: Environment = Environment.PRODUCTION
+    context: str = field(default="", repr=False)
+
+    @property
+    def context_name(self) -> str:
+        return self.context or self.name
 
 
 @dataclass(frozen=True, slots=True)
 class Person:
     """A person of the policy: their front end id, a name to read, and the Kubernetes user that they act as.
 
-    `accounts` are further ids of the same person.
+    `accounts` are further ids of the same person. A person who is not `listed` is known only from the front end.
     """
 
     id: str
     name: str
     user: str
     accounts: tuple[str, ...] = ()
+    listed: bool = field(default=True, repr=False)
 
 
 @dataclass(frozen=True, slots=True)
@@ -79,6 +90,19 @@ class UserGroup:
     id: str
     name: str
     members: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True, slots=True)
+class Admission:
+    """Who counts besides the people that a policy lists by id. By default nobody.
+
+    With `unlisted`, a grant to a user group counts for all its members. They approve, use break-glass or are exempt
+    only through the `trusted_groups` (ids). `addresses` are the ids under `people` that are e-mail addresses.
+    """
+
+    unlisted: bool = False
+    trusted_groups: tuple[str, ...] = ()
+    addresses: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
