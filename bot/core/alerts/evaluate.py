@@ -56,6 +56,8 @@ def evaluate_incidents(state: AlertState, observation: Observation, now: datetim
             incidents.append(incident)
         elif subject in causes:
             incidents.append(replace(incident, healthy_since=None, caused_by=str(causes[subject])))
+        elif subject in observation.ignored:
+            incidents.append(replace(incident, resolved=now, caused_by="", resolution=Resolution.IGNORED))
         elif not _is_known_healthy(incident, observation):
             incidents.append(replace(incident, healthy_since=None))
         else:
@@ -154,6 +156,7 @@ def _update_open_incident(incident: Incident, group: FindingGroup, now: datetime
         posts = tuple(post for post in posts if not post.summary)
     return replace(
         incident,
+        subject=group.subject,
         severity=group.severity,
         findings=incident.findings if has_same_rules else group.findings,
         affects=group.affects,

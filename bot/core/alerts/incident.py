@@ -7,6 +7,7 @@ from datetime import datetime, timedelta
 from enum import StrEnum
 from typing import Final
 
+from bot.core.alerts.selection import Tags
 from bot.core.json_values import ADDED, stored_as
 from bot.core.plan import Place
 from bot.core.severity import Severity
@@ -20,11 +21,12 @@ UNREACHABLE: Final = "cluster-unreachable"
 class AlertSubject:
     """The subject of an incident, as a command names it: `deploy/web`, `node/worker-1`, `registry/docker.io`.
 
-    The place has no namespace for what belongs to the whole cluster.
+    The place has no namespace for what belongs to the whole cluster. Routes select by its `tags`.
     """
 
     place: Place
     label: str
+    tags: tuple[Tags, ...] = field(default=(), compare=False, metadata=ADDED)
 
     def __str__(self) -> str:
         return f"{self.label} in {self.place}" if self.place.namespace else f"{self.label} on {self.place.cluster}"
@@ -74,7 +76,7 @@ class Observation:
     `read_error` is why the cluster cannot be read, since `unreadable_since`.
 
     `workloads` lists all workloads, or is None if unknown. `stopped` has those scaled to 0, with the tool that did it
-    ("" if unknown).
+    ("" if unknown). `ignored` subjects have problems, but all of them are ignored.
     """
 
     cluster: str
@@ -86,6 +88,7 @@ class Observation:
     unreadable_since: datetime | None = None
     workloads: frozenset[AlertSubject] | None = None
     stopped: Mapping[AlertSubject, str] = field(default_factory=dict)
+    ignored: frozenset[AlertSubject] = frozenset()
 
 
 class Resolution(StrEnum):
@@ -94,6 +97,7 @@ class Resolution(StrEnum):
     RECOVERED = "resolved"
     STOPPED = "scaled to 0"
     DELETED = "deleted"
+    IGNORED = "ignored"
 
 
 @dataclass(frozen=True, slots=True)

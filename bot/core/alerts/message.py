@@ -97,6 +97,8 @@ def _render_resolution(incident: Incident, now: datetime) -> Reply:
             )
         case Resolution.STOPPED | Resolution.DELETED:
             return Reply(f"{name} was {incident.resolution}{by}.")
+        case Resolution.IGNORED:
+            return Reply(f"{name} is not fixed, but its problem is ignored now.")
         case _:
             assert_never(incident.resolution)
 
