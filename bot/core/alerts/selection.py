@@ -2,6 +2,8 @@
 
 from collections.abc import Mapping
 from dataclasses import dataclass
+from datetime import timedelta
+from typing import Final
 
 from bot.core.objects.label_selectors import parse_selector_text
 from bot.core.text.tokenizer import quote
@@ -40,3 +42,17 @@ class Selection:
     def options(self) -> str:
         """The options that say it in a command line."""
         return f"{f' --for {self.app}' if self.app else ''}{f' -l {quote(self.selector)}' if self.selector else ''}"
+
+
+EVERYTHING: Final = Selection()
+
+
+@dataclass(frozen=True, slots=True)
+class HoldRule:
+    """How long a problem of these rules must last before it counts. All names may be patterns."""
+
+    rules: tuple[str, ...]
+    length: timedelta
+    clusters: tuple[str, ...] = ("*",)
+    namespaces: tuple[str, ...] = ("*",)
+    selection: Selection = EVERYTHING
