@@ -8,7 +8,7 @@ BIN := .venv/bin
 unexport PYTHONDONTWRITEBYTECODE
 .NOTPARALLEL:
 .DEFAULT_GOAL := help
-.PHONY: demo demo-slack test check controlplane lint format bench soak clocks words lock clean help
+.PHONY: demo demo-slack test check controlplane lint format bench soak clocks docs words lock clean help
 
 # What the environment was made from, and where: a moved clone or a changed lock makes a new one.
 KEY := $(shell { pwd; cat pyproject.toml requirements*.lock; } | cksum | tr -dc 0-9)
@@ -80,6 +80,10 @@ soak: $(TEST_READY)  ## the tests with their full counts, then under shifted clo
 
 clocks: $(TEST_READY)  ## the tests at five awkward moments, such as the end of a year, in other time zones
 	@$(BIN)/python scripts/shifted_clocks.py -n 4 --dist loadgroup --inline-snapshot=disable $(ARGS)
+
+docs: $(DEMO_READY)  ## rewrite the pages that are generated: the command reference and the policy's schema
+	@$(BIN)/python scripts/command_reference.py > docs/commands.md
+	@$(BIN)/steersman policy schema > docs/policy.schema.json
 
 words:  ## all sentences that users may read, each with its place (ARGS="commands bot/slack" for some of them)
 	@"$(PYTHON)" scripts/user_sentences.py $(ARGS)

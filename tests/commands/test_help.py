@@ -46,6 +46,13 @@ async def test_task_page_names_what_the_roles_of_the_reader_lack(bot: Bot) -> No
     assert "`rollout status <app>`" in answer.text
     assert "`deploy <app>" not in answer.text
     assert "Your roles do not include deploy, undo," in answer.text
+    assert answer.reply.buttons() == ()
+
+
+async def test_task_page_offers_the_form_of_each_change(bot: Bot) -> None:
+    answer = await bot.says("help capacity")
+
+    assert [button.label for button in answer.reply.buttons()] == ["scale…", "autoscale…", "expand…", "resources…"]
 
 
 async def test_help_tells_a_person_without_a_role_what_to_do(bot: Bot) -> None:

@@ -24,7 +24,7 @@ MISTAKES = (
     "job run x", "cordon dev-worker-9", "undo myapp in prd", "pods -n shp", "stop cart", "who changed it", "exec myapp",
     "config get myapp colour", "audit prdo", "unlock search", "apps in nowhere", "rollout", "myap", "deploy cart prod",
 )  # fmt: skip
-LINE = re.compile(r"`(?:/k8s )?([a-z][^`<…]* [^`<…]*)`")
+LINE = re.compile(r"`(?:/k8s )?([a-z][^`<[…]* [^`<[…]*)`")
 
 
 def iter_suggestions(bot: Bot, answer: Answer) -> Iterator[tuple[str, str]]:

@@ -1,13 +1,46 @@
-"""docs/security.md: every promise has its test, and every test that is named there exists."""
+"""The manual: links lead somewhere, generated pages are current, and every test that a page names exists."""
 
 import ast
 import re
+import subprocess
+import sys
 from pathlib import Path
 
 ROOT = Path(__file__).parents[2]
 PAGE = (ROOT / "docs/security.md").read_text()
 ARCHITECTURE = (ROOT / "docs/architecture.md").read_text()
 PROMISES = re.findall(r"^\| (\d+) \| (.+) \| (.+) \|$", PAGE, re.MULTILINE)
+PAGES = [ROOT / "README.md", ROOT / "CONTRIBUTING.md", *sorted((ROOT / "docs").glob("*.md"))]
+
+
+def list_anchors(page: Path) -> set[str]:
+    headings = re.findall(r"^#+ (.+)$", page.read_text(), re.MULTILINE)
+    return {re.sub(r"[^\w -]", "", heading).lower().replace(" ", "-") for heading in headings}
+
+
+def test_command_reference_is_current() -> None:
+    script = ROOT / "scripts/command_reference.py"
+
+    printed = subprocess.run([sys.executable, script], capture_output=True, check=True, encoding="utf-8").stdout
+
+    assert printed == (ROOT / "docs/commands.md").read_text(encoding="utf-8"), "run `make docs`"
+
+
+def test_links_between_pages_lead_to_a_file_and_a_heading() -> None:
+    broken = []
+    for page in PAGES:
+        for path, anchor in re.findall(r"\]\((?!https?:)([^)#\s]*)#?([^)\s]*)\)", page.read_text()):
+            target = page.parent / path if path else page
+            if not target.exists() or (anchor and anchor not in list_anchors(target)):
+                broken.append(f"{page.name}: {path}#{anchor}")
+
+    assert broken == []
+
+
+def test_readme_links_to_every_page() -> None:
+    readme = (ROOT / "README.md").read_text()
+
+    assert [page.name for page in PAGES[2:] if f"(docs/{page.name})" not in readme] == []
 
 
 def list_test_names() -> set[str]:

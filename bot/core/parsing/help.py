@@ -3,7 +3,8 @@
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import Final, TypeAlias
 
-from bot.core.command import Command, CommandRegistry, Query
+from bot.core.command import Action, Command, CommandRegistry, Query
+from bot.core.parsing.forms import build_form_button
 from bot.core.parsing.usage import Parameter, format_usage, get_summary, list_parameters, list_place_parameters
 from bot.core.reply import Bullets, Button, Buttons, Code, Fields, Note, Part, Reply, Table, Text, Tone
 from bot.core.text.suggest import find_nearest, format_did_you_mean, join_names
@@ -77,6 +78,7 @@ def build_group_page(registry: CommandRegistry, name: str, prefix: str, may_use:
                     *((_build_command_list("", usable),) if usable else ()),
                     *_build_missing_note(command for command in commands if command not in usable),
                     Note(f"`{prefix} help {(usable or commands)[0].name}` explains one command, with examples."),
+                    *_build_form_buttons(usable),
                 ),
             )
     return None
@@ -139,15 +141,16 @@ def _build_help_parts(command: Command, prefix: str) -> Iterator[Part]:
         yield Code("\n".join(f"{prefix} {example}" for example in command.examples), "For example")
     if isinstance(command, Query):  # a change must never be one accidental tap away
         yield Buttons(tuple(Button(example, example) for example in command.examples))
+    yield from _build_form_buttons((command,))
 
 
 def _build_parameter_rows(described: Iterable[Parameter]) -> tuple[_Row, ...]:
     return tuple(
-        (", ".join(parameter.spellings) or parameter.metavar, _describe_parameter(parameter)) for parameter in described
+        (", ".join(parameter.spellings) or parameter.metavar, describe_parameter(parameter)) for parameter in described
     )
 
 
-def _describe_parameter(parameter: Parameter) -> str:
+def describe_parameter(parameter: Parameter) -> str:
     choices = f"one of {', '.join(parameter.choices)}" if parameter.choices else ""
     return "; ".join(filter(None, (parameter.help, choices)))
 
@@ -155,6 +158,11 @@ def _describe_parameter(parameter: Parameter) -> str:
 def _build_command_list(title: str, commands: Iterable[Command]) -> Bullets:
     """Build a list, because a phone shows only the first column of a wide table."""
     return Bullets(title, tuple(f"`{_format_short_usage(command)}` {get_summary(command)}" for command in commands))
+
+
+def _build_form_buttons(commands: Iterable[Command]) -> tuple[Buttons, ...]:
+    buttons = tuple(build_form_button(command) for command in commands if isinstance(command, Action))
+    return (Buttons(buttons),) if buttons else ()
 
 
 def _build_group_buttons(groups: Iterable[str]) -> tuple[Button, ...]:

@@ -8,7 +8,7 @@ from bot.core.command import CommandRegistry
 from bot.core.parsing.command_parser import CommandParser
 from bot.core.parsing.help import DAILY_COMMANDS, GROUPS, build_command_help, build_overview
 from bot.core.parsing.usage import format_usage, get_summary, list_parameters
-from bot.core.reply import Bullets, Code, Fields, Note, Reply, Table, Tone
+from bot.core.reply import COMMAND_FORM, Bullets, Code, Fields, Note, Reply, Table, Tone
 
 
 @pytest.fixture(scope="module")
@@ -79,7 +79,7 @@ class TestOneCommand:
 
     def test_command_help_makes_buttons_of_read_only_examples(self, sample_registry: CommandRegistry) -> None:
         assert [button.line for button in build_command_help(sample_registry, "logs").buttons()] == ["logs myapp"]
-        assert build_command_help(sample_registry, "scale").buttons() == ()
+        assert [button.form for button in build_command_help(sample_registry, "scale").buttons()] == [COMMAND_FORM]
 
     def test_help_for_a_first_word_lists_its_subcommands(self, sample_registry: CommandRegistry) -> None:
         reply = build_command_help(sample_registry, "rollout")
@@ -131,4 +131,4 @@ class TestRealCommands:
         command_parser = CommandParser(real_registry)
         for command in real_registry:
             for button in build_command_help(real_registry, command.name).buttons():
-                command_parser.parse(button.line)
+                assert button.form or command_parser.parse(button.line)
