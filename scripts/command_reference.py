@@ -16,8 +16,9 @@ _INTRODUCTION: Final = """\
 
 <!-- Generated from the commands themselves by `make docs`. Do not edit. -->
 
-Type each after `/k8s`, after a mention of the bot, or in a direct message to it. `help deploy` shows the same in the chat. In the usage lines
-`<app>` is required, `[version]` is optional, and `…` may be repeated. New here? Read [the guide](guide.md) first.
+Type each after `/k8s`, after a mention of the bot, or in a direct message to it. `help deploy` shows the same in the
+chat. In the usage lines `<app>` is required, `[version]` is optional, and `…` may be repeated.
+New here? Read [the guide](guide.md) first.
 """
 _PLACES: Final = """\
 ## Options of many commands
