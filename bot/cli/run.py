@@ -16,7 +16,6 @@ from functools import partial
 from importlib import metadata
 from pathlib import Path
 from typing import Final
-from urllib.parse import urlsplit
 
 import structlog
 from prometheus_client import CollectorRegistry
@@ -39,6 +38,7 @@ from bot.slack.metrics import SendCollector, SlackMetrics
 from bot.slack.receive.http import SignedRequestHandler, serve_http
 from bot.slack.receive.listeners import Listeners
 from bot.slack.receive.receiver import SlackReceiver
+from bot.slack.receive.request_preparer import RequestPreparer
 from bot.slack.receive.signature import Verifier
 from bot.slack.receive.socket_mode import SocketPool
 from bot.slack.receive.workspace_check import WorkspaceCheck
@@ -46,6 +46,7 @@ from bot.slack.send.counters import SendCounters
 from bot.slack.send.immediate import SlackImmediateReplies
 from bot.slack.send.poster import SlackPoster, StoreLookups, build_slack_poster
 from bot.slack.token_check import TokenInfo, build_socket_url_fetcher, check_token_info, fetch_installation
+from bot.slack.workspace import SlackWorkspace
 from bot.store.engine import Store
 
 _DRAIN_SECONDS: Final = 15.0  # seconds; with all else that is closed it stays below the thirty that Kubernetes gives
@@ -139,11 +140,10 @@ async def start_bot(
     async with AsyncExitStack() as stack:
         enter = stack.enter_async_context
         probes_url = await enter(serve_probes(settings.listen_host, settings.health_port, readiness, registry))
-        replies = {_parse_origin(settings.slack_api_url), "https://hooks.slack.com"}
-        api = await enter(
-            open_slack_api(keys.bot_token, time_limit=lease / 3, base_url=settings.slack_api_url, reply_origins=replies)
-        )
+        api = await enter(open_slack_api(keys.bot_token, time_limit=lease / 3, base_url=settings.slack_api_url))
         check_channel = partial(find_channel_problem, api)
+        immediate_replies = SlackImmediateReplies(api)
+        workspace_check = WorkspaceCheck(token_info.installation, immediate_replies.is_channel_shared, clock)
         service = await enter(
             open_service(
                 settings,
@@ -154,13 +154,15 @@ async def start_bot(
                 emit=emit,
                 build_directory=build_directory,
                 check_channel=check_channel,
+                workspace=SlackWorkspace(api, f"@{token_info.installation.bot_name}"),
+                build_handler=lambda pipeline, ledger: RequestPreparer(
+                    pipeline, ledger.get_button, workspace_check, immediate_replies
+                ),
             )
         )
         registry.register(BotCollector(service.monitor))
         readiness.list_unreachable = lambda: service.monitor.unreachable
-        immediate_replies = SlackImmediateReplies(api)
         home = HomeTab(api, service.directory, service.ledger, service.policy, commands, clock, settings.command)
-        workspace_check = WorkspaceCheck(token_info.installation, immediate_replies.is_channel_shared, clock)
         receiver = SlackReceiver(
             workspace_check,
             service,
@@ -169,6 +171,7 @@ async def start_bot(
             prefix=settings.command,
             publish_home=show_home,
             on_uninstalled=report_uninstall,
+            can_read_files="files:read" in token_info.scopes,
             report=report_bug,
         )
         listeners = Listeners(receiver, token_info.installation, report_bug)
@@ -244,8 +247,3 @@ def _format_start_screen(
         f"  probes     {running_bot.probes_url}/healthz, /readyz, /metrics",
         *(f"  missing    {missing_item}" for missing_item in missing),
     ]
-
-
-def _parse_origin(url: str) -> str:
-    parts = urlsplit(url)
-    return f"{parts.scheme}://{parts.netloc}"

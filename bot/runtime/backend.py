@@ -5,7 +5,7 @@ Any number of these processes can share one PostgreSQL and resume each other's u
 
 from collections.abc import AsyncIterator, Callable, Mapping
 from contextlib import AsyncExitStack, asynccontextmanager, suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import timedelta
 from functools import partial
 from pathlib import Path
@@ -24,11 +24,12 @@ from bot.core.people import Directory
 from bot.core.policy.directory import PolicyDirectory
 from bot.core.policy.engine import Policy
 from bot.core.reply import SECRET_FORM, Button
-from bot.core.requests.inbox_worker import InboxWorker
+from bot.core.requests.inbox_worker import InboxWorker, RequestHandler
 from bot.core.requests.outbox_worker import OutboxWorker, Poster
 from bot.core.requests.pipeline import Pipeline
 from bot.core.requests.rate_limit import RateLimit
 from bot.core.requests.typed_secrets import mask_unnamed_value
+from bot.core.services import TerminalWorkspace, Workspace
 from bot.kube.credentials import ClusterSource
 from bot.policyfile.reloader import PolicySource
 from bot.runtime.alert_loop import watch_for_alerts
@@ -121,11 +122,14 @@ async def open_service(
     emit: Callable[[str], None],
     build_directory: Callable[[PolicyDirectory], Directory] = lambda known: known,
     check_channel: ChannelCheck = allow_all_channels,
+    workspace: Workspace = TerminalWorkspace(),
+    build_handler: Callable[[Pipeline, Ledger], RequestHandler] = lambda pipeline, _ledger: pipeline,
 ) -> AsyncIterator[Service]:
     """Serve during the block; `emit` takes the signed checkpoints.
 
     `build_poster` builds the front end's sender from the store, `build_directory` builds the Slack directory for the
-    policy, and `check_channel` returns why a channel must not be posted to.
+    policy, and `check_channel` returns why a channel must not be posted to. `build_handler` puts the front end's
+    own checks between the inbox and the pipeline.
 
     Raises BadPolicy, StoreUnavailable, and Forbidden where the bot's own login may do too much.
     """
@@ -152,8 +156,9 @@ async def open_service(
         front_end_directory = build_directory(directory)
         clusters = await stack.enter_async_context(connect_clusters(settings, sources, directory.policy))
         monitor.register_clusters(clusters)
+        services = replace(store.services, workspace=workspace)
         pipeline = await stack.enter_async_context(
-            build_pipeline(settings, registry, clusters, lambda: directory.policy, front_end_directory, store.services)
+            build_pipeline(settings, registry, clusters, lambda: directory.policy, front_end_directory, services)
         )
 
         def log_post_failure(error: SteersmanError) -> None:
@@ -165,7 +170,7 @@ async def open_service(
         worker = InboxWorker(
             store.inbox,
             store.outbox,
-            pipeline,
+            build_handler(pipeline, store.ledger),
             clock,
             concurrency=_MAX_CONCURRENT_REQUESTS,
             maintenance_interval=settings.lease_seconds / _RENEWALS_PER_LEASE,

@@ -6,7 +6,7 @@ retry handler then posts twice (measured).
 
 import json
 import logging
-from collections.abc import AsyncIterator, Collection, Mapping
+from collections.abc import AsyncIterator, Mapping
 from contextlib import asynccontextmanager
 from datetime import timedelta
 from typing import Final
@@ -18,11 +18,10 @@ from slack_sdk.web.async_client import AsyncWebClient
 from yarl import URL
 
 from bot.core.errors import Refused, SteersmanError, TimedOut, TooManyRequests, Unavailable
-from bot.core.json_values import Json
+from bot.core.json_values import Json, get_path
+from bot.slack.hosts import SlackHosts
 
 API_URL: Final = "https://slack.com/api/"
-_REPLY_ORIGIN: Final = "https://hooks.slack.com"
-_FILES_ORIGIN: Final = "https://files.slack.com"
 
 # docs.slack.dev/reference/methods/chat.postMessage: some of these may come although the message was posted.
 _UNKNOWN_OUTCOME_CODES: Final = frozenset({"internal_error", "fatal_error", "service_unavailable", "request_timeout"})
@@ -34,14 +33,20 @@ _AUTH_ERROR_CODES: Final = frozenset(
 )
 _RATE_LIMIT_CODES: Final = frozenset({"ratelimited", "rate_limited", "message_limit_exceeded"})
 _RETRY_AFTER: Final = 10.0  # seconds, where Slack does not say how long
+_REDIRECT_STATUSES: Final = frozenset({301, 302, 303, 307, 308})
+_MAX_REDIRECTS: Final = 5
+_MAX_EXPLANATION: Final = 300  # characters
+_SEND_AGAIN_HINT: Final = "Send it again in a moment."
+_UPLOAD_HINT: Final = "Upload the file itself, and send the command with it."
 
 
 class SlackRefusal(SteersmanError):
-    """Slack refused a call; `code` is its reason ("not_in_channel")."""
+    """Slack refused a call; `code` is its reason ("not_in_channel"), `explanation` what it adds about bad blocks."""
 
-    def __init__(self, method: str, code: str, detail: str = "") -> None:
+    def __init__(self, method: str, code: str, detail: str = "", *, explanation: str = "") -> None:
         super().__init__(f"Slack refuses {method}: {code}{detail}", hint="Its documentation of the method says why.")
         self.code = code
+        self.explanation = explanation
 
 
 class SlackInternalError(TimedOut):
@@ -49,22 +54,19 @@ class SlackInternalError(TimedOut):
 
 
 class SlackApi:
-    """The Web API. Methods raise SlackRefusal, TooManyRequests, TimedOut (outcome unknown) or Unavailable.
-
-    `reply_origins` are the servers that response URLs may lead to.
-    """
+    """The Web API. Methods raise SlackRefusal, TooManyRequests, TimedOut (outcome unknown) or Unavailable."""
 
     def __init__(
         self,
         retrying_client: AsyncWebClient,
         single_try_client: AsyncWebClient,
         session: aiohttp.ClientSession,
-        reply_origins: Collection[str],
+        hosts: SlackHosts,
     ) -> None:
         self._retrying_client = retrying_client
         self._single_try_client = single_try_client
         self._session = session
-        self._reply_origins = frozenset(reply_origins)
+        self._hosts = hosts
 
     async def call(self, method: str, **arguments: object) -> Json:
         """Call an idempotent method, which is safe to retry."""
@@ -76,7 +78,7 @@ class SlackApi:
 
     async def post_to_response_url(self, url: str, content: Mapping[str, object]) -> None:
         """Post to a response URL; one that leads elsewhere than to Slack is refused, and nothing is sent there."""
-        if not self._is_slack_url(url):
+        if url not in self._hosts:
             raise SlackRefusal("a response URL", "not Slack's own")
         try:
             async with self._session.post(url, json=content, allow_redirects=False) as response:
@@ -97,36 +99,25 @@ class SlackApi:
 
     async def download(self, url: str, max_bytes: int) -> bytes:
         """Read a file of at most so many bytes that was shared with the bot; the token goes to Slack only."""
-        if not self._is_slack_url(url):
-            raise SlackRefusal("a file", "not Slack's own")
-        content = b""
         auth_header = {"Authorization": f"Bearer {self._retrying_client.token}"}
         try:
-            async with self._session.get(url, headers=auth_header, allow_redirects=False) as response:
-                if response.status != 200:  # without the scope Slack leads to its login page
-                    raise Refused(
-                        "I may not read files here.",
-                        hint="Add the scope files:read to the app (`steersman manifest` has all) and install it again.",
-                    )
-                async for chunk in response.content.iter_any():
-                    content += chunk
-                    if len(content) > max_bytes:
-                        raise Refused("This file is too large.", hint=f"I read at most {max_bytes:,} bytes.")
-        except (aiohttp.ClientError, TimeoutError) as error:
-            raise Unavailable("Slack did not give me the file.", hint="Send it again in a moment.") from error
-        return content
-
-    def _is_slack_url(self, url: str) -> bool:
-        try:
-            return str(URL(url).origin()) in self._reply_origins | {_FILES_ORIGIN}
-        except ValueError:
-            return False
+            for _ in range(_MAX_REDIRECTS + 1):
+                if url not in self._hosts:
+                    raise Refused("This file is not stored at Slack, so I did not read it.", hint=_UPLOAD_HINT)
+                async with self._session.get(url, headers=auth_header, allow_redirects=False) as response:
+                    if response.status not in _REDIRECT_STATUSES or "Location" not in response.headers:
+                        return await _read_file(response, max_bytes)
+                    target = response.url.join(URL(response.headers["Location"]))
+                if "redir" in target.query:  # the login page
+                    raise _build_file_scope_error()
+                url = str(target)
+        except (aiohttp.ClientError, TimeoutError, ValueError) as error:
+            raise Unavailable("Slack did not give me the file.", hint=_SEND_AGAIN_HINT) from error
+        raise Unavailable("Slack did not give me the file: it redirects again and again.", hint=_SEND_AGAIN_HINT)
 
 
 @asynccontextmanager
-async def open_slack_api(
-    token: str, *, time_limit: timedelta, base_url: str = API_URL, reply_origins: Collection[str] = (_REPLY_ORIGIN,)
-) -> AsyncIterator[SlackApi]:
+async def open_slack_api(token: str, *, time_limit: timedelta, base_url: str = API_URL) -> AsyncIterator[SlackApi]:
     """Open a client with this bot token. Each call ends within `time_limit`, or twice that if it is retried.
 
     A proxy of the environment is used, and NO_PROXY is honoured.
@@ -145,7 +136,7 @@ async def open_slack_api(
             web_client.proxy = None  # the session handles proxies and NO_PROXY
             return web_client
 
-        yield SlackApi(build_client(retries=True), build_client(retries=False), session, reply_origins)
+        yield SlackApi(build_client(retries=True), build_client(retries=False), session, SlackHosts(base_url))
 
 
 async def _call_method(client: AsyncWebClient, method: str, arguments: Mapping[str, object]) -> Json:
@@ -182,7 +173,34 @@ def _translate_api_error(method: str, error: SlackApiError) -> SteersmanError:
     if code == "missing_scope":
         hint = "Add it to the app (`steersman manifest` has all), then install the app again."
         return SlackRefusal(method, code, f" ({body.get('needed', '')}). {hint}")
-    return SlackRefusal(method, code)
+    messages = get_path(body, "response_metadata.messages")
+    explanation = " ".join(map(str, messages)) if isinstance(messages, list) else ""
+    return SlackRefusal(method, code, explanation=explanation[:_MAX_EXPLANATION])
+
+
+async def _read_file(response: aiohttp.ClientResponse, max_bytes: int) -> bytes:
+    is_web_page = response.content_type == "text/html" and "Content-Disposition" not in response.headers
+    if response.status in (401, 403) or (response.status == 200 and is_web_page):  # the login page
+        raise _build_file_scope_error()
+    if response.status in (404, 410):
+        raise Refused("Slack no longer has this file.", hint=_UPLOAD_HINT)
+    if response.status == 429:
+        raise Unavailable("Slack did not give me the file: its rate limit is reached.", hint=_SEND_AGAIN_HINT)
+    if response.status != 200:
+        raise Unavailable(f"Slack did not give me the file (status {response.status}).", hint=_SEND_AGAIN_HINT)
+    content = b""
+    async for chunk in response.content.iter_any():
+        content += chunk
+        if len(content) > max_bytes:
+            raise Refused("This file is too large.", hint=f"I read at most {max_bytes:,} bytes.")
+    return content
+
+
+def _build_file_scope_error() -> Refused:
+    return Refused(
+        "I may not read files here.",
+        hint="Add the scope files:read to the app (`steersman manifest` has all) and install it again.",
+    )
 
 
 async def _check_response(response: aiohttp.ClientResponse) -> None:
@@ -190,7 +208,9 @@ async def _check_response(response: aiohttp.ClientResponse) -> None:
         return
     if response.status == 429:
         raise _build_rate_limit_error(response.headers)
-    if response.status >= 500:
+    if response.status == 500:  # also for blocks that it does not accept (bolt-js #1125)
+        raise SlackInternalError("Slack had an error in a response URL: status 500.")
+    if response.status > 500:
         raise TimedOut(f"Slack did not say whether it showed an answer (status {response.status}).")
     text = (await response.text(errors="replace")).strip()
     try:

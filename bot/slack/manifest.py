@@ -8,6 +8,8 @@ from urllib.parse import quote, urlsplit
 from bot.core.command import CommandRegistry
 from bot.core.errors import UsageError
 from bot.core.json_values import Json
+from bot.slack.api_client import API_URL
+from bot.slack.hosts import SlackHosts
 from bot.slack.receive.http import PATH
 from bot.slack.receive.payloads import INVESTIGATE
 from bot.slack.scopes import OPTIONAL_SCOPES, REQUIRED_SCOPES
@@ -22,7 +24,7 @@ EVENTS: Final = (
     "tokens_revoked",
 )
 
-_NEW_APP_URL: Final = "https://api.slack.com/apps?new_app=1&manifest_json="
+_NEW_APP_URL: Final = "https://api.{domain}/apps?new_app=1&manifest_json={manifest}"
 _HINT_COMMANDS: Final = ("deploy", "why", "undo", "help")  # in the hint: what a newcomer tries
 
 
@@ -90,9 +92,10 @@ def format_manifest(app_manifest: Json) -> str:
     return json.dumps(app_manifest, indent=2, ensure_ascii=False) + "\n"
 
 
-def build_create_app_url(app_manifest: Json) -> str:
+def build_create_app_url(app_manifest: Json, api_url: str = API_URL) -> str:
     """Where a browser opens Slack's own page with this manifest filled in."""
-    return f"{_NEW_APP_URL}{quote(json.dumps(app_manifest, separators=(',', ':')), safe='')}"
+    encoded = quote(json.dumps(app_manifest, separators=(",", ":")), safe="")
+    return _NEW_APP_URL.format(domain=SlackHosts(api_url).domain, manifest=encoded)
 
 
 def _list_examples(registry: CommandRegistry) -> Iterator[str]:

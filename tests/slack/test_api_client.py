@@ -106,7 +106,7 @@ async def test_response_url_outside_slack_is_never_called(slack_api: SlackApi, u
         await slack_api.post_to_response_url(url, {"text": "hello"})
 
 
-async def test_response_url_redirect_is_not_followed(slack: SlackRig) -> None:
+async def test_response_url_redirect_is_not_followed() -> None:
     arrived: list[str] = []
 
     async def redirect(request: server.Request) -> server.Response:
@@ -122,7 +122,7 @@ async def test_response_url_redirect_is_not_followed(slack: SlackRig) -> None:
     host, port = runner.addresses[0][:2]
     try:
         origin = f"http://{host}:{port}"
-        async with open_slack_api(BOT_TOKEN, time_limit=WITHIN, base_url=slack.api_url, reply_origins=[origin]) as line:
+        async with open_slack_api(BOT_TOKEN, time_limit=WITHIN, base_url=f"{origin}/api/") as line:
             with pytest.raises(SlackRefusal):
                 await line.post_to_response_url(f"{origin}/first", {"text": "hello"})
     finally:
@@ -134,7 +134,7 @@ async def test_response_url_redirect_is_not_followed(slack: SlackRig) -> None:
 async def test_used_up_response_url_is_reported(slack: SlackRig) -> None:
     origin = slack.page_url.rstrip("/")
     slack.fault("response_url", make_rate_limit_fault(1))
-    async with open_slack_api(BOT_TOKEN, time_limit=WITHIN, base_url=slack.api_url, reply_origins=[origin]) as line:
+    async with open_slack_api(BOT_TOKEN, time_limit=WITHIN, base_url=slack.api_url) as line:
         with pytest.raises(SteersmanError):
             await line.post_to_response_url(f"{origin}/_hooks/response/unknown", {"text": "hello"})
         with pytest.raises(SlackRefusal, match="expired_url"):

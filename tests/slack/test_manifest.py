@@ -34,7 +34,10 @@ SCOPES_OF_EVENTS = {
 }
 """docs.slack.dev/reference/events: what each asks for."""
 
-FAMILIES = {"conversations.history": ("channels", "groups", "im")}
+FAMILIES = {
+    "conversations.history": ("channels", "groups", "im"),
+    "conversations.info": ("channels", "groups", "im", "mpim"),
+}
 """Of which kinds of conversation we ask what; all else we ask of channels."""
 
 
@@ -84,7 +87,8 @@ def test_every_requested_scope_is_used() -> None:
         *used,
         "commands",
         "files:read",
-    }  # these two belong to no method that is called
+        "users:read.email",
+    }  # these belong to no method that is called
 
 
 def test_optional_scopes_may_be_declined() -> None:

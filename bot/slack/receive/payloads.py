@@ -183,7 +183,10 @@ def parse_event(payload: Json, bot: str) -> Incoming | None:
         or any(event_body.get(name) for name in ("bot_id", "edited", "hidden"))
     ):
         return None
-    route = Route(source, user, _get_text(event_body, "channel"), thread=_get_text(event_body, "thread_ts"))
+    thread = _get_text(event_body, "thread_ts")
+    route = Route(
+        source, user, _get_text(event_body, "channel"), thread="" if thread == _get_text(event_body, "ts") else thread
+    )
     return _build_incoming(
         payload,
         event_body,
@@ -199,7 +202,8 @@ def _parse_interaction(payload: Json, read: Callable[[Json, str], tuple[Route, I
     route, incoming_event = read(payload, user)
     return Incoming(
         key=f"tr:{trigger}",
-        workspace=_get_text(payload, "team.id"),
+        # In a channel of several workspaces, a form's `team` is that of the person.
+        workspace=_get_text(payload, "view.app_installed_team_id") or _get_text(payload, "team.id"),
         enterprise=_get_text(payload, "enterprise.id") or _get_text(payload, "team.enterprise_id"),
         app=_get_text(payload, "api_app_id"),
         user_workspace=_get_text(payload, "user.team_id"),
@@ -211,12 +215,17 @@ def _parse_interaction(payload: Json, read: Callable[[Json, str], tuple[Route, I
 def _read_press(payload: Json, user: str) -> tuple[Route, IncomingEvent]:
     in_home_tab = _get_text(payload, "container.type") == "view"
     is_ephemeral = get_path(payload, "container.is_ephemeral") is True  # such a message cannot have a thread
+    thread, message = _locate_message(
+        _get_text(payload, "container.message_ts"),
+        _get_text(payload, "container.thread_ts") or _get_text(payload, "message.thread_ts"),
+        _get_text(payload, "message.subtype"),
+    )
     route = Route(
         Source.HOME if in_home_tab else Source.BUTTON,
         user,
         _get_text(payload, "channel.id") or _get_text(payload, "container.channel_id"),
-        thread=_get_text(payload, "container.thread_ts") or _get_text(payload, "message.thread_ts"),
-        message="" if is_ephemeral else _get_text(payload, "container.message_ts"),
+        thread=thread,
+        message="" if is_ephemeral else message,
         reply_url=_get_text(payload, "response_url"),
     )
     match get_path(payload, "actions"):
@@ -247,18 +256,31 @@ def _read_submission(payload: Json, user: str) -> tuple[Route, IncomingEvent]:
 
 
 def _read_shortcut(payload: Json, user: str) -> tuple[Route, IncomingEvent]:
+    thread, message = _locate_message(
+        _get_text(payload, "message.ts"), _get_text(payload, "message.thread_ts"), _get_text(payload, "message.subtype")
+    )
     route = Route(
         Source.SHORTCUT,
         user,
         _get_text(payload, "channel.id"),
-        # Slack does not show an ephemeral message in a thread that has no replies yet.
-        thread=_get_text(payload, "message.thread_ts"),
-        message=_get_text(payload, "message.ts"),
+        thread=thread,
+        message=message,
         reply_url=_get_text(payload, "response_url"),
     )
     if _get_text(payload, "callback_id") != INVESTIGATE:
         return route, UnknownInteraction()
     return route, ShortcutUsed("\n".join(_extract_text(get_path(payload, "message")))[:_MAX_MESSAGE_LENGTH])
+
+
+def _locate_message(ts: str, thread_ts: str, subtype: str) -> tuple[str, str]:
+    """Return the thread in which a person sees a message ("" for the channel), and the message to answer below.
+
+    A message with replies has its own `ts` as `thread_ts`, and a broadcast reply is shown in the channel too. A private
+    answer in their threads would stay unseen.
+    """
+    if thread_ts == ts or subtype == "thread_broadcast":
+        return "", thread_ts or ts
+    return thread_ts, ts
 
 
 def _build_incoming(payload: Json, event_body: Json, route: Route, incoming_event: IncomingEvent) -> Incoming:

@@ -7,16 +7,16 @@ outbox (opening a form, text in the acknowledgement) are sent directly.
 import asyncio
 import re
 from collections.abc import Awaitable, Callable, Sequence
-from contextlib import suppress
+from dataclasses import replace
 from typing import Final, Protocol, TypeAlias, assert_never
 
 from bot.core.errors import NotFound, SteersmanError, StoreUnavailable
 from bot.core.inbox import Request
 from bot.core.json_values import Json
-from bot.core.manifests.reader import read_manifests
 from bot.core.reply import MANIFESTS_FORM, SECRET_FORM, Button
 from bot.core.requests.form_answers import check_form_answer, takes_attachment
 from bot.core.text.tokenizer import quote
+from bot.slack.api_client import SlackRefusal
 from bot.slack.metrics import SlackMetrics
 from bot.slack.receive.app_name import find_mentioned_app
 from bot.slack.receive.payloads import (
@@ -45,6 +45,7 @@ _MAX_IN_FLIGHT: Final = 5_000
 _MAX_REPLY_LENGTH: Final = 1_000  # characters
 _DRAFT: Final = re.compile(r"(?:--|[\u2013\u2014])draft[ =]([^\s`]+)")  # phones make a dash of two hyphens
 """The button whose text comes back as a file, as `render/long_drafts.py` wrote it."""
+_BAD_VIEW_CODES: Final = frozenset({"invalid_arguments", "invalid_blocks", "missing_scope"})
 _OVERLOADED_TEXT: Final = "I am overloaded and did not accept this command. Try again in a moment."
 _EXPIRED_TEXT: Final = "This button or form has expired or is unknown. Type the command instead."
 
@@ -91,7 +92,8 @@ class SlackReceiver:
     """Receives from any number of sockets and HTTP requests at once.
 
     `prefix` is the slash command. `publish_home` publishes a person's Home tab; `on_uninstalled` is called when the app
-    was taken out of the workspace; `report` is given a reference and a bug.
+    was taken out of the workspace; `report` is given a reference and a bug. `can_read_files`: the app has the scope
+    files:read, without which Slack refuses a form that takes a file.
     """
 
     def __init__(
@@ -105,6 +107,7 @@ class SlackReceiver:
         publish_home: Callable[[str], Awaitable[None]],
         on_uninstalled: Callable[[], None],
         report: Callable[[str, Exception], None],
+        can_read_files: bool = True,
     ) -> None:
         self._workspace_check = workspace_check
         self._backend = backend
@@ -114,6 +117,7 @@ class SlackReceiver:
         self._publish_home = publish_home
         self._on_uninstalled = on_uninstalled
         self._report = report
+        self._offers_file_input = can_read_files
         self._in_flight = 0
         self._background_tasks: set[asyncio.Task[None]] = set()
 
@@ -138,14 +142,7 @@ class SlackReceiver:
 
     async def _check_and_dispatch(self, incoming: Incoming) -> tuple[str, Acknowledgement]:
         if not self._workspace_check.is_from_workspace(incoming):
-            # People outside get an answer only where Slack would show them an error of its own.
-            reply_text = (
-                f"I serve the people of {self._workspace_check.workspace_name} only, "
-                "and you come from another workspace."
-            )
-            return "foreign", self._reply_privately(
-                incoming, reply_text
-            ) if incoming.route.source is Source.COMMAND else None
+            return "foreign", self._refuse_outsider(incoming)
         if self._in_flight > _MAX_IN_FLIGHT:
             return "refused", self._reply_privately(incoming, _OVERLOADED_TEXT)
         try:
@@ -178,7 +175,7 @@ class SlackReceiver:
             case UnknownInteraction():
                 return self._reply_privately(incoming, _EXPIRED_TEXT)
             case TextSent() | ButtonPressed() | FormSubmitted() | ShortcutUsed():
-                await self._workspace_check.refuse_shared_channel(incoming)
+                await self._workspace_check.refuse_early(incoming)
             case other:
                 assert_never(other)
         match event:
@@ -206,30 +203,28 @@ class SlackReceiver:
 
     async def _accept_text(self, incoming: Incoming, text: str, file: str) -> None:
         if file and takes_attachment(text):
-            manifests = await self._immediate_replies.read_file(file)
-            await asyncio.to_thread(read_manifests, manifests)  # a Secret in it must not reach the inbox
-            await self._store_request(incoming, text=text, attachment=manifests)
+            await self._store_request(incoming, text=text, file=file)
         elif file and (draft := _DRAFT.search(text)):
-            answer = await self._immediate_replies.read_file(file)
-            await self._validate_draft(draft[1], answer)
-            await self._store_request(incoming, text=answer, button=draft[1])
+            await self._store_request(incoming, button=draft[1], file=file)
         else:
             await self._store_request(incoming, text=text)
 
     async def _accept_form(self, incoming: Incoming, submission: FormSubmitted) -> Acknowledgement:
-        if submission.file and submission.answer.strip():
+        answer = submission.answer
+        if submission.file and answer.strip():
             return _build_form_error(submission.input_name, "Send either text or a file, not both.")
-        answer = await self._immediate_replies.read_file(submission.file) if submission.file else submission.answer
+        if submission.file:
+            await self._store_request(incoming, button=submission.button, file=submission.file)
+            return None
         if not answer.strip() and submission.input_name != MANIFESTS_FORM:
             return _build_form_error(submission.input_name, "A few words are needed here.")
         await self._validate_draft(submission.button, answer)
         await self._store_request(incoming, text=answer, button=submission.button)
         return None
 
-    async def _store_request(
-        self, incoming: Incoming, *, text: str = "", button: str = "", attachment: str = ""
-    ) -> None:
-        route = incoming.route
+    async def _store_request(self, incoming: Incoming, *, text: str = "", button: str = "", file: str = "") -> None:
+        """Store a request. Its `file` is downloaded after the acknowledgement (`request_preparer.py`)."""
+        route = replace(incoming.route, file=file)
         thread_key = await self._backend.find_thread_key(route.channel, route.thread) if route.thread else ""
         request = Request(
             incoming.key,
@@ -240,7 +235,6 @@ class SlackReceiver:
             route.to_json(),
             thread_key,
             is_shared=_is_shared_conversation(route),
-            attachment=attachment,
         )
         await self._backend.accept(request)
 
@@ -261,15 +255,27 @@ class SlackReceiver:
     async def _open_form(self, button: Button, trigger: str, route: Route) -> None:
         label = button.draft.name if button.draft else button.form.capitalize()
         view = build_form(button, button.label, label, encode_form_metadata(button.id, route))
-        if button.form == MANIFESTS_FORM:
-            with suppress(SteersmanError):  # Slack refuses a file input without the optional scope files:read
-                await self._immediate_replies.open_form(trigger, with_file_input(view))
-                return
+        takes_file = button.form == MANIFESTS_FORM and self._offers_file_input
         try:
-            await self._immediate_replies.open_form(trigger, view)
+            await self._immediate_replies.open_form(trigger, with_file_input(view) if takes_file else view)
         except SteersmanError as error:
+            # A refused call may have used up the trigger, so the simpler form waits for the next press.
+            if takes_file and isinstance(error, SlackRefusal) and error.code in _BAD_VIEW_CODES:
+                self._offers_file_input = False
             reply_text = f"The form did not open: {error.message} Press the button again."
             await self._immediate_replies.post_ephemeral(route, escape_text(reply_text, _MAX_REPLY_LENGTH))
+
+    def _refuse_outsider(self, incoming: Incoming) -> Acknowledgement:
+        """Tell a person of another workspace so. The bot's token cannot answer an event of another installation."""
+        if isinstance(incoming.event, HomeOpened | SharingChanged | Uninstalled):
+            return None
+        is_message = incoming.route.source in (Source.MENTION, Source.DIRECT)
+        if is_message and not self._workspace_check.is_for_installation(incoming):
+            return None
+        name = self._workspace_check.workspace_name
+        return self._reply_privately(
+            incoming, f"I serve the people of {name} only, and you come from another workspace. Nothing was done."
+        )
 
     def _reply_privately(self, incoming: Incoming, reply_text: str) -> Acknowledgement:
         """Reply privately: in the acknowledgement if Slack displays it, otherwise in a separate call."""

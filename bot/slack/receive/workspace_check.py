@@ -5,6 +5,7 @@ Guests, bots and deactivated users are refused later, by the directory.
 
 import asyncio
 from collections.abc import Awaitable, Callable
+from contextlib import suppress
 from dataclasses import dataclass
 from datetime import timedelta
 from typing import Final
@@ -13,10 +14,11 @@ from bot.core.clock import Clock
 from bot.core.errors import Forbidden, RefusedBy, SteersmanError, Unavailable
 from bot.slack.receive.payloads import Incoming
 from bot.slack.route import Source
+from bot.slack.send.destination import is_direct
 from bot.slack.ttl_cache import TtlCache
 
 _CACHE_TTL: Final = timedelta(minutes=1)
-_LOOKUP_TIMEOUT: Final = 1.0  # seconds of the three in which Slack wants its acknowledgement
+_EARLY_TIMEOUT: Final = 1.0  # seconds of the three in which Slack wants its acknowledgement
 
 
 @dataclass(frozen=True, slots=True)
@@ -49,37 +51,55 @@ class WorkspaceCheck:
     def workspace_name(self) -> str:
         return self._installation.workspace_name
 
-    def is_from_workspace(self, incoming: Incoming) -> bool:
-        """Return whether a payload is for our workspace and app, and from one of the workspace's members."""
+    def is_for_installation(self, incoming: Incoming) -> bool:
+        """Return whether a payload is for our workspace and app."""
         installation = self._installation
-        own_ids = {installation.workspace, installation.enterprise} - {""}
         # A shortcut does not say of which app it is; the socket's greeting or the signature did.
         app = incoming.app or (installation.app if incoming.route.source is Source.SHORTCUT else "")
-        is_for_app = incoming.workspace == installation.workspace and app == installation.app
-        return (
-            is_for_app and incoming.user_workspace in own_ids and incoming.enterprise in ("", installation.enterprise)
-        )
+        return incoming.workspace == installation.workspace and app == installation.app
 
-    async def refuse_shared_channel(self, incoming: Incoming) -> None:
-        """Raise Forbidden where other organisations read along, Unavailable where that cannot be found out."""
-        channel = incoming.route.channel
-        if incoming.shared or (channel and not channel.startswith("D") and await self._is_shared(channel)):
-            raise Forbidden(
-                "This channel is shared with another organisation, so I do not show cluster data here.",
-                refused_by=RefusedBy.POLICY,
-                hint="Ask me in a channel of your own, or write to me directly.",
-            )
+    def is_from_workspace(self, incoming: Incoming) -> bool:
+        """Return whether a payload is for our installation, and from a member of the workspace or its enterprise.
+
+        On Enterprise Grid, a member's `team_id` may name a sibling workspace (bolt-js #1875): the directory decides.
+        """
+        installation = self._installation
+        if incoming.enterprise:
+            is_member = incoming.enterprise == installation.enterprise
+        else:
+            is_member = incoming.user_workspace in {installation.workspace, installation.enterprise} - {""}
+        return is_member and self.is_for_installation(incoming)
+
+    async def refuse_early(self, incoming: Incoming) -> None:
+        """Refuse as `refuse_shared_channel` does, but only if Slack answers before the acknowledgement is due."""
+        if incoming.shared:
+            raise _build_shared_error()
+        with suppress(TimeoutError):
+            async with asyncio.timeout(_EARLY_TIMEOUT):
+                await self.refuse_shared_channel(incoming.route.channel)
+
+    async def refuse_shared_channel(self, channel: str) -> None:
+        """Raise Forbidden where other organisations may read along, Unavailable where that cannot be found out now."""
+        try:
+            is_shared = channel and not is_direct(channel) and await self._shared_cache.get(channel)
+        except Forbidden:
+            raise
+        except SteersmanError as error:
+            raise Unavailable(
+                "I cannot check who can read this channel right now, so I did nothing.",
+                hint="Try again in a moment, or write to me directly.",
+            ) from error
+        if is_shared:
+            raise _build_shared_error()
 
     def forget_channel(self, channel: str) -> None:
         """Forget this channel: it is looked up again at its next request."""
         self._shared_cache.forget(channel)
 
-    async def _is_shared(self, channel: str) -> bool:
-        try:
-            async with asyncio.timeout(_LOOKUP_TIMEOUT):
-                return await self._shared_cache.get(channel)
-        except (SteersmanError, TimeoutError) as error:
-            raise Unavailable(
-                "I cannot check who can read this channel right now, so I did nothing.",
-                hint="Try again in a moment, or write to me directly.",
-            ) from error
+
+def _build_shared_error() -> Forbidden:
+    return Forbidden(
+        "This channel is shared with another organisation, so I do not show cluster data here.",
+        refused_by=RefusedBy.POLICY,
+        hint="Ask me in a channel of your own, or write to me directly.",
+    )

@@ -19,8 +19,8 @@ PRESS: Final = re.compile(r"steersman:press:\d+")
 """The action_id of our buttons: the number makes it unique in its message, the button's `value` says which it is."""
 
 _EMPTY_PLACEHOLDER: Final = "-"
-_MAX_VISIBLE_TO: Final = 20
-"""Slack documents no limit; if more people may press a button, all see it."""
+_MAX_VISIBLE_TO: Final = 10
+"""More are not known to work; if more people may press a button, all see it."""
 _WHOLE_NUMBER: Final = re.compile(r"\d{1,15}", re.ASCII)
 
 

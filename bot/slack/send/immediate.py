@@ -3,15 +3,14 @@
 from typing import Final
 
 from bot.core.config.files.entries import MAX_FILE_SIZE
-from bot.core.errors import Refused, SteersmanError
+from bot.core.errors import Forbidden, Refused, RefusedBy, SteersmanError
 from bot.core.json_values import Json
 from bot.core.manifests.pasted import decode_file
 from bot.slack.api_client import SlackApi, SlackRefusal
-from bot.slack.channel_check import is_shared
+from bot.slack.channel_check import NOT_VISIBLE_CODES, is_shared
 from bot.slack.render.escape import Mrkdwn
 from bot.slack.route import Route, Source
 
-_NOT_VISIBLE_CODES: Final = frozenset({"channel_not_found", "not_in_channel"})
 _OPENED_ALREADY: Final = "exchanged_trigger_id"
 
 
@@ -36,7 +35,10 @@ class SlackImmediateReplies:
             await self._api.call_once("chat.postMessage", channel=route.channel or route.user, **content)
             return
         thread = {"thread_ts": route.thread} if route.thread else {}
-        await self._api.call_once("chat.postEphemeral", channel=route.channel, user=route.user, **thread, **content)
+        try:
+            await self._api.call_once("chat.postEphemeral", channel=route.channel, user=route.user, **thread, **content)
+        except SlackRefusal:  # the bot or the person is not in the channel
+            await self._api.call_once("chat.postMessage", channel=route.user, **content)
 
     async def open_form(self, trigger: str, view: Json) -> None:
         try:
@@ -57,6 +59,12 @@ class SlackImmediateReplies:
         try:
             return is_shared(await self._api.call("conversations.info", channel=channel))
         except SlackRefusal as refusal:
-            if refusal.code in _NOT_VISIBLE_CODES:
+            if refusal.code in NOT_VISIBLE_CODES:
                 return False
+            if refusal.code == "missing_scope":  # those for channels are required, so this is a group message
+                raise Forbidden(
+                    "I cannot check who reads this group message, so I did nothing: the app lacks the scope mpim:read.",
+                    refused_by=RefusedBy.POLICY,
+                    hint="Use a channel, or write to me directly. A Slack admin can add the scope.",
+                ) from refusal
             raise

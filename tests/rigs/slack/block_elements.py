@@ -80,6 +80,8 @@ def check_element(check: Validator, at: str, value: object, allowed: frozenset[s
         check.string(f"{at}/url", element.get("url"), 3000)
         check.string(f"{at}/accessibility_label", element.get("accessibility_label"), 75)
         check.check_choice(f"{at}/style", element.get("style"), ("primary", "danger"))
+        if len(element.get("visible_to_user_ids", ())) > 10:  # more are not known to work
+            check.add_error(f"{at}/visible_to_user_ids", "no more than 10 items allowed")
     elif kind == "image":
         check_image(check, at, element)
     elif kind in _TYPED:

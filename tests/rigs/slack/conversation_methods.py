@@ -69,6 +69,11 @@ def filter_channels(slack: SlackState, _args: Json, answer: Json) -> None:
     answer["channels"] = visible
 
 
+def add_enterprise(slack: SlackState, _args: Json, answer: Json) -> None:
+    if slack.installation.enterprise:
+        answer["enterprise_id"] = slack.installation.enterprise
+
+
 def complete_user(slack: SlackState, _args: Json, answer: Json) -> None:
     _add_user_details(slack, answer["user"])
 

@@ -11,11 +11,20 @@ from rigs.slack.workspace import APP_TOKEN, BOT_TOKEN, WORKSPACE, Channel, Group
 
 @dataclass(slots=True)
 class Installation:
-    """`refused`: block types that are answered `invalid_blocks`. `revoked`: the error for the bot token, if any."""
+    """`refused`: block types that are answered with `refusal`, and `refused_privately` in ephemeral messages only.
+
+    Slack also refuses blocks as `internal_error` (SlackNet #246); a response URL then answers 500 (bolt-js #1125).
+    `revoked`: the error for the bot token, if any. `enterprise`: the workspace's Enterprise Grid, if any.
+    `file_redirects`: how often the address of a file redirects.
+    """
 
     workspace: Workspace = WORKSPACE
     scopes: frozenset[str] = scopes.DEFAULT
     refused: frozenset[str] = frozenset()
+    refused_privately: frozenset[str] = frozenset()
+    refusal: str = "invalid_blocks"
+    enterprise: str = ""
+    file_redirects: int = 1
     revoked: str = ""
     faults: FaultPlan = field(default_factory=FaultPlan)
     rates: RateBuckets = field(default_factory=RateBuckets)

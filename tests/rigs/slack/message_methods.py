@@ -15,14 +15,18 @@ _EDIT_CUT_AT: Final = 4_000
 _METADATA: Final = 16_000
 
 
-def check_content(slack: SlackState, args: Json) -> None:
+def check_content(slack: SlackState, args: Json, *, private: bool = False) -> None:
     """What a message says: something, and nothing that Slack refuses. Raises Refusal."""
     blocks = args.get("blocks") or []
     if not args.get("text") and not blocks and not args.get("attachments") and not args.get("files"):
         raise SlackRefusal("no_text")
     if not isinstance(blocks, list):
         raise SlackRefusal("invalid_blocks_format")
-    if errors := find_block_errors(blocks, refused=slack.installation.refused):
+    installation = slack.installation
+    refused = installation.refused | installation.refused_privately if private else installation.refused
+    if errors := find_block_errors(blocks, refused=refused):
+        if installation.refusal != "invalid_blocks":
+            raise SlackRefusal(installation.refusal)
         raise SlackRefusal.of("invalid_blocks", errors)
     if is_too_long(blocks):
         raise SlackRefusal("msg_blocks_too_long")
@@ -54,7 +58,7 @@ def check_post(slack: SlackState, args: Json) -> None:
 
 def check_ephemeral(slack: SlackState, args: Json) -> None:
     slack.conversations.resolve_for_ephemeral(args)
-    check_content(slack, args)
+    check_content(slack, args, private=True)
 
 
 def _get_own_message(slack: SlackState, args: Json, error: str) -> SlackMessage:

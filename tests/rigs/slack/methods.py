@@ -14,6 +14,7 @@ _After: TypeAlias = Callable[[SlackState, Json, Json], None]
 
 BEFORE: Final[Mapping[str, _Before]] = {
     "api.test": lambda _slack, args: {"ok": True, "args": args},
+    "blocks.validate": view_methods.validate_view,
     "chat.delete": message_methods.check_delete,
     "chat.getPermalink": message_methods.get_permalink,
     "chat.postEphemeral": message_methods.check_ephemeral,
@@ -35,6 +36,7 @@ BEFORE: Final[Mapping[str, _Before]] = {
 """They check the arguments and complete them; where one answers, that is the answer. They raise Refusal."""
 
 AFTER: Final[Mapping[str, _After]] = {
+    "auth.test": conversation_methods.add_enterprise,
     "chat.postMessage": message_methods.record_post,
     "chat.update": message_methods.record_metadata,
     "conversations.history": conversation_methods.filter_history,

@@ -19,6 +19,8 @@ from rigs.slack.workspace import Json
 
 RESPONSE_URL: Final = "response_url"
 """What all response URLs are called where a fault is asked for."""
+DOWNLOAD: Final = "download"
+"""What the addresses of files are called where a fault is asked for."""
 
 _REQUEST_HEADERS: Final = ("authorization", "content-type")
 _RESPONSE_HEADERS: Final = ("content-disposition", "content-type")
@@ -39,7 +41,21 @@ class Page:
 
     async def show(self, request: web.Request) -> web.StreamResponse:
         """The page and what it holds, and files with their token."""
+        if "Authorization" in request.headers and (answer := await self._intercept_download(request)) is not None:
+            return answer
         return await self._forward(request, await request.read())
+
+    async def _intercept_download(self, request: web.Request) -> web.StreamResponse | None:
+        """A file's address redirects: within Slack, or without the scope to the login page."""
+        installation = self._slack.installation
+        if "files:read" not in installation.scopes:
+            return web.Response(status=302, headers={"Location": f"{self._base}/?redir={request.raw_path}"})
+        hops = int(request.query.get("hops", 0))
+        if hops < installation.file_redirects:
+            return web.Response(status=302, headers={"Location": str(request.rel_url.update_query(hops=hops + 1))})
+        fault = installation.faults.next(DOWNLOAD) or Fault()
+        await asyncio.sleep(fault.delay)
+        return make_fault_response(request, fault) if fault.alters_response else None
 
     async def relay_websocket(self, request: web.Request) -> web.StreamResponse:
         """The line that keeps the page up to date, and on which its clicks come."""
@@ -81,9 +97,9 @@ class Page:
             return web.json_response({"ok": False, "error": error}, status=404)
         if not body.get("delete_original"):
             try:
-                check_content(self._slack, body)
+                check_content(self._slack, body, private=body.get("response_type") != "in_channel")
             except SlackRefusal as refusal:
-                return web.Response(status=400, text=refusal.error)
+                return web.Response(status=500 if refusal.error == "internal_error" else 400, text=refusal.error)
         body.setdefault("response_type", "ephemeral")
         async with self._local.session.post(f"/_hooks/response/{ticket}", json=body) as answer:
             return web.Response(status=answer.status, text="ok")

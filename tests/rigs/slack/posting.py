@@ -87,9 +87,7 @@ async def run_posting_rig(
 
     async with (
         open_store(f"sqlite:///{folder}/out.db", owner="me", lease=lease, outbox=True, clock=clock) as store,
-        open_slack_api(
-            BOT_TOKEN, time_limit=lease / 3, base_url=slack.api_url, reply_origins=[slack.page_url.rstrip("/")]
-        ) as web_client,
+        open_slack_api(BOT_TOKEN, time_limit=lease / 3, base_url=slack.api_url) as web_client,
     ):
         poster = build_slack_poster(
             web_client,

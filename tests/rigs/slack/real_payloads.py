@@ -23,11 +23,14 @@ class PayloadCompleter:
         self._issue_tickets(payload)
         match kind:
             case EnvelopeKind.COMMAND:
-                pass
+                if channel := self._installation.workspace.channel(payload["channel_id"]):
+                    payload["channel_name"] = channel.name
             case EnvelopeKind.INTERACTIVE:
                 self._complete_interactive(payload)
             case EnvelopeKind.EVENT:
                 self._complete_event(payload)
+        if self._installation.enterprise and kind is not EnvelopeKind.INTERACTIVE:
+            payload["enterprise_id"] = self._installation.enterprise
         return payload
 
     def _issue_tickets(self, payload: Json) -> None:
@@ -39,7 +42,7 @@ class PayloadCompleter:
 
     def _complete_interactive(self, payload: Json) -> None:
         payload["user"]["team_id"] = self._find_team(payload["user"]["id"])
-        payload["enterprise"] = None
+        payload["enterprise"] = {"id": self._installation.enterprise} if self._installation.enterprise else None
         container = payload.get("container", {})
         message = self._record.message(container.get("channel_id", ""), container.get("message_ts", ""))
         if message is not None and message.seen_by:  # Slack does not keep what only one person saw
@@ -47,6 +50,8 @@ class PayloadCompleter:
             payload.pop("message", None)
         if message is not None and message.thread_ts:
             container["thread_ts"] = message.thread_ts
+        elif message is not None and self._record.has_replies(message):
+            container["thread_ts"] = payload["message"]["thread_ts"] = message.ts
 
     def _complete_event(self, payload: Json) -> None:
         event = payload["event"]

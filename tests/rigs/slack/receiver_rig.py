@@ -160,10 +160,7 @@ class _ReceiverParts:
 async def _build_receiver(slack: SlackRig, backend: RecordingBackend) -> AsyncIterator[_ReceiverParts]:
     registry = CollectorRegistry()
     metrics = SlackMetrics(registry)
-    origin = slack.page_url.rstrip("/")
-    async with open_slack_api(
-        BOT_TOKEN, time_limit=timedelta(seconds=5), base_url=slack.api_url, reply_origins=(origin,)
-    ) as web_client:
+    async with open_slack_api(BOT_TOKEN, time_limit=timedelta(seconds=5), base_url=slack.api_url) as web_client:
         immediate_replies = SlackImmediateReplies(web_client)
         receiver = SlackReceiver(
             WorkspaceCheck(ACME, immediate_replies.is_channel_shared, SystemClock()),

@@ -183,6 +183,10 @@ class SlackRecord:
         """The replies to a message."""
         return [message for message in self.messages(channel) if message.thread_ts == ts and message.ts != ts]
 
+    def has_replies(self, message: SlackMessage) -> bool:
+        """Whether Slack sends this message with its own `ts` as `thread_ts`."""
+        return any(not reply.seen_by for reply in self.thread(message.channel, message.ts))
+
     def find(self, words: str, channel: str = "") -> SlackMessage | None:
         """The newest message of the bot that says this now, be it for everybody or for one person."""
         messages = (m for m in reversed(self.messages(channel)) if m.by_bot and not m.deleted and words in m.words)

@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final
 
-DEFAULT: Final = frozenset(
-    {
-        *("app_mentions:read", "channels:read", "chat:write", "commands", "files:read", "files:write", "groups:read"),
-        *("im:history", "im:read", "im:write", "usergroups:read", "users:read"),
-    }
-)
-"""What the app was installed with, where a test says nothing else."""
+from bot.slack.scopes import OPTIONAL_SCOPES, REQUIRED_SCOPES
+
+MANIFEST: Final = REQUIRED_SCOPES | frozenset(OPTIONAL_SCOPES)
+"""All that the app's manifest asks for: no installation has more."""
+
+DEFAULT: Final = REQUIRED_SCOPES | {"files:read", "usergroups:read"}
+"""What the app was installed with, where a test says nothing else: most optional scopes were declined."""
 
 APP_TOKEN_METHODS: Final = frozenset({"apps.connections.open"})
 """What wants the app-level token, and nothing else does."""
@@ -29,6 +29,7 @@ NEEDED: Final[Mapping[str, str]] = {
     "api.test": "",
     "apps.connections.open": "",
     "auth.test": "",
+    "blocks.validate": "",
     "bots.info": "users:read",
     "chat.delete": "chat:write",
     "chat.getPermalink": "",
@@ -64,6 +65,6 @@ def is_known_method(method: str) -> bool:
 
 
 def get_needed_scope(method: str, family: str) -> str:
-    """The scope, empty where any token will do. `family`: channels, groups or im, of the conversation that is meant."""
+    """The scope, empty where any token will do. `family`: channels, groups, im or mpim, of the conversation."""
     action = _BY_CONVERSATION.get(method)
     return f"{family}:{action}" if action else NEEDED[method]

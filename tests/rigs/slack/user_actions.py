@@ -149,8 +149,8 @@ class UserActions:
                 "text": message.text,
                 "blocks": message.blocks,
             }
-            if message.thread_ts:
-                message_json["thread_ts"] = message.thread_ts
+            if message.thread_ts or self._record.has_replies(message):
+                message_json["thread_ts"] = message.thread_ts or ts
             payload = await self._build_payload(
                 "message_action", user, channel, callback_id=callback_id, message=message_json
             )

@@ -12,7 +12,17 @@ from rigs.slack.workspace import Json
 def check_view(slack: SlackState, args: Json) -> None:
     if errors := find_view_errors(args.get("view"), slack.installation.refused):
         raise SlackRefusal.of("invalid_arguments", errors)
+    takes_file = any(block.get("element", {}).get("type") == "file_input" for block in args["view"]["blocks"])
+    if takes_file and "files:read" not in slack.installation.scopes:
+        raise SlackRefusal("missing_scope", needed="files:read")
     args["view"]["blocks"] = with_ids(args["view"]["blocks"])
+
+
+def validate_view(slack: SlackState, args: Json) -> Json:
+    """`blocks.validate`, of a view."""
+    if errors := find_view_errors(args.get("view"), slack.installation.refused):
+        raise SlackRefusal.of("invalid_view", errors)
+    return {"ok": True}
 
 
 def check_open(slack: SlackState, args: Json) -> None:

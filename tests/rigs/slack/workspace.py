@@ -42,7 +42,7 @@ class Person:
             "is_stranger": False,  # also for people of other workspaces, as long as they share a channel with us
             "updated": 1700000000,
         }
-        if self.team == TEAM and not self.deactivated:  # absent for everybody else
+        if (self.team == TEAM or self.enterprise) and not self.deactivated:  # absent for everybody else
             details |= {
                 "is_admin": self.admin,
                 "is_owner": False,
@@ -61,7 +61,10 @@ class Person:
 
 @dataclass(frozen=True, slots=True)
 class Channel:
-    """A channel; `members` are ids of people. `with_app`: our app was invited. `shared`: with another organisation."""
+    """A channel; `members` are ids of people. `with_app`: our app was invited. `shared`: with another organisation.
+
+    Slack names a group message `mpdm-…`.
+    """
 
     id: str
     name: str
@@ -74,6 +77,8 @@ class Channel:
     @property
     def scopes(self) -> str:
         """The family of scopes that reading it asks for."""
+        if self.name.startswith("mpdm-"):
+            return "mpim"
         return "groups" if self.private else "channels"
 
     def to_json(self) -> Json:

@@ -68,34 +68,46 @@ async def test_a_command_of_another_workspace_or_app_is_refused_in_the_acknowled
         lambda payload: payload.update(api_app_id="A99OTHER"),
     ],
 )
-async def test_a_press_from_elsewhere_is_acknowledged_and_nothing_more(
+async def test_a_press_from_elsewhere_is_refused_to_the_one_person(
     slack: SlackRig, change: Callable[[Json], object]
 ) -> None:
     async with receive_by_sockets(slack) as receiver_rig:
         alert = await slack.users.say("shop", ALICE.id, SHOP.id)
         home = await slack.users.shortcut("steersman:investigate", ALICE.id, SHOP.id, alert.ts)
-        call_count = len(slack.record.calls)
         foreign = await slack.deliveries.send(alter_envelope(home, change))
+        refusal = await slack.until(lambda: slack.record.find("I serve the people of Acme only"))
 
     assert foreign.acked
     assert not foreign.payload
     assert receiver_rig.read_metric("steersman_slack_received_total", way="shortcut", outcome="foreign") == 1
-    assert not [
-        method_call for method_call in slack.record.calls[call_count:] if method_call.method.startswith("chat.")
-    ]
+    assert refusal.seen_by == ALICE.id
+    assert not receiver_rig.backend.accepted
 
 
 @pytest.mark.parametrize(
     "change",
     [
-        lambda payload: payload.update(team_id="T99OTHER"),
         lambda payload: payload["event"].update(user_team="T99OTHER"),
         lambda payload: payload["event"].update(source_team="T99OTHER", user_team=None),
         lambda payload: payload["event"].update(team="T99OTHER"),
-        lambda payload: payload.update(api_app_id=""),
     ],
 )
-async def test_a_mention_from_elsewhere_is_acknowledged_and_nothing_more(
+async def test_a_mention_by_an_outsider_is_refused_to_the_one_person(
+    slack: SlackRig, change: Callable[[Json], object]
+) -> None:
+    async with receive_by_sockets(slack) as receiver_rig:
+        home = await slack.users.mention("pods", ALICE.id, SHOP.id)
+        await slack.deliveries.send(alter_envelope(home, change))
+        refusal = await slack.until(lambda: slack.record.find("I serve the people of Acme only"))
+
+    assert refusal.seen_by == ALICE.id
+    assert len(receiver_rig.backend.accepted) == 1
+
+
+@pytest.mark.parametrize(
+    "change", [lambda payload: payload.update(team_id="T99OTHER"), lambda payload: payload.update(api_app_id="")]
+)
+async def test_a_mention_for_another_installation_is_acknowledged_and_nothing_more(
     slack: SlackRig, change: Callable[[Json], object]
 ) -> None:
     async with receive_by_sockets(slack) as receiver_rig:
@@ -120,11 +132,12 @@ async def test_in_a_shared_channel_a_mention_is_refused_to_the_one_person(slack:
         await slack.users.mention("pods", ALICE.id, SHARED.id)
         ephemerals = await slack.until(lambda: slack.record.ephemerals(ALICE.id) or None)
         await slack.users.mention("pods", STRANGER.id, SHARED.id)
+        (to_stranger,) = await slack.until(lambda: slack.record.ephemerals(STRANGER.id))
 
     assert "shared with another organisation" in ephemerals[-1].text
     assert not receiver_rig.backend.accepted
     assert not slack.record.posts(SHARED.id)
-    assert not slack.record.ephemerals(STRANGER.id)
+    assert "you come from another workspace" in to_stranger.text
 
 
 async def test_channel_check_is_one_call_for_many_requests(slack: SlackRig) -> None:
@@ -148,7 +161,7 @@ async def test_a_channel_that_becomes_shared_is_noticed_when_slack_tells(slack: 
 
 async def test_request_is_refused_when_the_channel_cannot_be_checked(slack: SlackRig) -> None:
     async with receive_by_sockets(slack) as receiver_rig:
-        slack.fault("conversations.info", Fault(status=500), times=5)
+        slack.fault("conversations.info", Fault(error="fatal_error"))
         delivery = await slack.users.command("pods", ALICE.id, SHOP.id)
 
     assert delivery.acked
