@@ -46,6 +46,13 @@ class LogFormat(StrEnum):
     JSON = "json"
 
 
+class MessageForm(StrEnum):
+    NATIVE = "native"
+    TABLE = "table"
+    MONOSPACED = "monospaced"
+    TEXT = "text"
+
+
 class SlackMode(StrEnum):
     SOCKET = "socket"
     HTTP = "http"
@@ -176,6 +183,16 @@ class Settings(BaseSettings):
         StringConstraints(pattern=r"^https?://[^\s/]+/(\S*/)?$"),
         Field(description="Slack's Web API; another one for GovSlack, or a local Slack"),
     ] = "https://slack.com/api/"
+    slack_message_form: Annotated[
+        MessageForm,
+        BeforeValidator(str.lower),
+        Field(description="The richest form of messages: native, table, monospaced or text; see `doctor --send`"),
+    ] = MessageForm.NATIVE
+    slack_ephemeral_form: Annotated[
+        MessageForm,
+        BeforeValidator(str.lower),
+        Field(description="A further limit for answers that only one person sees in a channel"),
+    ] = MessageForm.TABLE
     http_port: Annotated[
         int, Field(ge=0, le=65_535, description="With http: where Slack's requests come in, at /slack/events")
     ] = 3000

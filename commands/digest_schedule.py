@@ -87,6 +87,7 @@ async def schedule(ctx: Context, args: DigestScheduleArgs) -> Plan:
     scope = await resolve_digest_scope(ctx, args, args.app)
     for place in scope.places:
         await _check_read_access(ctx, place)
+    await ctx.services.workspace.require_postable(ctx.channel, ctx.actor.id)
     name = make_subscription_id(ctx.channel, encode_scope(scope))
     subscriptions = {subscription.id: subscription for subscription in await ctx.subscriptions.list_active()}
     existing = subscriptions.get(name)
@@ -152,6 +153,7 @@ async def resume(ctx: Context, args: DigestResumeArgs) -> Plan:
     subscription = await _select_subscription(ctx, args, "resume")
     if subscription.get_active_pause(ctx.now) is None:
         return Plan(f"The digest of {decode_scope(subscription)} is not paused", (), Risk.LOW)
+    await ctx.services.workspace.require_postable(subscription.channel, subscription.owner.id)
     next_text = format_time(subscription.schedule.find_next_slot(ctx.now), parse_zone(subscription.schedule.zone))
     return Plan(
         summary=f"Resume the digest of {decode_scope(subscription)}",

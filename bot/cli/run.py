@@ -42,8 +42,10 @@ from bot.slack.receive.request_preparer import RequestPreparer
 from bot.slack.receive.signature import Verifier
 from bot.slack.receive.socket_mode import SocketPool
 from bot.slack.receive.workspace_check import WorkspaceCheck
+from bot.slack.render.level import Level
 from bot.slack.send.counters import SendCounters
 from bot.slack.send.immediate import SlackImmediateReplies
+from bot.slack.send.message_forms import FormLimits, MessageForms
 from bot.slack.send.poster import SlackPoster, StoreLookups, build_slack_poster
 from bot.slack.token_check import TokenInfo, build_socket_url_fetcher, check_token_info, fetch_installation
 from bot.slack.workspace import SlackWorkspace
@@ -115,8 +117,18 @@ async def start_bot(
             StoreLookups(store.inbox.get_route, store.outbox.get_handle),
             f"@{token_info.installation.bot_name}",
         )
+        limits = FormLimits(Level[settings.slack_message_form.name], Level[settings.slack_ephemeral_form.name])
+        forms = MessageForms(clock, counters, limits, _log_refused_form)
         return build_slack_poster(
-            api, message_lookup, clock, counters, report_bug, lease=lease, name=name, publish_home=show_home
+            api,
+            message_lookup,
+            clock,
+            counters,
+            report_bug,
+            lease=lease,
+            name=name,
+            publish_home=show_home,
+            forms=forms,
         )
 
     home: HomeTab | None = None
@@ -222,6 +234,11 @@ async def _open_sockets(
         yield sockets
     finally:
         await sockets.close()
+
+
+def _log_refused_form(reason: str) -> None:
+    cure = "`steersman doctor --send CHANNEL` names the setting that avoids it."
+    structlog.get_logger().warning("Slack refused a message, so a simpler form is sent", why=reason, cure=cure)
 
 
 def _format_start_screen(

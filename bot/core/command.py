@@ -69,6 +69,10 @@ class Permissions(Protocol):
         """The names of the policy's groups."""
         ...
 
+    def find_group_name(self, group_id: str) -> str:
+        """Return what the policy calls the chat's user group with this id, "" if it does not name it."""
+        ...
+
     def roles(self) -> tuple[tuple[str, str], ...]:
         """(role, where it holds) pairs."""
         ...

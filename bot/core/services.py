@@ -1,7 +1,7 @@
 """The stores and other services that commands get, as one value."""
 
 from dataclasses import dataclass
-from typing import Protocol
+from typing import Final, Protocol
 
 from bot.core.alerts.store import AlertsReader, AlertStore
 from bot.core.ledger import Ledger, LedgerReader
@@ -23,7 +23,7 @@ class Workspace(Protocol):
 
 
 @dataclass(frozen=True, slots=True)
-class TerminalWorkspace:
+class _TerminalWorkspace:
     """The `Workspace` of a terminal: it shows every message, and has no user groups."""
 
     async def require_postable(self, channel: str, actor_id: str) -> None:
@@ -31,6 +31,9 @@ class TerminalWorkspace:
 
     async def find_group_id(self, _handle: str, /) -> str:
         return ""
+
+
+TERMINAL: Final = _TerminalWorkspace()
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,7 +48,7 @@ class Services:
     subscriptions: SubscriptionsReader
     alerts: AlertsReader
     samples: SamplesReader = NO_SAMPLES
-    workspace: Workspace = TerminalWorkspace()
+    workspace: Workspace = TERMINAL
 
 
 @dataclass(frozen=True, slots=True)

@@ -29,7 +29,7 @@ from bot.core.requests.outbox_worker import OutboxWorker, Poster
 from bot.core.requests.pipeline import Pipeline
 from bot.core.requests.rate_limit import RateLimit
 from bot.core.requests.typed_secrets import mask_unnamed_value
-from bot.core.services import TerminalWorkspace, Workspace
+from bot.core.services import TERMINAL, Workspace
 from bot.kube.credentials import ClusterSource
 from bot.policyfile.reloader import PolicySource
 from bot.runtime.alert_loop import watch_for_alerts
@@ -122,7 +122,7 @@ async def open_service(
     emit: Callable[[str], None],
     build_directory: Callable[[PolicyDirectory], Directory] = lambda known: known,
     check_channel: ChannelCheck = allow_all_channels,
-    workspace: Workspace = TerminalWorkspace(),
+    workspace: Workspace = TERMINAL,
     build_handler: Callable[[Pipeline, Ledger], RequestHandler] = lambda pipeline, _ledger: pipeline,
 ) -> AsyncIterator[Service]:
     """Serve during the block; `emit` takes the signed checkpoints.

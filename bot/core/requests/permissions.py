@@ -36,6 +36,9 @@ class PolicyPermissions:
     def groups(self) -> tuple[str, ...]:
         return tuple(group.name for group in self.policy.groups)
 
+    def find_group_name(self, group_id: str) -> str:
+        return next((group.name for group in self.policy.user_groups if group.id == group_id), "")
+
     def roles(self) -> tuple[tuple[str, str], ...]:
         return self.policy.list_roles(self.actor)
 

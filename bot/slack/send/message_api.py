@@ -1,32 +1,24 @@
 """Post, edit or upload one message within the rate limits, in the richest format that Slack accepts."""
 
-from collections.abc import AsyncIterator, Awaitable, Callable
+from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager
 from dataclasses import dataclass, replace
-from typing import Final, TypeVar
+from typing import Final
 
-from bot.core.errors import TimedOut, TooManyRequests
+from bot.core.errors import SteersmanError, TimedOut, TooManyRequests
 from bot.core.json_values import Json, get_path
 from bot.core.reply import Note, Reply, Tone
 from bot.slack.api_client import SlackApi, SlackRefusal
 from bot.slack.render.escape import escape_text
-from bot.slack.render.level import Level
-from bot.slack.render.render import OverflowFile, RenderedMessage, render, render_each_level
+from bot.slack.render.render import OverflowFile, RenderedMessage, render
 from bot.slack.send.counters import SendCounters, SendEvent
 from bot.slack.send.delivery import MessageTag
+from bot.slack.send.message_forms import MessageForms, Surface
 from bot.slack.send.rate_limits import RateLimits
-
-T = TypeVar("T")
 
 _EVENT_TYPE: Final = "steersman_message"
 _DUPLICATE_NOTE: Final = Note("You may see this twice: Slack did not say whether it showed the first one.", Tone.WARN)
 
-_BAD_BLOCKS_CODES: Final = frozenset(
-    {
-        *("invalid_blocks", "invalid_blocks_format", "invalid_attachments", "msg_blocks_too_long", "msg_too_long"),
-        "too_many_blocks",
-    }
-)
 _NO_THREAD_CODES: Final = frozenset(
     {"cannot_reply_to_message", "thread_not_found", "restricted_action_non_threadable_channel"}
 )
@@ -51,9 +43,10 @@ class MessageApi:
     Every method raises the errors of `SlackApi`, and TooManyRequests when our own rate limit is reached.
     """
 
-    def __init__(self, api: SlackApi, rates: RateLimits, counters: SendCounters) -> None:
+    def __init__(self, api: SlackApi, rates: RateLimits, forms: MessageForms, counters: SendCounters) -> None:
         self._api = api
         self._rates = rates
+        self._forms = forms
         self._counters = counters
 
     async def post(
@@ -82,7 +75,7 @@ class MessageApi:
             else:
                 if earlier is not None:
                     self._counters.add(SendEvent.FOUND_AGAIN)
-                    return replace(earlier, overflow=render(reply).overflow)
+                    return replace(earlier, overflow=self.find_overflow(reply))
         try:
             posted = await self._post_message(
                 channel, thread, with_duplicate_note(reply, repeat=repeat), tag, broadcast=broadcast
@@ -103,7 +96,7 @@ class MessageApi:
                     "chat.update", channel=channel, ts=ts, metadata=_build_metadata(tag), **rendered.to_payload()
                 )
 
-        _, overflow = await self._send_richest(reply, send)
+        _, overflow = await self._forms.send_richest(Surface.MESSAGE, f"{channel} {ts}", reply, send)
         self._counters.add(SendEvent.EDITED)
         return overflow
 
@@ -123,7 +116,7 @@ class MessageApi:
                     **rendered.to_payload(),
                 )
 
-        _, overflow = await self._send_richest(reply, send)
+        _, overflow = await self._forms.send_richest(Surface.EPHEMERAL, key, reply, send)
         self._counters.add(SendEvent.POSTED_EPHEMERAL)
         return overflow
 
@@ -135,9 +128,21 @@ class MessageApi:
                 options = {"response_type": "ephemeral", "replace_original": replaces}
                 await self._api.post_to_response_url(url, {**options, **rendered.to_payload()})
 
-        _, overflow = await self._send_richest(reply, send)
+        _, overflow = await self._forms.send_richest(Surface.RESPONSE_URL, url, reply, send)
         self._counters.add(SendEvent.POSTED_EPHEMERAL)
         return overflow
+
+    def find_overflow(self, reply: Reply) -> OverflowFile | None:
+        """Return what does not fit into a message that was posted earlier."""
+        return render(reply, self._forms.get_richest(Surface.MESSAGE)).overflow
+
+    async def is_slack_up(self) -> bool:
+        """Return whether Slack answers a call that has nothing to do with any message."""
+        try:
+            await self._api.call("auth.test")
+        except SteersmanError:
+            return False
+        return True
 
     async def upload_file(self, channel: str, thread: str, file: OverflowFile, caption: str) -> None:
         """Upload the full text of a shortened message to a channel or thread, with a caption."""
@@ -178,22 +183,9 @@ class MessageApi:
                 )
             return str(response["ts"])
 
-        ts, overflow = await self._send_richest(reply, send)
+        ts, overflow = await self._forms.send_richest(Surface.MESSAGE, f"{channel} {tag.key}", reply, send)
         self._counters.add(SendEvent.POSTED)
         return PostedMessage(ts, tag.version, overflow)
-
-    async def _send_richest(
-        self, reply: Reply, send: Callable[[RenderedMessage], Awaitable[T]]
-    ) -> tuple[T, OverflowFile | None]:
-        """Send the richest rendering that Slack accepts. Return the result, and what did not fit."""
-        for rendered in render_each_level(reply):
-            try:
-                return await send(rendered), rendered.overflow
-            except SlackRefusal as refusal:
-                if refusal.code not in _BAD_BLOCKS_CODES or rendered.level is Level.TEXT:
-                    raise
-                self._counters.add(SendEvent.SIMPLER_BLOCKS)
-        raise AssertionError("the last rendering is text, and was sent")
 
     @asynccontextmanager
     async def _track_failures(self, pause: Callable[[float], None]) -> AsyncIterator[None]:

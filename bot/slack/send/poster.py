@@ -8,18 +8,19 @@ from hashlib import sha256
 from typing import Final, TypeVar
 
 from bot.core.clock import Clock
-from bot.core.errors import SteersmanError, TimedOut, TooManyRequests, Unavailable
+from bot.core.errors import SteersmanError, StoreUnavailable, TimedOut, TooManyRequests, Unavailable
 from bot.core.outbox import OutgoingMessage
 from bot.core.reply import Link, Progress, Reply
 from bot.core.requests.outbox_worker import PartlySent, Undeliverable
-from bot.slack.api_client import SlackApi, SlackInternalError, SlackRefusal
-from bot.slack.render.render import OverflowFile, render
+from bot.slack.api_client import SlackApi, SlackRefusal
+from bot.slack.render.render import OverflowFile
 from bot.slack.route import Route
 from bot.slack.send.channel_members import ChannelMembers
 from bot.slack.send.counters import SendCounters, SendEvent
 from bot.slack.send.delivery import Delivery
 from bot.slack.send.destination import is_direct
 from bot.slack.send.message_api import MessageApi
+from bot.slack.send.message_forms import MessageForms
 from bot.slack.send.placement import Placement
 from bot.slack.send.posted_copies import MessageCopy, PostedCopies
 from bot.slack.send.rate_limits import RateLimits
@@ -27,7 +28,9 @@ from bot.slack.send.rate_limits import RateLimits
 T = TypeVar("T")
 
 _MAX_DIRECT_COPIES: Final = 20  # most direct copies of one message; use a group for more
-_GIVE_UP_AFTER: Final = timedelta(minutes=10)  # give up a message after Slack has failed on it for this long
+_GIVE_UP_AFTER: Final = timedelta(minutes=10)  # for a message that fails while Slack answers other calls
+_MAX_AGE: Final = timedelta(days=1)  # for any message, also during an outage
+_CLEANUP_THRESHOLD: Final = 10_000
 _RETRY_DELAY: Final = 2.0
 
 
@@ -37,6 +40,14 @@ class StoreLookups:
 
     get_route: Callable[[str], Awaitable[str]]
     get_handle: Callable[[str], Awaitable[str]]
+
+
+@dataclass(slots=True)
+class _Failures:
+    """When a message `first` failed, and `since` when it fails without an outage to explain it."""
+
+    first: datetime
+    since: datetime | None = None
 
 
 class SlackPoster:
@@ -69,10 +80,23 @@ class SlackPoster:
         self._report = report
         self._publish_home = publish_home
         self._time_limit = time_limit
-        self._first_failures: dict[str, datetime] = {}  # time of the first failure, by message key
+        self._failures: dict[str, _Failures] = {}  # by message key
 
     async def post(self, outgoing: OutgoingMessage) -> str:
-        """Post a message to all its destinations. After a partial failure, Unfinished carries the progress."""
+        """Post a message to all its destinations. After a partial failure, PartlySent carries the progress."""
+        key = outgoing.message.key
+        try:
+            handle = await self._post_copies(outgoing)
+        except Undeliverable:
+            self._failures.pop(key, None)
+            raise
+        except Exception as error:
+            await self._give_up_if_overdue(key, (error.__cause__ if isinstance(error, PartlySent) else error))
+            raise
+        self._failures.pop(key, None)
+        return handle
+
+    async def _post_copies(self, outgoing: OutgoingMessage) -> str:
         started_at, key = self._clock.now(), outgoing.message.key
         posted = self._parse_or_report(key, PostedCopies.from_handle, outgoing.handle) or PostedCopies()
         try:
@@ -82,13 +106,10 @@ class SlackPoster:
                     if self._clock.now() - started_at > self._time_limit:
                         raise PartlySent("There is more of this message.", handle=posted.to_handle(), retry_in=0)
         except Unavailable as error:
-            if isinstance(error, SlackInternalError):
-                self._give_up_if_overdue(key, error)
             if not posted.copies:
                 raise
             wait = error.retry_after if isinstance(error, TooManyRequests) else _RETRY_DELAY
             raise PartlySent(error.message, handle=posted.to_handle(), retry_in=wait) from error
-        self._first_failures.pop(key, None)
         if delivery.from_home and not outgoing.handle:
             await self._refresh_home_tab(delivery)
         return posted.to_handle()
@@ -99,13 +120,25 @@ class SlackPoster:
         except SteersmanError as error:  # it is published again when they next open it
             self._report(delivery.tag.key, error)
 
-    def _give_up_if_overdue(self, key: str, error: SlackInternalError) -> None:
-        """Raise Undeliverable if Slack has failed on this message for too long, since it may never succeed."""
+    async def _give_up_if_overdue(self, key: str, error: BaseException | None) -> None:
+        """Raise Undeliverable after a message's deadline, so that the next ones of its channel can go out."""
         now = self._clock.now()
-        if now - self._first_failures.setdefault(key, now) > _GIVE_UP_AFTER:
-            del self._first_failures[key]
-            self._counters.add(SendEvent.GIVEN_UP)
-            raise Undeliverable(f"A message could not be delivered. {error.message}") from error
+        if len(self._failures) > _CLEANUP_THRESHOLD:  # those that another replica has posted
+            self._failures = {name: kept for name, kept in self._failures.items() if now - kept.first < _MAX_AGE}
+        failures = self._failures.setdefault(key, _Failures(now))
+        if now - failures.first <= _MAX_AGE:
+            if error is None or isinstance(error, TooManyRequests | StoreUnavailable):  # it only waits for its turn
+                return
+            failures.since = failures.since or now
+            if now - failures.since <= _GIVE_UP_AFTER:
+                return
+            if not await self._api.is_slack_up():
+                failures.since = now
+                return
+        del self._failures[key]
+        self._counters.add(SendEvent.GIVEN_UP)
+        reason = error.message if isinstance(error, SteersmanError) else type(error).__name__
+        raise Undeliverable(f"A message could not be delivered. {reason}") from error
 
     async def _build_delivery(self, outgoing: OutgoingMessage) -> Delivery:
         key = outgoing.message.key
@@ -153,7 +186,7 @@ class SlackPoster:
         """Run each delivery step, and yield the progress after it."""
         copy = posted.find_copy("")
         if copy is not None and copy.version == delivery.tag.version:
-            overflow = render(delivery.reply).overflow
+            overflow = self._api.find_overflow(delivery.reply)
         else:
             copy, overflow = await self._placement.post_or_edit(delivery, copy)
             posted = posted.with_copy(copy)
@@ -228,12 +261,13 @@ def build_slack_poster(
     name: str,
     publish_home: Callable[[str], Awaitable[None]],
     rates: RateLimits | None = None,
+    forms: MessageForms | None = None,
 ) -> SlackPoster:
     """`name` is how people invite it ("@steersman"), `publish_home` publishes a person's Home tab again.
 
     `api` must time out within a third of the outbox's `lease`. `rates` default to Slack's limits.
     """
-    message_api = MessageApi(api, rates or RateLimits(clock), counters)
+    message_api = MessageApi(api, rates or RateLimits(clock), forms or MessageForms(clock, counters), counters)
     placement = Placement(message_api, clock, counters, name)
     return SlackPoster(
         message_api,
