@@ -171,11 +171,18 @@ class Objects(Protocol):
         ...
 
     async def map_objects(
-        self, kind: ServedKind, namespace: str | None, convert: Callable[[Json], T], *, fields: str = ""
+        self,
+        kind: ServedKind,
+        namespace: str | None,
+        convert: Callable[[Json], T],
+        *,
+        fields: str = "",
+        selector: str = "",
     ) -> tuple[T, ...]:
         """Return what `convert` makes of every object of a kind; None = all namespaces within reach.
 
-        The objects themselves are not kept, so a list of thousands costs little memory. `fields` is a field selector.
+        The objects themselves are not kept, so a list of thousands costs little memory. `fields` is a field selector,
+        `selector` one of labels.
         """
         ...
 

@@ -10,6 +10,32 @@ from typing import Final
 STARTING_REASONS: Final = frozenset({"", "ContainerCreating", "PodInitializing", "RestartingAllContainers"})
 """Why a container waits that is about to start. Any other reason of the kubelet's is a fault."""
 CRASH_LOOP_BACK_OFF: Final = "CrashLoopBackOff"
+IGNORE_ANNOTATION: Final = "steersman.dev/ignore"
+"""The annotation that switches rules off for an object or a namespace: `"crash-loop, not-ready"`, or `"*"` for all."""
+_BUILT_IN_OWNERS: Final = frozenset({"Pod", "ReplicaSet", "Deployment", "StatefulSet", "DaemonSet", "Job", "CronJob"})
+
+
+@dataclass(frozen=True, slots=True)
+class OwnerReference:
+    """The object that another one belongs to, as `metadata.ownerReferences` names it."""
+
+    api_version: str
+    kind: str
+    name: str
+
+    @property
+    def group(self) -> str:
+        return self.api_version.rpartition("/")[0]
+
+    @property
+    def is_custom(self) -> bool:
+        """Whether it is a custom resource: their groups have a dot, those of the built-in owners have none."""
+        return "." in self.group
+
+    @property
+    def unique_kind(self) -> str:
+        """The kind, with its group where a custom kind has the name of a built-in one: `Job.batch.volcano.sh`."""
+        return f"{self.kind}.{self.group}" if self.is_custom and self.kind in _BUILT_IN_OWNERS else self.kind
 
 
 @dataclass(frozen=True, slots=True)
@@ -38,7 +64,7 @@ class ContainerState:
     `last_termination` is the termination before the current state; `image_id` names what was pulled, "" before that.
     `running_since` is since when it runs. A `sidecar` is an init container that runs as long as its pod; `started`
     tells that it lets the others start. `volumes` are the images that it mounts as volumes: the kubelet reports their
-    troubles as its own.
+    troubles as its own. `memory_limit` is "" where it has none.
     """
 
     name: str
@@ -54,6 +80,7 @@ class ContainerState:
     sidecar: bool = False
     started: bool = False
     volumes: tuple[str, ...] = ()
+    memory_limit: str = ""
 
     @property
     def initialised(self) -> bool:
@@ -74,6 +101,10 @@ class Pod:
     ready or ceased to be. `deletion_deadline` is when a deleted pod should be gone. `disruption_reason` is why
     something ends it on purpose (EvictionByEvictionAPI, PreemptionByScheduler …). `claims` are the volume claims that
     it mounts.
+
+    `controller` is its controlling owner, else its first one; a static pod's is its Node. It `is_run` if it is meant to
+    end, as the pods of Jobs and CI runs are. `ignores` is its annotation `IGNORE_ANNOTATION`. `cpu_request` (in
+    millicores) and `memory_request` (in bytes) are the sums over its containers and sidecars.
 
     A compact pod, of which health keeps thousands, shares its labels with its like, and its messages are cut to one
     short line.
@@ -103,10 +134,37 @@ class Pod:
     deletion_deadline: datetime | None = None
     disruption_reason: str = ""
     claims: tuple[str, ...] = ()
+    controller: OwnerReference | None = None
+    is_run: bool = False
+    priority: int = 0
+    ignores: str = ""
+    cpu_request: int = 0
+    memory_request: int = 0
+
+    @property
+    def has_ended(self) -> bool:
+        return self.phase in ("Succeeded", "Failed")
+
+    @property
+    def waits_on_purpose(self) -> bool:
+        """Whether a scheduling gate holds it back, or it has a negative priority and so only takes spare room."""
+        return not self.node and (bool(self.scheduling_gates) or self.priority < 0)
 
     @property
     def restarts(self) -> int:
         return sum(container.restarts for container in self.containers)
+
+
+@dataclass(frozen=True, slots=True)
+class PodOwner:
+    """The top owner of pods that a person names: an operator's object, a CronJob, a bare pod.
+
+    `label` is its name in alerts (`kafka/main`). A reader with fewer rights may know it by one of `lower_labels`.
+    """
+
+    label: str
+    pods: tuple[Pod, ...]
+    lower_labels: tuple[str, ...] = ()
 
 
 def share_labels(labels: Mapping[str, str]) -> Mapping[str, str]:

@@ -91,9 +91,15 @@ class ClusterObjects:
         return with_keys(await self._client.read(request, dict[str, Any]))
 
     async def map_objects(
-        self, kind: ServedKind, namespace: str | None, convert: Callable[[Json], T], *, fields: str = ""
+        self,
+        kind: ServedKind,
+        namespace: str | None,
+        convert: Callable[[Json], T],
+        *,
+        fields: str = "",
+        selector: str = "",
     ) -> tuple[T, ...]:
-        query = [("fieldSelector", fields)] if fields else []
+        query = [(key, text) for key, text in (("fieldSelector", fields), ("labelSelector", selector)) if text]
 
         async def read_namespace(scope: str) -> list[tuple[str, T]]:
             address = ResourceAddress(kind.api_version, kind.resource, scope)

@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Mapping
 from datetime import datetime
-from functools import partial
+from functools import lru_cache, partial
 from sys import intern
 from typing import Final
 
@@ -12,8 +12,18 @@ from bot.core.diagnosis.faults import trim_message
 from bot.core.errors import Invalid, NotFound, Refused, SteersmanError
 from bot.core.masking import redact
 from bot.core.objects.log_lines import keep_newest_lines
+from bot.core.objects.quantity import parse_quantity
 from bot.core.objects.revisions import TEMPLATE_HASH
-from bot.core.pod import ContainerState, LogRequest, Pod, Terminated, Waiting, share_labels
+from bot.core.pod import (
+    IGNORE_ANNOTATION,
+    ContainerState,
+    LogRequest,
+    OwnerReference,
+    Pod,
+    Terminated,
+    Waiting,
+    share_labels,
+)
 from bot.core.text.sanitize import sanitize
 from bot.kube.meta import DEFAULT_CONTAINER, Meta
 from bot.kube.namespaces import fetch_all_namespaces
@@ -24,6 +34,7 @@ from bot.kube.request import ResourceAddress
 # was cut: fewer lines are asked for then.
 _MAX_LOG_BYTES: Final = 1024 * 1024
 _TAIL_DIVISOR: Final = 4
+_share_reference: Final = lru_cache(maxsize=1024)(OwnerReference)
 
 
 class _Waiting(msgspec.Struct, gc=False):
@@ -63,11 +74,22 @@ class _Named(msgspec.Struct, gc=False):
     name: str = ""
 
 
+class _Amounts(msgspec.Struct, gc=False):
+    cpu: str | float = ""
+    memory: str | int = ""
+
+
+class _Resources(msgspec.Struct, gc=False):
+    limits: _Amounts | None = None
+    requests: _Amounts | None = None
+
+
 class _Container(msgspec.Struct, rename="camel", gc=False):
     name: str = ""
     image: str = ""
     restart_policy: str = ""
     volume_mounts: list[_Named] | None = None
+    resources: _Resources | None = None
 
 
 class _ImageSource(msgspec.Struct, gc=False):
@@ -86,6 +108,8 @@ class _Volume(msgspec.Struct, rename="camel", gc=False):
 
 class _Spec(msgspec.Struct, rename="camel", gc=False):
     node_name: str = ""
+    restart_policy: str = ""
+    priority: int = 0
     containers: list[_Container] | None = None
     init_containers: list[_Container] | None = None
     volumes: list[_Volume] | None = None
@@ -201,7 +225,11 @@ def decode_pod(raw: RawPod, *, compact: bool = False) -> Pod:
     volumes = spec.volumes or []
     images = {volume.name: volume.image.reference for volume in volumes if volume.image}
     claims = (volume.persistent_volume_claim for volume in volumes)
-    app_kind, app = _find_app(meta)
+    sidecars = (container for container in spec.init_containers or [] if container.restart_policy == "Always")
+    resources = (container.resources for container in (*(spec.containers or []), *sidecars))
+    requests = [amounts.requests for amounts in resources if amounts and amounts.requests]
+    controller = _find_controller(meta)
+    app_kind, app = _find_app(controller, meta)
     return Pod(
         name=meta.name,
         namespace=intern(meta.namespace),
@@ -232,25 +260,44 @@ def decode_pod(raw: RawPod, *, compact: bool = False) -> Pod:
         deletion_deadline=meta.deletion_timestamp,
         disruption_reason=intern(disruption.reason) if disruption.status == "True" else "",
         claims=tuple(intern(claim.claim_name) for claim in claims if claim and claim.claim_name),
+        controller=controller,
+        is_run=spec.restart_policy in ("Never", "OnFailure") or app_kind == "Job",
+        priority=spec.priority,
+        cpu_request=sum(_parse_amount(request.cpu, 1000) for request in requests),
+        memory_request=sum(_parse_amount(request.memory, 1) for request in requests),
+        ignores=intern((meta.annotations or {}).get(IGNORE_ANNOTATION, "")),
     )
+
+
+@lru_cache(maxsize=256)
+def _parse_amount(quantity: str | float, scale: int) -> int:
+    try:
+        return int(parse_quantity(str(quantity)) * scale)
+    except ValueError:
+        return 0
 
 
 def _shorten_and_redact(message: str) -> str:
     return redact(trim_message(message)) if message else ""
 
 
-def _find_app(meta: Meta) -> tuple[str, str]:
+def _find_controller(meta: Meta) -> OwnerReference | None:
+    """Not all operators mark their object as the controller."""
+    owner = meta.controller or next(iter(meta.owner_references or ()), None)
+    return _share_reference(owner.api_version, owner.kind, owner.name) if owner else None
+
+
+def _find_app(owner: OwnerReference | None, meta: Meta) -> tuple[str, str]:
     """Return the kind and name of the controller, or of the Deployment behind a ReplicaSet named after it.
 
     A mirror pod of a static pod is controlled by its Node, which says nothing about whose it is.
     """
-    owner = meta.controller
     if owner is None or owner.kind == "Node":
         return "", ""
     template_hash = (meta.labels or {}).get(TEMPLATE_HASH)
     if owner.kind == "ReplicaSet" and template_hash and owner.name.endswith(f"-{template_hash}"):
         return "Deployment", owner.name.removesuffix(f"-{template_hash}")
-    return owner.kind, owner.name
+    return owner.unique_kind, owner.name
 
 
 def _get_unmet_message(condition: Condition, clean_message: Callable[[str], str], *reasons: str) -> str:
@@ -274,6 +321,7 @@ def _build_container_states(
     for container in containers or []:
         status = status_by_name.get(container.name) or ContainerStatus()
         waiting, terminated = status.state.waiting, status.state.terminated
+        limits = container.resources.limits if container.resources else None
         states.append(
             ContainerState(
                 name=intern(container.name),
@@ -289,6 +337,7 @@ def _build_container_states(
                 sidecar=init and container.restart_policy == "Always",
                 started=status.started is True,
                 volumes=tuple(images[mount.name] for mount in container.volume_mounts or [] if mount.name in images),
+                memory_limit=intern(str(limits.memory)) if limits else "",
             )
         )
     return tuple(states)

@@ -35,11 +35,11 @@ def test_a_pod_names_its_controller_its_deployment_and_its_claims():
     assert (pod.owner, pod.app_kind, pod.app, pod.claims) == ("web-5d9", "Deployment", "web", ("web-data",))
 
 
-def test_a_compact_pod_differs_only_in_its_labels_and_the_length_of_its_messages():
+def test_a_compact_pod_differs_only_in_the_length_of_its_messages():
     full, compact = decode_manifest(compact=False), decode_manifest(compact=True)
 
     assert (full.labels, full.unschedulable) == ({"pod-template-hash": "5d9"}, LONG_MESSAGE)
-    assert compact == replace(full, labels={}, unschedulable=f"{LONG_MESSAGE.replace(chr(10), ' ')[:299]}…")
+    assert compact == replace(full, unschedulable=f"{LONG_MESSAGE.replace(chr(10), ' ')[:299]}…")
 
 
 def test_compact_pods_share_their_common_strings():

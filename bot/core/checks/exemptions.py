@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from datetime import date
 from typing import Final, Self
 
-from bot.core.health.snapshots.objects import IGNORE_ANNOTATION
+from bot.core.pod import IGNORE_ANNOTATION
 
 _PREFIX: Final = "exempt.steersman.dev/"
 

@@ -9,7 +9,14 @@ from dataclasses import dataclass
 from datetime import datetime, timedelta
 from typing import Final
 
-from bot.core.diagnosis.faults import Fault, describe_container_kind, label_container, select_pod_events, trim_message
+from bot.core.diagnosis.faults import (
+    MISSING_OBJECT,
+    Fault,
+    describe_container_kind,
+    label_container,
+    select_pod_events,
+    trim_message,
+)
 from bot.core.json_values import Json, get_path
 from bot.core.pod import (
     CRASH_LOOP_BACK_OFF,
@@ -34,7 +41,7 @@ _PULL: Final = frozenset(
     }
 )
 _CONFIG: Final = "CreateContainerConfigError"
-_NEVER_STARTED: Final = frozenset({"StartError", "ContainerCannotRun"})
+NEVER_STARTED: Final = frozenset({"StartError", "ContainerCannotRun"})
 # The kubelet did not see these runs end: their exit code, 137, is made up.
 _STATUS_UNKNOWN: Final = "ContainerStatusUnknown"
 _RESTARTED: Final = "RestartingAllContainers"
@@ -42,14 +49,20 @@ _RESTARTED: Final = "RestartingAllContainers"
 
 @dataclass(frozen=True, slots=True)
 class _PullError:
-    """A registry error, recognised by its text. `transient` means that a retry may help."""
+    """A registry error, recognised by whole words of its text.
+
+    `transient` means that a retry may help, `own_image` that the registry answers well and the image is wrong.
+    """
 
     marks: tuple[str, ...]
     message: str
     hint: str
     transient: bool = False
+    own_image: bool = False
 
 
+# Names, addresses and digests may hold any word or number: `tls-proxy`, `sha256:…401…`, `10.0.0.1:429`.
+_NAMES: Final = re.compile(r"\S*[/@]\S*|\S+[.-]\w\S*|\w+:\w\S*")
 # The first match counts.
 _PULL_ERRORS: Final = (
     _PullError(
@@ -62,14 +75,25 @@ _PULL_ERRORS: Final = (
         ("no match for platform", "no matching manifest"),
         "`{image}` is not built for this node's platform.",
         "Build it for the nodes' architecture, or undo.",
+        own_image=True,
     ),
     _PullError(
-        ("unauthorized", "authentication required", "access denied", "denied:", "403 forbidden", "401"),
+        ("unauthorized", "authentication required", "access denied", "denied", "403 forbidden", "401"),
         "The registry refuses `{image}`: it does not exist there, or the pull secret is missing or wrong.",
         "Check the name and the imagePullSecrets, or undo.",
     ),
     _PullError(
-        ("no such host", "timeout", "deadline exceeded", "connection refused", "unreachable", "tls", "eof", "503"),
+        (
+            "no such host",
+            "timeout",
+            "deadline exceeded",
+            "connection refused",
+            "unreachable",
+            "tls",
+            "x509",
+            "eof",
+            "503",
+        ),
         "The registry of `{image}` does not answer properly.",
         "Check that the nodes reach the registry; the kubelet keeps trying.",
         transient=True,
@@ -78,6 +102,7 @@ _PULL_ERRORS: Final = (
         ("not found", "manifest unknown", "notfound", "name unknown", "404"),
         "The registry has no image `{image}`.",
         "Check the tag, push the image, or undo.",
+        own_image=True,
     ),
 )
 _UNKNOWN_PULL_ERROR: Final = _PullError(
@@ -103,6 +128,7 @@ _EXIT_CODES: Final = {
     143: "it was asked to stop (SIGTERM)",
 }
 _RECENT: Final = timedelta(minutes=10)
+_EVENT_LAG: Final = timedelta(minutes=10)  # the kubelet throttles the events of a pod that has many
 _LAST_LINES: Final = 8
 
 
@@ -128,7 +154,7 @@ def find_container_faults(manifest: Json, pod: Pod, events: tuple[Event, ...], n
         elif terminated := container.terminated or container.last_termination:
             if (container.init and terminated.exit_code == 0) or terminated.reason == _RESTARTED:
                 continue
-            if terminated.reason in _NEVER_STARTED:
+            if terminated.reason in NEVER_STARTED:
                 yield _diagnose_start(pod, container, terminated.reason, terminated.message)
             elif (crash := _diagnose_crash(manifest, pod, container, terminated, events, now)) is not None:
                 yield crash
@@ -145,9 +171,10 @@ def _diagnose_pull(pod: Pod, container: ContainerState, waiting: Waiting, events
         if event.message.startswith("Failed to pull image") and f'"{image}"' in event.message
     ]
     message = pull_messages[-1] if waiting.reason == "ImagePullBackOff" and pull_messages else waiting.message
-    words = message.lower().replace(image.lower(), "")
+    answer = _NAMES.sub(" ", message.replace(f'"{image}"', "").lower())
+    words = f" {' '.join(re.findall('[a-z0-9]+', answer))} "
     recognized = next(
-        (pull_error for pull_error in _PULL_ERRORS if any(mark in words for mark in pull_error.marks)),
+        (pull_error for pull_error in _PULL_ERRORS if any(f" {mark} " in words for mark in pull_error.marks)),
         _UNKNOWN_PULL_ERROR,
     )
     pull_error = _LOCAL_PULL_ERRORS.get(waiting.reason, recognized)
@@ -162,6 +189,7 @@ def _diagnose_pull(pod: Pod, container: ContainerState, waiting: Waiting, events
         pod=pod.name,
         container=container.name,
         evidence=_extract_registry_error(message),
+        own_image=pull_error.own_image,
     )
 
 
@@ -180,7 +208,7 @@ def _extract_registry_error(message: str) -> str:
 
 
 def _diagnose_config(pod: Pod, container: ContainerState, waiting: Waiting) -> Fault:
-    missing = "not found" in waiting.message or "couldn't find key" in waiting.message
+    missing = MISSING_OBJECT.search(waiting.message) is not None
     return Fault(
         reason=waiting.reason,
         title="configuration is missing" if missing else "configuration is wrong",
@@ -229,7 +257,7 @@ def _diagnose_crash(
     crashes = container.restarts + (1 if down else 0)
     times = "once" if crashes <= 1 else f"{crashes} times"
     name = label_container(container)
-    probe = next((p for p in ("Startup", "Liveness") if _was_killed_by_probe(pod, container, events, p)), "")
+    probe = find_killing_probe(pod, container, events)
     if terminated.reason == _STATUS_UNKNOWN:
         title = "container was lost"
         sentence = f"{name} ended {times} unseen by its node, so its exit code is not known ({_STATUS_UNKNOWN})."
@@ -237,11 +265,15 @@ def _diagnose_crash(
         fields: tuple[str, ...] = ()
     elif terminated.reason == "OOMKilled":
         list_name = "initContainers" if container.init else "containers"
-        limit = get_path(manifest, f"spec.template.spec.{list_name}[name={container.name}].resources.limits.memory")
-        limit_text = f" of {limit}" if limit else ""
+        path = f"spec.template.spec.{list_name}[name={container.name}].resources.limits.memory"
+        limit = container.memory_limit or get_path(manifest, path)
         title = "out of memory"
-        sentence = f"{name} was killed {times} for using more than its memory limit{limit_text} (OOMKilled)."
-        hint = "Raise the memory limit, make it need less, or undo."
+        if limit:
+            sentence = f"{name} was killed {times} for using more than its memory limit of {limit} (OOMKilled)."
+            hint = "Raise the memory limit, make it need less, or undo."
+        else:
+            sentence = f"{name} was killed {times} for lack of memory (OOMKilled). It has no memory limit of its own."
+            hint = "Request the memory that it needs, make it need less, or undo."
         fields = ("resources", "image", "env", "args", "command")
     elif probe:
         title = f"{probe.lower()} probe kills the container"
@@ -275,6 +307,15 @@ def _diagnose_crash(
         if terminated.reason == _STATUS_UNKNOWN
         else LogRequest(pod.name, container.name, previous=container.terminated is None, tail=_LAST_LINES),
     )
+
+
+def find_killing_probe(pod: Pod, container: ContainerState, events: tuple[Event, ...]) -> str:
+    """Return the probe for which the kubelet ended a container's last run: "Startup", "Liveness", or "" for none."""
+    ended = container.terminated or container.last_termination
+    recent = tuple(
+        event for event in events if not (ended and ended.started and event.last < ended.started - _EVENT_LAG)
+    )
+    return next((probe for probe in ("Startup", "Liveness") if _was_killed_by_probe(pod, container, recent, probe)), "")
 
 
 def _was_killed_by_probe(pod: Pod, container: ContainerState, events: tuple[Event, ...], probe: str) -> bool:

@@ -120,8 +120,11 @@ def find_creation_fault(
     the pod, which is left out: it is one fault, however often it is tried.
     """
     message = _find_failure_message(workload, revision_name, events, since) if pod_count < workload.replicas else ""
-    if not message:
-        return None
+    return diagnose_refusal(message) if message else None
+
+
+def diagnose_refusal(message: str) -> Fault:
+    """Explain the message with which the API server refused a pod or its claim."""
     prefix = _PREFIX.match(message)
     detail = trim_message(message[prefix.end() :] if prefix else message).rstrip(".")
     refusal = next((refusal for refusal in _REFUSALS if re.match(refusal.pattern, detail, re.IGNORECASE)), _REFUSED)

@@ -1,5 +1,6 @@
 """`Fault`: one problem with a pod or with pod creation, and helpers that format its text."""
 
+import re
 from dataclasses import dataclass
 from datetime import timedelta
 from typing import Final, Self
@@ -8,6 +9,8 @@ from bot.core.pod import ContainerState, Event, LogRequest, Pod
 
 CLOCK_SKEW: Final = timedelta(seconds=5)
 """How far the clocks of the nodes, of the API server and our own may differ when their times are compared."""
+MISSING_OBJECT: Final = re.compile(r'"[^"]+" not found|couldn\'t find key |references non-existent \w+ key')
+"""How the kubelet says that an object, or a key of it, does not exist."""
 _LONGEST: Final = 300
 
 
@@ -18,7 +21,8 @@ class Fault:
     `title` is for a headline ("image cannot be pulled"), `explanation` explains it with pod and container, `hint` says
     what to do next, `evidence` is the cluster's own text, trimmed. `log` is the log that tells more, None where nothing
     ever ran. `fields` are the fields of the object that can bring it about, the most telling first. `shared` names what
-    other workloads fail on as well (a quota), in words that may differ by an amount.
+    other workloads fail on as well (a quota), in words that may differ by an amount. `own_image`: the registry
+    answers well, and the image is the wrong one.
     """
 
     reason: str
@@ -32,6 +36,7 @@ class Fault:
     evidence: str = ""
     log: LogRequest | None = None
     shared: str = ""
+    own_image: bool = False
 
     def has_same_cause(self, other: Self) -> bool:
         """Whether one notice is enough for both."""

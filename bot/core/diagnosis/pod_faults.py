@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from datetime import datetime
 from typing import Final
 
-from bot.core.diagnosis.faults import Fault, label_container, select_pod_events, trim_message
+from bot.core.diagnosis.faults import MISSING_OBJECT, Fault, label_container, select_pod_events, trim_message
 from bot.core.diagnosis.node_groups import NO_SCALE_UP_REASON, SCALE_UP_REASONS, describe_scale_decision
 from bot.core.pod import STARTING_REASONS, ContainerState, Event, LogRequest, Pod
 
@@ -58,10 +58,11 @@ def find_pod_faults(pod: Pod, events: tuple[Event, ...], now: datetime) -> Itera
 
 def _diagnose_failed_pod(pod: Pod) -> Fault:
     detail = f": {trim_message(pod.message).rstrip('.')}" if pod.message else ""
+    sequel = " Its controller creates another." if pod.owner else ""
     return Fault(
         reason=pod.reason,
         title="pod was evicted" if pod.reason == "Evicted" else "pod failed",
-        explanation=f"Pod {pod.name} ended ({pod.reason}{detail}). Its controller creates another.",
+        explanation=f"Pod {pod.name} ended ({pod.reason}{detail}).{sequel}",
         hint="If it happens again, look at its node.",
         certain=False,
         fields=("resources",),
@@ -142,7 +143,7 @@ def _diagnose_setup(pod: Pod, events: tuple[Event, ...], now: datetime) -> Itera
     if not pod_events:
         return
     newest = pod_events[-1]
-    missing = "not found" in newest.message
+    missing = MISSING_OBJECT.search(newest.message) is not None
     lasted = (now - max(newest.first or pod.created, pod.created)).total_seconds()
     title, hint = _SET_UP[newest.reason]
     yield Fault(

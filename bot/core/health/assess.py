@@ -3,9 +3,11 @@
 from collections.abc import Callable, Collection, Iterator, Mapping
 from dataclasses import dataclass, replace
 from datetime import datetime
+from functools import partial
 from typing import Final, Self
 
-from bot.core.health.problem import Problem, Rule, Severity, Subject
+from bot.core.health.excuses import drop_ignored, excuse_symptoms
+from bot.core.health.problem import Problem, Rule, Severity, Subject, is_rule_listed
 from bot.core.health.rules import (
     api_versions,
     autoscalers,
@@ -133,11 +135,10 @@ def assess_cluster(snapshot: ClusterSnapshot, now: datetime) -> Assessment:
         for rule, needs in REQUIRED_LISTS.items()
         if (missing := tuple(need for need in needs if getattr(snapshot, need) is None))
     }
+    found = (problem for detector in _DETECTORS for problem in detector(index) if problem.rule not in unassessed)
     problems = [
         replace(problem, labels=index.get_labels(problem.subject))
-        for detector in _DETECTORS
-        for problem in detector(index)
-        if problem.rule not in unassessed and not _is_ignored(index, problem)
+        for problem in drop_ignored(list(excuse_symptoms(index, found)), partial(_is_ignored, index))
     ]
     return Assessment(
         problems=tuple(problem for problem in problems if problem.is_due(now)),
@@ -151,5 +152,7 @@ def _is_ignored(index: ClusterIndex, problem: Problem) -> bool:
     place = problem.subject.place
     if problem.severity is Severity.INFO and place.namespace in _SYSTEM_NAMESPACES:
         return True
-    annotation = index.get_ignored_rules(problem.subject)
-    return bool({"*", problem.rule.value} & {word.strip() for word in annotation.split(",")})
+    seen_on = [pod for pod in index.list_pods(problem.subject) if pod.name in problem.pods or not problem.pods]
+    return is_rule_listed(problem.rule, index.get_ignored_rules(problem.subject)) or (
+        bool(seen_on) and all(is_rule_listed(problem.rule, pod.ignores) for pod in seen_on)
+    )

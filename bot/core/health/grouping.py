@@ -6,13 +6,12 @@ from dataclasses import dataclass, replace
 from typing import Final
 
 from bot.core.health.assess import Assessment
+from bot.core.health.excuses import SYMPTOM_RULES
 from bot.core.health.problem import Problem, Rule, Severity, Subject
 
 _MIN_SHARED_CAUSE: Final = 3  # this many workloads with the same cause are reported together
 _MAX_NAMES: Final = 5
 _LOST_NODE_TAINTS: Final = ("node.kubernetes.io/unreachable", "node.kubernetes.io/not-ready")
-
-_SYMPTOM_RULES: Final = frozenset({Rule.ROLLOUT_STUCK, Rule.UNAVAILABLE, Rule.NO_ENDPOINTS, Rule.BUDGET_UNHEALTHY})
 
 
 @dataclass(frozen=True, slots=True)
@@ -63,7 +62,7 @@ def _index_by_subject(problems: Iterable[Problem]) -> defaultdict[Subject, list[
 
 def _find_pending_causes(pending: Iterable[Problem], due: Iterable[Problem]) -> Iterator[Problem]:
     """Yield pending problems that explain a due one, such as a crash when no pod is ready."""
-    effects = [problem.rule.rank for problem in due if problem.rule in _SYMPTOM_RULES]
+    effects = [problem.rule.rank for problem in due if problem.rule in SYMPTOM_RULES]
     return (problem for problem in pending if effects and problem.rule.rank < max(effects))
 
 
@@ -107,13 +106,18 @@ def _find_lost_node(group: ProblemGroup, lost: Set[str]) -> str:
 
 
 def _group_by_shared_cause(groups: Iterable[ProblemGroup]) -> Iterator[ProblemGroup]:
-    """Group workloads that fail on the same registry, quota or missing Secret."""
+    """Group workloads that fail on the same registry, quota or missing Secret, or on a broken part of the cluster."""
     sharing: defaultdict[Subject, list[ProblemGroup]] = defaultdict(list)
+    alone: list[ProblemGroup] = []
     for group in groups:
-        if group.main.shared_cause is None:
-            yield group
-        else:
-            sharing[group.main.shared_cause].append(group)
+        (alone if group.main.shared_cause is None else sharing[group.main.shared_cause]).append(group)
+    for group in alone:
+        below = (
+            sharing.pop(group.subject, ())
+            if group.severity > Severity.INFO and not group.subject.place.namespace
+            else ()
+        )
+        yield _build_cause_group(group.subject, group.problems, (*group.caused, *below)) if below else group
     for shared, caused in sharing.items():
         if len(caused) < _MIN_SHARED_CAUSE:
             yield from caused

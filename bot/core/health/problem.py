@@ -24,6 +24,7 @@ class Rule(StrEnum):
     CANNOT_START = "cannot-start"
     OUT_OF_MEMORY = "out-of-memory"
     CRASH_LOOP = "crash-loop"
+    EVICTED = "evicted"
     UNSCHEDULABLE = "unschedulable"
     STUCK_STARTING = "stuck-starting"
     NOT_READY = "not-ready"
@@ -42,7 +43,6 @@ class Rule(StrEnum):
     QUOTA_FULL = "quota-full"
     BUDGET_UNHEALTHY = "budget-unhealthy"
     STUCK_DELETING = "stuck-deleting"
-    EVICTED = "evicted"
     QUOTA_NEARLY_FULL = "quota-nearly-full"
     BUDGET_BLOCKS_DRAINS = "budget-blocks-drains"
     JOB_RUNS_LONG = "job-runs-long"
@@ -57,6 +57,11 @@ class Rule(StrEnum):
 
 
 _RANKS = {rule: rank for rank, rule in enumerate(Rule)}
+
+
+def is_rule_listed(rule: Rule, annotation: str) -> bool:
+    """Tell whether the text of an ignore annotation names a rule, or all of them."""
+    return bool({"*", rule.value} & {word.strip() for word in annotation.split(",")})
 
 
 @dataclass(frozen=True, slots=True, order=True)

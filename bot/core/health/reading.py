@@ -8,6 +8,7 @@ from typing import Final, TypeVar
 from bot.core.cluster import Reader, Right, ServedKind
 from bot.core.command import list_
 from bot.core.errors import Forbidden, NotFound, RefusedBy, TimedOut, Unavailable
+from bot.core.health.owner_reading import read_owners
 from bot.core.health.snapshots.autoscalers import parse_autoscaler_snapshot
 from bot.core.health.snapshots.cluster import ClusterSnapshot
 from bot.core.health.snapshots.jobs import parse_cron_job_snapshot, parse_job_snapshot
@@ -44,7 +45,7 @@ _KINDS: Final = {
 }
 _CLUSTER_SCOPED: Final = frozenset({"nodes", "namespaces"})
 _ROUTINE_EVENT_REASONS: Final = (
-    *("Scheduled", "Pulling", "Pulled", "Created", "Started", "Killing"),
+    *("Scheduled", "Pulling", "Pulled", "Created", "Started"),
     *("SuccessfulCreate", "SuccessfulDelete", "ScalingReplicaSet"),
 )
 """Reasons of events that no rule reads, and that most events have."""
@@ -128,6 +129,7 @@ async def _read_all_lists(reader: Reader, namespace: str | None, watched_pods: S
         cluster=reader.cluster,
         pods=pods,
         workloads=[build_workload_snapshot(item) for item in workload_list],
+        owners=await read_owners(reader, namespace, pods, jobs.result() or ()),
         jobs=jobs.result(),
         cron_jobs=cron_jobs.result(),
         nodes=nodes.result(),

@@ -23,6 +23,7 @@ from bot.core.health.snapshots.network import (
     parse_service_snapshot,
 )
 from bot.core.health.snapshots.nodes import parse_node_snapshot
+from bot.core.health.snapshots.owners import parse_owner_snapshot
 from bot.core.health.snapshots.storage import parse_claim_snapshot
 from bot.core.health.snapshots.workloads import build_workload_snapshot
 from bot.core.parsing.command_parser import CommandParser
@@ -56,6 +57,11 @@ def build_snapshot(objects: Mapping[str, Sequence[Json]], cluster: str = "lab") 
             _decode_workload(kind, cluster, msgspec.json.encode(item))
             for kind in WorkloadKind
             for item in objects[kind.resource]
+        ],
+        owners=[
+            parse_owner_snapshot("ReplicaSet", item)
+            for item in objects.get("replicasets", ())
+            if "pod-template-hash" not in item["metadata"].get("labels", {})
         ],
         jobs=[parse_job_snapshot(item) for item in objects["jobs"]],
         cron_jobs=[parse_cron_job_snapshot(item) for item in objects["cronjobs"]],

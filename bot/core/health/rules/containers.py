@@ -17,20 +17,31 @@ _BACK_OFF_RESET: Final = timedelta(minutes=10)
 _MIN_RESTARTS: Final = 3
 _OOM_WINDOW: Final = timedelta(minutes=60)
 _TOLERANCE: Final = timedelta(seconds=30)
+# A container that crashes after more than ten minutes is never backed off; only its restarts tell of the loop.
+_SLOW_LOOP_RESTARTS: Final = 5
+_SLOW_LOOP_RUN: Final = timedelta(hours=1)
+_NODE_RESTART_REASONS: Final = frozenset({"Unknown", "ContainerStatusUnknown"})
 
 
-def estimate_crash_start(container: ContainerState, now: datetime) -> datetime | None:
+def estimate_crash_start(container: ContainerState, now: datetime, *, killed_by_probe: bool) -> datetime | None:
     """Return since when, at least, a container has been crashing again and again; None where it does not.
 
     Between two crashes it runs, and may even be ready: it has recovered once it runs longer than it did before.
+    A long run that ends well is no crash: many workers end after a fixed time.
     """
     run_started = container.running_since or (container.terminated.started if container.terminated else None)
     ended = container.last_termination if run_started else container.last_termination or container.terminated
     if container.restarts < _MIN_RESTARTS or ended is None or ended.finished is None:
         return None
-    started = ended.started or ended.finished
+    # For a run that never began, the runtime reports the start of the Unix epoch.
+    started = ended.started if ended.started and ended.started.timestamp() > 0 else ended.finished
     lasted = ended.finished - started
-    if lasted >= _BACK_OFF_RESET or (container.running_since and now - container.running_since > lasted + _TOLERANCE):
+    running_for = now - container.running_since if container.running_since else timedelta()
+    if lasted >= _BACK_OFF_RESET:
+        crashed = (ended.exit_code != 0 or killed_by_probe) and ended.reason not in _NODE_RESTART_REASONS
+        often = container.restarts >= _SLOW_LOOP_RESTARTS and lasted <= _SLOW_LOOP_RUN
+        return started if crashed and often and running_for <= 2 * lasted else None
+    if running_for > lasted + _TOLERANCE:
         return None
     waited = run_started - ended.finished if run_started else _parse_back_off(container)
     before = started - max(timedelta(), waited - _FIRST_WAIT)

@@ -6,8 +6,9 @@ from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 from typing import Final
 
-from bot.core.diagnosis.container_faults import find_container_faults
-from bot.core.diagnosis.faults import Fault
+from bot.core.diagnosis.container_faults import NEVER_STARTED, find_container_faults, find_killing_probe
+from bot.core.diagnosis.faults import CLOCK_SKEW, Fault, select_pod_events
+from bot.core.diagnosis.node_groups import NO_SCALE_UP_REASON, SCALE_UP_REASONS
 from bot.core.diagnosis.pod_faults import find_pod_faults
 from bot.core.health.problem import Rule, Subject
 from bot.core.health.rules import workload_context
@@ -26,22 +27,23 @@ _PENDING_FOR: Final = {
 }
 _SCALE_UP_PENDING_FOR: Final = timedelta(minutes=10)
 _HALF_DOWN_PENDING_FOR: Final = timedelta(minutes=5)
+_RUN_QUEUE_PENDING_FOR: Final = timedelta(minutes=15)  # runs commonly queue for room
+_FIRST_REPORT: Final = timedelta(seconds=10) + CLOCK_SKEW  # a kubelet marks a new pod as not ready within this time
+_RECOVERED_AFTER: Final = timedelta(minutes=15)
 _STARTUP_GRACE: Final = timedelta(minutes=2)  # a new pod may fail briefly while it gets its image, volumes and network
 _MANY_RESTARTS: Final = 10  # this many restarts count as a crash loop without waiting
 
 _PULL_ERRORS: Final = frozenset({"ErrImagePull", "ImagePullBackOff"})
-_WRONG_IMAGE_MARKERS: Final = (
-    "not found",
-    "manifest unknown",
-    "no match",
-)  # the registry answers well: the image is wrong
 _KINDS: Final = {"secret": "Secret", "configmap": "ConfigMap"}  # pragma: allowlist secret
 _MISSING: Final = re.compile(r'(secret|configmap) "([^"]+)" not found', re.IGNORECASE)
 
 
 @dataclass(frozen=True, slots=True)
 class PodProblem:
-    """One thing that is wrong with one pod. `since`, `values` and `shared_cause` are those of the problem."""
+    """One thing that is wrong with one pod. `since`, `values` and `shared_cause` are those of the problem.
+
+    It `is_over` if it happened a while ago and the container has worked since.
+    """
 
     rule: Rule
     pod: Pod
@@ -51,6 +53,7 @@ class PodProblem:
     pending_for: timedelta
     values: tuple[tuple[str, str], ...] = ()
     shared_cause: Subject | None = None
+    is_over: bool = False
 
     @property
     def due(self) -> datetime:
@@ -59,10 +62,13 @@ class PodProblem:
 
 
 def diagnose_pod(index: ClusterIndex, pod: Pod) -> Iterator[PodProblem]:
-    """Yield a pod's container problems or, if there are none, its pod-level problems."""
+    """Yield a pod's container problems or, if there are none, its pod-level problems.
+
+    What the containers of a node that is down last reported is out of date.
+    """
     problems = [
         problem
-        for container in pod.containers
+        for container in (() if index.find_down_node(pod.node) and not pod.ready else pod.containers)
         if (problem := _find_container_problem(index, pod, container)) is not None
     ]
     yield from problems
@@ -70,23 +76,49 @@ def diagnose_pod(index: ClusterIndex, pod: Pod) -> Iterator[PodProblem]:
         yield problem
 
 
+def find_start_allowance(index: ClusterIndex, pod: Pod) -> timedelta:
+    """Return how long a pod may take to get ready for the first time; no time if it has a fault or was ready before."""
+    was_ready = pod.node and (pod.ready_changed_at or pod.created) > (pod.scheduled_at or pod.created) + _FIRST_REPORT
+    events = tuple(index.list_events("Pod", pod.namespace, pod.name))
+    if pod.unschedulable:
+        return _SCALE_UP_PENDING_FOR if _is_node_coming(index, pod) else timedelta()
+    faults = (*find_container_faults({}, pod, events, index.now), *find_pod_faults(pod, events, index.now))
+    if was_ready or pod.restarts or index.find_down_node(pod.node) or any(fault.certain for fault in faults):
+        return timedelta()
+    starting = pod.phase == "Pending" or not all(
+        container.started for container in pod.containers if not container.init
+    )
+    return _PENDING_FOR[Rule.STUCK_STARTING] if starting else _HALF_DOWN_PENDING_FOR
+
+
+def _is_node_coming(index: ClusterIndex, pod: Pod) -> bool:
+    events = tuple(index.list_events("Pod", pod.namespace, pod.name))
+    decisions = select_pod_events(pod, events, *SCALE_UP_REASONS, NO_SCALE_UP_REASON)
+    return bool(decisions) and decisions[-1].reason in SCALE_UP_REASONS
+
+
 def _find_container_problem(index: ClusterIndex, pod: Pod, container: ContainerState) -> PodProblem | None:
     """Return the trouble of a container that waits in vain, crashes again and again, or was killed for its memory."""
     if container.waiting is None and not container.restarts:
         return None
+    if pod.is_run and container.terminated and container.terminated.exit_code == 0:
+        return None
     fault = _find_container_fault(index, pod, container)
     if fault is None:
         return None
-    crashing = estimate_crash_start(container, index.now)
+    probe = find_killing_probe(pod, container, tuple(index.list_events("Pod", pod.namespace, pod.name)))
+    crashing = estimate_crash_start(container, index.now, killed_by_probe=bool(probe))
+    is_over = False
     since: datetime | None
     if container.waiting is not None and container.waiting.reason == fault.reason != CRASH_LOOP_BACK_OFF:
         # Secrets are needed to pull an image and for nothing else.
         rule = Rule.IMAGE_PULL if "imagePullSecrets" in fault.fields else Rule.CANNOT_START
-        since = container.last_termination.finished if container.last_termination else pod.scheduled_at
+        since = crashing or (container.last_termination.finished if container.last_termination else pod.scheduled_at)
     elif killed := find_oom_kill(container, index.now):
         rule, since = Rule.OUT_OF_MEMORY, crashing or killed.finished
+        is_over = not crashing and container.ready and index.now - (killed.finished or index.now) >= _RECOVERED_AFTER
     elif crashing:
-        rule, since = Rule.CRASH_LOOP, crashing
+        rule, since = Rule.CANNOT_START if fault.reason in NEVER_STARTED else Rule.CRASH_LOOP, crashing
     else:
         return None
     skip_pending = rule is Rule.CRASH_LOOP and container.restarts >= _MANY_RESTARTS
@@ -99,6 +131,7 @@ def _find_container_problem(index: ClusterIndex, pod: Pod, container: ContainerS
         pending_for=timedelta() if skip_pending else _PENDING_FOR[rule],
         values=(("container", container.name), ("restarts", str(container.restarts)), ("reason", fault.reason)),
         shared_cause=_find_shared_cause(index, pod, container, fault),
+        is_over=is_over,
     )
 
 
@@ -109,8 +142,10 @@ def _find_pod_level_problem(index: ClusterIndex, pod: Pod) -> PodProblem | None:
     pending_for = None
     if pod.unschedulable:
         rule, since, title, state = Rule.UNSCHEDULABLE, pod.scheduled_at, "no node takes the pod", "waits for a node"
-        if any(event.reason == "TriggeredScaleUp" for event in events):
-            pending_for = _SCALE_UP_PENDING_FOR
+        if pod.is_run or _is_node_coming(index, pod):
+            pending_for = _RUN_QUEUE_PENDING_FOR if pod.is_run else _SCALE_UP_PENDING_FOR
+    elif _is_run_at_work(pod):
+        return None
     elif pod.node and pod.phase == "Pending":
         rule, since, title, state = Rule.STUCK_STARTING, pod.scheduled_at, "pod does not start", "has not started yet"
     elif pod.node and not workload_context.is_rollout_progressing(index, owner):
@@ -119,7 +154,9 @@ def _find_pod_level_problem(index: ClusterIndex, pod: Pod) -> PodProblem | None:
     else:
         return None
     fault = next(find_pod_faults(pod, tuple(events), index.now), None)
-    refused = next((event.message for event in reversed(events) if event.reason == "NotTriggerScaleUp"), "")
+    if index.find_down_node(pod.node):
+        fault, title, state = None, "its node is not ready", f"is on node {pod.node}, which is not ready"
+    refused = next((event.message for event in reversed(events) if event.reason == NO_SCALE_UP_REASON), "")
     return PodProblem(
         rule=rule,
         pod=pod,
@@ -131,16 +168,21 @@ def _find_pod_level_problem(index: ClusterIndex, pod: Pod) -> PodProblem | None:
     )
 
 
+def _is_run_at_work(pod: Pod) -> bool:
+    """Tell whether a pod that is meant to end has begun its work. It is not ready once its first step has ended."""
+    if pod.is_run:
+        working = (container.running_since for container in pod.containers if not container.sidecar)
+        return pod.phase == "Running" or any(working)
+    ends = (container.terminated for container in pod.containers if not (container.init or container.restarts))
+    return any(end is not None and end.exit_code == 0 for end in ends)
+
+
 def _find_container_fault(index: ClusterIndex, pod: Pod, container: ContainerState) -> Fault | None:
     """Describe a container's last termination, even if it is ready again between crashes."""
-    item = index.find_workload(index.get_owner(pod))
-    manifest = item.workload.manifest if item else {}
     single_container_pod = replace(pod, containers=(replace(container, ready=False),))
     events = tuple(index.list_events("Pod", pod.namespace, pod.name))
     ended = container.terminated or container.last_termination
-    return next(
-        find_container_faults(manifest, single_container_pod, events, (ended and ended.finished) or index.now), None
-    )
+    return next(find_container_faults({}, single_container_pod, events, (ended and ended.finished) or index.now), None)
 
 
 def _find_shared_cause(index: ClusterIndex, pod: Pod, container: ContainerState, fault: Fault) -> Subject | None:
@@ -148,7 +190,7 @@ def _find_shared_cause(index: ClusterIndex, pod: Pod, container: ContainerState,
     if container.waiting is None:
         return None
     if container.waiting.reason in _PULL_ERRORS:
-        if any(mark in fault.evidence.lower() for mark in _WRONG_IMAGE_MARKERS):
+        if fault.own_image:
             return None
         host, slash, _ = container.image.partition("/")
         has_registry = slash and ("." in host or ":" in host or host == "localhost")

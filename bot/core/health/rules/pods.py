@@ -3,32 +3,36 @@
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 
-from bot.core.health.problem import Problem, Rule, Subject
+from bot.core.health.problem import Problem, Rule, Severity, Subject, is_rule_listed
 from bot.core.health.rules import workload_context
 from bot.core.health.rules.pod_problems import PodProblem, diagnose_pod
 from bot.core.health.snapshots.cluster import ClusterIndex
 
 
 def find_pod_problems(index: ClusterIndex) -> Iterator[Problem]:
-    """Yield what keeps pods from running. Pods that end, or are ended on purpose, do not count."""
+    """Yield what keeps pods from running. Pods that end, or are ended or held back on purpose, do not count."""
     by_rule_and_owner: defaultdict[tuple[Rule, Subject], list[PodProblem]] = defaultdict(list)
     for pod in index.pods:
-        if not (pod.deleting or pod.disruption_reason or pod.phase in ("Succeeded", "Failed")):
+        if not (pod.deleting or pod.disruption_reason or pod.has_ended or workload_context.is_excused(index, pod)):
             for pod_problem in diagnose_pod(index, pod):
                 by_rule_and_owner[pod_problem.rule, index.get_owner(pod)].append(pod_problem)
     for (_, subject), problems in by_rule_and_owner.items():
-        yield _merge_pod_problems(index, subject, problems)
+        wanted = [problem for problem in problems if not is_rule_listed(problem.rule, problem.pod.ignores)]
+        yield _merge_pod_problems(index, subject, wanted or problems)
 
 
 def _merge_pod_problems(index: ClusterIndex, subject: Subject, problems: Sequence[PodProblem]) -> Problem:
-    first = min(problems, key=lambda pod_problem: (pod_problem.due, pod_problem.pod.name))
+    first = min(problems, key=lambda pod_problem: (pod_problem.is_over, pod_problem.due, pod_problem.pod.name))
     pods = tuple(dict.fromkeys(pod_problem.pod.name for pod_problem in problems))
+    operator = index.find_operator(subject)
     return Problem(
         rule=first.rule,
-        severity=workload_context.rate_severity(index, subject),
+        severity=Severity.INFO
+        if all(problem.is_over for problem in problems)
+        else workload_context.rate_severity(index, subject),
         subject=subject,
         title=first.title,
-        sentence=first.sentence,
+        sentence=f"{first.sentence} It is part of {operator.label}." if operator else first.sentence,
         command=_suggest_command(index, subject, first),
         since=first.since,
         pending_for=first.due - first.since,

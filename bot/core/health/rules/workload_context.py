@@ -1,15 +1,23 @@
 """What the rules ask about the workload behind a problem: is it rolling out, does it still serve, what can one do."""
 
+from collections.abc import Sequence
 from datetime import datetime, timedelta
 from typing import Final
 
 from bot.core.health.problem import Severity, Subject
 from bot.core.health.snapshots.cluster import ClusterIndex
 from bot.core.health.snapshots.workloads import WorkloadSnapshot
+from bot.core.pod import Pod
 from bot.core.rollouts.app_state import WorkloadHealth, assess_workload
+from bot.core.rollouts.status import has_deadline
 
-STUCK_AFTER: Final = timedelta(minutes=15)
-"""A rollout without a deadline of its own counts as stuck when none of its pods has changed for so long."""
+_STUCK_AFTER: Final = timedelta(minutes=15)
+
+
+def get_stuck_after(item: WorkloadSnapshot) -> timedelta:
+    """Return how long none of a rollout's pods may change until it counts as stuck. A longer deadline is respected."""
+    deadline = timedelta(seconds=item.workload.progress_deadline or 0 if has_deadline(item.workload) else 0)
+    return max(_STUCK_AFTER + item.min_ready, deadline if item.workload.status.ready else timedelta())
 
 
 def is_rollout_progressing(index: ClusterIndex, subject: Subject) -> bool:
@@ -18,7 +26,7 @@ def is_rollout_progressing(index: ClusterIndex, subject: Subject) -> bool:
     return (
         item is not None
         and assess_workload(item.workload) is WorkloadHealth.ROLLING
-        and index.now - find_last_activity(index, item) < STUCK_AFTER
+        and index.now - find_last_activity(index, item) < get_stuck_after(item)
     )
 
 
@@ -31,33 +39,69 @@ def find_last_activity(index: ClusterIndex, item: WorkloadSnapshot) -> datetime:
     return max((item.edited, *times))
 
 
+def list_unready_pods(index: ClusterIndex, subject: Subject) -> Sequence[Pod]:
+    """Return the pods of a subject that should be ready and are not."""
+    return [pod for pod in index.list_pods(subject) if not (pod.ready or pod.deleting or pod.has_ended or pod.is_run)]
+
+
+def is_excused(index: ClusterIndex, pod: Pod) -> bool:
+    """Tell whether a pod is not expected to run: it waits on purpose, or is the agent of a node that was retired."""
+    node = index.find_down_node(pod.node)
+    retired = node is not None and (node.cordoned or node.being_removed)
+    return pod.waits_on_purpose or (retired and (pod.app_kind.startswith("DaemonSet") or _is_static(pod)))
+
+
 def rate_severity(index: ClusterIndex, subject: Subject) -> Severity:
-    """Return CRITICAL for a workload that should run and has no pod that is available, WARNING for all else."""
-    item = index.find_workload(subject)
-    down = item is not None and item.workload.replicas > 0 and item.workload.status.available == 0
+    """Return CRITICAL for a workload that should serve and has no pod that is available, WARNING for all else."""
+    desired, ready = index.count_replicas(subject)
+    if item := index.find_workload(subject):
+        ready = item.workload.status.available
+    down = desired > 0 and ready == 0
+    if down and subject.kind == "Pod":
+        down = any(_is_relied_on(index, pod) for pod in index.list_pods(subject))
     return Severity.CRITICAL if down else Severity.WARNING
+
+
+def _is_relied_on(index: ClusterIndex, pod: Pod) -> bool:
+    """Tell a bare pod that serves from an experiment: a Service selects it or it is static, and no peer is ready."""
+    if _is_static(pod):  # the kubelet appends the name of the node
+        stem = pod.name.removesuffix(pod.node)
+        return not any(peer.ready and peer.name == stem + peer.node for peer in index.pods)
+    return any(
+        not any(
+            peer.ready and peer.namespace == pod.namespace and service.selector.items() <= peer.labels.items()
+            for peer in index.pods
+        )
+        for service in index.services
+        if service.namespace == pod.namespace and service.selector and service.selector.items() <= pod.labels.items()
+    )
+
+
+def _is_static(pod: Pod) -> bool:
+    return pod.controller is not None and pod.controller.kind == "Node"
 
 
 def is_half_ready(index: ClusterIndex, subject: Subject) -> bool:
     """Tell whether at least half of the pods that a workload should have are ready."""
-    item = index.find_workload(subject)
-    return item is None or 2 * item.workload.status.ready >= item.workload.replicas
+    desired, ready = index.count_replicas(subject)
+    return 2 * ready >= desired or (subject.kind == "Pod" and rate_severity(index, subject) < Severity.CRITICAL)
 
 
 def suggest_fix_command(index: ClusterIndex, subject: Subject) -> str:
     """Return the command for a version that does not start: back to the one before, if this one is still new."""
     item = index.find_workload(subject)
     if item is None:
-        return f"show {subject.label}"
+        return f"show {subject.label}" if subject.kind == "Pod" else f"pods {subject.label}"
     return item.undo or f"status {subject.label}"
 
 
 def build_logs_command(index: ClusterIndex, subject: Subject, pod: str) -> str:
-    """Return the command for the log of a workload, or of the pod where the workload is none that `logs` knows."""
+    """Return the command for the log of a workload, or of the pod where its owner's pods may be of many sorts."""
     return f"logs {subject.label}" if index.find_workload(subject) else f"logs pod/{pod}"
 
 
 def describe_ready_count(index: ClusterIndex, subject: Subject) -> tuple[tuple[str, str], ...]:
-    """Return how many pods are ready, as a value of a problem; nothing for other kinds than workloads."""
-    item = index.find_workload(subject)
-    return (("ready", f"{item.workload.status.ready} of {item.workload.replicas}"),) if item else ()
+    """Return how many pods are ready, as a value of a problem; nothing for runs and bare pods."""
+    desired, ready = index.count_replicas(subject)
+    counted = index.find_workload(subject) is not None or (desired > 0 and subject.kind != "Pod")
+    return (("ready", f"{ready} of {desired}"),) if counted else ()

@@ -4,15 +4,15 @@ from collections.abc import Iterator
 from datetime import datetime, timedelta
 from typing import Final
 
-from bot.core.diagnosis.creation_faults import find_creation_fault
-from bot.core.health.problem import Problem, Rule, Severity
+from bot.core.diagnosis.creation_faults import diagnose_refusal, find_creation_fault
+from bot.core.diagnosis.faults import Fault
+from bot.core.health.problem import Problem, Rule, Severity, Subject
 from bot.core.health.rules import workload_context
 from bot.core.health.rules.namespaces import parse_exceeded_quota
 from bot.core.health.snapshots.cluster import ClusterIndex
 from bot.core.health.snapshots.objects import find_condition
 from bot.core.health.snapshots.workloads import WorkloadSnapshot
 from bot.core.listing import pluralize
-from bot.core.pod import Pod
 from bot.core.rollouts.app_state import WorkloadHealth, assess_workload
 
 _PENDING_FOR: Final = timedelta(minutes=10)
@@ -33,7 +33,10 @@ def find_stuck_rollouts(index: ClusterIndex) -> Iterator[Problem]:
             since, pending_for = (progressing.since if progressing else None), timedelta()
             reason = "has passed its progress deadline"
         elif state is WorkloadHealth.ROLLING:
-            since, pending_for = workload_context.find_last_activity(index, item), workload_context.STUCK_AFTER
+            since, pending_for = (
+                workload_context.find_last_activity(index, item),
+                workload_context.get_stuck_after(item),
+            )
             reason = "has stopped moving"
         else:
             continue
@@ -42,34 +45,37 @@ def find_stuck_rollouts(index: ClusterIndex) -> Iterator[Problem]:
             severity=workload_context.rate_severity(index, subject),
             subject=subject,
             title="rollout is stuck",
-            sentence=f"The rollout {reason}; {_describe_readiness(item)}.",
+            sentence=f"The rollout {reason}; {_describe_readiness(index, subject)}.",
             command=workload_context.suggest_fix_command(index, subject),
             since=since,
             pending_for=pending_for,
             values=(*workload_context.describe_ready_count(index, subject), ("updated", str(workload.status.updated))),
-            nodes=_list_unready_pod_nodes(index, item),
+            nodes=_list_unready_pod_nodes(index, subject),
         )
 
 
 def find_missing_replicas(index: ClusterIndex) -> Iterator[Problem]:
-    """Yield the workloads that have fewer ready pods than they should, and are not just rolling out."""
-    for item in index.workloads:
-        workload, subject = item.workload, index.get_workload_subject(item)
-        if assess_workload(workload) not in (WorkloadHealth.DEGRADED, WorkloadHealth.DOWN):
+    """Yield the workloads of any kind that have fewer ready pods than they should, and are not just rolling out."""
+    for subject in index.list_workload_subjects():
+        desired, ready = index.count_replicas(subject)
+        item = index.find_workload(subject)
+        if ready >= desired or (item and not _is_settled(item)):
             continue
-        down = not workload.status.ready
-        default_pending_for = _PENDING_FOR if workload.kind.has_replica_sets else _ORDERED_PENDING_FOR
+        severity = Severity.WARNING if ready else workload_context.rate_severity(index, subject)
+        if subject.kind == "Pod" and workload_context.list_unready_pods(index, subject):
+            continue  # the rules for pods say all there is to say
+        default_pending_for = _PENDING_FOR if item and item.workload.kind.has_replica_sets else _ORDERED_PENDING_FOR
         yield Problem(
             rule=Rule.UNAVAILABLE,
-            severity=Severity.CRITICAL if down else Severity.WARNING,
+            severity=Severity.CRITICAL if item and not ready else severity,
             subject=subject,
-            title="no pod is ready" if down else "pods are missing",
-            sentence=f"{_describe_readiness(item)}.",
-            command=f"status {subject.label}",
-            since=_estimate_missing_since(index, item),
-            pending_for=_DOWN_PENDING_FOR if down else default_pending_for,
+            title="pods are missing" if ready else "no pod is ready",
+            sentence=f"{_describe_readiness(index, subject)}.{_describe_last_failure(index, subject)}",
+            command=f"status {subject.label}" if item else workload_context.suggest_fix_command(index, subject),
+            since=_estimate_missing_since(index, subject),
+            pending_for=default_pending_for if ready else _DOWN_PENDING_FOR,
             values=workload_context.describe_ready_count(index, subject),
-            nodes=_list_unready_pod_nodes(index, item),
+            nodes=_list_unready_pod_nodes(index, subject),
         )
 
 
@@ -79,46 +85,70 @@ def find_refused_pods(index: ClusterIndex) -> Iterator[Problem]:
         workload, subject = item.workload, index.get_workload_subject(item)
         pod_count = sum(not (pod.deleting or pod.phase == "Failed") for pod in index.list_pods(subject))
         events = index.list_events(workload.kind.kind, workload.place.namespace, workload.name)
-        fault = find_creation_fault(workload, f"{workload.name}-", pod_count, events, since=workload.created)
-        if fault is None:
-            continue
-        failure = find_condition(workload.status.conditions, "ReplicaFailure")
-        quota = parse_exceeded_quota(fault.evidence)
-        refusals = [event.first or event.last for event in events if event.reason == fault.reason]
-        yield Problem(
-            rule=Rule.PODS_REFUSED,
-            severity=workload_context.rate_severity(index, subject),
-            subject=subject,
-            title=fault.title,
-            sentence=fault.explanation,
-            command=f"events {subject.label}",
-            since=failure.since if failure else min(refusals, default=None),
-            pending_for=_REFUSED_PENDING_FOR,
-            values=(*workload_context.describe_ready_count(index, subject), ("refusal", fault.evidence)),
-            shared_cause=index.build_subject("ResourceQuota", workload.place.namespace, quota) if quota else None,
-        )
+        if fault := find_creation_fault(workload, f"{workload.name}-", pod_count, events, since=workload.created):
+            failure = find_condition(workload.status.conditions, "ReplicaFailure")
+            refusals = [event.first or event.last for event in events if event.reason == fault.reason]
+            since = failure.since if failure else min(refusals, default=None)
+            yield _build_refusal(index, subject, fault, since, f"events {subject.label}")
+    for subject in index.list_workload_subjects():
+        for owner in index.list_owner_objects(subject):
+            if owner.replicas and owner.refusal:
+                fault = diagnose_refusal(owner.refusal.message)
+                yield _build_refusal(index, subject, fault, owner.refusal.since, f"show replicaset/{owner.name}")
+                break
 
 
-def _describe_readiness(item: WorkloadSnapshot) -> str:
-    ready, desired = item.workload.status.ready, item.workload.replicas
+def _build_refusal(
+    index: ClusterIndex, subject: Subject, fault: Fault, since: datetime | None, command: str
+) -> Problem:
+    quota = parse_exceeded_quota(fault.evidence)
+    return Problem(
+        rule=Rule.PODS_REFUSED,
+        severity=workload_context.rate_severity(index, subject),
+        subject=subject,
+        title=fault.title,
+        sentence=fault.explanation,
+        command=command,
+        since=since,
+        pending_for=_REFUSED_PENDING_FOR,
+        values=(*workload_context.describe_ready_count(index, subject), ("refusal", fault.evidence)),
+        shared_cause=index.build_subject("ResourceQuota", subject.place.namespace, quota) if quota else None,
+    )
+
+
+def _is_settled(item: WorkloadSnapshot) -> bool:
+    """Tell whether no rollout is under way that explains missing pods. A paused one explains none."""
+    return assess_workload(item.workload) not in (WorkloadHealth.ROLLING, WorkloadHealth.STUCK)
+
+
+def _describe_readiness(index: ClusterIndex, subject: Subject) -> str:
+    desired, ready = index.count_replicas(subject)
     return f"{ready} of {pluralize(desired, 'pod')} {'is' if desired == 1 else 'are'} ready"
 
 
-def _estimate_missing_since(index: ClusterIndex, item: WorkloadSnapshot) -> datetime:
+def _describe_last_failure(index: ClusterIndex, subject: Subject) -> str:
+    """Return why the newest pod ended, if its node ended or rejected it and no other took its place."""
+    newest = max(index.list_pods(subject), key=lambda pod: pod.created, default=None)
+    if newest is None or newest.phase != "Failed" or not newest.reason:
+        return ""
+    return f" Pod {newest.name} ended ({': '.join(filter(None, (newest.reason, newest.message.rstrip('.'))))})."
+
+
+def _estimate_missing_since(index: ClusterIndex, subject: Subject) -> datetime | None:
     """Return since when a pod has been missing. A Deployment's own condition turns only below its minimum."""
-    times = [pod.ready_changed_at or pod.created for pod in _iter_unready_pods(index, item)]
-    available = find_condition(item.workload.status.conditions, "Available", "False")
-    if available is not None and available.since is not None:
-        times.append(available.since)
-    return min(times, default=workload_context.find_last_activity(index, item))
+    times = [pod.ready_changed_at or pod.created for pod in workload_context.list_unready_pods(index, subject)]
+    if item := index.find_workload(subject):
+        available = find_condition(item.workload.status.conditions, "Available", "False")
+        if available is not None and available.since is not None:
+            times.append(available.since)
+        return min(times, default=workload_context.find_last_activity(index, item))
+    changes = (
+        *(owner.edited for owner in index.list_owner_objects(subject) if owner.replicas),
+        *(pod.ready_changed_at or pod.created for pod in index.list_pods(subject)),
+    )
+    return min(times, default=max(changes, default=None))
 
 
-def _iter_unready_pods(index: ClusterIndex, item: WorkloadSnapshot) -> Iterator[Pod]:
-    for pod in index.list_pods(index.get_workload_subject(item)):
-        if not (pod.ready or pod.deleting or pod.phase in ("Succeeded", "Failed")):
-            yield pod
-
-
-def _list_unready_pod_nodes(index: ClusterIndex, item: WorkloadSnapshot) -> frozenset[str]:
+def _list_unready_pod_nodes(index: ClusterIndex, subject: Subject) -> frozenset[str]:
     """Return the nodes of the pods that are not ready."""
-    return frozenset(pod.node for pod in _iter_unready_pods(index, item))
+    return frozenset(pod.node for pod in workload_context.list_unready_pods(index, subject))

@@ -3,8 +3,9 @@
 from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
-from datetime import datetime
+from datetime import datetime, timedelta
 from itertools import chain
+from typing import Final
 
 from bot.core.health.problem import Subject
 from bot.core.health.snapshots.autoscalers import AutoscalerSnapshot
@@ -13,10 +14,14 @@ from bot.core.health.snapshots.namespaces import BudgetSnapshot, NamespaceSnapsh
 from bot.core.health.snapshots.network import CertificateSnapshot, EndpointsSnapshot, IngressSnapshot, ServiceSnapshot
 from bot.core.health.snapshots.nodes import NodeSnapshot
 from bot.core.health.snapshots.objects import ObjectSnapshot
+from bot.core.health.snapshots.owners import OwnerSnapshot
 from bot.core.health.snapshots.storage import ClaimSnapshot
 from bot.core.health.snapshots.workloads import WorkloadSnapshot
 from bot.core.plan import Place
 from bot.core.pod import Event, Pod
+from bot.core.workload import RevertTrigger
+
+_LEFTOVER_AFTER: Final = timedelta(days=1)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -24,11 +29,13 @@ class ClusterSnapshot:
     """One cluster, or a part of it. None stands for a list that could not be read, an empty one for "there are none".
 
     `workloads` are Deployments, StatefulSets and DaemonSets together: None if one of the three could not be read.
+    `owners` are the other owners of pods, as far as they could be read.
     """
 
     cluster: str
     pods: Sequence[Pod] | None = None
     workloads: Sequence[WorkloadSnapshot] | None = None
+    owners: Sequence[OwnerSnapshot] | None = None
     jobs: Sequence[JobSnapshot] | None = None
     cron_jobs: Sequence[CronJobSnapshot] | None = None
     nodes: Sequence[NodeSnapshot] | None = None
@@ -52,6 +59,7 @@ class ClusterIndex:
         self.now = now
         self.pods = snapshot.pods or ()
         self.workloads = snapshot.workloads or ()
+        self.owners = snapshot.owners or ()
         self.jobs = snapshot.jobs or ()
         self.cron_jobs = snapshot.cron_jobs or ()
         self.nodes = snapshot.nodes or ()
@@ -65,7 +73,26 @@ class ClusterIndex:
         self.certificates = snapshot.certificates or ()
         self.events = snapshot.events or ()
         self._places: dict[str, Place] = {}
-        self._jobs = {(job.namespace, job.name): job for job in self.jobs}
+        owned: Iterable[JobSnapshot | OwnerSnapshot] = chain(self.jobs, self.owners)
+        self._parents = {
+            self.get_subject(item): self.build_subject(item.owner.unique_kind, item.namespace, item.owner.name)
+            for item in owned
+            if item.owner
+        }
+        owning_pods = {(pod.namespace, pod.app) for pod in self.pods if pod.app_kind == "Pod"}  # a Spark driver
+        self._parents |= {
+            self.build_subject("Pod", pod.namespace, pod.name): self.build_subject(pod.app_kind, pod.namespace, pod.app)
+            for pod in self.pods
+            if pod.app_kind and (pod.namespace, pod.name) in owning_pods
+        }
+        self._owner_objects: defaultdict[Subject, list[OwnerSnapshot]] = defaultdict(list)
+        for owner in self.owners:
+            self._owner_objects[self.find_top_owner(self.get_subject(owner))].append(owner)
+        self._down_nodes = {
+            node.name: node
+            for node in self.nodes
+            if any(condition.type == "Ready" and condition.status != "True" for condition in node.conditions)
+        }
         self._workloads = {self.get_workload_subject(item): item for item in self.workloads}
         self._pods: defaultdict[Subject, list[Pod]] = defaultdict(list)
         for pod in self.pods:
@@ -99,7 +126,7 @@ class ClusterIndex:
             place = self._places[namespace] = Place(self.cluster, namespace)
         return Subject(place, kind, name)
 
-    def get_subject(self, item: ObjectSnapshot) -> Subject:
+    def get_subject(self, item: ObjectSnapshot | OwnerSnapshot) -> Subject:
         """Return an object of the snapshot as a subject."""
         return self.build_subject(item.kind, item.namespace, item.name)
 
@@ -108,14 +135,66 @@ class ClusterIndex:
         return self.build_subject(item.workload.kind.kind, item.workload.place.namespace, item.workload.name)
 
     def get_owner(self, pod: Pod) -> Subject:
-        """Return the workload that a pod belongs to, the CronJob of its Job, or the pod itself."""
-        if pod.app_kind == "Job":
-            job = self._jobs.get((pod.namespace, pod.app))
-            if job is not None and job.cron_job:
-                return self.build_subject("CronJob", pod.namespace, job.cron_job)
-        if pod.app_kind:
-            return self.build_subject(pod.app_kind, pod.namespace, pod.app)
-        return self.build_subject("Pod", pod.namespace, pod.name)
+        """Return the workload that a pod belongs to: its top owner, or the pod itself."""
+        return self.list_lineage(pod)[-1]
+
+    def list_lineage(self, pod: Pod) -> Sequence[Subject]:
+        """Return the owners of a pod from the nearest to the top; for a pod without one, the pod itself."""
+        kind, name = (pod.app_kind, pod.app) if pod.app_kind else ("Pod", pod.name)
+        return self._follow_owners(self.build_subject(kind, pod.namespace, name))
+
+    def find_top_owner(self, subject: Subject) -> Subject:
+        """Return the top owner of a Job or a ReplicaSet, or the object itself."""
+        return self._follow_owners(subject)[-1]
+
+    def _follow_owners(self, subject: Subject) -> Sequence[Subject]:
+        """Deployments, StatefulSets, DaemonSets and CronJobs end the chain: each has a health of its own."""
+        lineage = [subject]
+        while (parent := self._parents.get(lineage[-1])) is not None and parent not in lineage:
+            lineage.append(parent)
+        return lineage
+
+    def find_operator(self, subject: Subject) -> Subject | None:
+        """Return the custom object that an operator made a Deployment, StatefulSet or DaemonSet from."""
+        item = self._workloads.get(subject)
+        owner = item.workload.owner if item else None
+        if owner is None or owner.revert_trigger is not RevertTrigger.OPERATOR:
+            return None
+        return self.build_subject(owner.tool, subject.place.namespace, owner.name)
+
+    def list_owner_objects(self, subject: Subject) -> Sequence[OwnerSnapshot]:
+        """Return the ReplicaSets and custom objects that were read of a subject: itself, and those below it."""
+        return self._owner_objects.get(subject, ())
+
+    def list_workload_subjects(self) -> Sequence[Subject]:
+        """Return everything that runs pods or should, of any kind. Runs that have ended are none."""
+        others = (
+            subject
+            for subject in (*self._pods, *self._owner_objects)
+            if subject not in self._workloads
+            and (self.count_replicas(subject)[0] or not all(pod.has_ended for pod in self.list_pods(subject)))
+        )
+        return tuple(dict.fromkeys((*self._workloads, *map(self.get_subject, self.cron_jobs), *others)))
+
+    def count_replicas(self, subject: Subject) -> tuple[int, int]:
+        """Return how many pods of a subject should be ready, and how many are. Pods that are meant to end do not count.
+
+        Where no ReplicaSet tells, those that exist should; and one, if a node ended the last one within a day.
+        """
+        if item := self._workloads.get(subject):
+            return item.workload.replicas, item.workload.status.ready
+        pods = [pod for pod in self.list_pods(subject) if not (pod.is_run or pod.deleting)]
+        ready = sum(pod.ready for pod in pods)
+        if counts := [owner.replicas for owner in self.list_owner_objects(subject) if owner.kind == "ReplicaSet"]:
+            return sum(counts), ready
+        failed = (pod.ready_changed_at or pod.created for pod in pods if pod.phase == "Failed" and pod.reason)
+        return sum(not pod.has_ended for pod in pods) or int(
+            any(self.now - at < _LEFTOVER_AFTER for at in failed)
+        ), ready
+
+    def find_down_node(self, name: str) -> NodeSnapshot | None:
+        """Return the node of this name if it is not ready."""
+        return self._down_nodes.get(name)
 
     def find_workload(self, subject: Subject) -> WorkloadSnapshot | None:
         """Return the workload that a subject is, None for other kinds."""
@@ -128,6 +207,8 @@ class ClusterIndex:
     def get_labels(self, subject: Subject) -> Mapping[str, str]:
         """Return the labels of a subject: its own and, for other keys, those of its pods."""
         labels = {key: text for pod in self.list_pods(subject) for key, text in pod.labels.items()}
+        for owner in sorted(self.list_owner_objects(subject), key=lambda owner: owner.kind == subject.kind):
+            labels |= {**owner.pod_labels, **owner.labels}
         if workload := self._workloads.get(subject):
             return {**labels, **workload.pod_labels, **workload.workload.labels}
         return {**labels, **self._objects[subject].labels} if subject in self._objects else labels
@@ -135,7 +216,8 @@ class ClusterIndex:
     def get_ignored_rules(self, subject: Subject) -> str:
         """Return which rules annotations switch off for an object or its namespace, separated by commas."""
         namespace = self.build_subject("Namespace", "", subject.place.namespace)
-        return ",".join(filter(None, (self._ignores.get(subject), self._ignores.get(namespace))))
+        owners = (owner.ignores for owner in self.list_owner_objects(subject))
+        return ",".join(filter(None, (self._ignores.get(subject), self._ignores.get(namespace), *owners)))
 
     def list_events(self, kind: str, namespace: str, name: str) -> Sequence[Event]:
         """Return the events of one object, oldest first."""

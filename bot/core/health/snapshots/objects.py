@@ -9,11 +9,9 @@ from bot.core.diagnosis.faults import trim_message
 from bot.core.json_values import Json, JsonValue, get_items, get_mapping, get_path, get_text, get_time
 from bot.core.masking import redact
 from bot.core.objects.managed_fields import OWN_FIELD_MANAGER, name_tool
-from bot.core.pod import share_labels
+from bot.core.pod import IGNORE_ANNOTATION, OwnerReference, share_labels
 from bot.core.workload import Condition
 
-IGNORE_ANNOTATION: Final = "steersman.dev/ignore"
-"""The annotation that switches rules off for an object or a namespace: `"crash-loop, not-ready"`, or `"*"` for all."""
 LONG_AGO: Final = datetime.min.replace(tzinfo=UTC)
 """Stands where an object carries no time."""
 
@@ -32,6 +30,7 @@ class ObjectSnapshot:
     created: datetime
     ignores: str
     labels: Mapping[str, str] = field(default_factory=dict, compare=False)
+    owner: OwnerReference | None = None
     deprecated_api: tuple[str, str] | None = None
 
 
@@ -43,6 +42,7 @@ class CommonFields(TypedDict):
     created: datetime
     ignores: str
     labels: Mapping[str, str]
+    owner: OwnerReference | None
 
 
 def parse_common_fields(manifest: Json) -> CommonFields:
@@ -53,7 +53,19 @@ def parse_common_fields(manifest: Json) -> CommonFields:
         "created": get_time(manifest, "metadata.creationTimestamp") or LONG_AGO,
         "ignores": get_text(manifest, f'metadata.annotations."{IGNORE_ANNOTATION}"'),
         "labels": share_labels({key: get_text(text) for key, text in get_mapping(manifest, "metadata.labels").items()}),
+        "owner": _find_owner(manifest),
     }
+
+
+def _find_owner(manifest: Json) -> OwnerReference | None:
+    """Return the controlling owner, else a custom one: not all operators mark their object as the controller."""
+    for entry in sorted(
+        get_items(manifest, "metadata.ownerReferences"), key=lambda entry: not get_path(entry, "controller")
+    ):
+        owner = OwnerReference(get_text(entry, "apiVersion"), get_text(entry, "kind"), get_text(entry, "name"))
+        if get_path(entry, "controller") or owner.is_custom:
+            return owner
+    return None
 
 
 def find_deprecated_api(manifest: Json) -> tuple[str, str] | None:

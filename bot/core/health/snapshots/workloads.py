@@ -2,13 +2,12 @@
 
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
-from datetime import datetime
+from datetime import datetime, timedelta
 from typing import Final
 
-from bot.core.health.snapshots.objects import IGNORE_ANNOTATION
-from bot.core.json_values import Json, get_items, get_mapping, get_text
+from bot.core.json_values import get_int, get_mapping, get_text
 from bot.core.objects.managed_fields import CONTROLLERS, OWN_FIELD_MANAGER, list_edits
-from bot.core.pod import share_labels
+from bot.core.pod import IGNORE_ANNOTATION, share_labels
 from bot.core.rollouts.app_state import WorkloadHealth, assess_workload
 from bot.core.undo.exact_option import ExactUndo
 from bot.core.workload import Workload, WorkloadKind
@@ -19,11 +18,13 @@ _REVISION: Final = "deployment.kubernetes.io/revision"
 
 @dataclass(frozen=True, slots=True)
 class WorkloadSnapshot:
-    """A workload with its labels, the edits by other tools, and of its manifest only memory limits.
+    """A workload with its labels, the edits by other tools, and without its manifest.
 
     `pod_labels` are those of its pods, which Services and disruption budgets select. `edited` is when it was last
     written to. `undo` is the command that takes back this very rollout: "" if it is complete, or if there was no other
     version before. `stopped_by` is the tool that scaled it to 0: "" where it should run, or where this is not known.
+    `min_ready` is how long a new pod must be ready before the rollout goes on. `misscheduled` pods of a
+    DaemonSet run on nodes where they should not.
     """
 
     workload: Workload
@@ -32,6 +33,8 @@ class WorkloadSnapshot:
     ignores: str
     undo: str
     stopped_by: str = ""
+    min_ready: timedelta = timedelta()
+    misscheduled: int = 0
 
 
 def build_workload_snapshot(workload: Workload) -> WorkloadSnapshot:
@@ -43,13 +46,15 @@ def build_workload_snapshot(workload: Workload) -> WorkloadSnapshot:
             labels=share_labels(workload.labels),
             annotations={},
             edits=tuple(edit for edit in workload.edits if edit.manager not in _IGNORED_MANAGERS),
-            manifest=_extract_memory_limits(template),
+            manifest={},
         ),
         edited=max((edit.at for edit in workload.edits if edit.at is not None), default=workload.created),
         pod_labels={key: get_text(value) for key, value in get_mapping(template, "metadata.labels").items()},
         ignores=workload.annotations.get(IGNORE_ANNOTATION, ""),
         undo=_build_undo_line(workload),
         stopped_by="" if workload.replicas else _find_replicas_editor(workload),
+        min_ready=timedelta(seconds=get_int(workload.manifest, "spec.minReadySeconds")),
+        misscheduled=get_int(workload.manifest, "status.numberMisscheduled"),
     )
 
 
@@ -76,18 +81,3 @@ def _has_earlier_revision(workload: Workload) -> bool:
             return status.current_revision != status.update_revision
         case WorkloadKind.DAEMON_SET:
             return status.updated < workload.replicas
-
-
-def _extract_memory_limits(template: Json) -> Json:
-    """Return a manifest with only the limits, which the out-of-memory message needs."""
-    containers: Json = {
-        key: [
-            {
-                "name": get_text(item, "name"),
-                "resources": {"limits": {"memory": get_text(item, "resources.limits.memory")}},
-            }
-            for item in get_items(template, f"spec.{key}")
-        ]
-        for key in ("containers", "initContainers")
-    }
-    return {"spec": {"template": {"spec": containers}}}

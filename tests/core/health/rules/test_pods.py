@@ -161,12 +161,13 @@ def test_restarts_of_long_ago_are_no_crash_loop(lab: VirtualCluster) -> None:
     assert not find_problems(copy_with_restarts(lab, 40, "Error", began=-9000, ended=-30, runs=-20), lab.now)
 
 
-def test_a_kill_for_memory_counts_for_an_hour(lab: VirtualCluster) -> None:
+def test_a_kill_for_memory_is_a_warning_for_a_quarter_of_an_hour_and_then_a_remark(lab: VirtualCluster) -> None:
     objects = copy_with_restarts(lab, 1, "OOMKilled", began=-9000, ended=0, runs=1)
 
-    problem = find_problems(objects, lab.now + HOUR - SECOND)[Rule.OUT_OF_MEMORY]
+    problem = find_problems(objects, lab.now + 15 * MINUTE - SECOND)[Rule.OUT_OF_MEMORY]
 
     assert (problem.title, problem.severity) == ("out of memory", Severity.WARNING)
+    assert find_problems(objects, lab.now + HOUR - SECOND)[Rule.OUT_OF_MEMORY].severity is Severity.INFO
     assert not find_problems(objects, lab.now + HOUR)
 
 
