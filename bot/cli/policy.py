@@ -6,7 +6,7 @@ from pathlib import Path
 from bot.console.output import TerminalOutput
 from bot.core.listing import pluralize
 from bot.core.parsing.command_parser import CommandParser
-from bot.core.policy.explain import ExplainInput, describe_rules, explain_line
+from bot.core.policy.explain import ExplainInput, describe_people, describe_rules, describe_unlisted, explain_line
 from bot.core.text.suggest import join_names
 from bot.policyfile import load
 from bot.runtime.wiring import load_registry, read_policy
@@ -15,11 +15,11 @@ from bot.runtime.wiring import load_registry, read_policy
 def check_policy_file(path: Path) -> str:
     """Return a summary of a valid policy and its gates. Raises BadPolicy for an invalid one."""
     policy = read_policy(path, load_registry())
-    people, roles = pluralize(len(policy.people), "person", "people"), pluralize(len(policy.roles), "role")
+    people, roles = describe_people(policy), pluralize(len(policy.roles), "role")
     grants, gates = pluralize(len(policy.grants), "grant"), pluralize(len(policy.gates), "gate")
     clusters = join_names([rule.name for rule in policy.clusters])
     text = f"{path.name} is valid: {people}, {roles}, {grants} and {gates} on {clusters}."
-    return "\n".join([text, *(f"  {rule}" for rule in describe_rules(policy))])
+    return "\n".join([text, *(f"  {rule}" for rule in (*describe_unlisted(policy), *describe_rules(policy)))])
 
 
 def render_schema() -> str:

@@ -6,6 +6,7 @@ from dataclasses import dataclass
 
 from bot.core.errors import NotFound, Unavailable
 from bot.core.policy.engine import Policy
+from bot.core.policy.rules import WORKSPACE
 from bot.core.text.suggest import join_names
 from bot.kube.credentials import ClusterSource, InCluster, Kubeconfig
 from bot.kube.kubeconfig import list_contexts
@@ -55,7 +56,7 @@ def find_clusters(settings: Settings, policy: Policy) -> tuple[Mapping[str, Clus
         raise
     if not context_names.intersection(contexts.values()):
         raise NotFound(
-            f"{path} has no context called {join_names(list(contexts.values()), 'or')}, as the policy calls its clusters.",
+            f"{path} has no context called {join_names(list(contexts.values()), 'or')}, which the policy names.",
             hint="Give each cluster its `context` in the policy; STEERSMAN_KUBECONFIG says which file is read.",
         )
     sources: dict[str, ClusterSource] = {
@@ -69,10 +70,11 @@ async def find_missing(
 ) -> Sequence[str]:
     """List the optional things that are missing, each with its effect or its fix."""
     try:
-        slack_groups = await fetch_user_groups(api) if policy.user_groups else {}
+        user_groups = [group for group in policy.user_groups if group.id != WORKSPACE]
+        slack_groups = await fetch_user_groups(api) if user_groups else {}
         groups = [
             f"the user group {group.name}: Slack knows no {group.id}, so nobody counts as being in it"
-            for group in policy.user_groups
+            for group in user_groups
             if group.id not in slack_groups
         ]
     except Unavailable as error:

@@ -1,18 +1,25 @@
 """The people as Slack knows them now. People outside the workspace are refused, whatever the policy says.
 
-Also fills the policy's Slack user groups with their current members.
+Also fills the policy with the current members of its user groups, and with the member ids of its e-mail addresses.
 """
 
+import asyncio
+import re
+from collections import deque
 from collections.abc import Mapping
-from dataclasses import dataclass
-from datetime import timedelta
+from contextlib import suppress
+from dataclasses import dataclass, field
+from datetime import datetime, timedelta
 from typing import Final
 
 from bot.core.clock import Clock
-from bot.core.errors import Forbidden, RefusedBy, Unavailable
+from bot.core.errors import Forbidden, RefusedBy, TooManyRequests, Unavailable
 from bot.core.json_values import Json, JsonValue, get_path
 from bot.core.people import Actor, Identity
 from bot.core.policy.directory import PolicyDirectory
+from bot.core.policy.rules import WORKSPACE, Admission, Person
+from bot.core.policy.user_groups import build_unlisted_person
+from bot.slack.addresses import build_address_error, fetch_address_owner, get_address, is_confirmed
 from bot.slack.api_client import SlackApi, SlackRefusal
 from bot.slack.render.escape import is_person
 from bot.slack.ttl_cache import TtlCache
@@ -22,6 +29,11 @@ _NO_CACHE: Final = timedelta(0)
 _FRESH_GROUPS_TTL: Final = timedelta(
     seconds=2
 )  # a decision looks up several people; Slack allows 20 group calls a minute
+_ADMITTING_GROUPS_TTL: Final = timedelta(seconds=10)
+_NEWCOMER_READS: Final = 6  # a minute; each is a group call for a person who would be refused otherwise
+_APPROVER_TTL: Final = timedelta(minutes=10)  # for naming and notifying them; a click looks them up again
+_APPROVER_LOOKUPS: Final = 40  # a minute: Slack allows 50 lookups by address, and 100 by id
+_APPROVER_TIMEOUT: Final = 2.0
 _ALL_GROUPS_KEY: Final = ""
 _UNKNOWN_USER_CODES: Final = frozenset({"user_not_found", "user_not_visible", "users_not_found"})
 _NO_GROUPS_CODES: Final = frozenset({"plan_upgrade_required", "missing_scope"})
@@ -36,8 +48,24 @@ class Organisation:
     enterprise: str = ""
 
 
+@dataclass(slots=True)
+class _MinuteBudget:
+    """Counts calls that are optional, so that they leave Slack's rate limit to those that are not."""
+
+    limit: int
+    _times: deque[datetime] = field(default_factory=deque)
+
+    def take_call(self, now: datetime) -> bool:
+        while self._times and now - self._times[0] >= timedelta(minutes=1):
+            self._times.popleft()
+        if len(self._times) >= self.limit:
+            return False
+        self._times.append(now)
+        return True
+
+
 class SlackDirectory:
-    """`bot.core.people.Directory`: `people` are the policy's, and each is also looked up in Slack by their member id.
+    """`bot.core.people.Directory`: those whom the policy lists or admits, each looked up in Slack by their member id.
 
     Lookups are cached for a minute. If Slack does not answer, the request is refused. So are guests, bots, deactivated
     users, members of other organisations, and users with incomplete data.
@@ -49,25 +77,39 @@ class SlackDirectory:
         self._organisation = organisation
         self._users = TtlCache(self._fetch_user, clock, _CACHE_TTL)
         self._groups = TtlCache(lambda _: fetch_user_groups(api), clock, _CACHE_TTL)
-        self._fresh_groups = TtlCache(lambda _: fetch_user_groups(api), clock, _FRESH_GROUPS_TTL)
+        self._clock = clock
+        self._newcomer_budget = _MinuteBudget(_NEWCOMER_READS)
+        self._approver_budget = _MinuteBudget(_APPROVER_LOOKUPS)
+        self._approvers = TtlCache(self._look_up_approver, clock, _CACHE_TTL)
+        self._approvers_due: dict[str, datetime] = {}
 
     async def get_person(self, actor_id: str, *, fresh: bool = False) -> Actor:
         """Look up a person by member id. `fresh` bypasses the caches of users and groups.
 
         Raises Forbidden, or Unavailable if Slack does not answer.
         """
-        actor = await self._people.get_person(actor_id)
+        policy = self._people.policy
+        if policy.admission == Admission() and not policy.owner:  # the owner is named to members only
+            await self._people.get_person(actor_id)
         if not is_person(actor_id):
             raise _build_forbidden_error(
                 actor_id, "has no valid Slack member id", "The policy must name people by it (U…)."
             )
-        user_info = await self._users.get(actor_id, _NO_CACHE if fresh else None)
-        if user_info is None:
-            raise _build_forbidden_error(actor_id, "is unknown to Slack", "The policy may hold an old member id.")
-        self._check_membership(actor_id, user_info)
-        if self._people.policy.user_groups:
-            self._people.set_group_members(await (self._fresh_groups if fresh else self._groups).get(_ALL_GROUPS_KEY))
-        return actor
+        await self._people.read_pins()
+        user_info = await self._look_up_member(actor_id, _NO_CACHE if fresh else None)
+        await self._check_address(actor_id, user_info)
+        if policy.admission.unlisted:
+            actor_id = self._find_listed_id(user_info) or actor_id
+        members = await self._read_groups(actor_id, fresh=fresh)
+        await self._people.get_person(actor_id)
+        await self._look_up_approvers(members)
+        return await self._people.get_person(actor_id)
+
+    async def match_address(self, address: str) -> str:
+        """Return the id of the full member with exactly this confirmed address. Raises Forbidden, or Unavailable."""
+        user_info = await fetch_address_owner(self._api, address)
+        self._check_membership(str(user_info.get("id")), user_info)
+        return str(user_info.get("id"))
 
     async def get_identity(self, actor: Actor, cluster: str) -> Identity:
         return await self._people.get_identity(actor, cluster)
@@ -78,6 +120,102 @@ class SlackDirectory:
         except Unavailable:
             return ""
         return str(get_path(user_info or {}, "tz") or "")
+
+    async def _look_up_member(self, member_id: str, ttl: timedelta | None) -> Json:
+        """Return what Slack says of a full member, and tell the policy. Raises Forbidden for all others."""
+        user_info, person = await self._users.get(member_id, ttl), None
+        try:
+            if user_info is None:
+                raise _build_forbidden_error(member_id, "is unknown to Slack", "The policy may hold an old member id.")
+            self._check_membership(member_id, user_info)
+            person = self._build_person(user_info)
+            return user_info
+        finally:
+            if self._people.policy.admission.unlisted:
+                self._people.set_member(member_id, person)
+
+    def _build_person(self, user_info: Json) -> Person | None:
+        """None for a member of another workspace of the enterprise, who counts only if listed."""
+        teams = get_path(user_info, "enterprise_user.teams")
+        if self._organisation.workspace not in (user_info.get("team_id"), *(teams if isinstance(teams, list) else ())):
+            return None
+        member_id = str(user_info.get("id"))
+        name = re.sub(r"[^-\w.]", "", str(user_info.get("name") or "").lower())[:40] or member_id
+        return build_unlisted_person(member_id, name, str(get_path(user_info, "enterprise_user.id") or ""))
+
+    def _find_listed_id(self, user_info: Json) -> str:
+        """In an enterprise a person has two ids. Under the one that is not listed, they are no second person."""
+        ids = (str(user_info.get("id")), str(get_path(user_info, "enterprise_user.id")))
+        return next((person.id for person in map(self._people.policy.find_person, ids) if person and person.listed), "")
+
+    async def _check_address(self, member_id: str, user_info: Json) -> None:
+        """Pin this member's address if the policy lists it. Raises Forbidden if it differs from a pin."""
+        address, policy = get_address(user_info), self._people.policy
+        if not address or not policy.admission.addresses:
+            return
+        ids = (member_id, user_info.get("id"))
+        for pinned_address, pinned_id in self._people.pinned_ids.items():
+            if pinned_id in ids and pinned_address != address:
+                raise build_address_error(member_id, f"no longer has the address {pinned_address}", policy)
+        if address not in policy.admission.addresses:
+            return
+        if address not in self._people.pinned_ids:
+            if not is_confirmed(user_info):
+                self._users.forget(member_id)  # they may confirm it now, and try again
+                raise build_address_error(member_id, f"has not confirmed the address {address} in Slack", policy)
+            if (owner_id := await self.match_address(address)) not in ids:
+                raise build_address_error(member_id, f"shares the address {address} with another account", policy)
+            await self._people.pin_address(address, owner_id)
+        if self._people.pinned_ids.get(address) not in ids and not self._find_listed_id(user_info):
+            raise build_address_error(member_id, f"has the address {address}, which was another account's", policy)
+
+    async def _read_groups(self, actor_id: str, *, fresh: bool) -> Mapping[str, frozenset[str]]:
+        """Fill the policy's user groups. A person who is in none may have just joined one, so Slack is asked again."""
+        policy = self._people.policy
+        if all(group.id == WORKSPACE for group in policy.user_groups):
+            return {}
+        ttl = _FRESH_GROUPS_TTL if fresh else _ADMITTING_GROUPS_TTL if policy.admission.unlisted else _CACHE_TTL
+        is_newcomer = policy.admission.unlisted and policy.find_person(actor_id) is None
+        if is_newcomer and self._newcomer_budget.take_call(self._clock.now()):
+            ttl = _NO_CACHE
+        try:
+            members = await self._groups.get(_ALL_GROUPS_KEY, ttl)
+        except TooManyRequests:
+            if fresh or ttl == _CACHE_TTL:
+                raise
+            members = await self._groups.get(_ALL_GROUPS_KEY)
+        self._people.set_group_members(members)
+        return members
+
+    async def _look_up_approvers(self, members: Mapping[str, frozenset[str]]) -> None:
+        """Look up those whom cards and alerts notify, and the other addresses. One that fails is tried again later."""
+        policy, now = self._people.policy, self._clock.now()
+        if policy.admission == Admission():
+            return
+        approvers = {key for gate in policy.gates if gate.approval_rule for key in gate.approval_rule.approvers}
+        addresses = set(policy.admission.addresses) - self._people.pinned_ids.keys()
+        trusted = {key for group in policy.admission.trusted_groups for key in members.get(group, ())}
+        due = sorted(
+            (key for key in (*trusted, *addresses) if self._approvers_due.get(key, now) <= now),
+            key=lambda key: (key in self._approvers_due, key in addresses and key not in approvers, key),
+        )
+        chosen = [key for key in due if self._approver_budget.take_call(now)]
+        with suppress(TimeoutError):
+            async with asyncio.timeout(_APPROVER_TIMEOUT):
+                await asyncio.gather(*(self._approvers.get(key) for key in chosen))
+
+    async def _look_up_approver(self, key: str) -> None:
+        ttl = _APPROVER_TTL
+        try:
+            if is_person(key):
+                await self._look_up_member(key, None)
+            else:
+                await self._people.pin_address(key, await self.match_address(key))
+        except Forbidden:
+            pass
+        except Unavailable:
+            ttl = _CACHE_TTL
+        self._approvers_due[key] = self._clock.now() + ttl
 
     def _check_membership(self, actor_id: str, user_info: Json) -> None:
         """Raise Forbidden unless Slack confirms that this person belongs here. A missing fact counts against them.

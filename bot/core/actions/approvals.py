@@ -14,7 +14,7 @@ from bot.core.ledger import ActionRecord, ActionState, AuditRecord, Vote
 from bot.core.people import Actor
 from bot.core.plan import Place
 from bot.core.policy.engine import NeedsApproval, Policy, PolicyDecision
-from bot.core.policy.rules import ApprovalRule, widen_place
+from bot.core.policy.rules import WORKSPACE, ApprovalRule, widen_place
 from bot.core.policy.usual_effects import find_required_command
 from bot.core.reply import Mention
 from bot.core.text.suggest import join_names
@@ -90,13 +90,15 @@ def check_may_approve(record: ActionRecord, approver: Actor, requirement: NeedsA
 def check_may_review(record: ActionRecord, reviewer: Actor, command: Action, policy: Policy) -> None:
     """Raise Forbidden if this person may not review a break-glass change.
 
-    The approvers may; if there are none, other people who may run the same command.
+    The approvers may; if there are none, other listed or trusted people who may run the same command.
     """
     decision = evaluate_policy(replace(record, restores=False), command, policy)
     people = (
         decision.people
         if isinstance(decision, NeedsApproval)
-        else [person.id for person, _ in policy.list_permitted_people(command, record.place)]
+        else [
+            person.id for person, _ in policy.list_permitted_people(command, record.place) if policy.is_trusted(person)
+        ]
     )
     if reviewer.id not in people or policy.is_same_person(reviewer.id, record.actor.id):
         names = [
@@ -113,16 +115,20 @@ def build_approver_mention(
 ) -> Mention:
     """Return the approvers to notify, as user groups where the policy names those.
 
-    Each appears once, and the requester is left out.
+    Each appears once, and the requester is left out. Of the whole workspace, only listed people are notified.
     """
     people = (
         policy.find_person(person_id)
         for person_id in requirement.people
         if not policy.is_same_person(person_id, requester.id)
     )
-    approvers = [Actor(person.id, person.name) for person in people if person is not None]
-    groups = {group.name: group for group in policy.user_groups if group.name in requirement.groups}
+    groups = {
+        group.name: group for group in policy.user_groups if group.name in requirement.groups and group.id != WORKSPACE
+    }
     members = {member for group in groups.values() for member in group.members}
+    approvers = [
+        Actor(person.id, person.name) for person in people if person and (person.listed or person.id in members)
+    ]
     return Mention(
         people=tuple(approver for approver in approvers if approver.id not in members),
         groups=tuple(groups[name].id if name in groups else name for name in requirement.groups),

@@ -47,7 +47,7 @@ from bot.core.errors import (
 from bot.core.ledger import ActionRecord, ActionState, AuditRecord, Ledger
 from bot.core.masking.lines import redact_line
 from bot.core.outbox import Message
-from bot.core.people import Actor
+from bot.core.people import Actor, Directory
 from bot.core.policy.engine import Deny, NeedsApproval, Policy, PolicyDecision
 from bot.core.reply import Button, Buttons, Mention, Note, Part, Reply, Text, Tone
 from bot.core.responder import Responder
@@ -70,7 +70,9 @@ class DecisionHandler:
         submitter: ActionSubmitter,
         rebuild_request: Callable[[ActionRecord, str], Awaitable[ActionRequest]],
         find_command: Callable[[ActionRecord], Action],
+        directory: Directory | None = None,
     ) -> None:
+        self._directory = directory
         self._policy = policy
         self._ledger = ledger
         self._clock = clock
@@ -127,7 +129,23 @@ class DecisionHandler:
             case DecisionKind.DENY:
                 await self._deny(record, actor, reason, responder)
             case DecisionKind.APPROVE:
-                await self._approve(record, actor, reason, responder)
+                await self._approve(await self._recheck_people(record), actor, reason, responder)
+
+    async def _recheck_people(self, record: ActionRecord) -> ActionRecord:
+        """Look up the requester and the earlier approvers, and drop the votes of those who no longer count.
+
+        They may have been deactivated since, or be unlisted and known only to another replica.
+        """
+        if self._directory is None or record.state is not ActionState.PENDING:
+            return record
+        with suppress(Forbidden, Unavailable):  # the last approval looks them up again, and reports it
+            await self._directory.get_person(record.actor.id)
+        votes = []
+        for vote in record.votes:
+            with suppress(Forbidden):
+                await self._directory.get_person(vote.actor.id, fresh=True)
+                votes.append(vote)
+        return replace(record, votes=tuple(votes))
 
     async def expire(self, record: ActionRecord, responder: Responder) -> None:
         """End an action that waited too long for its decision. Another decision may have come first."""

@@ -21,6 +21,7 @@ from bot.core.policy.rules import (
     GROUP_PREFIX,
     NOBODY,
     PERSON_KEY,
+    WORKSPACE,
     Admission,
     AlertRule,
     ApprovalRule,
@@ -134,6 +135,8 @@ class Policy:
     owner: str = field(default="", repr=False)
     # This counts towards `version` only where it is used, so that older policies keep theirs.
     admission: Admission = field(default=Admission(), repr=False)
+    # The version before unlisted people and pins were filled in: each replica knows other ones.
+    file_version: str = field(default="", repr=False)
 
     @cached_property
     def _people_by_account(self) -> Mapping[str, Person]:
@@ -142,7 +145,15 @@ class Policy:
     @cached_property
     def version(self) -> str:
         """The policy's name and a short hash of its rules, as recorded in the audit. No decision depends on it."""
-        return f"{self.name}@{compute_digest(_list_content(self))[:12]}"
+        if self.file_version:
+            return self.file_version
+        content = _list_content(self if self.admission == Admission() else (self, self.admission))
+        return f"{self.name}@{compute_digest(content)[:12]}"
+
+    @property
+    def owner_phrase(self) -> str:
+        """Whom to ask, as the subject of a sentence."""
+        return f"The owner of the policy ({self.owner})" if self.owner else "The owner of the policy"
 
     def decide(
         self,
@@ -194,7 +205,7 @@ class Policy:
             approvers_text = f"{unmet_rule.quorum} others" if unmet_rule.quorum > 1 else "another person"
             return Deny(
                 f"This needs the approval of {approvers_text}, and the policy names too few who could give it.",
-                "The owner of the policy can name more approvers.",
+                f"{self.owner_phrase} can name more approvers.",
                 lacks_approvers=True,
             )
         return NeedsApproval(
@@ -226,16 +237,30 @@ class Policy:
         return tuple(rule.name for rule in self.clusters if self.list_grants(actor.id, Place(rule.name, ""), command))
 
     def list_permitted_people(self, command: Command, place: Place) -> tuple[tuple[Person, Grant], ...]:
-        """Return all people who may run a command at a place, each with the first grant that says so."""
-        allowing_grants = [grant for grant in self.grants if self._grant_allows(grant, place, command)]
-        first = {person_id: grant for grant in reversed(allowing_grants) for person_id in grant.people}
-        required_command = replace(command, name=ALWAYS_NEEDS[command.name]) if command.name in ALWAYS_NEEDS else None
-        people = (person for person in self.people if person.id in first)
+        """Return the known people who may run a command at a place, each with the first grant that says so."""
+        grants = self._find_first_grants(command, place, [person.id for person in self.people])
+        return tuple((person, grants[person.id]) for person in self.people if person.id in grants)
+
+    def list_permitted_groups(self, command: Command, place: Place) -> tuple[tuple[UserGroup, Grant], ...]:
+        """Return the user groups whose unlisted members may run a command at a place, each with its first grant."""
+        groups = self.user_groups if self.admission.unlisted else ()
+        grants = self._find_first_grants(command, place, [group.id for group in groups])
         return tuple(
-            (person, first[person.id])
-            for person in people
-            if required_command is None or self.list_grants(person.id, place, required_command)
+            (group, grants[group.id]) for group in groups if group.id in grants and group.id in grants[group.id].people
         )
+
+    def format_permitted(self, command: Command, place: Place, except_id: str) -> list[str]:
+        """Return who may run a command at a place: `@bob` for listed people, `anyone in sre` for the others."""
+        people = (person for person, _ in self.list_permitted_people(command, place))
+        return [
+            *(describe_members(group) for group, _ in self.list_permitted_groups(command, place)),
+            *(f"@{person.name}" for person in people if person.listed and person.id != except_id),
+        ]
+
+    def is_trusted(self, person: Person) -> bool:
+        """Whether a person may be relied on as a second one: listed, or in a trusted group."""
+        trusted_groups = (group for group in self.user_groups if group.id in self.admission.trusted_groups)
+        return person.listed or any(person.id in group.members for group in trusted_groups)
 
     def is_production(self, cluster: str) -> bool:
         """Unknown clusters count as production."""
@@ -253,16 +278,24 @@ class Policy:
 
     def list_roles(self, actor: Actor) -> tuple[tuple[str, str], ...]:
         """(role, where) pairs in words."""
-        return tuple((grant.role, grant.scope_text) for grant in self.grants if actor.id in grant.people)
+        groups = [group for group in self.user_groups if actor.id in group.members]
+
+        def describe_scope(grant: Grant) -> str:
+            names = ", ".join(group.name for group in groups if group.id in grant.people)
+            return f"{grant.scope_text} (group {names})" if names else grant.scope_text
+
+        return tuple((grant.role, describe_scope(grant)) for grant in self.grants if is_holder(actor.id, grant))
 
     def format_names(self, ids: Iterable[str]) -> list[str]:
         """Return the names of the people in the rules: `@bob`, `anyone in sre`. Undefined people are left out."""
-        groups = {group.id: f"anyone in {group.name}" for group in self.user_groups}
-        people = [(person_id, self.find_person(person_id)) for person_id in ids]
+        people = {person_id: self.find_person(person_id) for person_id in ids}
+        groups = {group.id: group for group in self.user_groups if group.id in people}
+        covered = {member_id for group in groups.values() for member_id in group.members}
+        untrusted = groups.keys() - self.admission.trusted_groups if self.admission.unlisted else set()
         return [
-            f"@{person.name}" if person else groups[person_id]
-            for person_id, person in people
-            if person or person_id in groups
+            f"@{person.name}" if person else describe_members(groups[key], only_listed=key in untrusted)
+            for key, person in people.items()
+            if (person and key not in covered) or key in groups
         ]
 
     def find_person(self, actor_id: str) -> Person | None:
@@ -275,9 +308,9 @@ class Policy:
         people = tuple(
             Actor(person.id, person.name)
             for person in map(self.find_person, user_group.members if user_group else members)
-            if person
+            if person and (person.listed or (WORKSPACE not in members and self.is_trusted(person)))
         )
-        if user_group:
+        if user_group and user_group.id != WORKSPACE:
             return Mention((), (user_group.id,), text, people)
         return Mention(people, (group,) if people else (), text)
 
@@ -285,7 +318,7 @@ class Policy:
         """Return the identity of this person on a cluster, with the groups of their roles there."""
         person = self.find_person(actor.id)
         if person is None:
-            raise build_unknown_person_error(actor.id)
+            raise self.build_unknown_person_error(actor.name)
         granted_roles = {grant.role for grant in self.list_grants(actor.id, Place(cluster, ""))}
         role_names = [role.name for role in self.roles if role.name in granted_roles]
         groups = tuple(sorted(f"{GROUP_PREFIX}{name}" for name in role_names))
@@ -305,8 +338,29 @@ class Policy:
         for all its namespaces.
         """
         return tuple(
-            grant for grant in self.grants if actor_id in grant.people and self._grant_allows(grant, place, command)
+            grant for grant in self.grants if is_holder(actor_id, grant) and self._grant_allows(grant, place, command)
         )
+
+    def build_unknown_person_error(self, name: str) -> Forbidden:
+        if self.admission.unlisted:
+            text, cure = f"@{name} is in no Slack group that has a role in the policy.", "can give you access"
+        else:
+            text, cure = f"@{name} is not in the policy yet.", "can add you to it"
+        return Forbidden(text, refused_by=RefusedBy.POLICY, hint=f"{self.owner_phrase} {cure}.")
+
+    def _find_first_grants(self, command: Command, place: Place, ids: Sequence[str]) -> Mapping[str, Grant]:
+        allowing_grants = [grant for grant in self.grants if self._grant_allows(grant, place, command)]
+        first = {
+            key: grant
+            for grant in reversed(allowing_grants)
+            for key in (ids if WORKSPACE in grant.people else grant.people)
+        }
+        required_command = replace(command, name=ALWAYS_NEEDS[command.name]) if command.name in ALWAYS_NEEDS else None
+        return {
+            key: first[key]
+            for key in ids
+            if key in first and (required_command is None or self.list_grants(key, place, required_command))
+        }
 
     def _grant_allows(self, grant: Grant, place: Place, command: Command | None) -> bool:
         return (
@@ -359,9 +413,7 @@ class Policy:
 
     def _build_denial(self, actor: Actor, command: Command, place: Place) -> Deny:
         covering_roles = [role.name for role in self.roles if role.covers(command)]
-        permitted_names = [
-            f"@{person.name}" for person, _ in self.list_permitted_people(command, place) if person.id != actor.id
-        ]
+        permitted_names = self.format_permitted(command, place, actor.id)
         may_see = isinstance(command, Action) or self.list_grants(actor.id, place)
         reason = f"You may not {f'`{command.name}`' if may_see else 'see anything'} in {place}."
         whole_cluster = Place(place.cluster, "")
@@ -372,22 +424,24 @@ class Policy:
         cluster_grants = self.list_grants(actor.id, whole_cluster)
         if changes_cluster(command) and any(self._get_role(grant).covers(command) for grant in cluster_grants):
             hint = (
-                f"Ask {join_first_names(permitted_names)}."
-                if permitted_names
-                else "The owner of the policy can give one."
+                f"Ask {join_first_names(permitted_names)}." if permitted_names else f"{self.owner_phrase} can give one."
             )
             return Deny(reason, f"It changes the whole cluster, so it takes a grant for all namespaces. {hint}")
         if not permitted_names:
-            return Deny(reason, "Nobody in the policy may; its owner can change that.")
+            owner = f"its owner ({self.owner})" if self.owner else "its owner"
+            return Deny(reason, f"Nobody in the policy may; {owner} can change that.")
         return Deny(reason, f"The role {_join_with_or(covering_roles)} may: ask {join_first_names(permitted_names)}.")
 
 
-def build_unknown_person_error(actor_id: str) -> Forbidden:
-    return Forbidden(
-        f"@{actor_id} is not in the policy yet.",
-        refused_by=RefusedBy.POLICY,
-        hint="The owner of the policy can add you to it.",
-    )
+def is_holder(actor_id: str, grant: Grant) -> bool:
+    """Whether a grant is this person's. Who is a full member of the workspace is checked by the directory."""
+    return actor_id in grant.people or (bool(actor_id) and WORKSPACE in grant.people)
+
+
+def describe_members(group: UserGroup, *, only_listed: bool = False) -> str:
+    """`anyone in sre`, `anyone listed in sre`, `anyone in the workspace`."""
+    name = "the workspace" if group.id == WORKSPACE else group.name
+    return f"anyone listed in {name}" if only_listed else f"anyone in {name}"
 
 
 def join_first_names(names: Sequence[str]) -> str:

@@ -9,12 +9,14 @@ from typing import assert_never
 from bot.core.args import AppRef, ClusterArgs, PlaceArgs, TypedPlace
 from bot.core.command import Action, Command, Decision
 from bot.core.errors import NotFound, UsageError
+from bot.core.listing import pluralize
 from bot.core.parsing.command_parser import CommandParser
 from bot.core.parsing.place_words import split_place
 from bot.core.people import Actor
 from bot.core.plan import Place, Risk
-from bot.core.policy.engine import Allow, Confirm, Deny, NeedsApproval, Policy, PolicyDecision
-from bot.core.policy.rules import Gate, Grant, Person, get_min_risk, widen_place
+from bot.core.policy.engine import Allow, Confirm, Deny, NeedsApproval, Policy, PolicyDecision, describe_members
+from bot.core.policy.rules import WORKSPACE, Gate, Grant, Person, get_min_risk, widen_place
+from bot.core.policy.user_groups import with_sample_member
 from bot.core.policy.wording import (
     describe_break_glass,
     describe_caveats,
@@ -31,7 +33,7 @@ from bot.core.text.suggest import find_nearest, format_did_you_mean, join_names
 
 @dataclass(frozen=True, slots=True)
 class ExplainInput:
-    """The input to explain: a person by id or name, the line, and their channel ("" for none)."""
+    """The input to explain: a person by id or name (or a group), the line, and their channel ("" for none)."""
 
     person: str
     line: str
@@ -40,14 +42,15 @@ class ExplainInput:
 
 def explain_line(policy: Policy, parser: CommandParser, explain_input: ExplainInput) -> Reply:
     """Explain one line. Raises UsageError for a line or a place that cannot be read, NotFound for unknown names."""
-    person = _find_person(policy, explain_input.person)
+    policy, person = _find_person(policy, explain_input.person)
+    subject = f"@{person.name}" if person.listed else f"An unlisted member of {person.name}"
     parsed = parser.parse(explain_input.line)
     command = parsed.command
     app: object = getattr(parsed.args, "app", None)
     if isinstance(command, Decision):
         return Reply(describe_who_may_decide(command))
     if not isinstance(parsed.args, ClusterArgs):
-        return Reply(f"@{person.name} may `{command.name}`: everyone in the policy may.", Tone.GOOD)
+        return Reply(f"{subject} may `{command.name}`: everyone in the policy may.", Tone.GOOD)
     app_namespace = policy.find_app_namespace(app.name) if isinstance(app, AppRef) else ""
     place = _resolve_place(policy, parsed.where, app_namespace, explain_input.channel, args=parsed.args)
     actor = Actor(person.id, person.name)
@@ -55,8 +58,8 @@ def explain_line(policy: Policy, parser: CommandParser, explain_input: ExplainIn
     policy_query = _PolicyQuery(policy, actor, command, scope, (app.name,) if isinstance(app, AppRef) else ())
     decision = policy_query.decide()
     identity = policy.get_identity(actor, place.cluster)
-    others = [f"@{other.name}" for other, _ in policy.list_permitted_people(command, scope) if other.id != person.id]
-    tone, headline = _describe_decision(decision, person, command, place)
+    others = policy.format_permitted(command, scope, person.id)
+    tone, headline = _describe_decision(decision, subject, command, place)
     granted = policy.list_grants(person.id, scope, command)
     rows: tuple[tuple[str, str | None], ...] = (
         ("Granted by", _describe_grant(granted[0]) if granted else None),
@@ -69,6 +72,27 @@ def explain_line(policy: Policy, parser: CommandParser, explain_input: ExplainIn
     )
     notes = (*_build_notes(policy_query, decision, granted=bool(granted)), *_build_user_group_note(policy))
     return Reply(headline, tone, (fields(rows), *notes), str(place))
+
+
+def describe_people(policy: Policy) -> str:
+    """`9 people`, or `2 people, the members of 3 Slack groups`."""
+    listed = pluralize(len(policy.people), "person", "people")
+    if not policy.admission.unlisted or not policy.user_groups:
+        return listed
+    whole = any(group.id == WORKSPACE for group in policy.user_groups)
+    groups = "the workspace" if whole else pluralize(len(policy.user_groups), "Slack group")
+    return f"{listed}, the members of {groups}" if policy.people else f"the members of {groups}"
+
+
+def describe_unlisted(policy: Policy) -> tuple[str, ...]:
+    """Return a line for each grant that counts for people who are not listed."""
+    groups = policy.user_groups if policy.admission.unlisted else ()
+    return tuple(
+        f"{_format_line_prefix(grant.line)}{describe_members(group)} is {grant.role}: {grant.scope_text}"
+        for grant in policy.grants
+        for group in groups
+        if group.id in grant.people
+    )
 
 
 def describe_rules(policy: Policy) -> tuple[str, ...]:
@@ -119,13 +143,19 @@ class _PolicyQuery:
         return with_gate.decide(risk) != without_gates.decide(risk)
 
 
-def _find_person(policy: Policy, typed: str) -> Person:
+def _find_person(policy: Policy, typed: str) -> tuple[Policy, Person]:
+    """Return a listed person, or an unlisted member of the group of this name with a policy that has them."""
     name = typed.removeprefix("@")
     for person in policy.people:
         if name in (person.id, person.name, *person.accounts):
-            return person
-    known_names = [person.name for person in policy.people]
+            return policy, person
+    groups = {group.name: group for group in policy.user_groups if policy.admission.unlisted}
+    if name in groups:
+        return with_sample_member(policy, groups[name])
+    known_names = [*(person.name for person in policy.people), *groups]
     hint = format_did_you_mean(find_nearest(name, known_names)) or f"There are {join_names(known_names)}."
+    if groups:
+        hint = f"For an unlisted person, name their group. {hint}"
     raise NotFound(f"The policy names no person called `{name}`.", hint=hint)
 
 
@@ -164,17 +194,17 @@ def _resolve_place(
     return Place(cluster, namespace)
 
 
-def _describe_decision(decision: PolicyDecision, person: Person, command: Command, place: Place) -> tuple[Tone, str]:
+def _describe_decision(decision: PolicyDecision, who: str, command: Command, place: Place) -> tuple[Tone, str]:
     subject = f"`{command.name}` in {place}"
     match decision:
         case Allow():
-            return Tone.GOOD, f"@{person.name} may {subject}."
+            return Tone.GOOD, f"{who} may {subject}."
         case Confirm():
-            return Tone.WAIT, f"@{person.name} may {subject} once they confirm it."
+            return Tone.WAIT, f"{who} may {subject} once they confirm it."
         case NeedsApproval():
-            return Tone.WAIT, f"@{person.name} may {subject} {describe_condition(decision)}."
+            return Tone.WAIT, f"{who} may {subject} {describe_condition(decision)}."
         case Deny():
-            return Tone.BAD, f"@{person.name} may not {subject}."
+            return Tone.BAD, f"{who} may not {subject}."
         case _:
             assert_never(decision)
 
@@ -202,10 +232,11 @@ def _build_notes(policy_query: _PolicyQuery, decision: PolicyDecision, *, grante
 
 
 def _build_user_group_note(policy: Policy) -> tuple[Note, ...]:
-    if not policy.user_groups:
+    names = [group.name for group in policy.user_groups if group.id != WORKSPACE]
+    if not names:
         return ()
-    names = join_names([group.name for group in policy.user_groups])
-    return (Note(f"Who is in {names} is known only to Slack: here those groups count as empty."),)
+    effect = "no further membership is assumed" if policy.admission.unlisted else "those groups count as empty"
+    return (Note(f"Who is in {join_names(names)} is known only to Slack: here {effect}."),)
 
 
 def _describe_grant(grant: Grant) -> str:

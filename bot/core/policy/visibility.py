@@ -7,7 +7,7 @@ from typing import Final
 from bot.core.command import Command, CommandRegistry
 from bot.core.people import Actor
 from bot.core.plan import Place
-from bot.core.policy.engine import Policy
+from bot.core.policy.engine import Policy, is_holder
 from bot.core.policy.rules import Grant, matches_any
 
 _ALL: Final = "*"
@@ -63,5 +63,5 @@ def find_visibility(
         candidate for candidate in (registry.find("audit"), command) if candidate is not None and candidate.needs
     ]
     roles = {role.name for role in policy.roles if any(map(role.covers, commands))}
-    grants = tuple(grant for grant in policy.grants if actor.id in grant.people and grant.role in roles)
+    grants = tuple(grant for grant in policy.grants if is_holder(actor.id, grant) and grant.role in roles)
     return Visibility(actor, grants)
