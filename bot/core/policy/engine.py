@@ -11,6 +11,7 @@ from functools import cached_property
 from types import MappingProxyType
 from typing import Final, TypeAlias, assert_never
 
+from bot.core.alerts.selection import HoldRule
 from bot.core.cluster import NamespaceScope
 from bot.core.command import Action, Command
 from bot.core.errors import Forbidden, RefusedBy
@@ -137,6 +138,7 @@ class Policy:
     admission: Admission = field(default=Admission(), repr=False)
     # The version before unlisted people and pins were filled in: each replica knows other ones.
     file_version: str = field(default="", repr=False)
+    holds: tuple[HoldRule, ...] = field(default=(), repr=False)
 
     @cached_property
     def _people_by_account(self) -> Mapping[str, Person]:
