@@ -1,7 +1,7 @@
 """Checks of security: who may reach an app, and where its secrets are stored."""
 
 import re
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Mapping
 from typing import Final
 
 from bot.core.checks.check import Category, Check, ObjectResult, build_workload_check
@@ -13,6 +13,17 @@ from bot.core.severity import Severity
 
 _PLACEHOLDER: Final = re.compile(r"\$\{[A-Za-z_]\w*\}|\{\{[^{}]*\}\}|<[A-Z][A-Z_ -]+>", re.ASCII)
 _CLASS_ANNOTATION: Final = "kubernetes.io/ingress.class"
+_CERTIFICATE_ANNOTATIONS: Final = (
+    "alb.ingress.kubernetes.io/certificate-arn",
+    "alb.ingress.kubernetes.io/ssl-redirect",
+    "networking.gke.io/managed-certificates",
+    "ingress.gcp.kubernetes.io/pre-shared-cert",
+    "appgw.ingress.kubernetes.io/appgw-ssl-certificate",
+    "traefik.ingress.kubernetes.io/router.tls.certresolver",
+    "route.openshift.io/termination",
+)
+"""With one of these the controller serves TLS without `spec.tls`."""
+_EVERY_ADDRESS: Final = ("0.0.0.0/0", "::/0")
 
 
 def _check_literal_secrets(app: Application) -> str | None:
@@ -57,7 +68,20 @@ def _find_placeholders(
     return ObjectResult(label, f"{field}.{names[0]}" if names else "", problem, users)
 
 
+def _has_controller_tls(ingress: Json) -> bool:
+    """Tell whether the controller has a certificate of its own. An ALB that listens for HTTPS looks one up by host."""
+    annotations = get_mapping(ingress, "metadata.annotations")
+    return (
+        any(annotations.get(key) for key in _CERTIFICATE_ANNOTATIONS)
+        or "HTTPS" in get_text(annotations.get("alb.ingress.kubernetes.io/listen-ports"))
+        or annotations.get("traefik.ingress.kubernetes.io/router.tls") == "true"
+    )
+
+
 def _check_tls(ingress: Json) -> str:
+    # An entry without hosts is the certificate for all of them.
+    if _has_controller_tls(ingress) or any(not get_strings(tls, "hosts") for tls in get_items(ingress, "spec.tls")):
+        return ""
     covered = {host for tls in get_items(ingress, "spec.tls") for host in get_strings(tls, "hosts")}
     wildcard_domains = {host.partition(".")[2] for host in covered if host.startswith("*.")}
     plain_hosts = [
@@ -99,8 +123,26 @@ def _check_retired_controller(inventory: Inventory) -> Iterator[ObjectResult]:
 
 
 def _check_network_policy(app: Application) -> str:
-    closed = any("Ingress" in (get_strings(policy, "spec.policyTypes") or ("Ingress",)) for policy in app.policies)
-    return "" if closed else "no network policy limits what reaches it"
+    policies = [
+        policy for policy in app.policies if "Ingress" in (get_strings(policy, "spec.policyTypes") or ("Ingress",))
+    ]
+    for policy in policies:  # policies add up, so one that allows everything undoes the others
+        if any(map(_allows_everything, get_items(policy, "spec.ingress"))):
+            return f"the network policy {get_text(policy, 'metadata.name')} allows every pod on every port"
+    return "" if policies else "no network policy limits what reaches it"
+
+
+def _allows_everything(rule: Json) -> bool:
+    peers = get_items(rule, "from")
+    every_port = not get_items(rule, "ports")
+    return every_port and (not peers or any(map(_is_everyone, peers)))
+
+
+def _is_everyone(peer: Json) -> bool:
+    if "ipBlock" in peer:
+        return get_text(peer, "ipBlock.cidr") in _EVERY_ADDRESS and not get_strings(peer, "ipBlock.except")
+    selectors = (get_mapping(peer, "namespaceSelector"), get_mapping(peer, "podSelector"))
+    return peer.get("namespaceSelector") is not None and not any(any(selector.values()) for selector in selectors)
 
 
 def _check_ingresses(inventory: Inventory, field: str, test: Callable[[Json], str]) -> Iterator[ObjectResult]:
@@ -119,15 +161,26 @@ def _list_backends(ingress: Json) -> frozenset[str]:
     return frozenset(filter(None, (*names, get_text(ingress, "spec.defaultBackend.service.name"))))
 
 
+def _needs_node_port(ingress: Json, service: Json, classes: Mapping[str, Json]) -> bool:
+    """Tell whether a cloud's load balancer reaches the Service through the nodes, as an ALB does by default."""
+    annotations, own = get_mapping(ingress, "metadata.annotations"), get_mapping(service, "metadata.annotations")
+    name = get_text(ingress, "spec.ingressClassName") or get_text(annotations.get(_CLASS_ANNOTATION))
+    if name == "alb" or get_text(classes.get(name), "spec.controller") == "ingress.k8s.aws/alb":
+        return {**annotations, **own}.get("alb.ingress.kubernetes.io/target-type") != "ip"
+    return name in ("gce", "gce-internal") and "cloud.google.com/neg" not in own
+
+
 def _check_ingress_bypass(inventory: Inventory) -> Iterator[ObjectResult]:
-    backends = {name for ingress in inventory.objects["ingresses"] for name in _list_backends(ingress)}
+    classes = inventory.objects.index_by_name("ingressclasses")
+    backends = [(ingress, _list_backends(ingress)) for ingress in inventory.objects["ingresses"]]
     users = inventory.index_users(lambda app: app.service_names)
     for service in inventory.objects["services"]:
-        if (name := get_text(service, "metadata.name")) in backends & users.keys():
-            kind = get_text(service, "spec.type")
-            problem = (
-                f"it is also reachable as {kind}, past the Ingress" if kind in ("LoadBalancer", "NodePort") else ""
-            )
+        name, kind = get_text(service, "metadata.name"), get_text(service, "spec.type")
+        if name in users and (ingresses := [ingress for ingress, names in backends if name in names]):
+            needed = any(_needs_node_port(ingress, service, classes) for ingress in ingresses)
+            exposed = kind == "LoadBalancer" or (kind == "NodePort" and not needed)
+            hint = " (the Ingress needs a `NodePort`)" if needed else ""
+            problem = f"it is also reachable as {kind}, past the Ingress{hint}" if exposed else ""
             yield ObjectResult(f"service/{name}", "spec.type" if problem else "", problem, users[name])
 
 
@@ -197,7 +250,7 @@ CHECKS: Final = (
         Severity.WARNING,
         "Reachable past its Ingress",
         "Requests can avoid TLS and the rules of the Ingress.",
-        "Make the Service a `ClusterIP`.",
+        "Make the Service a `ClusterIP`, unless the Ingress needs a `NodePort`.",
         _check_ingress_bypass,
         ("ingresses", "services"),
     ),
