@@ -42,6 +42,12 @@ ANY_KIND: Final[tuple[Right, ...]] = (get("*"), list_("*"))
 WRITE_STORAGE_CLASSES: Final = tuple(verb("storageclasses.storage.k8s.io") for verb in (create, patch, delete_))
 """Only roles for the whole cluster get these. For other roles, a command that names them does the rest of its work."""
 
+OPTIONAL_HEALTH_READS: Final = (
+    list_("persistentvolumes"),
+    *(verb("apiservices.apiregistration.k8s.io") for verb in (get, list_)),
+)
+"""Without one of these, only the health rule that reads it is left out."""
+
 USED_BY_PODS: Final = frozenset({"", "policy", "networking.k8s.io"})
 """The API groups of the objects that pods read or mount, or that select pods."""
 
@@ -50,6 +56,7 @@ _CLUSTER_WIDE: Final = frozenset(
         ("", "namespaces"),
         ("", "nodes"),
         ("", "persistentvolumes"),
+        ("apiregistration.k8s.io", "apiservices"),
         ("metrics.k8s.io", "nodes"),
         ("storage.k8s.io", "storageclasses"),
         ("networking.k8s.io", "ingressclasses"),
@@ -95,7 +102,12 @@ def list_guard_reads(command: Command) -> tuple[Right, ...]:
 
 def list_required_rights(command: Command) -> tuple[Right, ...]:
     """Return the distinct rights that a command needs regardless of its arguments."""
-    optional = (*ANY_KIND, *WRITE_STORAGE_CLASSES, *(command.optional if isinstance(command, Action) else ()))
+    optional = (
+        *ANY_KIND,
+        *WRITE_STORAGE_CLASSES,
+        *OPTIONAL_HEALTH_READS,
+        *(command.optional if isinstance(command, Action) else ()),
+    )
     return tuple(dict.fromkeys(right for right in command.needs if right not in optional))
 
 

@@ -24,7 +24,7 @@ _WITHOUT_GENERATION = frozenset(
         "configmaps", "secrets", "events", "namespaces", "nodes", "serviceaccounts", "services", "endpoints",
         "persistentvolumeclaims", "persistentvolumes", "resourcequotas", "controllerrevisions.apps",
         "horizontalpodautoscalers.autoscaling", "storageclasses.storage.k8s.io", "leases.coordination.k8s.io",
-        "endpointslices.discovery.k8s.io", "roles.rbac.authorization.k8s.io", "clusterroles.rbac.authorization.k8s.io",
+        "roles.rbac.authorization.k8s.io", "clusterroles.rbac.authorization.k8s.io",
         "rolebindings.rbac.authorization.k8s.io", "clusterrolebindings.rbac.authorization.k8s.io",
     }
 )  # fmt: skip

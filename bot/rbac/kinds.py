@@ -30,6 +30,7 @@ NAMESPACED_KINDS: Final[Mapping[str, tuple[str, ...]]] = {
 
 CLUSTER_KINDS: Final[Mapping[str, tuple[str, ...]]] = {
     "": ("namespaces", "nodes", "persistentvolumes"),
+    "apiregistration.k8s.io": ("apiservices",),
     "metrics.k8s.io": ("nodes",),
     "networking.k8s.io": ("ingressclasses",),
     "rbac.authorization.k8s.io": ("clusterrolebindings", "clusterroles"),

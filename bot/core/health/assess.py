@@ -9,14 +9,18 @@ from typing import Final, Self
 from bot.core.health.excuses import drop_ignored, excuse_symptoms
 from bot.core.health.problem import Problem, Rule, Severity, Subject, is_rule_listed
 from bot.core.health.rules import (
+    api_services,
     api_versions,
     autoscalers,
+    capacity,
     certificates,
+    cron_jobs,
     jobs,
     namespaces,
     network,
     nodes,
     pods,
+    services,
     storage,
     terminating_pods,
     workloads,
@@ -31,21 +35,30 @@ _DETECTORS: Final[tuple[Callable[[ClusterIndex], Iterator[Problem]], ...]] = (
     workloads.find_missing_replicas,
     workloads.find_refused_pods,
     jobs.find_failed_jobs,
-    jobs.find_failed_cron_jobs,
-    jobs.find_missed_runs,
+    jobs.find_refused_jobs,
     jobs.find_long_jobs,
-    jobs.find_suspended_cron_jobs,
+    cron_jobs.find_cron_job_problems,
     nodes.find_unready_nodes,
     nodes.find_nodes_under_pressure,
+    nodes.find_faulty_nodes,
+    nodes.find_flapping_nodes,
     nodes.find_cordoned_nodes,
+    nodes.find_version_mismatch,
+    nodes.find_misscheduled_pods,
+    capacity.find_full_nodes,
+    capacity.find_overcommitted_requests,
+    capacity.find_overcommitted_quotas,
+    api_services.find_unavailable_apis,
+    storage.find_failed_volumes,
     storage.find_unbound_claims,
     storage.find_unfinished_resizes,
     autoscalers.find_maxed_autoscalers,
     autoscalers.find_broken_autoscalers,
+    autoscalers.find_mismatched_autoscalers,
     namespaces.find_full_quotas,
     namespaces.find_unhealthy_budgets,
     namespaces.find_blocking_budgets,
-    network.find_services_without_endpoints,
+    services.find_services_without_endpoints,
     network.find_broken_ingresses,
     network.find_missing_addresses,
     certificates.find_expiring_certificates,
@@ -57,6 +70,15 @@ REQUIRED_LISTS: Final[Mapping[Rule, tuple[str, ...]]] = {
     Rule.NODE_NOT_READY: ("nodes",),
     Rule.NODE_PRESSURE: ("nodes",),
     Rule.NODE_CORDONED: ("nodes",),
+    Rule.NODE_FAULT: ("nodes",),
+    Rule.NODE_FLAPPING: ("nodes", "events"),
+    Rule.NODE_FULL: ("nodes", "pods"),
+    Rule.VERSION_MISMATCH: ("nodes",),
+    Rule.PODS_MISSCHEDULED: ("nodes", "workloads", "pods"),
+    Rule.REQUESTS_OVERCOMMITTED: ("nodes", "workloads", "pods"),
+    Rule.QUOTAS_OVERCOMMITTED: ("nodes", "workloads", "quotas"),
+    Rule.API_UNAVAILABLE: ("api_services",),
+    Rule.VOLUME_FAILED: ("volumes",),
     Rule.PODS_REFUSED: ("workloads", "pods", "events"),
     Rule.CLAIM_UNBOUND: ("claims", "pods"),
     Rule.CLAIM_RESIZE: ("claims",),
@@ -74,6 +96,7 @@ REQUIRED_LISTS: Final[Mapping[Rule, tuple[str, ...]]] = {
     Rule.JOB_FAILED: ("jobs", "cron_jobs"),
     Rule.JOB_RUNS_LONG: ("jobs",),
     Rule.CRON_JOB_MISSED: ("cron_jobs",),
+    Rule.CRON_JOB_STUCK: ("jobs", "cron_jobs"),
     Rule.CRON_JOB_SUSPENDED: ("cron_jobs",),
     Rule.NO_ENDPOINTS: ("services", "endpoints", "workloads", "pods"),
     Rule.INGRESS_BROKEN: ("ingresses", "services"),
@@ -82,6 +105,8 @@ REQUIRED_LISTS: Final[Mapping[Rule, tuple[str, ...]]] = {
     Rule.CERTIFICATE_NOT_ISSUED: ("certificates",),
     Rule.AUTOSCALER_BROKEN: ("autoscalers",),
     Rule.AUTOSCALER_AT_MAXIMUM: ("autoscalers",),
+    Rule.AUTOSCALER_MISMATCH: ("autoscalers",),
+    Rule.QUOTA_EXCEEDED: ("quotas",),
     Rule.QUOTA_FULL: ("quotas", "events"),
     Rule.QUOTA_NEARLY_FULL: ("quotas",),
     Rule.BUDGET_UNHEALTHY: ("budgets",),
@@ -89,6 +114,8 @@ REQUIRED_LISTS: Final[Mapping[Rule, tuple[str, ...]]] = {
     Rule.DEPRECATED_API: ("cron_jobs", "autoscalers", "budgets", "ingresses", "certificates"),
 }
 """The lists of a `ClusterSnapshot` without which a rule says nothing."""
+_OPTIONAL_LISTS: Final = frozenset({"api_services", "volumes"})
+"""The rights that earlier versions printed lack these. `doctor` says so; a digest does not, day after day."""
 
 _SYSTEM_NAMESPACES: Final = frozenset({"kube-system", "kube-public", "kube-node-lease"})
 
@@ -104,6 +131,12 @@ class Assessment:
     problems: tuple[Problem, ...]
     pending: tuple[Problem, ...]
     unassessed: Mapping[Rule, tuple[str, ...]]
+
+    @property
+    def missing_lists(self) -> tuple[str, ...]:
+        """The lists that could not be read, and that a reader is told of."""
+        names = (name for names in self.unassessed.values() for name in names)
+        return tuple(dict.fromkeys(name for name in names if name not in _OPTIONAL_LISTS))
 
     def filter_by_namespaces(self, namespaces: Collection[str]) -> Self:
         """Return what concerns these namespaces: their own problems, and those of the cluster."""

@@ -9,6 +9,7 @@ from bot.core.cluster import Reader, Right, ServedKind
 from bot.core.command import list_
 from bot.core.errors import Forbidden, NotFound, RefusedBy, TimedOut, Unavailable
 from bot.core.health.owner_reading import read_owners
+from bot.core.health.snapshots.api_services import parse_api_service_snapshot
 from bot.core.health.snapshots.autoscalers import parse_autoscaler_snapshot
 from bot.core.health.snapshots.cluster import ClusterSnapshot
 from bot.core.health.snapshots.jobs import parse_cron_job_snapshot, parse_job_snapshot
@@ -20,7 +21,7 @@ from bot.core.health.snapshots.network import (
     parse_service_snapshot,
 )
 from bot.core.health.snapshots.nodes import parse_node_snapshot
-from bot.core.health.snapshots.storage import parse_claim_snapshot
+from bot.core.health.snapshots.storage import parse_claim_snapshot, parse_volume_snapshot
 from bot.core.health.snapshots.workloads import build_workload_snapshot
 from bot.core.json_values import Json
 from bot.core.pod import Pod
@@ -33,6 +34,8 @@ _KINDS: Final = {
     "nodes": "v1 Node",
     "namespaces": "v1 Namespace",
     "persistentvolumeclaims": "v1 PersistentVolumeClaim",
+    "persistentvolumes": "v1 PersistentVolume",
+    "apiservices": "apiregistration.k8s.io/v1 APIService",
     "resourcequotas": "v1 ResourceQuota",
     "services": "v1 Service",
     "jobs": "batch/v1 Job",
@@ -43,7 +46,7 @@ _KINDS: Final = {
     "ingresses": "networking.k8s.io/v1 Ingress",
     "certificates": "cert-manager.io/v1 Certificate",
 }
-_CLUSTER_SCOPED: Final = frozenset({"nodes", "namespaces"})
+_CLUSTER_SCOPED: Final = frozenset({"nodes", "namespaces", "persistentvolumes", "apiservices"})
 _ROUTINE_EVENT_REASONS: Final = (
     *("Scheduled", "Pulling", "Pulled", "Created", "Started"),
     *("SuccessfulCreate", "SuccessfulDelete", "ScalingReplicaSet"),
@@ -115,6 +118,8 @@ async def _read_all_lists(reader: Reader, namespace: str | None, watched_pods: S
         nodes = start_list("nodes", parse_node_snapshot)
         namespaces = start_list("namespaces", parse_namespace_snapshot)
         claims = start_list("persistentvolumeclaims", parse_claim_snapshot)
+        volumes = start_list("persistentvolumes", parse_volume_snapshot)
+        api_services = start_list("apiservices", parse_api_service_snapshot)
         autoscalers = start_list("horizontalpodautoscalers", parse_autoscaler_snapshot)
         quotas = start_list("resourcequotas", parse_quota_snapshot)
         budgets = start_list("poddisruptionbudgets", parse_budget_snapshot)
@@ -135,6 +140,8 @@ async def _read_all_lists(reader: Reader, namespace: str | None, watched_pods: S
         nodes=nodes.result(),
         namespaces=namespaces.result(),
         claims=claims.result(),
+        volumes=volumes.result(),
+        api_services=api_services.result(),
         autoscalers=autoscalers.result(),
         quotas=quotas.result(),
         budgets=budgets.result(),

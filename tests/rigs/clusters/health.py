@@ -12,6 +12,7 @@ import commands
 from bot.core.command import CommandRegistry
 from bot.core.health.assess import assess_cluster
 from bot.core.health.problem import Problem, Rule
+from bot.core.health.snapshots.api_services import parse_api_service_snapshot
 from bot.core.health.snapshots.autoscalers import parse_autoscaler_snapshot
 from bot.core.health.snapshots.cluster import ClusterSnapshot
 from bot.core.health.snapshots.jobs import parse_cron_job_snapshot, parse_job_snapshot
@@ -24,7 +25,7 @@ from bot.core.health.snapshots.network import (
 )
 from bot.core.health.snapshots.nodes import parse_node_snapshot
 from bot.core.health.snapshots.owners import parse_owner_snapshot
-from bot.core.health.snapshots.storage import parse_claim_snapshot
+from bot.core.health.snapshots.storage import parse_claim_snapshot, parse_volume_snapshot
 from bot.core.health.snapshots.workloads import build_workload_snapshot
 from bot.core.parsing.command_parser import CommandParser
 from bot.core.workload import WorkloadKind
@@ -68,6 +69,8 @@ def build_snapshot(objects: Mapping[str, Sequence[Json]], cluster: str = "lab") 
         nodes=[parse_node_snapshot(item) for item in objects["nodes"]],
         namespaces=[parse_namespace_snapshot(item) for item in objects["namespaces"]],
         claims=[parse_claim_snapshot(item) for item in objects["persistentvolumeclaims"]],
+        volumes=[parse_volume_snapshot(item) for item in objects["persistentvolumes"]],
+        api_services=[parse_api_service_snapshot(item) for item in objects.get("apiservices", ())],
         autoscalers=[parse_autoscaler_snapshot(item) for item in objects["horizontalpodautoscalers"]],
         quotas=[parse_quota_snapshot(item) for item in objects["resourcequotas"]],
         budgets=[parse_budget_snapshot(item) for item in objects["poddisruptionbudgets"]],

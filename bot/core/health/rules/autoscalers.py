@@ -6,12 +6,16 @@ from datetime import timedelta
 from typing import Final
 
 from bot.core.health.problem import Problem, Rule, Severity, Subject
+from bot.core.health.rules import workload_context
 from bot.core.health.snapshots.autoscalers import AutoscalerSnapshot
 from bot.core.health.snapshots.cluster import ClusterIndex
 from bot.core.health.snapshots.objects import find_condition
+from bot.core.listing import pluralize
 
 _AT_MAXIMUM_PENDING_FOR: Final = timedelta(minutes=15)
 _BROKEN_PENDING_FOR: Final = timedelta(minutes=10)
+_MISMATCH_PENDING_FOR: Final = timedelta(minutes=15)
+_REPEATS: Final = 10  # the same scaling this often, and still not in force: something sets it back
 _WARN_AFTER: Final = timedelta(minutes=60)
 _METRICS: Final = re.compile(r"[a-z.]*metrics\.k8s\.io")
 
@@ -56,8 +60,47 @@ def find_broken_autoscalers(index: ClusterIndex) -> Iterator[Problem]:
             since=broken.since,
             pending_for=_BROKEN_PENDING_FOR,
             values=((broken.type, broken.status), ("reason", broken.reason)),
-            shared_cause=index.build_subject("APIService", "", api[0].partition(".")[2]) if api else None,
+            shared_cause=_find_metrics_api(index, api[0]) if api else None,
         )
+
+
+def find_mismatched_autoscalers(index: ClusterIndex) -> Iterator[Problem]:
+    """Yield the working autoscalers whose workload does not have the replicas that they ask for."""
+    for scaler in _iter_active_autoscalers(index):
+        subject = _get_subject(index, scaler)
+        broken = any(find_condition(scaler.conditions, kind, "False") for kind in ("AbleToScale", "ScalingActive"))
+        surges = scaler.current > scaler.desired and (
+            index.find_workload(subject) is None or workload_context.is_rollout_progressing(index, subject)
+        )
+        if scaler.desired in (0, scaler.current) or broken or surges:
+            continue
+        repeated = [
+            event.first or event.last
+            for event in index.list_events(scaler.kind, scaler.namespace, scaler.name)
+            if event.message.startswith(f"New size: {scaler.desired};")
+            and event.count >= _REPEATS
+            and event.count * timedelta(minutes=5) > event.last - (event.first or event.last)
+        ]
+        wanted = pluralize(scaler.desired, "pod")
+        hint = " It scales again and again, so another tool may set the replicas back." if repeated else ""
+        yield Problem(
+            rule=Rule.AUTOSCALER_MISMATCH,
+            severity=Severity.WARNING,
+            subject=subject,
+            title="autoscaler does not get its replicas",
+            sentence=f"Autoscaler {scaler.name} wants {wanted} and has {scaler.current}.{hint}",
+            command=f"show hpa/{scaler.name}",
+            since=min(repeated, default=scaler.scaled or scaler.created),
+            pending_for=_MISMATCH_PENDING_FOR,
+            values=(("replicas", str(scaler.current)), ("wanted", str(scaler.desired))),
+        )
+
+
+def _find_metrics_api(index: ClusterIndex, resource: str) -> Subject:
+    """Return the APIService of a resource such as `pods.metrics.k8s.io`: the one that is down, else its group."""
+    group = resource.partition(".")[2]
+    down = (api.name for api in index.api_services if api.unavailable and api.name.partition(".")[2] == group)
+    return index.build_subject("APIService", "", next(down, group))
 
 
 def _iter_active_autoscalers(index: ClusterIndex) -> Iterator[AutoscalerSnapshot]:

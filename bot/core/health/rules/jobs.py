@@ -1,82 +1,49 @@
-"""Jobs and CronJobs: runs that failed, runs that never began, and runs without an end."""
+"""Jobs that failed, get no pod, or run for long."""
 
 from collections import defaultdict
-from collections.abc import Iterator, Sequence
-from datetime import datetime, timedelta
+from collections.abc import Iterator
+from datetime import timedelta
 from typing import Final
-from zoneinfo import ZoneInfo
-
-import durationpy
-from cronsim import CronSim, CronSimError
 
 from bot.core.health.problem import Problem, Rule, Severity, Subject
 from bot.core.health.snapshots.cluster import ClusterIndex
-from bot.core.health.snapshots.jobs import CronJobSnapshot, JobSnapshot
+from bot.core.health.snapshots.jobs import JobSnapshot
 
-_MISSED_AFTER: Final = timedelta(minutes=5)
 _LONG_RUN: Final = timedelta(hours=12)
+_REFUSED_PENDING_FOR: Final = timedelta(minutes=5)
 _DAY: Final = timedelta(days=1)
-_IN_A_ROW: Final = 3
-_EVERY: Final = "@every "
-_SCHEDULE_MACROS: Final = {
-    "@yearly": "0 0 1 1 *",
-    "@annually": "0 0 1 1 *",
-    "@monthly": "0 0 1 * *",
-    "@weekly": "0 0 * * 0",
-    "@daily": "0 0 * * *",
-    "@midnight": "0 0 * * *",
-    "@hourly": "0 * * * *",
-}
 
 
 def find_failed_jobs(index: ClusterIndex) -> Iterator[Problem]:
-    """Yield the Jobs that gave up and belong to nothing else. After a day they are leftovers."""
+    """Yield the Jobs that gave up, but not those of CronJobs. Of an operator's Jobs the newest that ended counts."""
+    ended: defaultdict[Subject, list[JobSnapshot]] = defaultdict(list)
     for job in index.jobs:
-        if job.failed is not None and not job.owned:
-            since = job.failed.since
-            subject = index.get_subject(job)
-            old = since is not None and index.now - since >= _DAY
-            yield _build_job_problem(index, subject, job, Severity.INFO if old else Severity.WARNING)
+        if not job.is_unfinished and not job.cron_job:
+            ended[_get_subject(index, job)].append(job)
+    for subject, jobs in ended.items():
+        newest = max(jobs, key=lambda job: (job.created, job.failed is not None))
+        if newest.failed is not None:
+            yield build_job_problem(index, subject, newest)
 
 
-def find_failed_cron_jobs(index: ClusterIndex) -> Iterator[Problem]:
-    """Yield the CronJobs whose newest run failed; they are well again with the next success."""
-    runs: defaultdict[tuple[str, str], list[JobSnapshot]] = defaultdict(list)
+def find_refused_jobs(index: ClusterIndex) -> Iterator[Problem]:
+    """Yield the Jobs whose pods the API server refuses to make. Such a Job waits for ever and never fails."""
     for job in index.jobs:
-        runs[job.namespace, job.cron_job].append(job)
-    for cron_job in index.cron_jobs:
-        if cron_job.suspended:
+        if not job.is_unfinished or job.active or job.suspended:
             continue
-        jobs = runs[cron_job.namespace, cron_job.name]
-        last_success = max((cron_job.last_success or cron_job.created, *(job.created for job in jobs if job.complete)))
-        failed = [job for job in jobs if job.failed is not None and job.created > last_success]
-        if failed:
-            failed_repeatedly = len(failed) >= _IN_A_ROW or _count_runs_since(cron_job, last_success) >= _IN_A_ROW
-            subject = index.get_subject(cron_job)
-            newest = max(failed, key=lambda job: job.created)
-            yield _build_job_problem(
-                index, subject, newest, Severity.CRITICAL if failed_repeatedly else Severity.WARNING
-            )
-
-
-def find_missed_runs(index: ClusterIndex) -> Iterator[Problem]:
-    """Yield the CronJobs that did not run when they should have. One that waits for its last run is not late."""
-    for cron_job in index.cron_jobs:
-        if cron_job.suspended or (cron_job.exclusive and cron_job.active):
-            continue
-        due = _compute_next_run(cron_job, max(cron_job.created, cron_job.last_run or cron_job.created))
-        if due is None or due > index.now:
+        events = index.list_events(job.kind, job.namespace, job.name)
+        refusals = [event for event in events if event.reason == "FailedCreate"]
+        if not refusals or any(pod.app == job.name for pod in index.list_pods(_get_subject(index, job))):
             continue
         yield Problem(
-            rule=Rule.CRON_JOB_MISSED,
+            rule=Rule.PODS_REFUSED,
             severity=Severity.WARNING,
-            subject=index.get_subject(cron_job),
-            title="run was missed",
-            sentence=f"CronJob {cron_job.name} did not run when its schedule `{cron_job.schedule}` was due.",
-            command=f"show cronjob/{cron_job.name}",
-            since=due,
-            pending_for=max(_MISSED_AFTER, cron_job.deadline or _MISSED_AFTER),
-            values=(("schedule", cron_job.schedule), ("zone", cron_job.zone or "the cluster's own")),
+            subject=_get_subject(index, job),
+            title="job gets no pod",
+            sentence=f"Job {job.name} cannot start: {refusals[-1].message.rstrip('.')}.",
+            command=f"show job/{job.name}",
+            since=min(event.first or event.last for event in refusals),
+            pending_for=_REFUSED_PENDING_FOR,
         )
 
 
@@ -87,7 +54,7 @@ def find_long_jobs(index: ClusterIndex) -> Iterator[Problem]:
             yield Problem(
                 rule=Rule.JOB_RUNS_LONG,
                 severity=Severity.INFO,
-                subject=_get_job_owner(index, job),
+                subject=_get_subject(index, job),
                 title="job runs for long",
                 sentence=f"Job {job.name} has not ended yet.",
                 command=f"show job/{job.name}",
@@ -96,29 +63,14 @@ def find_long_jobs(index: ClusterIndex) -> Iterator[Problem]:
             )
 
 
-def find_suspended_cron_jobs(index: ClusterIndex) -> Iterator[Problem]:
-    """Yield the CronJobs that are suspended and have not run for a day."""
-    for cron_job in index.cron_jobs:
-        if cron_job.suspended:
-            yield Problem(
-                rule=Rule.CRON_JOB_SUSPENDED,
-                severity=Severity.INFO,
-                subject=index.get_subject(cron_job),
-                title="is suspended",
-                sentence=f"CronJob {cron_job.name} is suspended and does not run.",
-                command=f"show cronjob/{cron_job.name}",
-                since=cron_job.last_run or cron_job.created,
-                pending_for=_DAY,
-            )
-
-
-def _build_job_problem(index: ClusterIndex, subject: Subject, job: JobSnapshot, severity: Severity) -> Problem:
+def build_job_problem(index: ClusterIndex, subject: Subject, job: JobSnapshot) -> Problem:
+    """Return the failure of one Job: a warning, and after a day a remark about a leftover."""
     failure = job.failed
     pods = sorted((pod for pod in index.list_pods(subject) if pod.app == job.name), key=lambda pod: pod.created)
     message = failure.message.rstrip(".") if failure else ""
     return Problem(
         rule=Rule.JOB_FAILED,
-        severity=severity,
+        severity=Severity.INFO if index.now - job.ended >= _DAY else Severity.WARNING,
         subject=subject,
         title="job failed",
         sentence=f"Job {job.name} failed{f': {message}' if message else ''}.",
@@ -129,31 +81,5 @@ def _build_job_problem(index: ClusterIndex, subject: Subject, job: JobSnapshot, 
     )
 
 
-def _get_job_owner(index: ClusterIndex, job: JobSnapshot) -> Subject:
-    kind, name = ("CronJob", job.cron_job) if job.cron_job else ("Job", job.name)
-    return index.build_subject(kind, job.namespace, name)
-
-
-def _count_runs_since(cron_job: CronJobSnapshot, since: datetime) -> int:
-    """Count the runs up to the newest one, as far as it matters."""
-    runs: Sequence[datetime] = ()
-    while cron_job.last_run and len(runs) < _IN_A_ROW:
-        due = _compute_next_run(cron_job, runs[-1] if runs else since)
-        if due is None or due > cron_job.last_run:
-            break
-        runs = (*runs, due)
-    return len(runs)
-
-
-def _compute_next_run(cron_job: CronJobSnapshot, after: datetime) -> datetime | None:
-    """Return when a CronJob is due next; None for a schedule or a zone that is not understood.
-
-    Without a time zone, the controller's applies, which is nearly always UTC.
-    """
-    line = _SCHEDULE_MACROS.get(cron_job.schedule, cron_job.schedule).replace("?", "*")
-    try:
-        if line.startswith(_EVERY):
-            return after + durationpy.from_str(line.removeprefix(_EVERY))
-        return next(CronSim(line, after.astimezone(ZoneInfo(cron_job.zone or "UTC"))), None)
-    except (CronSimError, LookupError, OSError, ValueError):
-        return None
+def _get_subject(index: ClusterIndex, job: JobSnapshot) -> Subject:
+    return index.find_top_owner(index.get_subject(job))

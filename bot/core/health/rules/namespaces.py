@@ -18,7 +18,7 @@ _EXCEEDED: Final = re.compile(r"exceeded quota: ([^,\s]+)")
 
 
 def find_full_quotas(index: ClusterIndex) -> Iterator[Problem]:
-    """Yield the quotas that are at least 90 % used. They matter once they have caused a refusal."""
+    """Yield the quotas that are at least 90 % used. They matter once they refuse pods or are exceeded."""
     refused = _index_quota_refusals(index)
     for quota in index.quotas:
         full = [usage for usage in quota.usages if usage.share >= _NEARLY_FULL]
@@ -27,12 +27,22 @@ def find_full_quotas(index: ClusterIndex) -> Iterator[Problem]:
         event = refused.get((quota.namespace, quota.name))
         since = (event.first or event.last) if event else None
         used = ", ".join(f"{quota_usage.used} of {quota_usage.hard} {quota_usage.resource}" for quota_usage in full)
+        if since:
+            rule, state = Rule.QUOTA_FULL, "is full"
+        elif any(usage.share > 1 for usage in full):
+            rule, state = Rule.QUOTA_EXCEEDED, "is exceeded"
+        else:
+            rule, state = (
+                Rule.QUOTA_NEARLY_FULL,
+                "is used up" if any(usage.share == 1 for usage in full) else "is nearly full",
+            )
+        effect = " and refuses new pods" if since else " and allows no more" if rule is Rule.QUOTA_EXCEEDED else ""
         yield Problem(
-            rule=Rule.QUOTA_FULL if since else Rule.QUOTA_NEARLY_FULL,
-            severity=Severity.WARNING if since else Severity.INFO,
+            rule=rule,
+            severity=Severity.INFO if rule is Rule.QUOTA_NEARLY_FULL else Severity.WARNING,
             subject=_find_refused_workload(index, event) or index.get_subject(quota),
-            title="quota is full" if since else "quota is nearly full",
-            sentence=f"Quota {quota.name} has {used} in use{' and refuses new pods' if since else ''}.",
+            title=f"quota {state}",
+            sentence=f"Quota {quota.name} has {used} in use{effect}.",
             command=f"show quota/{quota.name}",
             since=since,
             pending_for=_PENDING_FOR if since else timedelta(),

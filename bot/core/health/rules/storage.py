@@ -1,4 +1,4 @@
-"""Volume claims that get no volume, or do not grow."""
+"""Volume claims that get no volume, or do not grow, and volumes that have failed."""
 
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
@@ -81,6 +81,26 @@ def find_unfinished_resizes(index: ClusterIndex) -> Iterator[Problem]:
             since=min((condition.since for condition in resize_conditions if condition.since), default=None),
             pending_for=_FILE_SYSTEM_PENDING_FOR if pending else _PENDING_FOR,
             values=(("claim", claim.name), ("size", claim.size), ("wanted", claim.requested_size)),
+        )
+
+
+def find_failed_volumes(index: ClusterIndex) -> Iterator[Problem]:
+    """Yield the volumes that could not be reclaimed, and those that never became available."""
+    for volume in index.volumes:
+        if volume.phase not in ("Failed", "Pending"):
+            continue
+        state = "has failed" if volume.phase == "Failed" else "does not become available"
+        message = volume.message.rstrip(".")
+        yield Problem(
+            rule=Rule.VOLUME_FAILED,
+            severity=Severity.WARNING,
+            subject=index.get_subject(volume),
+            title=f"volume {state}",
+            sentence=f"Volume {volume.name} {state}{f': {message}' if message else ''}.",
+            command=f"show pv/{volume.name}",
+            since=volume.since or (volume.created if volume.phase == "Pending" else None),
+            pending_for=_PENDING_FOR,
+            values=(("phase", volume.phase),),
         )
 
 

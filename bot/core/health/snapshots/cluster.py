@@ -8,6 +8,7 @@ from itertools import chain
 from typing import Final
 
 from bot.core.health.problem import Subject
+from bot.core.health.snapshots.api_services import ApiServiceSnapshot
 from bot.core.health.snapshots.autoscalers import AutoscalerSnapshot
 from bot.core.health.snapshots.jobs import CronJobSnapshot, JobSnapshot
 from bot.core.health.snapshots.namespaces import BudgetSnapshot, NamespaceSnapshot, QuotaSnapshot
@@ -15,7 +16,7 @@ from bot.core.health.snapshots.network import CertificateSnapshot, EndpointsSnap
 from bot.core.health.snapshots.nodes import NodeSnapshot
 from bot.core.health.snapshots.objects import ObjectSnapshot
 from bot.core.health.snapshots.owners import OwnerSnapshot
-from bot.core.health.snapshots.storage import ClaimSnapshot
+from bot.core.health.snapshots.storage import ClaimSnapshot, VolumeSnapshot
 from bot.core.health.snapshots.workloads import WorkloadSnapshot
 from bot.core.plan import Place
 from bot.core.pod import Event, Pod
@@ -41,6 +42,8 @@ class ClusterSnapshot:
     nodes: Sequence[NodeSnapshot] | None = None
     namespaces: Sequence[NamespaceSnapshot] | None = None
     claims: Sequence[ClaimSnapshot] | None = None
+    volumes: Sequence[VolumeSnapshot] | None = None
+    api_services: Sequence[ApiServiceSnapshot] | None = None
     autoscalers: Sequence[AutoscalerSnapshot] | None = None
     quotas: Sequence[QuotaSnapshot] | None = None
     budgets: Sequence[BudgetSnapshot] | None = None
@@ -64,6 +67,8 @@ class ClusterIndex:
         self.cron_jobs = snapshot.cron_jobs or ()
         self.nodes = snapshot.nodes or ()
         self.claims = snapshot.claims or ()
+        self.volumes = snapshot.volumes or ()
+        self.api_services = snapshot.api_services or ()
         self.autoscalers = snapshot.autoscalers or ()
         self.quotas = snapshot.quotas or ()
         self.budgets = snapshot.budgets or ()
@@ -108,7 +113,7 @@ class ClusterIndex:
                 self.quotas,
                 self.budgets,
             ),
-            *(self.services, self.ingresses, self.certificates),
+            *(self.services, self.ingresses, self.certificates, self.volumes, self.api_services),
         )
         self._objects = {self.get_subject(item): item for item in objects}
         self._ignores = {

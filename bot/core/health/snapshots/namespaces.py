@@ -21,7 +21,10 @@ class NamespaceSnapshot(ObjectSnapshot):
 
 @dataclass(frozen=True, slots=True)
 class QuotaUsage:
-    """One resource of a quota, as the cluster writes it; `share` is how much of it is used, 1 for all."""
+    """One resource of a quota, as the cluster writes it; `share` is how much of it is used, 1 for all.
+
+    What is in use although the quota forbids it has a share above 1.
+    """
 
     resource: str
     used: str
@@ -31,7 +34,7 @@ class QuotaUsage:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class QuotaSnapshot(ObjectSnapshot):
-    """A ResourceQuota without what it forbids altogether."""
+    """A ResourceQuota without what it forbids and nothing uses."""
 
     kind: ClassVar[str] = "ResourceQuota"
 
@@ -95,4 +98,6 @@ def _parse_quota_usage(name: str, used: str, hard: str) -> QuotaUsage | None:
         limit, amount = parse_quantity(hard), parse_quantity(used or "0")
     except ValueError:
         return None
-    return QuotaUsage(name, used or "0", hard, amount / limit) if limit > 0 else None
+    if limit <= 0:
+        return QuotaUsage(name, used, hard, 1 + amount) if amount > 0 else None
+    return QuotaUsage(name, used or "0", hard, amount / limit)

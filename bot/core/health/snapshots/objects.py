@@ -103,13 +103,6 @@ def find_condition(conditions: Iterable[Condition], kind: str, status: str = "Tr
     return next((condition for condition in conditions if condition.type == kind and condition.status == status), None)
 
 
-def find_controller(manifest: Json) -> tuple[str, str]:
-    """Return the kind and the name of the object that controls this one, "" each for none."""
-    owners = get_items(manifest, "metadata.ownerReferences")
-    owner: JsonValue = next((owner for owner in owners if get_path(owner, "controller") is True), None)
-    return get_text(owner, "kind"), get_text(owner, "name")
-
-
 def read_redacted_message(value: JsonValue, path: str) -> str:
     """Return a sentence of the cluster on one line, cut to size and without secrets."""
     message = get_text(value, path)

@@ -106,7 +106,7 @@ def test_a_run_that_did_not_begin_counts_after_five_minutes_or_its_deadline(
     ("schedule", "zone", "due"),
     [
         ("30 4 * * *", "Europe/Berlin", NIGHT + 90 * MINUTE),
-        ("@daily", "", NIGHT + 22 * HOUR),
+        ("@hourly", "", NIGHT + HOUR),
         ("@every 90m", "", NIGHT + 90 * MINUTE),
     ],
 )
@@ -121,7 +121,7 @@ def test_a_schedule_is_read_on_the_clocks_of_its_zone(
 def test_a_run_that_waits_for_the_last_one_is_not_missed(objects: Objects) -> None:
     objects["cronjobs"] = [make_cron_job(NIGHT, NIGHT - DAY, spec={"concurrencyPolicy": "Forbid"}, active=1)]
 
-    assert not find_problems(objects, NIGHT + 2 * DAY)
+    assert find_problems(objects, NIGHT + 2 * DAY).keys() == {Rule.CRON_JOB_STUCK}
 
 
 def test_a_job_that_runs_for_half_a_day_is_a_remark(objects: Objects) -> None:

@@ -1,4 +1,4 @@
-"""Services, ingresses and certificates."""
+"""Ingresses, load balancers and certificates."""
 
 from datetime import timedelta
 
@@ -7,14 +7,13 @@ from rigs.clusters.health import (
     HOUR,
     MINUTE,
     SECOND,
-    Objects,
     assert_problem_begins,
     copy_objects,
     find_problems,
     format_time,
     make_condition,
 )
-from rigs.clusters.virtual_cluster import DEPLOYMENTS, NAMESPACE, VirtualCluster, deploy_web
+from rigs.clusters.virtual_cluster import NAMESPACE, VirtualCluster, deploy_web
 
 from bot.core.health.problem import Rule, Severity
 from bot.demo.objects import Json
@@ -38,58 +37,6 @@ def make_ingress(service: str = "web", port: Json | None = None) -> Json:
     rules = [{"host": "shop.example.com", "http": {"paths": [{"path": "/cart", "backend": backend}]}}]
     meta = {"name": "shop", "namespace": NAMESPACE, "creationTimestamp": "2026-01-01T00:00:00Z"}
     return {"metadata": meta, "spec": {"ingressClassName": "nginx", "rules": rules}, "status": {}}
-
-
-def copy_without_endpoints(lab: VirtualCluster) -> Objects:
-    objects = copy_objects(lab.store)
-    for piece in objects["endpointslices"]:
-        notes = piece["metadata"].setdefault("annotations", {})
-        notes["endpoints.kubernetes.io/last-change-trigger-time"] = format_time(lab.now)
-        for endpoint in piece["endpoints"]:
-            endpoint["conditions"] = {"ready": False}
-    return objects
-
-
-def test_a_service_without_endpoints_counts_after_three_minutes_and_is_critical_behind_an_ingress(
-    lab: VirtualCluster,
-) -> None:
-    objects = copy_without_endpoints(lab)
-
-    problem = assert_problem_begins(objects, Rule.NO_ENDPOINTS, lab.now + 3 * MINUTE)
-
-    assert (problem.severity, problem.subject.label) == (Severity.WARNING, "service/web")
-    assert problem.sentence == "Service web does not answer: none of its pods is ready."
-    objects["ingresses"] = [make_ingress()]
-    assert find_problems(objects, lab.now + HOUR)[Rule.NO_ENDPOINTS].severity is Severity.CRITICAL
-
-
-def test_a_service_without_endpoints_belongs_to_the_workload_that_is_down(lab: VirtualCluster) -> None:
-    objects = copy_without_endpoints(lab)
-    objects["deployments"][0]["status"] |= {"readyReplicas": 0, "availableReplicas": 0}
-
-    problems = find_problems(objects, lab.now + HOUR)
-
-    assert {problem.subject.label for problem in problems.values()} == {"deploy/web"}
-
-
-def test_a_service_whose_workload_is_scaled_to_zero_is_no_problem(lab: VirtualCluster) -> None:
-    lab.change(DEPLOYMENTS, "web", replicas=0)
-    lab.wait(60)
-    objects = copy_objects(lab.store)
-    objects["ingresses"] = [make_ingress()]
-
-    assert not find_problems(objects, lab.now + HOUR)
-
-
-def test_a_service_that_selects_nothing_matters_only_behind_an_ingress(lab: VirtualCluster) -> None:
-    objects = copy_without_endpoints(lab)
-    objects["services"][0]["spec"]["selector"] = {"app": "wbe"}
-    assert not find_problems(objects, lab.now + HOUR)
-
-    objects["ingresses"] = [make_ingress()]
-
-    problem = find_problems(objects, lab.now + HOUR)[Rule.NO_ENDPOINTS]
-    assert problem.sentence == "Service web does not answer: no workload has the labels that it selects."
 
 
 @pytest.mark.parametrize(
