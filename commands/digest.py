@@ -127,7 +127,8 @@ async def digests(ctx: Context, args: DigestsArgs) -> Reply:
     ][:_MAX_BUTTONS]
     buttons = tuple(
         Button(
-            f"{_get_toggle_verb(ctx, subscription)}: {decode_scope(subscription)}",
+            f"{_get_toggle_verb(ctx, subscription)}: {decode_scope(subscription)}"
+            f"{', weekly' if subscription.schedule.is_weekly else ''}",
             build_digest_line(_get_toggle_verb(ctx, subscription), subscription),
         )
         for subscription in manageable
@@ -136,13 +137,13 @@ async def digests(ctx: Context, args: DigestsArgs) -> Reply:
     return Reply(f"This channel gets {pluralize(len(channel_digests), 'digest')}.", parts=parts, place="digests")
 
 
-async def build_digest(ctx: Context, scope: DigestScope, since: datetime) -> Digest:
-    """Return the digest of the time since then as the person who asks may see it."""
+async def build_digest(ctx: Context, scope: DigestScope, since: datetime, zone: str = "") -> Digest:
+    """Return the digest of the time since then as the requester may see it, by default in their zone."""
 
     async def summarize_place(place: Place) -> PlaceSummary:
         sources = ReportSources(get_reader_for(ctx, place), ctx.samples, ctx.ledger, ctx.locks, ctx.alerts, ctx.channel)
         report = await gather_report(sources, place, since, ctx.now, scope.app)
-        summary = summarize_report(report, parse_zone(ctx.zone or _UTC), hint="Your roles do not give them.")
+        summary = summarize_report(report, parse_zone(zone or ctx.zone or _UTC), hint="Your roles do not give them.")
         if place == ctx.place or ctx.permissions.permission_for(digest, to_policy_place(place)).allowed:
             return summary  # the pipeline marks a part of the request's own place
         note = Note(f"{NOT_EVERYTHING} Your roles cover only some namespaces of {place}.", Tone.WARN)

@@ -4,6 +4,7 @@ import json
 
 from pydantic import ValidationError
 
+from bot.core.alerts.selection import HoldRule, Selection
 from bot.core.command import CommandRegistry
 from bot.core.plan import Place, Risk
 from bot.core.policy.engine import Policy
@@ -23,7 +24,16 @@ from bot.core.policy.rules import (
     UserGroup,
 )
 from bot.core.severity import Severity
-from bot.policyfile.models import ApprovalPart, GatePart, PolicyShape, RiskLevel, is_user_group
+from bot.policyfile.models import (
+    ApprovalPart,
+    ChannelPart,
+    GatePart,
+    PolicyShape,
+    RiskLevel,
+    RoutePart,
+    SelectionPart,
+    is_user_group,
+)
 from bot.policyfile.problem import BadPolicy
 from bot.policyfile.references import READS, check_references, is_address, list_member_ids, list_people
 from bot.policyfile.validation_messages import translate_errors
@@ -82,14 +92,16 @@ def _build_policy(shape: PolicyShape, document: YamlDocument) -> Policy:
         gates=tuple(_build_gate(shape, part, document.find_line(("gates", at))) for at, part in enumerate(shape.gates)),
         channels=tuple(ChannelRule(key, Place(at.cluster, at.namespace)) for key, at in shape.channels.items()),
         digests=tuple(
-            DigestRule(key, Place(at.cluster, at.namespace), at.digest)
+            DigestRule(key, Place(at.cluster, at.namespace), schedule)
             for key, at in shape.channels.items()
-            if at.digest
+            for schedule in at.digest or ()
         ),
         alerts=tuple(
-            AlertRule(key, Place(at.cluster, at.namespace), Severity[at.alerts.upper()], at.mention or "")
-            for key, at in shape.channels.items()
-            if at.alerts
+            _build_alert_rule(key, at, route) for key, at in shape.channels.items() for route in at.alerts or ()
+        ),
+        holds=tuple(
+            HoldRule(part.rules, part.length, part.clusters, part.namespaces, _build_selection(part))
+            for part in shape.holds
         ),
         groups=tuple(Group(name, members) for name, members in shape.groups.items()),
         apps=tuple(AppRule(name, part.namespace) for name, part in shape.apps.items()),
@@ -107,6 +119,16 @@ def _build_policy(shape: PolicyShape, document: YamlDocument) -> Policy:
             for at, part in enumerate(shape.break_glass)
         ),
     )
+
+
+def _build_alert_rule(channel: str, part: ChannelPart, route: RoutePart) -> AlertRule:
+    place = Place(part.cluster, "" if route.namespace == "*" else route.namespace or part.namespace)
+    mention = route.mention or part.mention or ""
+    return AlertRule(channel, place, Severity[route.severity.upper()], mention, _build_selection(route))
+
+
+def _build_selection(part: SelectionPart) -> Selection:
+    return Selection(part.app or "", part.labels or "")
 
 
 def _build_gate(shape: PolicyShape, part: GatePart, line: int) -> Gate:

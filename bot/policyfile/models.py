@@ -16,12 +16,14 @@ from pydantic import (
     BeforeValidator,
     ConfigDict,
     Field,
+    PlainValidator,
     ValidatorFunctionWrapHandler,
     WithJsonSchema,
     WrapValidator,
     model_validator,
 )
 
+from bot.core.alerts.selection_arguments import LabelSelector, RuleName
 from bot.core.args import ClusterName, Duration, Label, Name, label
 from bot.core.errors import UsageError
 from bot.core.policy.rules import GROUP_PREFIX, NOBODY, OBSERVER, WORKSPACE, Environment, Mode
@@ -107,6 +109,29 @@ def _parse_schedule(value: object) -> Schedule:
         raise ValueError(f"is not a valid schedule. {error.message} {error.hint}".strip()) from error
 
 
+def _parse_schedules(value: object) -> tuple[Schedule, ...]:
+    """Accept one schedule, or a list of them."""
+    schedules = tuple(map(_parse_schedule, value if isinstance(value, list | tuple) else (value,)))
+    if len(set(schedules)) < len(schedules):
+        raise ValueError("names one schedule twice")
+    return schedules
+
+
+def _wrap_severity(value: object) -> object:
+    """Accept a severity in place of a list of routes."""
+    if isinstance(value, list | tuple):
+        return value
+    if value not in ("critical", "warning"):
+        raise ValueError("must be 'critical' or 'warning', or a list such as `[{app: myapp}]`")
+    return ({"severity": value},)
+
+
+def _check_hold(length: timedelta) -> timedelta:
+    if length > timedelta(days=1):
+        raise ValueError("must be 1d at most")
+    return length
+
+
 def _check_approval_timeout(length: timedelta) -> timedelta:
     if not timedelta(minutes=1) <= length <= timedelta(days=7):
         raise ValueError("must be from 1m to 7d")
@@ -134,10 +159,9 @@ Commands = Annotated[str, _require_pattern(_COMMANDS, _PATTERN)]
 KindName = Annotated[
     str, _require_pattern(_KIND, "must be a kind as `certificates.cert-manager.io`"), AfterValidator(_check_not_secrets)
 ]
-When = Annotated[
-    Schedule,
-    BeforeValidator(_parse_schedule),
-    WithJsonSchema({"type": "string", "examples": ["weekdays 09:00 Europe/Berlin", 'cron "0 9 * * 1-5"']}),
+_When = Annotated[str, Field(examples=["weekdays 09:00 Europe/Berlin", 'cron "0 9 * * 1-5"'])]
+Schedules = Annotated[
+    tuple[Schedule, ...], PlainValidator(_parse_schedules, json_schema_input_type=_When | tuple[_When, ...])
 ]
 Within = Annotated[
     Duration, AfterValidator(_check_approval_timeout), WithJsonSchema({"type": "string", "examples": ["30m", "1d"]})
@@ -261,17 +285,56 @@ class BreakGlassPart(PeoplePart):
     namespaces: Annotated[tuple[Namespaces, ...], Field(strict=False), *_ONCE]
 
 
+class SelectionPart(_Part):
+    """The objects of an app, or those with some labels; without either, all."""
+
+    app: Annotated[Name | None, Field(description="An app or one of its workloads, by name.")] = None
+    labels: Annotated[LabelSelector | None, Field(description="A label selector, such as team=payments.")] = None
+
+
+class RoutePart(SelectionPart):
+    """Some alerts that a channel gets."""
+
+    namespace: Annotated[
+        Annotated[str, AfterValidator(lambda text: text if text == "*" else label(text))] | None,
+        Field(description="The channel's own by default; * for the whole cluster."),
+    ] = None
+    severity: Annotated[Literal["critical", "warning"], Field(description="The lowest that is posted.")] = "warning"
+    mention: Annotated[Label | None, Field(description="The group that critical alerts notify.")] = None
+
+
+Routes = Annotated[
+    tuple[RoutePart, ...],
+    Field(strict=False, min_length=1),
+    BeforeValidator(_wrap_severity, json_schema_input_type=Literal["critical", "warning"] | tuple[RoutePart, ...]),
+]
+
+
+class HoldPart(SelectionPart):
+    """How long a problem must last before it counts, in alerts and digests. The first entry that matches applies."""
+
+    rules: Annotated[tuple[RuleName, ...], Field(strict=False), *_ONCE]
+    length: Annotated[
+        Duration,
+        AfterValidator(_check_hold),
+        WithJsonSchema({"type": "string", "examples": ["30s", "15m"]}),
+        Field(alias="for"),
+    ]
+    clusters: Annotated[tuple[Clusters, ...], Field(strict=False), *_ONCE] = ("*",)
+    namespaces: Annotated[tuple[Namespaces, ...], Field(strict=False), *_ONCE] = ("*",)
+
+
 class ChannelPart(_Part):
     """A channel, by its id: its default place, and the digests and alerts that it gets."""
 
     cluster: ClusterName
     namespace: Label
     digest: Annotated[
-        When | None,
-        Field(description="When a digest of this place is posted here; UTC where no time zone is named."),
+        Schedules | None,
+        Field(description="When a digest of this place is posted here, or a list; UTC where no time zone is named."),
     ] = None
     alerts: Annotated[
-        Literal["critical", "warning"] | None, Field(description="The lowest severity of alerts posted here.")
+        Routes | None, Field(description="The lowest severity of alerts posted here, or a list by app and labels.")
     ] = None
     mention: Annotated[Label | None, Field(description="The group that critical alerts notify.")] = None
 
@@ -329,5 +392,6 @@ class PolicyShape(_Part):
     gates: Annotated[tuple[GatePart, ...], Field(strict=False)] = ()
     break_glass: Annotated[tuple[BreakGlassPart, ...], Field(strict=False, alias="break-glass")] = ()
     channels: Mapping[PersonId, ChannelPart] = {}
+    holds: Annotated[tuple[HoldPart, ...], Field(strict=False)] = ()
     apps: Mapping[Name, AppPart] = {}
     kinds: Annotated[tuple[KindName, ...], Field(strict=False), AfterValidator(_check_unique)] = ()

@@ -32,6 +32,7 @@ def check_references(shape: PolicyShape, document: YamlDocument, registry: Comma
         _check_gates(shape),
         _check_break_glass(shape),
         _check_channels(shape),
+        _check_holds(shape),
     )
     for path, message in islice(errors, _MOST):
         yield PolicyProblem(document.find_line(path), message)
@@ -247,6 +248,18 @@ def _check_channels(shape: PolicyShape) -> _PathErrors:
         yield from _check_defined(place.cluster, shape.clusters, "cluster", ("channels", channel, "cluster"))
         if place.mention:
             yield from _check_defined(place.mention, shape.groups, "group", ("channels", channel, "mention"))
+        routes = [(route.namespace or place.namespace, route.app, route.labels) for route in place.alerts or ()]
+        for at, route in enumerate(place.alerts or ()):
+            path: Path = ("channels", channel, "alerts", at)
+            if route.mention:
+                yield from _check_defined(route.mention, shape.groups, "group", (*path, "mention"))
+            if routes[at] in routes[:at]:
+                yield path, "an earlier entry selects the same alerts: keep one of the two"
+
+
+def _check_holds(shape: PolicyShape) -> _PathErrors:
+    for at, hold in enumerate(shape.holds):
+        yield from _check_clusters(shape, hold.clusters, ("holds", at))
 
 
 def _check_members(shape: PolicyShape, members_part: PeoplePart, path: Path) -> _PathErrors:

@@ -76,7 +76,7 @@ def _list_allowed_keys(schema: _Schema, path: Path) -> tuple[str, ...]:
     for step in path:
         inside = node.get("properties", {})
         node = inside[step] if step in inside else node.get("items") or node.get("additionalProperties", {})
-        node = next((option for option in node.get("anyOf", ()) if "$ref" in option), node)
+        node = next((option for option in node.get("anyOf", ()) if "$ref" in option or "items" in option), node)
         if "$ref" in node:
             node = schema["$defs"][node["$ref"].rpartition("/")[2]]
     return tuple(node.get("properties", {}))

@@ -80,7 +80,7 @@ class Digests:
             report=_log_post_failure,
             on_outcome=record_outcome,
         )
-        self._sampler = Sampler(clusters, store.samples, store.ledger, clock, _log_sample_failure)
+        self._sampler = Sampler(clusters, store.samples, store.ledger, clock, _log_sample_failure, store.alerts)
 
     async def post_due(self) -> None:
         """Post what is due now, by the schedules of the chat and of the policy in force."""

@@ -19,10 +19,7 @@ def parse_utc(text: str) -> datetime:
 async def test_freeze_begins_at_once_and_is_confirmed_in_full(chat: LockRig) -> None:
     reply_text = await chat.says("freeze --until 'fri 16:00' --zone Europe/Berlin --reason 'the sale'")
 
-    assert (
-        "dev/shop is frozen until Fri 2026-11-27 16:00 Europe/Berlin (15:00 UTC): it cannot be changed through me"
-        in reply_text
-    )
+    assert "dev/shop is frozen until Fri 2026-11-27 16:00 Europe/Berlin: it cannot be changed through me" in reply_text
     change_lock = await chat.only()
     assert (change_lock.since, change_lock.until) == (chat.clock.now(), parse_utc("2026-11-27 15:00"))
 
@@ -33,8 +30,7 @@ async def test_a_freeze_may_begin_later(chat: LockRig) -> None:
     )
 
     assert (
-        "dev/data is frozen from Thu 2026-12-24 12:00 Europe/Berlin (11:00 UTC) "
-        "until Sun 2026-12-27 08:00 Europe/Berlin (07:00 UTC)"
+        "dev/data is frozen from Thu 2026-12-24 12:00 Europe/Berlin until Sun 2026-12-27 08:00 Europe/Berlin"
     ) in reply_text
     assert (await chat.only()).since == parse_utc("2026-12-24 11:00")
 

@@ -237,15 +237,14 @@ def test_lock_has_one_owner_at_a_time_until_its_queue_ends(queue: list[Actor], m
     [
         (make_lock(), "myapp in prod/shop is locked by @carol until 14:00 UTC: database migration"),
         (make_lock(""), "prod/shop is locked by @carol until 14:00 UTC: database migration"),
-        (make_freeze(), "prod/shop is frozen by @carol until 11:00 Europe/Berlin (10:00 UTC): the sale"),
+        (make_freeze(), "prod/shop is frozen by @carol until 11:00 Europe/Berlin: the sale"),
         (
             make_freeze(Place("prod", ""), NOW + HOUR, NOW + 48 * HOUR),
-            "prod will be frozen by @carol from 11:00 Europe/Berlin (10:00 UTC) "
-            "until Thu 2026-11-26 10:00 Europe/Berlin (09:00 UTC): the sale",
+            "prod will be frozen by @carol from 11:00 Europe/Berlin until Thu 2026-11-26 10:00 Europe/Berlin: the sale",
         ),
         (
             make_freeze(week=WeeklyWindow(600, 700)),
-            "prod/shop is frozen by @carol until 11:00 Europe/Berlin (10:00 UTC), "
+            "prod/shop is frozen by @carol until 11:00 Europe/Berlin, "
             "every week from Mon 10:00 to Mon 11:40 Europe/Berlin: the sale",
         ),
     ],

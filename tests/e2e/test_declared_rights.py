@@ -18,6 +18,8 @@ LINES = (
     "alerts",
     "alerts here",
     "alerts off",
+    "alerts ignore crash-loop 2h known -l app=myapp",
+    "alerts unignore crash-loop",
     "ack myapp",
     "silence 2h for myapp",
     "unsilence myapp",

@@ -1,26 +1,33 @@
 """Turn a cluster snapshot into an observation for alerts, with the same rules and grouping as the digest."""
 
+from collections.abc import Sequence
 from dataclasses import replace
 from datetime import datetime
 
 from bot.core.alerts.incident import AlertFinding, AlertSubject, FindingGroup, Observation
-from bot.core.health.assess import Assessment, assess_cluster
+from bot.core.alerts.settings import Setting
+from bot.core.alerts.tuning import TagIndex, assess_with_settings
 from bot.core.health.grouping import ProblemGroup, group_problems
-from bot.core.health.problem import Problem, Subject
+from bot.core.health.problem import Problem, Severity, Subject
 from bot.core.health.snapshots.cluster import ClusterSnapshot
 from bot.core.health.snapshots.workloads import WorkloadSnapshot
 
 
-def observe(snapshot: ClusterSnapshot, now: datetime, speedup: int = 1) -> Observation:
+def observe(
+    snapshot: ClusterSnapshot, now: datetime, speedup: int = 1, settings: Sequence[Setting] = ()
+) -> Observation:
     """Return a cluster's current and pending problems. The rules' hold times are divided by `speedup`."""
-    assessment = assess_cluster(snapshot, now)
-    if speedup != 1:
-        assessment = _shorten_pending_times(assessment, now, speedup)
+    tuned, tags = assess_with_settings(snapshot, now, settings, speedup), TagIndex(snapshot, now)
+    assessment = tuned.assessment
+    pending = {problem.subject for problem in assessment.pending if problem.severity > Severity.INFO}
+    broken = {problem.subject for problem in assessment.problems if problem.severity > Severity.INFO}
+    ignored = {entry.problem.subject for entry in tuned.ignored if entry.problem.severity > Severity.INFO}
     workloads = {_to_workload_subject(item): item for item in snapshot.workloads or ()}
     return Observation(
         cluster=snapshot.cluster,
-        finding_groups=tuple(_to_finding_group(group) for group in group_problems(assessment)),
-        pending=frozenset(_to_alert_subject(problem.subject) for problem in assessment.pending),
+        finding_groups=tuple(_to_finding_group(group, tags) for group in group_problems(assessment)),
+        pending=frozenset(map(_to_alert_subject, pending)),
+        ignored=frozenset(map(_to_alert_subject, ignored - broken - pending)),
         unassessed_rules=frozenset(rule.value for rule in assessment.unassessed),
         due=min((problem.due for problem in assessment.pending if problem.due), default=None),
         workloads=None if snapshot.workloads is None else frozenset(workloads),
@@ -32,24 +39,16 @@ def observe(snapshot: ClusterSnapshot, now: datetime, speedup: int = 1) -> Obser
     )
 
 
-def _shorten_pending_times(assessment: Assessment, now: datetime, speedup: int) -> Assessment:
-    problems = [
-        replace(problem, pending_for=problem.pending_for / speedup)
-        for problem in (*assessment.problems, *assessment.pending)
-    ]
-    counting = tuple(problem for problem in problems if problem.is_due(now))
-    return replace(
-        assessment, problems=counting, pending=tuple(problem for problem in problems if not problem.is_due(now))
-    )
+def _to_finding_group(group: ProblemGroup, tags: TagIndex) -> FindingGroup:
+    def tag_subject(subject: Subject) -> AlertSubject:
+        return replace(_to_alert_subject(subject), tags=tags.list_tags(subject))
 
-
-def _to_finding_group(group: ProblemGroup) -> FindingGroup:
     shared = group.main.shared_cause
     return FindingGroup(
-        subject=_to_alert_subject(group.subject),
+        subject=tag_subject(group.subject),
         severity=group.severity,
         findings=tuple(_to_finding(problem) for problem in group.problems),
-        affects=tuple(_to_alert_subject(problem_group.subject) for problem_group in group.caused),
+        affects=tuple(tag_subject(problem_group.subject) for problem_group in group.caused),
         shared_cause=_to_alert_subject(shared) if shared else None,
     )
 

@@ -49,7 +49,7 @@ EVERYTHING: Final = Selection()
 
 @dataclass(frozen=True, slots=True)
 class HoldRule:
-    """How long a problem of these rules must last before it counts. All names may be patterns."""
+    """How long a problem of these rules must last before it counts. Clusters and namespaces may be patterns."""
 
     rules: tuple[str, ...]
     length: timedelta

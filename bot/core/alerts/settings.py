@@ -1,4 +1,4 @@
-"""What people decide about alerts: which channel gets them, what is acknowledged, and what is silent for a time."""
+"""What people decide about alerts: which channel gets them, what is acknowledged, silent or ignored."""
 
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass, field, replace
@@ -7,16 +7,16 @@ from typing import ClassVar, Final, TypeAlias
 
 from bot.core import codec
 from bot.core.alerts.incident import UNREACHABLE, AlertSubject, Incident
+from bot.core.alerts.selection import EVERYTHING, HoldRule, Selection
 from bot.core.errors import Stale
-from bot.core.json_values import Json, compute_digest, stored_as
+from bot.core.json_values import ADDED, Json, compute_digest, stored_as
 from bot.core.people import Actor
 from bot.core.plan import INTERNAL_API_VERSION, Absent, ObjectRef, Place, Precondition, StateWrite, Unchanged, Verb
 from bot.core.severity import Severity
-from bot.core.text.calendar import format_time, parse_zone
+from bot.core.text.calendar import format_duration
 
 KIND: Final = "Alert"
 """The kind of all of them as the target of a step."""
-_UTC: Final = "UTC"
 
 
 @dataclass(frozen=True, slots=True)
@@ -24,7 +24,7 @@ class AlertRoute:
     """A channel that gets the alerts of a place, from a severity on.
 
     `mention` is the policy group that critical alerts notify, or "". `declared` routes come from the policy file.
-    `paused` is why the route is suspended for its owner.
+    `paused` is why the route is suspended for its owner. `selection` narrows it to an app or to labels.
     """
 
     STORED_TAG: ClassVar[str] = "Route"
@@ -39,14 +39,21 @@ class AlertRoute:
     declared: bool = False
     paused: str = ""
     version: int = 0
+    selection: Selection = field(default=EVERYTHING, metadata=ADDED)
+
+    @property
+    def description(self) -> str:
+        """What it posts: `alerts of prod`, `critical alerts of myapp in dev/shop`."""
+        kind = "critical alerts" if self.min_severity is Severity.CRITICAL else "alerts"
+        return f"{kind} of {self.selection.describe(self.place)}"
+
+    def list_subjects(self, incident: Incident) -> tuple[AlertSubject, ...]:
+        """Return what it selects of an incident, whatever the severity."""
+        return list_selected_subjects(incident, [self.place], self.selection)
 
     def matches(self, incident: Incident) -> bool:
-        """Tell whether an incident concerns the place, and is bad enough."""
-        return (
-            not self.paused
-            and incident.severity >= self.min_severity
-            and bool(list_visible_subjects(incident, [self.place]))
-        )
+        """Tell whether an incident concerns what it selects, and is bad enough."""
+        return not self.paused and incident.severity >= self.min_severity and bool(self.list_subjects(incident))
 
 
 @dataclass(frozen=True, slots=True)
@@ -79,7 +86,40 @@ class Acknowledgement:
     version: int = 0
 
 
-Setting: TypeAlias = AlertRoute | Silence | Acknowledgement
+@dataclass(frozen=True, slots=True)
+class IgnoredRule:
+    """A health rule that does not count for an app, for labels or in a whole place, until a given time."""
+
+    id: str
+    place: Place
+    owner: Actor
+    since: datetime
+    until: datetime
+    rule: str
+    selection: Selection
+    reason: str
+    version: int = 0
+
+    @property
+    def description(self) -> str:
+        """What is ignored: "`crash-loop` for myapp in dev/shop"."""
+        scope = self.selection.describe(self.place)
+        return f"`{self.rule}` {'for' if self.selection.app else 'in'} {scope}"
+
+
+@dataclass(frozen=True, slots=True)
+class HoldTimes:
+    """The hold times that the policy declares for a cluster, in its order."""
+
+    id: str
+    place: Place
+    owner: Actor
+    since: datetime
+    holds: tuple[HoldRule, ...]
+    version: int = 0
+
+
+Setting: TypeAlias = AlertRoute | Silence | Acknowledgement | IgnoredRule | HoldTimes
 
 
 @dataclass(frozen=True, slots=True)
@@ -114,14 +154,29 @@ def list_visible_subjects(incident: Incident, places: Collection[Place]) -> tupl
     )
 
 
+def list_selected_subjects(
+    incident: Incident, places: Collection[Place], selection: Selection
+) -> tuple[AlertSubject, ...]:
+    """Return the visible subjects that are selected. A cluster that cannot be read concerns every app."""
+    subjects = list_visible_subjects(incident, places)
+    if not selection or incident.main.rule == UNREACHABLE:
+        return subjects
+    return tuple(subject for subject in subjects if any(map(selection.matches, subject.tags)))
+
+
 def get_expiry(setting: Setting) -> datetime | None:
     """Return when a setting is over by itself, None where a person has to end it."""
-    return setting.until if isinstance(setting, Silence) else None
+    return setting.until if isinstance(setting, Silence | IgnoredRule) else None
 
 
 def build_setting_id(*parts: str) -> str:
     """Return an id that is short enough to be typed, and the same when it is planned again."""
     return compute_digest(list(parts))[:8]
+
+
+def build_route_id(origin: str, channel: str, place: Place, selection: Selection) -> str:
+    """Return the id of the one route that a channel has for a selection."""
+    return build_setting_id(origin, channel, str(place), *((selection.app, selection.selector) if selection else ()))
 
 
 def build_setting_ref(setting: Setting) -> ObjectRef:
@@ -164,13 +219,33 @@ def preview_setting(setting: Setting | None) -> Json | None:
             return None
         case AlertRoute():
             mention = {"mentions": setting.mention} if setting.mention else {}
-            return {"alerts": str(setting.place), "from": setting.min_severity.name.lower(), **mention}
+            return {
+                "alerts": str(setting.place),
+                **_preview_selection(setting.selection),
+                "from": setting.min_severity.name.lower(),
+                **mention,
+            }
         case Silence():
-            until = format_time(setting.until, parse_zone(_UTC))
+            length = format_duration(setting.until - setting.since)
             reason = {"reason": setting.reason} if setting.reason else {}
-            return {"silent": f"{setting.label or 'all'} in {setting.place}", "until": until, **reason}
+            return {"silent": f"{setting.label or 'all'} in {setting.place}", "for": length, **reason}
         case Acknowledgement():
             return {"acknowledged by": f"@{setting.owner.name}"}
+        case IgnoredRule():
+            length = format_duration(setting.until - setting.since)
+            ignored = f"{setting.rule} in {setting.place}"
+            return {
+                "ignored": ignored,
+                **_preview_selection(setting.selection),
+                "for": length,
+                "reason": setting.reason,
+            }
+        case HoldTimes():
+            return {"hold times": len(setting.holds)}
+
+
+def _preview_selection(selection: Selection) -> Json:
+    return {name: text for name, text in (("app", selection.app), ("labels", selection.selector)) if text}
 
 
 @dataclass(frozen=True, slots=True)

@@ -6,8 +6,9 @@ from dataclasses import replace
 from datetime import datetime, timedelta
 from typing import Final
 
+from bot.core.alerts.settings import Setting
+from bot.core.alerts.tuning import assess_with_settings
 from bot.core.digests.trends import merge_sampled_problems
-from bot.core.health.assess import assess_cluster
 from bot.core.health.problem import Problem, Rule, Severity, Subject
 from bot.core.health.snapshots.cluster import ClusterIndex, ClusterSnapshot
 from bot.core.health.snapshots.workloads import WorkloadSnapshot
@@ -19,7 +20,9 @@ _OUT_OF_MEMORY: Final = "OOMKilled"
 _STABLE_AFTER: Final = timedelta(minutes=5)  # a container that crashes again and again is ready for a while in between
 
 
-def add_sample(before: SampledHour | None, snapshot: ClusterSnapshot, now: datetime) -> SampledHour | None:
+def add_sample(
+    before: SampledHour | None, snapshot: ClusterSnapshot, now: datetime, settings: Sequence[Setting] = ()
+) -> SampledHour | None:
     """Return the hour of `now` with one more sample. `before` is the newest hour so far, perhaps an earlier one.
 
     Return None where the workloads or the pods could not be read: that is no sample.
@@ -42,7 +45,7 @@ def add_sample(before: SampledHour | None, snapshot: ClusterSnapshot, now: datet
         samples=hour.samples + 1,
         namespaces=dict(namespaces),
         workloads=dict(workloads),
-        problems=_merge_problems(hour.problems, assess_cluster(snapshot, now).problems, now),
+        problems=_merge_problems(hour.problems, assess_with_settings(snapshot, now, settings).assessment.problems, now),
         restarts=_count_restarts(index.pods),
         healthy_revisions=dict(_find_healthy_revisions(index)),
     )

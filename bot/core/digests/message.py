@@ -1,7 +1,7 @@
 """What was found at one place or several as messages: the digest itself, one line on a green day, and the details."""
 
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Final
 
 from bot.core.digests.scope import DigestScope
@@ -31,7 +31,7 @@ def render_digest(summaries: Sequence[PlaceSummary]) -> Digest:
         if len(summaries) == 1
         else _render_several_places(summaries, scope_label)
     )
-    if complete:
+    if complete and not any(summary.unchanged for summary in summaries):
         return Digest(main, None)
     detail_parts: list[Part] = [
         _build_capped_bullets(
@@ -39,7 +39,10 @@ def render_digest(summaries: Sequence[PlaceSummary]) -> Digest:
             section.details or section.lines,
         )
         for summary in summaries
-        for section in summary.visible_sections
+        for section in (
+            *summary.visible_sections,
+            *(replace(old, title=f"Unchanged: {old.title}") for old in summary.unchanged),
+        )
     ]
     if len(summaries) > 1:
         detail_parts += [
@@ -61,7 +64,9 @@ def _render_one_place(summary: PlaceSummary, scope_label: str) -> tuple[Reply, b
     bullets = [
         _build_capped_bullets(section.title, section.lines, _MAX_SUMMARY_LINES) for section in summary.visible_sections
     ]
-    since = Note(f"Since {summary.since}. {summary.history}".strip())
+    score = f"{summary.practices.title}." if summary.score_moved and not summary.practices.lines else ""
+    unchanged = "What has not changed is in the thread." if summary.unchanged else ""
+    since = Note(" ".join(filter(None, (f"Since {summary.since}.", summary.history, score, unchanged))))
     parts: tuple[Part, ...] = (*bullets, *summary.metrics, *summary.notes, since, Buttons(summary.buttons))
     complete = not any(
         section.details or len(section.lines) > _MAX_SUMMARY_LINES for section in summary.visible_sections

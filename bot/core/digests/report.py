@@ -9,15 +9,16 @@ from itertools import chain
 from types import MappingProxyType
 from typing import Final, TypeAlias
 
-from bot.core.alerts.settings import IncidentView, build_incident_view
+from bot.core.alerts.settings import IncidentView, Setting, build_incident_view, list_visible_subjects
 from bot.core.alerts.store import AlertsReader
+from bot.core.alerts.tuning import IgnoredProblem, assess_with_settings
 from bot.core.args import AppRef
 from bot.core.checks.history import ScoreTrend, compute_score_trend
 from bot.core.cluster import Reader
 from bot.core.digests.trends import Trends, compute_trends
 from bot.core.errors import Forbidden, Unavailable
 from bot.core.health.app_subjects import list_app_subjects
-from bot.core.health.assess import Assessment, assess_cluster
+from bot.core.health.assess import Assessment
 from bot.core.health.problem import Subject
 from bot.core.health.reading import read_snapshot
 from bot.core.health.snapshots.cluster import ClusterIndex, ClusterSnapshot
@@ -60,11 +61,12 @@ class DeployCounts:
 
 @dataclass(frozen=True, slots=True)
 class PlaceHealth:
-    """A place's current health. `ready` of its `workloads` have all of their replicas."""
+    """A place's current health. `ready` of its `workloads` have all of their replicas. `ignored` do not count."""
 
     assessment: Assessment
     workloads: int
     ready: int
+    ignored: tuple[IgnoredProblem, ...] = ()
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -118,11 +120,12 @@ async def gather_report(
 
     A cluster that does not answer is reported as such. Raises StoreUnavailable.
     """
-    hours, locks, waiting, records = await asyncio.gather(
+    hours, locks, waiting, records, settings = await asyncio.gather(
         sources.samples.list_hours(place.cluster, since - (now - since) - HOUR),
         sources.locks.list_active((place.cluster,)),
         sources.ledger.list_pending(_MAX_WAITING),
         sources.ledger.list_records(AuditQuery(since, places=(place,), limit=_MAX_RECORDS)),
+        sources.alerts.list_settings(),
     )
     try:
         with collect_unread() as left_out:
@@ -163,7 +166,7 @@ async def gather_report(
         incident = alert.incident
         related = [
             alert_subject
-            for alert_subject in (incident.subject, *incident.affects)
+            for alert_subject in list_visible_subjects(incident, [place])
             if is_visible(alert_subject.place.namespace, alert_subject.label)
         ]
         if related:
@@ -173,7 +176,7 @@ async def gather_report(
         place=place,
         now=now,
         since=since,
-        health=compute_health(snapshot, now, visible, subjects),
+        health=compute_health(snapshot, now, visible, subjects, settings),
         app=app,
         left_out=left_out.describe(),
         trends=compute_trends(hours, since, now, is_comparable),
@@ -188,7 +191,7 @@ async def gather_report(
         waiting=[action for action in waiting if is_in_scope(action.place, action.names)],
         alerts=[
             incident_view
-            for alert in await _list_open_alerts(sources.alerts, place.cluster, now)
+            for alert in await _list_open_alerts(sources.alerts, place.cluster, settings, now)
             for incident_view in with_visible_subject(alert)
         ],
         alert_message_count=await sources.alerts.count_posted(sources.channel, since),
@@ -196,9 +199,11 @@ async def gather_report(
     )
 
 
-async def _list_open_alerts(alerts: AlertsReader, cluster: str, now: datetime) -> Sequence[IncidentView]:
+async def _list_open_alerts(
+    alerts: AlertsReader, cluster: str, settings: Sequence[Setting], now: datetime
+) -> Sequence[IncidentView]:
     """Return the open alerts of a cluster, the oldest first, with who takes care of them or silenced them."""
-    state, settings = await asyncio.gather(alerts.get_state(cluster), alerts.list_settings())
+    state = await alerts.get_state(cluster)
     open_incidents = sorted(
         (incident for incident in state.incidents if incident.resolved is None), key=lambda incident: incident.since
     )
@@ -206,10 +211,21 @@ async def _list_open_alerts(alerts: AlertsReader, cluster: str, now: datetime) -
 
 
 def compute_health(
-    snapshot: ClusterSnapshot, now: datetime, visible: Collection[str], subjects: Collection[Subject] | None = None
+    snapshot: ClusterSnapshot,
+    now: datetime,
+    visible: Collection[str],
+    subjects: Collection[Subject] | None = None,
+    settings: Sequence[Setting] = (),
 ) -> PlaceHealth:
     """Return the health of these namespaces, or of only these objects in them, from a snapshot."""
-    assessment, workloads = assess_cluster(snapshot, now).filter_by_namespaces(visible), snapshot.workloads or ()
+    tuned = assess_with_settings(snapshot, now, settings)
+    ignored = tuple(
+        entry
+        for entry in tuned.ignored
+        if entry.problem.subject.place.namespace in ("", *visible)
+        and (subjects is None or entry.problem.subject in subjects)
+    )
+    assessment, workloads = tuned.assessment.filter_by_namespaces(visible), snapshot.workloads or ()
     if subjects is not None:
         index = ClusterIndex(snapshot, now)
         assessment, workloads = (
@@ -217,7 +233,7 @@ def compute_health(
             [item for item in workloads if index.get_workload_subject(item) in subjects],
         )
     ready = sum(workload.workload.status.available >= workload.workload.replicas for workload in workloads)
-    return PlaceHealth(assessment, len(workloads), ready)
+    return PlaceHealth(assessment, len(workloads), ready, ignored)
 
 
 async def _list_bot_changes(

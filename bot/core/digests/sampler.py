@@ -6,6 +6,7 @@ from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from types import MappingProxyType
 
+from bot.core.alerts.store import AlertsReader
 from bot.core.checks.history import compute_scores
 from bot.core.clock import Clock
 from bot.core.cluster import Clusters, NamespaceScope
@@ -19,13 +20,17 @@ from bot.core.samples import HOUR, SampleStore, floor_to_hour
 
 @dataclass(frozen=True, slots=True)
 class Sampler:
-    """Samples clusters. `log` is called with the reason when a cluster starts to fail."""
+    """Samples clusters. `log` is called with the reason when a cluster starts to fail.
+
+    With `alerts`, ignored rules and hold times apply to the problems of a sample.
+    """
 
     clusters: Clusters
     samples: SampleStore
     ledger: Ledger
     clock: Clock
     log: Callable[[str, SteersmanError], None]
+    alerts: AlertsReader | None = None
     _failing: set[str] = field(default_factory=set)
 
     async def sample_all(self) -> None:
@@ -51,7 +56,7 @@ class Sampler:
         # Read each time: another replica may have taken samples meanwhile.
         recent_hours = await self.samples.list_hours(cluster, floor_to_hour(now) - HOUR)
         before = recent_hours[-1] if recent_hours else None
-        hour = add_sample(before, snapshot, now)
+        hour = add_sample(before, snapshot, now, await self.alerts.list_settings() if self.alerts else ())
         if hour is None:
             return
         if not hour.scores:

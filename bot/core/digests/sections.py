@@ -1,8 +1,9 @@
 """What a digest tells of one place: the state in words, its sections, what was not looked at, and the next steps."""
 
 import math
+import re
 from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 from fractions import Fraction
 from typing import Final
@@ -15,6 +16,7 @@ from bot.core.digests.report import DigestReport, PlaceHealth, ReportedChange
 from bot.core.digests.scope import DigestScope
 from bot.core.digests.trends import RestartRise, Trends, format_percent
 from bot.core.digests.week import compare_weeks, describe_failed_deploys, is_weekly, render_weekly_metrics
+from bot.core.health.assess import Assessment
 from bot.core.health.grouping import ProblemGroup, group_problems
 from bot.core.health.problem import Problem, Rule, Severity
 from bot.core.listing import pluralize
@@ -30,17 +32,22 @@ _MAX_STEPS: Final = 3
 _WEEKDAY_RANGE: Final = timedelta(days=6)  # beyond this, a weekday's name is ambiguous
 _MANY_ALERTS: Final = 20  # messages a day
 _MIN_COVERAGE: Final = Fraction(9, 10)
+_DURATION: Final = re.compile(r"\b\d+ (?:s|min|h|d|y)\b")
 _AT_MAXIMUM: Final = Rule.AUTOSCALER_AT_MAXIMUM
 _LAST_PERSISTENT_RANK: Final = Rule.CRASH_LOOP.rank  # causes up to this one do not go away by waiting
 
 
 @dataclass(frozen=True, slots=True)
 class Section:
-    """Lines under a title. `lines` are short, `details` say the same in full, or more."""
+    """Lines under a title. `lines` are short, `details` say the same in full, or more.
+
+    `topics` has, for each line that need not be repeated daily, what it says apart from times; "" for other lines.
+    """
 
     title: str
     lines: Sequence[str]
     details: Sequence[str] = ()
+    topics: Sequence[str] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -50,6 +57,7 @@ class PlaceSummary:
     `changed` stands apart: a day with nothing but changes is a green one. `since` says from when on, and `history` that
     there was nothing to compare with. `line` shows it again, and `metrics` are those of a week.
     `practices` has the score as its title, and the cheapest wins; a green day tells them only if the score moved.
+    `unchanged` is what the last digest said already: it stands in the details alone.
     """
 
     place: Place
@@ -65,6 +73,7 @@ class PlaceSummary:
     metrics: tuple[Part, ...] = ()
     practices: Section = Section("", ())
     score_moved: bool = False
+    unchanged: tuple[Section, ...] = ()
 
     @property
     def visible_sections(self) -> tuple[Section, ...]:
@@ -88,13 +97,9 @@ def summarize_report(report: DigestReport, zone: ZoneInfo, hint: str = "") -> Pl
     groups = group_problems(health.assessment)
     upcoming = [group for group in groups if _is_upcoming(group)]
     broken = [group for group in groups if not _is_upcoming(group)]
-    new_problems = list(_find_new_problems(health, groups))
+    new_problems = list(find_new_problems(health.assessment, groups))
     notes = tuple(_describe_gaps(report, health, hint))
     tone, headline = _describe_state(report, health, broken, len(new_problems), upcoming, complete=not notes)
-    (upcoming_lines, upcoming_details), autoscaler_lines = (
-        _describe_problems(report, upcoming),
-        list(_describe_maxed_autoscalers(report, groups)),
-    )
     weekly = is_weekly(report)
     history_lines = (
         {"Week over week": compare_weeks(report), "Failed deploys": describe_failed_deploys(report)}
@@ -105,13 +110,16 @@ def summarize_report(report: DigestReport, zone: ZoneInfo, hint: str = "") -> Pl
         Section("Broken now", *_describe_problems(report, broken)),
         Section("Just began", [_describe_new_problem(report, problem) for problem in new_problems]),
         *(Section(title, list(lines)) for title, lines in history_lines.items()),
-        Section(
-            "Coming up", upcoming_lines + autoscaler_lines, upcoming_details and upcoming_details + autoscaler_lines
-        ),
+        _build_upcoming_section(report, upcoming, groups),
+        _build_ignored_section(report, health, zone),
         Section("Alerts", list(_describe_alerts(report, zone))),
         Section("Waiting", [f"{action.summary}, asked for by @{action.actor.name}" for action in report.waiting]),
-        Section("Locked", [describe_lock(lock, report.now) for lock in report.locks]),
+        Section(
+            "Locked",
+            [describe_lock(lock if lock.week else replace(lock, zone=zone.key), report.now) for lock in report.locks],
+        ),
     )
+    practices_title, practices_lines = describe_practices(report)
     return PlaceSummary(
         report.place,
         report.app,
@@ -124,9 +132,39 @@ def summarize_report(report: DigestReport, zone: ZoneInfo, hint: str = "") -> Pl
         "" if report.trends and report.trends.before else "There is not enough history yet to compare with.",
         _build_buttons(report, broken or upcoming),
         tuple(render_weekly_metrics(report, zone)) if weekly else (),
-        Section(*describe_practices(report)),
+        Section(practices_title, practices_lines, topics=practices_lines),
         bool(report.score_trend and report.score_trend.rise),
     )
+
+
+def _build_upcoming_section(
+    report: DigestReport, upcoming: Sequence[ProblemGroup], groups: Sequence[ProblemGroup]
+) -> Section:
+    """A warning, such as a certificate in its last days, has no topic: it is repeated until it is fixed."""
+    lines, details = _describe_problems(report, upcoming)
+    autoscaler_lines = list(_describe_maxed_autoscalers(report, groups))
+    topics = [
+        f"{line} {[problem.rule.value for problem in group.problems]}" if group.severity is Severity.INFO else ""
+        for group, line in zip(upcoming, lines, strict=True)
+    ]
+    return Section(
+        "Coming up",
+        lines + autoscaler_lines,
+        details and details + autoscaler_lines,
+        [_DURATION.sub("", topic) for topic in (*topics, *autoscaler_lines)],
+    )
+
+
+def _build_ignored_section(report: DigestReport, health: PlaceHealth, zone: ZoneInfo) -> Section:
+    entries = {(entry.problem.subject, entry.setting.id): entry for entry in health.ignored}.values()
+    lines = [
+        f"{_format_object_name(report, entry.problem.subject.place.namespace, entry.problem.subject.label)}: "
+        f"{entry.problem.title}; ignored until {_format_clock_time(entry.setting.until, report, zone)} "
+        f"by @{entry.setting.owner.name}: {entry.setting.reason}"
+        for entry in entries
+    ]
+    topics = [f"{entry.problem.subject.label} {entry.setting.id} {entry.setting.until}" for entry in entries]
+    return Section("Ignored", lines, topics=topics)
 
 
 def _is_upcoming(group: ProblemGroup) -> bool:
@@ -157,6 +195,17 @@ def _describe_state(
         return Tone.WARN, f"{pluralize(len(broken), 'problem')}. {readiness}"
     if new_count:
         return Tone.WARN, f"{pluralize(new_count, 'problem')} just began. {readiness}"
+    if report.alerts:
+        verb = "is" if len(report.alerts) == 1 else "are"
+        return (
+            Tone.WARN,
+            f"Nothing is broken now, but {pluralize(len(report.alerts), 'alert')} {verb} open. {readiness}",
+        )
+    if ignored := {entry.problem.subject for entry in health.ignored if entry.problem.severity > Severity.INFO}:
+        return (
+            Tone.PLAIN,
+            f"No problem except {len(ignored)} that {'is' if len(ignored) == 1 else 'are'} ignored. {readiness}",
+        )
     if not complete:
         return Tone.PLAIN, f"No problem in what I could check. {readiness}"
     if upcoming:
@@ -198,10 +247,10 @@ def _describe_problems(report: DigestReport, groups: Iterable[ProblemGroup]) -> 
     return short, full
 
 
-def _find_new_problems(health: PlaceHealth, groups: Sequence[ProblemGroup]) -> Iterator[Problem]:
+def find_new_problems(assessment: Assessment, groups: Sequence[ProblemGroup]) -> Iterator[Problem]:
     """Yield what has not lasted long enough to count, but has a cause that does not go away by itself."""
     reported = {group.subject for group in groups}
-    for problem in sorted(health.assessment.pending, key=lambda problem: problem.rule.rank):
+    for problem in sorted(assessment.pending, key=lambda problem: problem.rule.rank):
         if (
             problem.rule.rank <= _LAST_PERSISTENT_RANK
             and problem.severity > Severity.INFO
@@ -234,7 +283,13 @@ def _describe_regressions(report: DigestReport) -> Iterator[str]:
         now, before = fallen
         yield f"{format_percent(now)} of all replicas were ready on average (before: {format_percent(before)})"
     for restart in report.trends.restarts:
-        yield _describe_restarts(report, restart)
+        if (restart.namespace, restart.label) not in _list_ignored_objects(report):
+            yield _describe_restarts(report, restart)
+
+
+def _list_ignored_objects(report: DigestReport) -> set[tuple[str, str]]:
+    subjects = (entry.problem.subject for entry in (report.health.ignored if report.health else ()))
+    return {(subject.place.namespace, subject.label) for subject in subjects}
 
 
 def _describe_restarts(report: DigestReport, restarts: RestartRise) -> str:
@@ -264,7 +319,7 @@ def _describe_recoveries(report: DigestReport, groups: Sequence[ProblemGroup], z
     """Yield what was broken since the last digest and is not any more."""
     if report.trends is None:
         return
-    still_broken = {
+    still_broken = _list_ignored_objects(report) | {
         (problem_group.subject.place.namespace, problem_group.subject.label)
         for group in groups
         for problem_group in (group, *group.caused)
@@ -291,7 +346,7 @@ def _describe_alerts(report: DigestReport, zone: ZoneInfo) -> Iterator[str]:
     if unattended:
         yield (
             f"{len(unattended)} open: "
-            f"{', '.join(_format_alert_subject(report, incident_view) for incident_view in unattended)}"
+            f"{', '.join(_format_open_alert(report, incident_view) for incident_view in unattended)}"
         )
     for alert in report.alerts:
         if alert.acknowledged:
@@ -302,6 +357,10 @@ def _describe_alerts(report: DigestReport, zone: ZoneInfo) -> Iterator[str]:
                 f"{_format_alert_subject(report, alert)}: "
                 f"silent until {_format_clock_time(alert.silence.until, report, zone)}{reason}"
             )
+
+
+def _format_open_alert(report: DigestReport, view: IncidentView) -> str:
+    return f"{_format_alert_subject(report, view)}{' (recovering)' if view.incident.healthy_since else ''}"
 
 
 def _format_alert_subject(report: DigestReport, view: IncidentView) -> str:
@@ -350,6 +409,8 @@ def _format_clock_time(instant: datetime, report: DigestReport, zone: ZoneInfo) 
     """Return a time, with its day where that is not today."""
     local_time = instant.astimezone(zone)
     today = local_time.date() == report.now.astimezone(zone).date()
+    if instant - report.now >= _WEEKDAY_RANGE:
+        return f"{local_time:%a %Y-%m-%d %H:%M}"
     return f"{local_time:%H:%M}" if today else f"{local_time:%a %H:%M}"
 
 

@@ -60,6 +60,11 @@ def list_channel_digests(subscriptions: Iterable[Subscription], channel: str) ->
     )
 
 
+def build_schedule_line(subscription: Subscription) -> str:
+    """Return the line that sets a digest up again."""
+    return f"digest schedule {subscription.schedule.command_text}{decode_scope(subscription).options}"
+
+
 def to_policy_place(place: Place) -> Place:
     """Return the place to check in the policy for access to everything in this one."""
     return Place(place.cluster, place.namespace or EVERY_NAMESPACE)
@@ -68,10 +73,11 @@ def to_policy_place(place: Place) -> Place:
 def compute_period_start(subscription: Subscription, now: datetime) -> datetime:
     """Return the start of a digest's period: the last digest, but between one day and one week ago.
 
-    The first digest starts at the schedule's previous slot, so a weekly one covers a week.
+    The first digest starts at the schedule's previous slot. So does a weekly one, even if it was daily before.
     """
     schedule = subscription.schedule
-    last = subscription.last_posted or schedule.find_last_slot(schedule.find_last_slot(now) - timedelta(minutes=1))
+    last_posted = None if schedule.is_weekly else subscription.last_posted
+    last = last_posted or schedule.find_last_slot(schedule.find_last_slot(now) - timedelta(minutes=1))
     return max(min(last, now - DAY), now - WEEK)
 
 

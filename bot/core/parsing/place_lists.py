@@ -1,7 +1,9 @@
-"""Rewrite typed lists of places, and `for <app>`, as options of commands that take several places."""
+"""Rewrite typed lists of places, and `for <app>`, as options of commands that take several places or select alerts."""
 
+import re
 from collections import deque
 from collections.abc import Container, Iterable, Sequence
+from itertools import zip_longest
 from typing import Final
 
 from bot.core.parsing.place_words import PREPOSITIONS
@@ -9,6 +11,7 @@ from bot.core.schedules.parser import is_day_or_time, is_schedule_word
 from bot.core.text.tokenizer import Token
 
 _AND: Final = frozenset({"and", "&"})
+_DURATION: Final = re.compile(r"(\d+(\.\d+)?(min|[smhdw]))+", re.ASCII)
 
 
 def rewrite_place_lists(words: Sequence[Token], options: Container[str]) -> Sequence[Token]:
@@ -16,6 +19,8 @@ def rewrite_place_lists(words: Sequence[Token], options: Container[str]) -> Sequ
 
     `this week` becomes `--week`. A command without these options keeps its line.
     """
+    if "--for" in options and "--selector" in options:
+        return _rewrite_for_app(words)
     if "--also" not in options:
         return words
     rewritten: list[Token] = []
@@ -37,6 +42,17 @@ def rewrite_place_lists(words: Sequence[Token], options: Container[str]) -> Sequ
             rewritten += _build_also_options(_take_place_list(rest))
         else:
             rewritten.append(word)
+    return rewritten
+
+
+def _rewrite_for_app(words: Sequence[Token]) -> list[Token]:
+    """Return the line of a command that selects alerts with `for myapp` as `--for myapp`, and `for 7d` as `7d`."""
+    rewritten: list[Token] = []
+    for word, following in zip_longest(words, words[1:]):
+        if word.quoted or word.text.lower() != "for" or following is None:
+            rewritten.append(word)
+        elif not _DURATION.fullmatch(following.text):
+            rewritten.append(Token("--for"))
     return rewritten
 
 

@@ -7,6 +7,7 @@ from enum import StrEnum
 from fnmatch import fnmatchcase
 from typing import Final, assert_never
 
+from bot.core.alerts.selection import EVERYTHING, Selection
 from bot.core.command import Action, Command, Decision, Query
 from bot.core.people import Impersonated
 from bot.core.plan import Place, Risk
@@ -235,12 +236,13 @@ class DigestRule:
 
 @dataclass(frozen=True, slots=True)
 class AlertRule:
-    """The alerts that a channel gets by the policy, of its own place; critical ones notify the group `mention`."""
+    """The alerts that a channel gets by the policy; critical ones notify the group `mention`."""
 
     channel: str
     place: Place
     min_severity: Severity
     mention: str = ""
+    selection: Selection = EVERYTHING
 
 
 @dataclass(frozen=True, slots=True)

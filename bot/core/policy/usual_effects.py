@@ -12,6 +12,8 @@ _CONFIG_EFFECTS: Final = ("rollout restart", "env set")
 _POD_EFFECTS: Final = ("deploy", "env set", "resources", "rollout restart")
 
 ALWAYS_GATED_AS: Final = {
+    "alerts ignore": ("silence",),
+    "alerts unignore": ("unsilence",),
     "autoscale": ("scale",),
     "config copy": ("config set", "config unset", "config edit"),
     "config edit": ("config set", "config unset"),
@@ -42,7 +44,7 @@ SOMETIMES_GATED_AS: Final = {
 }
 """Those that some of its plans meet."""
 
-ALWAYS_NEEDS: Final = {"autoscale": "scale"}
+ALWAYS_NEEDS: Final = {"alerts ignore": "silence", "alerts unignore": "unsilence", "autoscale": "scale"}
 """The command that a role must cover too, for every plan of a command."""
 
 MAY_NEED_OTHERS: Final = frozenset({"check fix", "config undo", "undo"})

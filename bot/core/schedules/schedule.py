@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
-from itertools import pairwise, takewhile
+from itertools import islice, pairwise, takewhile
 from typing import Final
 from zoneinfo import ZoneInfo
 
@@ -68,6 +68,12 @@ class Schedule:
         """Return the newest slot up to and including a moment."""
         local_times = CronSim(self.line, self._to_local_time(until) + _SETBACK, reverse=True)
         return next(slot for slot in map(self._resolve_local_time, local_times) if slot <= until)
+
+    @property
+    def is_weekly(self) -> bool:
+        """Whether it is due once a week, or less often."""
+        slots = islice(CronSim(self.line, _ANY_DAY), 10)
+        return all(later - earlier >= timedelta(weeks=1) for earlier, later in pairwise(slots))
 
     @property
     def description(self) -> str:

@@ -86,11 +86,10 @@ def localize_to_utc(at: datetime, zone: ZoneInfo, *, late: bool = False) -> date
 
 
 def format_time(at: datetime, zone: ZoneInfo, now: datetime | None = None) -> str:
-    """`Thu 2026-12-24 18:00 Europe/Berlin (17:00 UTC)`, with the zone in full; without the day where that is today."""
+    """`Thu 2026-12-24 18:00 Europe/Berlin`, with the zone in full; without the day where that is today."""
     local = at.astimezone(zone)
     today = now is not None and local.date() == now.astimezone(zone).date()
-    text = f"{local:%H:%M} {zone.key}" if today else f"{local:%a %Y-%m-%d %H:%M} {zone.key}"
-    return text if zone.key == "UTC" else f"{text} ({at.astimezone(UTC):%H:%M} UTC)"
+    return f"{local:%H:%M} {zone.key}" if today else f"{local:%a %Y-%m-%d %H:%M} {zone.key}"
 
 
 def format_duration(length: timedelta) -> str:

@@ -257,7 +257,7 @@ def test_alerts_are_listed_with_who_takes_care_of_them_and_counted() -> None:
     recorded_report = build_report(lab, alerts=(incident_view, cared, quiet), alert_message_count=21)
 
     assert format_wrapped(build_digest(recorded_report).main) == snapshot("""\
-lab/shop  All is well: all 3 workloads have all replicas.
+lab/shop  Nothing is broken now, but 3 alerts are open. 3 of 3 workloads have all replicas.
 
 Alerts
 • 1 open: `deploy/api`

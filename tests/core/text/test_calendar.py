@@ -163,11 +163,9 @@ def test_moment_is_shown_with_zone_and_utc_and_the_day_unless_today() -> None:
     at = parse_utc_time("2026-12-24 17:00")
 
     assert format_time(at, ZoneInfo("UTC")) == "Thu 2026-12-24 17:00 UTC"
-    assert format_time(at, BERLIN) == "Thu 2026-12-24 18:00 Europe/Berlin (17:00 UTC)"
-    assert format_time(at, BERLIN, parse_utc_time("2026-12-24 08:00")) == "18:00 Europe/Berlin (17:00 UTC)"
-    assert (
-        format_time(at, BERLIN, parse_utc_time("2026-12-23 08:00")) == "Thu 2026-12-24 18:00 Europe/Berlin (17:00 UTC)"
-    )
+    assert format_time(at, BERLIN) == "Thu 2026-12-24 18:00 Europe/Berlin"
+    assert format_time(at, BERLIN, parse_utc_time("2026-12-24 08:00")) == "18:00 Europe/Berlin"
+    assert format_time(at, BERLIN, parse_utc_time("2026-12-23 08:00")) == "Thu 2026-12-24 18:00 Europe/Berlin"
     week = build_weekly_window(parse_local_time("2026-11-27 16:00"), parse_local_time("2026-11-30 08:05"))
     assert describe_weekly_window(week, BERLIN) == "every week from Fri 16:00 to Mon 08:05 Europe/Berlin"
 
