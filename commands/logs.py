@@ -2,9 +2,11 @@
 
 import asyncio
 import json
-from typing import Annotated
+from typing import Annotated, ClassVar
 
-from bot.core.args import AppRef, Arg, Duration, Label, Opt, PlaceArgs
+from pydantic import BeforeValidator
+
+from bot.core.args import AppRef, Arg, Duration, Label, Opt, PlaceArgs, parse_owner
 from bot.core.command import Context, get, list_, query
 from bot.core.command_words import Keywords, Synonyms
 from bot.core.errors import Ambiguous, Choice, NotFound, Refused
@@ -12,7 +14,7 @@ from bot.core.listing import pluralize
 from bot.core.masking import redact
 from bot.core.objects.jobs import list_job_pods
 from bot.core.objects.log_lines import keep_newest_lines
-from bot.core.parsing.object_args import PodRef
+from bot.core.parsing.object_args import JOB_WORDS, POD_WORDS, PodRef
 from bot.core.pod import ContainerState, LogRequest, Pod
 from bot.core.reply import Button, Buttons, Code, Note, Part, Reply, Text, Tone
 from bot.core.rights import FIND
@@ -26,10 +28,20 @@ _MAX_PODS = 3
 _FINAL_PHASES = frozenset({"Failed", "Succeeded"})
 
 
+def _parse_other_owner(text: object) -> object:
+    return text if str(text).lower().partition("/")[0] in POD_WORDS | JOB_WORDS else parse_owner(text)
+
+
 class LogsArgs(PlaceArgs):
     """Show the newest log lines of an app or a pod."""
 
-    app: Annotated[PodRef | AppRef, Arg(help="app, deploy/…, sts/…, ds/…, pod/… or job/…", metavar="app")]
+    names_owner: ClassVar[bool] = True
+
+    app: Annotated[
+        PodRef | AppRef,
+        BeforeValidator(_parse_other_owner),
+        Arg(help="app, pod/…, or kind/name of any workload", metavar="app"),
+    ]
     container: Annotated[Label | None, Opt("-c", help="which container, where there are several")] = None
     previous: Annotated[bool, Opt("-p", help="of the run before the last restart")] = False
     since: Annotated[Duration | None, Opt(help="not older than this", metavar="10m")] = None
@@ -108,11 +120,11 @@ async def _list_pods(ctx: Context, args: LogsArgs) -> list[Pod]:
         if args.app.kind == "pod":
             return [await ctx.reader.pods.get(ctx.place.namespace, args.app.name)]
         return list(reversed(await list_job_pods(ctx.reader, ctx.place.namespace, args.app.name)))
-    workloads = ctx.app.workloads
+    workloads = ctx.target.workloads if ctx.target else ()
     lists = await asyncio.gather(
         *(ctx.reader.pods.list(workload.place.namespace, workload.selector) for workload in workloads)
     )
-    pods_by_uid = {pod.uid: pod for pods in lists for pod in pods}
+    pods_by_uid = {pod.uid: pod for pods in (*lists, *(owner.pods for owner in ctx.owners)) for pod in pods}
     newest = sorted(pods_by_uid.values(), key=lambda pod: pod.created, reverse=True)
     return sorted(newest, key=lambda pod: (pod.phase in _FINAL_PHASES, pod.deleting, pod.ready))
 
@@ -137,6 +149,8 @@ def _select_container(ctx: Context, args: LogsArgs, pod: Pod) -> ContainerState:
         raise NotFound(f"No container of pod {pod.name} has started yet.", hint=f"`show pod/{pod.name}` tells why.")
     if starting := _find_blocking_init_container(pod):
         return starting
+    if ctx.owners and len(failing := [state for state in regular if _has_failed(state)]) == 1:
+        return failing[0]
     if len(regular) == 1:
         return regular[0]
     if state := states.get(pod.default_container):
@@ -148,6 +162,11 @@ def _select_container(ctx: Context, args: LogsArgs, pod: Pod) -> ContainerState:
         hint="Whose log?",
         choices=[Choice(state.name, _build_line(ctx, args, str(args.app), state.name)) for state in regular],
     )
+
+
+def _has_failed(container: ContainerState) -> bool:
+    ended = container.terminated or container.last_termination
+    return not container.ready and ended is not None and ended.exit_code != 0
 
 
 def _find_blocking_init_container(pod: Pod) -> ContainerState | None:

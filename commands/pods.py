@@ -2,16 +2,19 @@
 
 import asyncio
 from collections import Counter
+from collections.abc import Sequence
+from dataclasses import replace
 from itertools import compress
 from operator import not_
-from typing import Annotated
+from typing import Annotated, ClassVar
 
-from bot.core.args import AppRef, Arg, Opt, WidePlaceArgs
+from bot.core.args import ANY_OWNER, AppRef, Arg, Opt, WidePlaceArgs
 from bot.core.cluster import ServerTable
 from bot.core.command import Context, list_, query
 from bot.core.command_words import Keywords
 from bot.core.errors import UsageError
 from bot.core.listing import PODS, cells, column, listing, pluralize, visible_columns
+from bot.core.pod import PodOwner
 from bot.core.reply import Button, Buttons, Part, Reply, Tone
 from bot.core.rights import FIND
 
@@ -22,7 +25,9 @@ _NORMAL_STATUSES = frozenset({"Running", "Completed", "Succeeded", "Terminating"
 class PodsArgs(WidePlaceArgs):
     """List pods: ready, status, restarts, age."""
 
-    app: Annotated[AppRef | None, Arg(help="only those of this app or workload")] = None
+    names_owner: ClassVar[bool] = True
+
+    app: Annotated[AppRef | None, ANY_OWNER, Arg(help="only those of this app or workload")] = None
     wide: Annotated[bool, Opt("-w", help="with address and node")] = False
 
 
@@ -65,12 +70,19 @@ async def pods(ctx: Context, args: PodsArgs) -> Reply:
 async def _read_pod_table(ctx: Context) -> ServerTable:
     """One table; of an app with several workloads, theirs put together."""
     if ctx.target is None:
-        return await ctx.reader.objects.fetch_table(PODS, ctx.namespace)
+        table = await ctx.reader.objects.fetch_table(PODS, ctx.namespace)
+        return _select_owned_rows(table, ctx.owners) if ctx.owners else table
     selectors = dict.fromkeys(workload.selector for workload in ctx.target.workloads)
     tables = await asyncio.gather(
         *(ctx.reader.objects.fetch_table(PODS, ctx.place.namespace, selector=selector) for selector in selectors)
     )
     return ServerTable(tables[0].columns, tuple(dict.fromkeys(row for table in tables for row in table.rows)))
+
+
+def _select_owned_rows(table: ServerTable, owners: Sequence[PodOwner]) -> ServerTable:
+    names = {pod.name for owner in owners for pod in owner.pods}
+    columns, rows = visible_columns(table, wide=True)
+    return replace(table, rows=tuple(compress(table.rows, (name in names for name in cells(columns, rows, "Name")))))
 
 
 def _is_unhealthy(status: str, containers: str) -> bool:

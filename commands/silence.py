@@ -7,7 +7,7 @@ from typing import Annotated, ClassVar, Final
 from bot.core.alerts.incident import AlertSubject
 from bot.core.alerts.settings import Silence, build_delete_write, build_put_write, build_setting_id
 from bot.core.alerts.silence_arguments import SilenceArgs
-from bot.core.args import AppRef, Arg, ChangeArgs, Opt, WidePlaceArgs
+from bot.core.args import ANY_OWNER, AppRef, Arg, ChangeArgs, Opt, WidePlaceArgs
 from bot.core.command import Context, action
 from bot.core.command_words import Keywords
 from bot.core.errors import Choice, NotFound, UsageError
@@ -24,8 +24,11 @@ class UnsilenceArgs(ChangeArgs, WidePlaceArgs):
     """End a silence: of an app, of what an alert is about, or of a whole place."""
 
     names_incident: ClassVar[bool] = True
+    names_owner: ClassVar[bool] = True
 
-    app: Annotated[AppRef | None, Arg(help="what was silenced; without it, the whole place", metavar="app")] = None
+    app: Annotated[
+        AppRef | None, ANY_OWNER, Arg(help="what was silenced; without it, the whole place", metavar="app")
+    ] = None
     id: Annotated[
         str, Opt(help="which one, where no app names it: `alerts` has a button for each", excludes=("app",))
     ] = ""
@@ -118,9 +121,7 @@ def _resolve_subjects(ctx: Context) -> tuple[AlertSubject, ...]:
     """Return what a line refers to: an incident's object, the workloads of an app, or the whole place."""
     if ctx.incident is not None:
         return (ctx.incident.subject,)
-    if ctx.target is not None:
-        return tuple(AlertSubject(ctx.place, workload.label) for workload in ctx.target.workloads)
-    return (AlertSubject(ctx.place, ""),)
+    return tuple(AlertSubject(ctx.place, label) for label in ctx.subject_labels or ("",))
 
 
 def _list_effects(silences: Iterable[Silence], risk: Risk) -> tuple[Effect, ...]:

@@ -8,13 +8,16 @@ from typing import Annotated, ClassVar, Final
 
 from bot.core.alerts.explanation import explain_incident
 from bot.core.alerts.permissions import check_all_readable
-from bot.core.args import AppArgs, AppRef, Arg
+from bot.core.args import ANY_OWNER, AppArgs, AppRef, Arg
 from bot.core.command import Context, get, query
 from bot.core.command_words import TROUBLE_CUES, Keywords
 from bot.core.config.maps.config_map import build_config_map_ref
 from bot.core.config.maps.uses import list_config_map_names
 from bot.core.diagnosis.node_groups import build_status_ref, describe_node_groups
 from bot.core.diagnosis.rollout_snapshot import RolloutSnapshot, inspect_rollout
+from bot.core.health.explanation import describe_problem, explain_owners, list_problems
+from bot.core.health.problem import Problem, Severity
+from bot.core.health.reading import read_snapshot
 from bot.core.json_values import get_text
 from bot.core.ledger import ActionRecord, AuditQuery
 from bot.core.listing import pluralize
@@ -44,8 +47,9 @@ class WhyArgs(AppArgs):
     """Show who last changed an app and how, and why it is broken; or explain an alert."""
 
     names_incident: ClassVar[bool] = True
+    names_owner: ClassVar[bool] = True
 
-    app: Annotated[AppRef, Arg(help="app, deploy/…, sts/…, ds/…, or the id of an alert", metavar="app")]
+    app: Annotated[AppRef, ANY_OWNER, Arg(help="app, kind/name of any workload, or the id of an alert", metavar="app")]
 
 
 @dataclass(frozen=True, slots=True)
@@ -125,6 +129,9 @@ async def why(ctx: Context, args: WhyArgs) -> Reply:
     if ctx.incident is not None:
         await check_all_readable(ctx, ctx.place)
         return explain_incident(ctx.incident, await ctx.alerts.list_settings(), ctx.channel, ctx.now)
+    if ctx.owners:
+        snapshot = await read_snapshot(ctx.reader, ctx.namespace)
+        return replace(explain_owners(snapshot, ctx.owners, ctx.now, ctx.at()), place=str(ctx.place))
     workloads = ctx.app.workloads
     reads = PermittedReads()
     deletions = await list_deletions(ctx.ledger, ctx.place, ctx.now)
@@ -148,9 +155,11 @@ async def why(ctx: Context, args: WhyArgs) -> Reply:
         key=_is_stuck,
         reverse=True,
     )
+    problems = () if examined else await reads.get(_find_passing_problems(ctx), ())
     diff = await _read_diffs(ctx, last.action) if isinstance(last, _BotChange) else ()
     parts = (
         *(_describe_cause(snapshot, unhealthy[:index]) for index, snapshot in enumerate(unhealthy)),
+        *map(describe_problem, problems),
         *await _describe_node_groups(ctx, unhealthy),
         *reads.notes,
         *diff,
@@ -159,8 +168,20 @@ async def why(ctx: Context, args: WhyArgs) -> Reply:
         *(note for workload in workloads for note in change_warnings.warn_if_managed(workload)),
         _build_buttons(ctx, args, last, unhealthy=bool(unhealthy)),
     )
-    headline = " ".join(filter(None, (_describe_first_problem(unhealthy), _describe_last_change(ctx, args, last))))
-    return Reply(headline, Tone.BAD if unhealthy else Tone.PLAIN, parts, str(ctx.place))
+    trouble = f"{problems[0].subject.label}: {problems[0].title}." if problems else _describe_first_problem(unhealthy)
+    headline = " ".join(filter(None, (trouble, _describe_last_change(ctx, args, last))))
+    return Reply(headline, Tone.BAD if unhealthy else Tone.WARN if problems else Tone.PLAIN, parts, str(ctx.place))
+
+
+async def _find_passing_problems(ctx: Context) -> Sequence[Problem]:
+    """Return what is wrong with an app whose pods are all ready just now: it crashes at times, or loses pods."""
+    lists = await asyncio.gather(
+        *(ctx.reader.pods.list(ctx.place.namespace, workload.selector) for workload in ctx.app.workloads)
+    )
+    if not any(pod.restarts or pod.reason for pods in lists for pod in pods):
+        return ()
+    problems = list_problems(await read_snapshot(ctx.reader, ctx.namespace), ctx.subject_labels, ctx.now)
+    return [problem for problem in problems if problem.severity > Severity.INFO]
 
 
 async def _list_changes(

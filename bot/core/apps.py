@@ -34,7 +34,7 @@ def match_workloads(ref: AppRef, workloads: Sequence[Workload]) -> tuple[Workloa
     By kind and name; else the app as `group_into_apps` groups it, so that every command means the same workloads; else
     by one of the narrower app labels, else by name.
     """
-    if ref.kind is not None:
+    if ref.kind is not None or ref.other_kind:
         return tuple(workload for workload in workloads if workload.kind is ref.kind and workload.name == ref.name)
     if app_workloads := tuple(workload for workload in workloads if get_app_name(workload) == ref.name):
         return app_workloads

@@ -165,13 +165,18 @@ Day = Annotated[date, BeforeValidator(_parse_day)]
 
 @dataclass(frozen=True, slots=True)
 class AppRef:
-    """What a person writes for an app or one workload: `myapp`, `deploy/web`, `sts/db`."""
+    """What a person writes for an app or one workload: `myapp`, `deploy/web`, `sts/db`.
+
+    `other_kind` is any other kind that owns pods (`cronjob/backup`), where an argument is marked `ANY_OWNER`.
+    """
 
     name: str
     kind: WorkloadKind | None = None
+    other_kind: str = ""
 
     def __str__(self) -> str:
-        return f"{self.kind.short}/{self.name}" if self.kind else self.name
+        word = self.kind.short if self.kind else self.other_kind
+        return f"{word}/{self.name}" if word else self.name
 
     @classmethod
     def parse(cls, text: str) -> Self:
@@ -202,6 +207,24 @@ KIND_WORDS: Final = {
     for word in (kind.short, kind.resource, kind.kind.lower(), kind.full_name, f"{kind.kind.lower()}.{kind.group}")
 }
 """Every word that kubectl too takes for a workload kind, lower-case."""
+_OWNER_WORDS: Final = {
+    **dict.fromkeys(("po", "pods"), "pod"),
+    **dict.fromkeys(("jobs", "job.batch", "jobs.batch"), "job"),
+    **dict.fromkeys(("cj", "cronjobs", "cronjob.batch", "cronjobs.batch"), "cronjob"),
+    **dict.fromkeys(("rs", "replicasets"), "replicaset"),
+}
+
+
+def parse_owner(text: object) -> object:
+    """Return `kind/name` as a reference if the kind is none that `AppRef.parse` takes; anything else as it is."""
+    word, slash, name = text.lower().partition("/") if isinstance(text, str) else ("", "", "")
+    if not slash or word in KIND_WORDS:
+        return text
+    return AppRef(_check_subdomain(name), other_kind=_OWNER_WORDS.get(word) or _check_subdomain(word))
+
+
+ANY_OWNER: Final = BeforeValidator(parse_owner)
+"""Marks an `AppRef` that may also be the kind and name of any other owner of pods."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -233,6 +256,8 @@ class Args(BaseModel):
     """Whether a cluster that is named without a namespace (`on prod`) means all of it."""
     names_config_map: ClassVar[bool] = False
     """Whether its `app` may also be the name of a ConfigMap, which means the workloads that read it."""
+    names_owner: ClassVar[bool] = False
+    """Whether its `app` may also be any other owner of pods, which the command finds in `Context.owners`."""
     names_incident: ClassVar[bool] = False
     """Whether its `app` may also be the id of an incident, which is found wherever it is."""
     takes_schedule: ClassVar[bool] = False

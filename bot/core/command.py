@@ -23,6 +23,7 @@ from bot.core.ledger import ActionRecord, AuditRecord, LedgerReader
 from bot.core.locks import LockReader
 from bot.core.people import Actor, Identity
 from bot.core.plan import ClusterWrite, Json, Place, Plan, Risk
+from bot.core.pod import PodOwner
 from bot.core.reply import Diff, Reply
 from bot.core.samples import SamplesReader
 from bot.core.schedules.subscriptions import SubscriptionsReader
@@ -117,7 +118,8 @@ class Context:
     `place` is resolved (its namespace is "" for cluster-wide commands and for `-A`); `now` is the action's creation
     time, so that planning twice gives one fingerprint; `prefix` is the slash command ("/k8s"), and `channel` is where
     the command was typed; `identities` are the person's on every cluster that they may see. `zone` is the person's time
-    zone, "" where it is not known. `incident` is what the line names by its id.
+    zone, "" where it is not known. `incident` is what the line names by its id. `owners` stand in the place of
+    `target` where the name is that of an operator's object, a CronJob or another owner of pods.
     """
 
     actor: Actor
@@ -138,6 +140,7 @@ class Context:
     production: bool = False
     dry_run: Callable[[ClusterWrite], Awaitable[Json]] = _refuse_dry_run
     """Return an object as a write would leave it, for plans that depend on how the API server merges."""
+    owners: tuple[PodOwner, ...] = ()
 
     @property
     def ledger(self) -> LedgerReader:
@@ -170,6 +173,13 @@ class Context:
         if self.target is None:
             raise LookupError("this command's arguments name no app")
         return self.target
+
+    @property
+    def subject_labels(self) -> tuple[str, ...]:
+        """The names that alerts have for what the line names: `deploy/web`, `kafka/main`."""
+        if self.target is not None:
+            return tuple(workload.label for workload in self.target.workloads)
+        return tuple(label for owner in self.owners for label in (owner.label, *owner.lower_labels))
 
     @property
     def namespace(self) -> str | None:

@@ -7,7 +7,7 @@ from typing import Annotated, Any, ClassVar, Final
 from pydantic import model_validator
 
 from bot.core.alerts.incident import INCIDENT_ID
-from bot.core.args import AppRef, Arg, ChangeArgs, Duration, Opt, WidePlaceArgs
+from bot.core.args import ANY_OWNER, AppRef, Arg, ChangeArgs, Duration, Opt, WidePlaceArgs
 
 _DURATION: Final = re.compile(r"(\d+(\.\d+)?[smhdw])+", re.ASCII)
 
@@ -16,12 +16,15 @@ class SilenceArgs(ChangeArgs, WidePlaceArgs):
     """Post no new alerts for a while: of an app, of what an alert is about, or of a whole place."""
 
     names_incident: ClassVar[bool] = True
+    names_owner: ClassVar[bool] = True
 
     length: Annotated[
         tuple[Duration, ...],
         Arg(help="for how long, 30d at most; then why, and `for myapp`", metavar="2h"),
     ]
-    app: Annotated[AppRef | None, Opt("--for", help="an app, deploy/…, or an alert's id", metavar="app")] = None
+    app: Annotated[AppRef | None, ANY_OWNER, Opt("--for", help="an app, deploy/…, or an alert's id", metavar="app")] = (
+        None
+    )
 
     @model_validator(mode="before")
     @classmethod

@@ -5,7 +5,7 @@ from typing import Annotated, Any, ClassVar, Final
 
 from pydantic import BeforeValidator, model_validator
 
-from bot.core.args import AppRef, Arg, Opt, WidePlaceArgs
+from bot.core.args import ANY_OWNER, AppRef, Arg, Opt, WidePlaceArgs
 from bot.core.cluster import Reader
 from bot.core.command import Context
 from bot.core.digests.scope import DigestScope
@@ -21,6 +21,7 @@ _MAX_PLACES: Final = 10
 class ScopeArgs(WidePlaceArgs):
     """For commands about one place or several."""
 
+    names_owner: ClassVar[bool] = True
     takes_schedule: ClassVar[bool] = True  # so that `digest on monday at 9:00` is understood as one
 
     also: Annotated[tuple[str, ...], Opt(help="more places: `on dev and prod` says the same", metavar="place")] = ()
@@ -32,7 +33,7 @@ def _reject_time_word(value: object) -> object:
     return None if value == "now" else value
 
 
-DigestApp = Annotated[AppRef | None, BeforeValidator(_reject_time_word)]
+DigestApp = Annotated[AppRef | None, ANY_OWNER, BeforeValidator(_reject_time_word)]
 """An app; `daily` is none, so that `digest daily 9:00` is a schedule, and `now` says nothing."""
 
 
@@ -40,7 +41,7 @@ class TimedScopeArgs(ScopeArgs):
     """For a digest on a schedule."""
 
     when: Annotated[tuple[str, ...], Arg(help=f"{SCHEDULE_EXAMPLES}; without a time zone it is yours", metavar="when")]
-    app: Annotated[AppRef | None, Opt(help="only this app: `for myapp` says the same", metavar="app")] = None
+    app: Annotated[AppRef | None, ANY_OWNER, Opt(help="only this app: `for myapp` says the same", metavar="app")] = None
 
     @model_validator(mode="before")
     @classmethod

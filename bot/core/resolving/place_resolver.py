@@ -4,7 +4,7 @@ If no place is given, use the channel's default, then the only match, then ask w
 production only in a production channel. Nothing is read at a place until the policy has allowed it.
 """
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from typing import Final
@@ -16,8 +16,10 @@ from bot.core.config.maps.config_map import build_config_map_ref
 from bot.core.config.maps.uses import list_config_map_names
 from bot.core.errors import Ambiguous, Choice, Forbidden, NotFound, SteersmanError, UsageError
 from bot.core.fan_out import query_clusters
+from bot.core.health.owner_lookup import find_pod_owners
 from bot.core.parsing.place_words import UnknownPlace, split_place
 from bot.core.plan import Place
+from bot.core.pod import PodOwner
 from bot.core.resolving.resolver_scope import ResolverScope
 from bot.core.rights import explain_unlisted_kinds
 from bot.core.text.suggest import find_nearest, format_did_you_mean
@@ -43,11 +45,12 @@ class UnknownApp(NotFound):
 
 @dataclass(frozen=True, slots=True)
 class ResolvedTarget:
-    """The resolved place, and the app or the incident where the command names one."""
+    """The resolved place, and the app, the other owners of pods or the incident where the command names one."""
 
     place: Place
     app: App | None = None
     incident: Incident | None = None
+    owners: tuple[PodOwner, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -61,6 +64,7 @@ class PlaceQuery:
     format_line_at: Callable[[str, str], str]
     cluster_is_whole: bool = False
     names_config_map: bool = False
+    names_owner: bool = False
 
     def may_match(self, workload: Workload) -> bool:
         return self.names_config_map or (self.app is not None and self.app.name in list_app_aliases(workload))
@@ -212,7 +216,14 @@ async def _find_app(
                 if matching := await reader.workloads.list_by_name(ref.kind, first_place.namespace, ref.name):
                     return ResolvedTarget(first_place, App(ref.name, first_place, matching))
         workloads = await reader.workloads.list(first_place.namespace, manifest_if=query.may_match)
-        if matching := query.match_workloads(workloads):
+        matching = query.match_workloads(workloads)
+        # An Argo Rollout may take its template from a Deployment of the same name, which stays at 0.
+        if query.names_owner and ref.kind is None and not any(workload.replicas for workload in matching):
+            owners = (await find_pod_owners(reader, first_place.namespace, ref, workloads)).get(first_place, ())
+            others = [owner for owner in owners if owner.label not in {workload.label for workload in matching}]
+            if others and (not matching or any(not pod.is_run for owner in others for pod in owner.pods)):
+                return ResolvedTarget(first_place, owners=owners)
+        if matching:
             return ResolvedTarget(first_place, App(ref.name, first_place, matching))
         if query.names_config_map and ref.kind is None:
             with suppress(Forbidden, NotFound):  # a ConfigMap that no workload reads is still the nearest
@@ -244,7 +255,35 @@ async def _find_app(
         )
     if errors:
         raise errors[0]
+    may_be_owner = query.names_owner and ref.kind is None and first_place is None
+    if may_be_owner and (target := await _search_owners(query, ref, clusters, typed_place, scope)):
+        return target
     raise await _explain_unknown_app(query, ref, first_place or Place(clusters[0], ""), scope)
+
+
+async def _search_owners(
+    query: PlaceQuery, ref: AppRef, clusters: Sequence[str], typed_place: _ClassifiedPlace, scope: ResolverScope
+) -> ResolvedTarget | None:
+    """Find the one place with other owners of pods of this name. It lists all pods, so it is the last resort."""
+
+    async def search_cluster(cluster: str) -> Mapping[Place, tuple[PodOwner, ...]]:
+        reader, namespace = await scope.get_reader(cluster), typed_place.namespace or None
+        workloads = await reader.workloads.list(namespace, manifest_if=query.may_match)
+        return await find_pod_owners(reader, namespace, ref, workloads)
+
+    matches, errors = await query_clusters(clusters, search_cluster)
+    found = {place: owners for by_place in matches.values() for place, owners in by_place.items()}
+    if not found:
+        return None
+    place = next(iter(found))
+    if len(found) > 1 or errors or (query.writes and not typed_place.cluster and scope.is_production(place.cluster)):
+        raise Ambiguous(
+            f"`{ref}` is in {' and '.join(map(str, list(found)[:_MOST_CHOICES]))}.",
+            hint="Which one do you mean?",
+            choices=_build_place_choices(query, list(found)),
+        )
+    scope.require_permission(place)
+    return ResolvedTarget(place, owners=found[place])
 
 
 def _choose_first_place(ref: AppRef, typed_place: _ClassifiedPlace, scope: ResolverScope) -> Place | None:
@@ -285,7 +324,7 @@ async def _explain_unknown_app(query: PlaceQuery, ref: AppRef, place: Place, sco
         else [name for workload in workloads for name in (get_app_name(workload), workload.name)]
     )
     hint = format_did_you_mean(find_nearest(str(ref), list(names)))
-    app_label = f"`{ref}`" if ref.kind else f"app `{ref}`"
+    app_label = f"`{ref}`" if ref.kind or ref.other_kind else f"app `{ref}`"
     known_names = tuple(names)
     if not hint and (refusal := await explain_unlisted_kinds(reader, workloads, place.namespace)):
         message = f"I cannot tell whether there is an app `{ref}` in {place}. {refusal.message}"
