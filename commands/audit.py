@@ -16,6 +16,7 @@ from bot.core.listing import ROWS, listing, pluralize
 from bot.core.objects.limited_roles import note_limited_clusters
 from bot.core.people import Actor
 from bot.core.plan import Place
+from bot.core.policy.pins import PINNED
 from bot.core.reply import Button, Buttons, Code, Note, Part, Reply
 from bot.core.text.csv_export import format_csv
 from bot.core.text.time_range import TIME_RANGE_EXAMPLES, TimeRange, parse_time_range
@@ -190,7 +191,9 @@ async def audit(ctx: Context, args: AuditArgs) -> Reply:
     decisions = (
         sum(not _is_person(trail.requester, audit_filter.person) for trail, _ in trails) if audit_filter.person else 0
     )
-    counts = [(len(trails) - refusals - decisions, "action"), (refusals, "refusal"), (decisions, "decision")]
+    pins = sum(trail.records[0].kind == PINNED for trail, _ in trails)
+    actions = len(trails) - refusals - decisions - pins
+    counts = [(actions, "action"), (refusals, "refusal"), (decisions, "decision"), (pins, "e-mail pin")]
     headline = f"{' and '.join(pluralize(count, noun) for count, noun in counts if count)} {filter_text}."
     if args.csv:
         records = [record for trail, _ in trails for record in trail.records]

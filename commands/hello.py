@@ -19,7 +19,7 @@ async def hello(ctx: Context, args: HelloArgs) -> Reply:
     clusters = [cluster for cluster, _ in ctx.identities]
     greeting = f"Hello @{ctx.actor.name}. I show what runs on Kubernetes, and I change it for you."
     if not clusters:
-        note = Note("You may not see any cluster yet. The owner of the policy can give you a role.", Tone.WARN)
+        note = Note(f"You may not see any cluster yet. {ctx.permissions.owner_phrase} can give you a role.", Tone.WARN)
         return Reply(greeting, parts=(note, Buttons((Button("Who am I here?", "whoami"), Button("Commands", "help")))))
     detail_fields = fields(
         (("You may look at", ", ".join(clusters)), ("You may change", _describe_deploy_rights(ctx, clusters)))

@@ -35,7 +35,7 @@ async def explain(ctx: Context, args: HelpArgs) -> Reply:
     if name.lower() == "all":
         return build_overview(ctx.registry, ctx.prefix, may_use)
     if not name:
-        return build_first_page(ctx.registry, ctx.prefix, may_use)
+        return build_first_page(ctx.registry, ctx.prefix, may_use, ctx.permissions.owner_phrase)
     is_command = ctx.registry.find(name.lower()) is not None
     if not is_command and (page := build_group_page(ctx.registry, name, ctx.prefix, may_use)):
         return page

@@ -2,12 +2,13 @@
 
 import asyncio
 from collections.abc import Sequence
+from dataclasses import replace
 from typing import Annotated
 
 from bot.core.apps import get_app_name, match_workloads
 from bot.core.args import AppRef, Arg, WidePlaceArgs
 from bot.core.cluster import Reader
-from bot.core.command import Command, Context, Decision, query
+from bot.core.command import Command, Context, Decision, Holder, query
 from bot.core.errors import NotFound, SteersmanError, UsageError
 from bot.core.listing import listing
 from bot.core.lock_notes import describe_locks, list_active_locks
@@ -42,19 +43,15 @@ async def who_can(ctx: Context, args: WhoCanArgs) -> Reply:
     if app is not None and not args.where:
         places, read_errors = await _find_app_places(ctx, app)
     place_label = ", ".join(map(str, places))
-    holders = [
-        (place, holder)
-        for place in places
-        for holder in ctx.permissions.holders(command, find_granted_place(command, place), app.name if app else "")
-    ]
-    rows = [(str(place), f"@{holder.name}", holder.role, holder.condition or "at once") for place, holder in holders]
+    holders = [(place, holder) for place in places for holder in _list_holders(ctx, command, place, app)]
+    rows = [(str(place), holder.name, holder.role, holder.condition or "at once") for place, holder in holders]
     place_text = str(places[0]) if len(places) == 1 else f"the {len(places)} places of {app}"
     notes = tuple(Note(f"Not checked: {error.message}", Tone.WARN) for error in read_errors)
     if not rows:
-        hint = Note("The policy's owner can grant it.")
+        hint = Note(f"{ctx.permissions.owner_phrase} can grant it.")
         return Reply(f"Nobody may `{command.name}` in {place_text}.", Tone.WARN, (hint, *notes), place_label)
     names = list(dict.fromkeys(row[1] for row in rows))
-    people_text = ", ".join(names) if len(names) < 4 else f"{len(names)} people"
+    people_text = _summarize_names(names)
     parts = listing(("Place", "Who", "As", "How"), rows, "Name a place: `in shop`.")
     note = Note("This is what the policy allows; the cluster's RBAC must allow it too.")
     if caveat := max((holder.caveat for _, holder in holders), key=len):
@@ -65,6 +62,20 @@ async def who_can(ctx: Context, args: WhoCanArgs) -> Reply:
     return Reply(
         f"{people_text} may `{command.name}` in {place_text}.", parts=(*parts, note, *notes), place=place_label
     )
+
+
+def _list_holders(ctx: Context, command: Command, place: Place, app: AppRef | None) -> list[Holder]:
+    """Return groups, then listed people, named as they are shown. Only Slack knows all members of a group."""
+    question = (command, find_granted_place(command, place), app.name if app else "")
+    people = (replace(holder, name=f"@{holder.name}") for holder in ctx.permissions.holders(*question) if holder.listed)
+    return [*ctx.permissions.list_holding_groups(*question), *people]
+
+
+def _summarize_names(names: Sequence[str]) -> str:
+    people = [name for name in names if name.startswith("@")]
+    groups = [name for name in names if name not in people]
+    text = ", ".join([*groups, *(people if len(people) < 4 else [f"{len(people)} people"])])
+    return text[0].upper() + text[1:]
 
 
 def _parse_command_and_app(ctx: Context, words: Sequence[str]) -> tuple[Command, AppRef | None]:

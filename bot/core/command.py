@@ -50,13 +50,17 @@ class Permission:
 
 @dataclass(frozen=True, slots=True)
 class Holder:
-    """A person who may run a command at a place, by which role, and on what condition ("" without one)."""
+    """A person who may run a command at a place, by which role, and on what condition ("" without one).
+
+    One who is not `listed` may through a group of the front end. For such a group, `name` is `anyone in sre`.
+    """
 
     name: str
     role: str
     condition: str = ""
     id: str = ""
     caveat: str = ""
+    listed: bool = True
 
 
 class Permissions(Protocol):
@@ -64,6 +68,11 @@ class Permissions(Protocol):
 
     @property
     def policy_name(self) -> str: ...
+
+    @property
+    def owner_phrase(self) -> str:
+        """Whom to ask for more, as the subject of a sentence."""
+        ...
 
     @property
     def groups(self) -> tuple[str, ...]:
@@ -87,7 +96,11 @@ class Permissions(Protocol):
         ...
 
     def holders(self, command: "Command", place: Place, app: str = "") -> tuple[Holder, ...]:
-        """Return all people who may, including the caller."""
+        """Return all listed people who may, and the unlisted ones that are known, including the caller."""
+        ...
+
+    def list_holding_groups(self, command: "Command", place: Place, app: str = "") -> tuple[Holder, ...]:
+        """Return the groups whose members may without being listed."""
         ...
 
     def may_approve(self, action: ActionRecord) -> bool:

@@ -5,7 +5,7 @@ from datetime import datetime
 from typing import Final
 
 from bot.core.args import TypedPlace
-from bot.core.command import Context
+from bot.core.command import Context, Holder
 from bot.core.errors import Choice, Refused
 from bot.core.locks import ChangeLock, LockKind, describe_lock
 from bot.core.parsing.place_words import format_place_options
@@ -28,15 +28,17 @@ def build_lock_refusal(ctx: Context, locks: Sequence[ChangeLock], now: datetime)
 
 def describe_who_can_lift(ctx: Context, lock: ChangeLock) -> str:
     """`@carol or @bob can lift it.`: the owner, and others with that right in the policy."""
-    names = _list_who_can_lift(ctx, lock)
+    people, groups = _list_who_can_lift(ctx, lock)
+    names = tuple(dict.fromkeys((lock.owner.name, *(holder.name for holder in people if holder.listed))))
     more = [f"{len(names) - _MAX_NAMES} others"] if len(names) > _MAX_NAMES else []
-    mentions = [*(f"@{name}" for name in names[:_MAX_NAMES]), *more]
+    mentions = [*(f"@{name}" for name in names[:_MAX_NAMES]), *more, *(group.name for group in groups)]
     return f"{' or '.join([', '.join(mentions[:-1]), mentions[-1]] if len(mentions) > 1 else mentions)} can lift it."
 
 
 def build_lock_choices(ctx: Context, lock: ChangeLock) -> tuple[Choice, ...]:
     """Return the buttons to queue behind another person's lock, and to lift it if this person may."""
-    may_lift = ctx.actor.name in _list_who_can_lift(ctx, lock)
+    people, _ = _list_who_can_lift(ctx, lock)
+    may_lift = ctx.actor.id in (lock.owner.id, *(holder.id for holder in people))
     if lock.kind is LockKind.FREEZE:
         return (Choice("Unfreeze", format_lift_command(lock)),) if may_lift else ()
     lift = (Choice("Unlock", format_lift_command(lock)),) if may_lift else ()
@@ -64,8 +66,10 @@ def _format_name_argument(lock: ChangeLock) -> str:
     return f" {quote(lock.name)}" if lock.name else ""
 
 
-def _list_who_can_lift(ctx: Context, lock: ChangeLock) -> tuple[str, ...]:
+def _list_who_can_lift(ctx: Context, lock: ChangeLock) -> tuple[tuple[Holder, ...], tuple[Holder, ...]]:
+    """Return the people with that right, and the groups whose unlisted members have it."""
     command = ctx.registry.find("unlock" if lock.kind is LockKind.LOCK else "unfreeze")
     place = Place(lock.place.cluster, lock.place.namespace or ANYWHERE)
-    holders = ctx.permissions.holders(command, place) if command else ()
-    return tuple(dict.fromkeys((lock.owner.name, *(holder.name for holder in holders))))
+    if command is None:
+        return (), ()
+    return ctx.permissions.holders(command, place), ctx.permissions.list_holding_groups(command, place)

@@ -23,6 +23,7 @@ from bot.core.outbox import ChannelCheck, Outbox
 from bot.core.people import Directory
 from bot.core.policy.directory import PolicyDirectory
 from bot.core.policy.engine import Policy
+from bot.core.policy.pins import Pins
 from bot.core.reply import SECRET_FORM, Button
 from bot.core.requests.inbox_worker import InboxWorker, RequestHandler
 from bot.core.requests.outbox_worker import OutboxWorker, Poster
@@ -152,7 +153,7 @@ async def open_service(
         store = await stack.enter_async_context(
             open_store(database, owner=new_uid(), lease=lease, outbox=True, clock=clock, on_commit=monitor.record_event)
         )
-        directory = PolicyDirectory(source.policy)
+        directory = PolicyDirectory(source.policy, Pins(store.ledger, clock))
         front_end_directory = build_directory(directory)
         clusters = await stack.enter_async_context(connect_clusters(settings, sources, directory.policy))
         monitor.register_clusters(clusters)

@@ -77,6 +77,7 @@ class SlackDirectory:
         self._organisation = organisation
         self._users = TtlCache(self._fetch_user, clock, _CACHE_TTL)
         self._groups = TtlCache(lambda _: fetch_user_groups(api), clock, _CACHE_TTL)
+        self._fresh_groups = TtlCache(self._fetch_fresh_groups, clock, _FRESH_GROUPS_TTL)
         self._clock = clock
         self._newcomer_budget = _MinuteBudget(_NEWCOMER_READS)
         self._approver_budget = _MinuteBudget(_APPROVER_LOOKUPS)
@@ -174,17 +175,24 @@ class SlackDirectory:
         policy = self._people.policy
         if all(group.id == WORKSPACE for group in policy.user_groups):
             return {}
-        ttl = _FRESH_GROUPS_TTL if fresh else _ADMITTING_GROUPS_TTL if policy.admission.unlisted else _CACHE_TTL
-        is_newcomer = policy.admission.unlisted and policy.find_person(actor_id) is None
+        ttl = _ADMITTING_GROUPS_TTL if policy.admission.unlisted else _CACHE_TTL
+        is_newcomer = policy.admission.unlisted and not fresh and policy.find_person(actor_id) is None
         if is_newcomer and self._newcomer_budget.take_call(self._clock.now()):
             ttl = _NO_CACHE
         try:
-            members = await self._groups.get(_ALL_GROUPS_KEY, ttl)
+            members = await (
+                self._fresh_groups.get(_ALL_GROUPS_KEY) if fresh else self._groups.get(_ALL_GROUPS_KEY, ttl)
+            )
         except TooManyRequests:
             if fresh or ttl == _CACHE_TTL:
                 raise
             members = await self._groups.get(_ALL_GROUPS_KEY)
         self._people.set_group_members(members)
+        return members
+
+    async def _fetch_fresh_groups(self, key: str) -> Mapping[str, frozenset[str]]:
+        members = await fetch_user_groups(self._api)
+        self._groups.set(key, members)  # or the next lookup would bring a former member back
         return members
 
     async def _look_up_approvers(self, members: Mapping[str, frozenset[str]]) -> None:

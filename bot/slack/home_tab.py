@@ -74,9 +74,9 @@ class HomeTab:
         for cluster in policy.list_clusters(actor):
             clusters_by_terms.setdefault(self._describe_terms(permissions, cluster), []).append(cluster)
         if not clusters_by_terms:
-            return [Reply(f"Hello {actor.name}. You hold no role yet. The owner of the policy can give you one.")]
+            return [Reply(f"Hello {actor.name}. You hold no role yet. {policy.owner_phrase} can give you one.")]
         rows = tuple((", ".join(clusters), terms) for terms, clusters in clusters_by_terms.items())
-        page = build_first_page(self._registry, self._prefix, permissions.may_use)
+        page = build_first_page(self._registry, self._prefix, permissions.may_use, policy.owner_phrase)
         return [await self._keep_pressable_buttons(replace(page, parts=(*page.parts, Fields(rows))), actor)]
 
     def _describe_terms(self, permissions: PolicyPermissions, cluster: str) -> str:

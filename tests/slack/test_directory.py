@@ -93,9 +93,7 @@ async def test_user_of_another_workspace_of_our_enterprise_is_a_member(slack: Sl
 
         with pytest.raises(Forbidden, match="another organisation"):
             await without.get_person(BOB.id)
-        # Slack tells us less of people of other workspaces, and what it does not tell counts against them.
-        with pytest.raises(Forbidden, match="is a guest"):
-            await org_directory.get_person(BOB.id)
+        assert (await org_directory.get_person(BOB.id)).name == "bob"
 
 
 async def test_deactivated_user_is_refused_within_a_minute_and_at_once_for_decisions(

@@ -50,11 +50,11 @@ def group_commands(commands: Iterable[Command]) -> Mapping[str, tuple[Command, .
     return {group: members for group, members in groups.items() if members}
 
 
-def build_first_page(registry: CommandRegistry, prefix: str, may_use: MayUse) -> Reply:
+def build_first_page(registry: CommandRegistry, prefix: str, may_use: MayUse, owner_phrase: str) -> Reply:
     """Build the page that fits a phone: the daily commands that the reader may use, and a button for each group."""
     usable = {command.name: command for command in registry if may_use(command)}
     if not usable:
-        return Reply("You hold no role yet. The owner of the policy can give you one.", Tone.WARN)
+        return Reply(f"You hold no role yet. {owner_phrase} can give you one.", Tone.WARN)
     lines = [line for name, line in DAILY_COMMANDS.items() if name in usable]
     group_buttons = _build_group_buttons(group_commands(usable.values()))
     return Reply(

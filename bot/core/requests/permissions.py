@@ -13,8 +13,9 @@ from bot.core.errors import SteersmanError
 from bot.core.ledger import ActionRecord, AuditRecord
 from bot.core.people import Actor
 from bot.core.plan import Place
-from bot.core.policy.engine import Allow, Confirm, Deny, NeedsApproval, Policy, PolicyDecision
+from bot.core.policy.engine import Allow, Confirm, Deny, NeedsApproval, Policy, PolicyDecision, describe_members
 from bot.core.policy.rules import get_min_risk
+from bot.core.policy.user_groups import with_sample_member
 from bot.core.policy.usual_effects import CONCERNS_NO_APP, SOMETIMES_GATED_AS
 from bot.core.policy.wording import describe_caveats, describe_condition, describe_stricter_changes, list_bypass_options
 from bot.core.reply import Diff, Reply
@@ -31,6 +32,10 @@ class PolicyPermissions:
     @property
     def policy_name(self) -> str:
         return self.policy.name
+
+    @property
+    def owner_phrase(self) -> str:
+        return self.policy.owner_phrase
 
     @property
     def groups(self) -> tuple[str, ...]:
@@ -72,9 +77,18 @@ class PolicyPermissions:
             for person, grant in self.policy.list_permitted_people(command, place)
         )
         return tuple(
-            Holder(person.name, grant.role, permission.words, person.id, permission.caveat)
+            Holder(person.name, grant.role, permission.words, person.id, permission.caveat, person.listed)
             for person, grant, permission in permissions
         )
+
+    def list_holding_groups(self, command: Command, place: Place, app: str = "") -> tuple[Holder, ...]:
+        holders = []
+        for group, grant in self.policy.list_permitted_groups(command, place):
+            policy, member = with_sample_member(self.policy, group)
+            as_member = replace(self, policy=policy, actor=Actor(member.id, member.name))
+            permission = as_member.permission_for(command, place, app)
+            holders.append(Holder(describe_members(group), grant.role, permission.words, group.id, permission.caveat))
+        return tuple(holders)
 
     def _decide(self, command: Command, place: Place, names: tuple[str, ...] = ()) -> PolicyDecision:
         return self.policy.decide(self.actor, command, place, get_min_risk(command), names=names)

@@ -123,7 +123,7 @@ class Pipeline:
             registry, policy, self._directory, clusters, services, clock, prefix=prefix, timeout=limits.answer
         )
         self._decisions = DecisionHandler(
-            policy, ledger, clock, self._submitter, self._rebuild_request, self._find_command
+            policy, ledger, clock, self._submitter, self._rebuild_request, self._find_command, self._directory
         )
 
     async def handle(self, request: Request, conversation: Conversation) -> bool:

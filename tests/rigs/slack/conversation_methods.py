@@ -78,6 +78,16 @@ def complete_user(slack: SlackState, _args: Json, answer: Json) -> None:
     _add_user_details(slack, answer["user"])
 
 
+def find_user_by_email(slack: SlackState, args: Json) -> Json:
+    """By the addresses as they are now, in any case. Deactivated people are not found."""
+    address = str(args.get("email")).lower()
+    for person in slack.installation.workspace.people:
+        if person.email and person.email.lower() == address and not person.deactivated:
+            user = {"id": person.id, "name": person.name, "profile": {"email": person.email}, **person.to_json()}
+            return {"ok": True, "user": user}
+    raise SlackRefusal("users_not_found")
+
+
 def complete_users(slack: SlackState, _args: Json, answer: Json) -> None:
     for user in answer["members"]:
         _add_user_details(slack, user)
@@ -86,6 +96,7 @@ def complete_users(slack: SlackState, _args: Json, answer: Json) -> None:
 def _add_user_details(slack: SlackState, user: Json) -> None:
     if person := slack.installation.workspace.person(user["id"]):
         user |= person.to_json()
+        user["profile"] = {**user["profile"], "email": person.email} if person.email else user["profile"]
     if "users:read.email" not in slack.installation.scopes:
         user["profile"].pop("email", None)
 

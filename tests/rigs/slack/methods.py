@@ -28,6 +28,7 @@ BEFORE: Final[Mapping[str, _Before]] = {
     "files.completeUploadExternal": message_methods.share_files,
     "usergroups.list": conversation_methods.list_groups,
     "usergroups.users.list": conversation_methods.list_group_members,
+    "users.lookupByEmail": conversation_methods.find_user_by_email,
     "views.open": view_methods.check_open,
     "views.publish": view_methods.check_publish,
     "views.push": view_methods.check_open,
@@ -48,6 +49,5 @@ AFTER: Final[Mapping[str, _After]] = {
     "users.conversations": conversation_methods.filter_channels,
     "users.info": conversation_methods.complete_user,
     "users.list": conversation_methods.complete_users,
-    "users.lookupByEmail": conversation_methods.complete_user,
 }
 """They complete the answer."""

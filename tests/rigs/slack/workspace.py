@@ -31,6 +31,7 @@ class Person:
     team: str = TEAM
     enterprise: str = ""
     email: str = ""
+    email_confirmed: bool = True
 
     def to_json(self) -> Json:
         """What users.info says beyond what the local Slack knows of anybody."""
@@ -45,6 +46,7 @@ class Person:
         if (self.team == TEAM or self.enterprise) and not self.deactivated:  # absent for everybody else
             details |= {
                 "is_admin": self.admin,
+                "is_email_confirmed": self.email_confirmed and bool(self.email),
                 "is_owner": False,
                 "is_primary_owner": False,
                 "is_restricted": bool(self.guest),
