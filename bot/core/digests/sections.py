@@ -381,7 +381,7 @@ def _describe_alert_volume(report: DigestReport, zone: ZoneInfo) -> Iterator[Not
 
 def _describe_gaps(report: DigestReport, health: PlaceHealth, hint: str) -> Iterator[Note]:
     """Yield what was not looked at."""
-    missing = dict.fromkeys(name.replace("_", " ") for names in health.assessment.unassessed.values() for name in names)
+    missing = [name.replace("_", " ") for name in health.assessment.missing_lists]
     if missing:
         yield Note(f"Not checked, for lack of rights: {', '.join(missing)}. {hint}".strip(), Tone.WARN)
     if report.left_out:
