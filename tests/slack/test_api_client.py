@@ -5,11 +5,12 @@ from datetime import timedelta
 
 import pytest
 from aiohttp import web as server
+from aiohttp.test_utils import TestServer
 from rigs.slack.faults import Fault, make_lost_reply_fault, make_rate_limit_fault
 from rigs.slack.rig import SlackRig
 from rigs.slack.workspace import BOT_TOKEN, SHOP
 
-from bot.core.errors import SteersmanError, TimedOut, TooManyRequests, Unavailable
+from bot.core.errors import Refused, SteersmanError, TimedOut, TooManyRequests, Unavailable
 from bot.slack.api_client import SlackApi, SlackInternalError, SlackRefusal, open_slack_api
 
 POST = {"channel": SHOP.id, "text": "hello"}
@@ -129,6 +130,29 @@ async def test_response_url_redirect_is_not_followed() -> None:
         await runner.cleanup()
 
     assert arrived == ["/first"]
+
+
+async def test_file_that_redirects_away_from_slack_is_not_fetched() -> None:
+    arrived: list[str] = []
+
+    async def redirect(request: server.Request) -> server.Response:
+        arrived.append(request.path)
+        raise server.HTTPFound(elsewhere.make_url("/elsewhere"))
+
+    def make_server() -> TestServer:
+        app = server.Application()
+        app.router.add_get("/{path}", redirect)
+        return TestServer(app)
+
+    async with (
+        make_server() as own,
+        make_server() as elsewhere,
+        open_slack_api(BOT_TOKEN, time_limit=timedelta(seconds=10), base_url=str(own.make_url("/api/"))) as api,
+    ):
+        with pytest.raises(Refused, match="not stored at Slack"):
+            await api.download(str(own.make_url("/file")), 100)
+
+    assert arrived == ["/file"]
 
 
 async def test_used_up_response_url_is_reported(slack: SlackRig) -> None:
