@@ -69,12 +69,13 @@ class CheckResult:
 
 def run_doctor(policy_file: Path, clock: Clock, print_line: Callable[[str], object]) -> int:
     """Say each finding. Returns 0 if a start would succeed and each role has exactly its rights, else 2."""
-    return asyncio.run(_print_results(policy_file, clock, print_line))
+    return asyncio.run(print_results(run_checks(policy_file, clock), print_line))
 
 
-async def _print_results(policy_file: Path, clock: Clock, print_line: Callable[[str], object]) -> int:
+async def print_results(results: AsyncIterator[CheckResult], print_line: Callable[[str], object]) -> int:
+    """Print each result as it comes, and return the exit code."""
     failures = 0
-    async for result in run_checks(policy_file, clock):
+    async for result in results:
         print_line(str(result))
         failures += result.status is CheckStatus.WRONG
     print_line(f"{pluralize(failures, 'thing')} to correct." if failures else "Everything is in order.")
@@ -86,7 +87,7 @@ async def run_checks(policy_file: Path, clock: Clock) -> AsyncIterator[CheckResu
     try:
         settings = read_settings()
     except UsageError as error:
-        yield _build_failure("settings", error)
+        yield build_failure("settings", error)
         return
     log_to_stderr(settings)
     policy, registry = None, load_registry()
@@ -114,7 +115,7 @@ async def _check_slack(settings: Settings, policy: Policy | None, clock: Clock) 
         keys = read_slack_credentials(settings)
         token_info = await fetch_installation(keys.bot_token, settings.slack_api_url)
     except SteersmanError as error:
-        yield _build_failure("slack", error)
+        yield build_failure("slack", error)
         return
     yield await _run_check("slack", _check_tokens(settings, keys, token_info))
     if token_info.slack_time is not None:
@@ -183,7 +184,7 @@ async def _check_clusters(
         sources, missing_contexts = find_clusters(settings, policy)
         clusters = await open_clusters(settings, sources)
     except SteersmanError as error:
-        yield _build_failure("cluster", error)
+        yield build_failure("cluster", error)
         return
     for name in missing_contexts:
         yield CheckResult(
@@ -210,7 +211,7 @@ async def _check_cluster(
         expected = build_manifests(policy, registry, name, account, constrained=constrained)
         gaps = await find_gaps(clusters, name, expected)
     except SteersmanError as error:
-        yield _build_failure("cluster", error)
+        yield build_failure("cluster", error)
         return
     if excess:
         state = CheckStatus.NOTE if settings.allow_overprivileged else CheckStatus.WRONG
@@ -308,10 +309,10 @@ async def _run_check(subject: str, check: Awaitable[str]) -> CheckResult:
     try:
         return CheckResult(CheckStatus.OK, subject, await check)
     except SteersmanError as error:
-        return _build_failure(subject, error)
+        return build_failure(subject, error)
 
 
-def _build_failure(subject: str, error: SteersmanError) -> CheckResult:
+def build_failure(subject: str, error: SteersmanError) -> CheckResult:
     return CheckResult(CheckStatus.WRONG, subject, _describe_error(error))
 
 
