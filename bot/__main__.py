@@ -6,6 +6,7 @@ command imports its own heavy dependencies.
 Exit codes: 0 done, 1 a bug, 2 something that the message explains, 130 interrupted.
 """
 
+import sys
 from pathlib import Path
 
 import click
@@ -233,17 +234,47 @@ def run(file: Path) -> int:
 @cli.command()
 @click.argument("folder", type=click.Path(file_okay=False, path_type=Path), default=Path())
 def init(folder: Path) -> None:
-    """Write the files of a first bot into FOLDER, this one if none is named: policy, rights, login, settings.
+    """Write the files of a first bot into FOLDER, this one if none is named: policy, rights, login, Helm values.
 
-    It asks for the clusters of your kubeconfig and the first people, and says which steps are left.
+    It asks for the clusters of your kubeconfig, the people, the approvers and the channel, and says which steps are
+    left. Answers can be piped in, one on each line; where they end, the remaining questions take their defaults.
     """
     from bot.cli.init import run_init
     from bot.settings import read_settings
 
-    def ask(question: str, default: str) -> str:
-        return str(click.prompt(question, default=default, show_default=bool(default))).strip()
+    run_init(read_settings(), folder, _prompt, click.echo)
 
-    run_init(read_settings(), folder, ask, click.echo)
+
+def _prompt(question: str, default: str) -> str | None:
+    """Return the answer, or None after the last line of a pipe. At a terminal, Ctrl-D aborts."""
+    if sys.stdin.isatty():
+        return str(click.prompt(question, default=default, show_default=bool(default))).strip()
+    line = sys.stdin.readline()
+    click.echo(f"{question}: {line.strip() or default}")
+    return line.strip() if line else None
+
+
+@cli.command()
+def chart() -> None:
+    """Print the folder of the Helm chart, for `helm install`."""
+    from bot.cli.chart import find_chart
+
+    click.echo(find_chart())
+
+
+@cli.command()
+@click.option("--kubeconfig", type=_FILE, help="Add the bot's kubeconfig, for the chart's `kubeconfig: true`.")
+def secret(kubeconfig: Path | None) -> None:
+    """Print the Secret that the Helm chart needs, for kubectl apply.
+
+    It holds the Slack tokens, the audit's key and a PostgreSQL address, all from the settings (.env).
+    """
+    from bot.cli.chart import render_secret
+    from bot.settings import read_settings
+
+    if sys.stdout.isatty():
+        raise click.UsageError("It holds tokens. Pipe it to `kubectl --namespace steersman apply --server-side -f -`.")
+    click.echo(render_secret(read_settings(), kubeconfig))
 
 
 @cli.command()

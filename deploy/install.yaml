@@ -1,4 +1,4 @@
-# Steersman with SQLite, for people without Helm; docs/operations.md says what it needs. Put the name of your image where it says
+# Steersman with SQLite, for people without Helm; docs/install.md says what it needs. Put the name of your image where it says
 # `image:`. Made from the chart by
 #
 #   helm template steersman deploy/chart --namespace steersman --set image.repository=steersman,policyConfigMap=steersman-policy

@@ -215,7 +215,7 @@ def _merge_files(path: str) -> _Merged:
     if not has_file:
         raise NotFound(
             "No kubeconfig was found.",
-            hint="Set KUBECONFIG, or name the file with --kubeconfig.",
+            hint="Set STEERSMAN_KUBECONFIG or KUBECONFIG to the name of the file.",
         )
     return merged
 

@@ -1,4 +1,4 @@
-# Steersman's chart. docs/operations.md shows how to use it. `helm install` refuses names that are not in this file.
+# Steersman's chart. docs/install.md shows how to use it. `helm install` refuses names that are not in this file.
 
 image:
   repository: "" # required: where you pushed the image that deploy/Dockerfile builds
@@ -12,7 +12,7 @@ image:
 policy: ""
 policyConfigMap: ""
 
-# The name of the Secret with the tokens. Its keys are mounted as files:
+# The name of the Secret with the tokens, which `steersman secret` prints. Its keys are mounted as files:
 #   slack-bot-token, slack-app-token   with slackMode: http it is slack-signing-secret in place of the second
 #   checkpoint.pem                     made by `steersman init` or `steersman audit key --new checkpoint.pem`
 #   database-url                       with PostgreSQL
@@ -34,8 +34,17 @@ slackMode: socket # http: Slack sends requests to port 3000 of the Service; put 
 settings: {} # more settings of .env.example, such as STEERSMAN_COMMAND: /steer
 
 serviceAccount:
-  existing: "" # the name of one. If empty, the chart makes one named like the release; with kubeconfig: true none is needed
-  annotations: {}
+  # The name of one. If empty, the chart creates one named like the release. With kubeconfig: true it creates one only if
+  # there are annotations, and names it RELEASE-pod.
+  existing: ""
+  annotations: {} # for a cloud identity, such as eks.amazonaws.com/role-arn
+
+# Added to the pod, in Kubernetes' own format.
+extraEnv: [] # such as {name: HTTPS_PROXY, value: "http://proxy.example.com:3128"}
+extraEnvFrom: []
+extraVolumes: []
+extraVolumeMounts: [] # of the bot's container
+initContainers: [] # each has the securityContext and the resources of the bot's container, unless it names its own
 
 resources:
   requests: {cpu: 100m, memory: 256Mi}

@@ -54,6 +54,7 @@ def test_help_names_every_command() -> None:
     assert re.findall(r"^  (\w+) {2,}\S", result.output, re.MULTILINE) == [
         "audit",
         "backup",
+        "chart",
         "console",
         "demo",
         "doctor",
@@ -63,6 +64,7 @@ def test_help_names_every_command() -> None:
         "rbac",
         "restore",
         "run",
+        "secret",
         "version",
     ]
 

@@ -16,8 +16,30 @@ labels:
   {{- include "steersman.labels" . | nindent 2 }}
 {{- end }}
 
+{{- /* With a kubeconfig the pod needs a ServiceAccount only for a cloud identity. Its name then differs from the one
+that login.yaml of `steersman init` creates, which Helm would refuse to take over. */ -}}
 {{- define "steersman.account" -}}
-{{ .Values.serviceAccount.existing | default (ternary "default" .Release.Name .Values.kubeconfig) }}
+{{- if .Values.serviceAccount.existing }}{{ .Values.serviceAccount.existing }}
+{{- else if not .Values.kubeconfig }}{{ .Release.Name }}
+{{- else if .Values.serviceAccount.annotations }}{{ .Release.Name }}-pod
+{{- else }}default
+{{- end }}
+{{- end }}
+
+{{- /* Not empty if the chart creates the ServiceAccount. One that login.yaml has created is used as it is. */ -}}
+{{- define "steersman.createsAccount" -}}
+{{- if not (or .Values.serviceAccount.existing (and .Values.kubeconfig (not .Values.serviceAccount.annotations))) }}
+  {{- $found := lookup "v1" "ServiceAccount" .Release.Namespace (include "steersman.account" .) | default dict }}
+  {{- $manager := dig "metadata" "labels" "app.kubernetes.io/managed-by" "" $found }}
+  {{- $release := dig "metadata" "annotations" "meta.helm.sh/release-name" "" $found }}
+  {{- if or $release (ne $manager "steersman") }}true{{ end }}
+{{- end }}
+{{- end }}
+
+{{- define "steersman.containerSecurity" -}}
+allowPrivilegeEscalation: false
+readOnlyRootFilesystem: true
+capabilities: {drop: [ALL]}
 {{- end }}
 
 {{- define "steersman.image" -}}

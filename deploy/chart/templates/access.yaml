@@ -1,9 +1,12 @@
 {{- /* Rights are not here: `steersman rbac` makes them from the policy. */ -}}
-{{- if not (or .Values.kubeconfig .Values.serviceAccount.existing) }}
+{{- if include "steersman.createsAccount" . }}
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  {{- include "steersman.metadata" . | nindent 2 }}
+  name: {{ include "steersman.account" . }}
+  namespace: {{ .Release.Namespace }}
+  labels:
+    {{- include "steersman.labels" . | nindent 4 }}
   {{- with .Values.serviceAccount.annotations }}
   annotations:
     {{- toYaml . | nindent 4 }}

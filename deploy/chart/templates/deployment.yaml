@@ -51,6 +51,14 @@ spec:
         fsGroup: 65532
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: {type: RuntimeDefault}
+      {{- with .Values.initContainers }}
+      initContainers:
+        {{- range . }}
+        {{- $defaults := dict "securityContext" (include "steersman.containerSecurity" $ | fromYaml) "resources" $.Values.resources }}
+        {{- range $key, $value := . }}{{ $_ := set $defaults $key $value }}{{ end }}
+        - {{- toYaml $defaults | nindent 10 }}
+        {{- end }}
+      {{- end }}
       containers:
         - name: steersman
           image: {{ include "steersman.image" . }}
@@ -75,6 +83,13 @@ spec:
             {{- range $name, $value := .Values.settings }}
             - {name: {{ $name }}, value: {{ $value | quote }}}
             {{- end }}
+            {{- with .Values.extraEnv }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
+          {{- with .Values.extraEnvFrom }}
+          envFrom:
+            {{- toYaml . | nindent 12 }}
+          {{- end }}
           ports:
             - {name: health, containerPort: 8080}
             {{- if $http }}
@@ -95,15 +110,16 @@ spec:
           resources:
             {{- toYaml .Values.resources | nindent 12 }}
           securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities: {drop: [ALL]}
+            {{- include "steersman.containerSecurity" . | nindent 12 }}
           volumeMounts:
             - {name: policy, mountPath: /etc/steersman, readOnly: true}
             - {name: tokens, mountPath: /run/secrets/steersman, readOnly: true}
             - {name: temporary, mountPath: /tmp}
             {{- if not $postgresql }}
             - {name: database, mountPath: /var/lib/steersman}
+            {{- end }}
+            {{- with .Values.extraVolumeMounts }}
+            {{- toYaml . | nindent 12 }}
             {{- end }}
       volumes:
         - name: policy
@@ -121,6 +137,9 @@ spec:
         - name: database
           persistentVolumeClaim:
             claimName: {{ .Values.volume.existingClaim | default .Release.Name }}
+        {{- end }}
+        {{- with .Values.extraVolumes }}
+        {{- toYaml . | nindent 8 }}
         {{- end }}
       {{- if $postgresql }}
       topologySpreadConstraints:

@@ -56,6 +56,9 @@ class Rig:
             match operation:
                 case "start":
                     return (await self._start(cluster)).to_json()
+                case "stop":
+                    del self._locations[cluster]
+                    await self._planes.pop(cluster).stop()
                 case "kill":
                     await self._planes[cluster].kill_apiserver()
                 case "revive":

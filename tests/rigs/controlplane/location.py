@@ -12,6 +12,8 @@ from dataclasses import asdict, dataclass
 from typing import Final
 
 SOCKET: Final = "CONTROLPLANE_SOCKET"
+FRESH: Final = "fresh-"
+"""A cluster whose name begins so has nothing of Steersman: no namespace, no login, no rights."""
 
 _MAX_LINE_BYTES = 1 << 20
 _TIMEOUT_SECONDS = 120.0
@@ -41,7 +43,7 @@ class RigFailed(Exception):
 
 
 async def ask_rig(socket: str, operation: str, cluster: str) -> str:
-    """Ask the rig: `start` (answers the location, at once when it runs already), `kill` or `revive` (its API server).
+    """Ask the rig: `start` (answers the location) or `stop` a cluster, `kill` or `revive` its API server.
 
     Raises RigFailed, TimeoutError.
     """

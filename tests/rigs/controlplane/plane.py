@@ -20,7 +20,7 @@ import yaml
 from rigs.controlplane import kubelet, metrics
 from rigs.controlplane.api import ApiRefusal, Json, RealApiClient, login
 from rigs.controlplane.credentials import ADMIN, MANAGER, SCHEDULER, PlaneCredentials, issue_credentials
-from rigs.controlplane.location import Location
+from rigs.controlplane.location import FRESH, Location
 from rigs.controlplane.mirror import Mirror
 from rigs.controlplane.programs import Program, ProgramEnded, find_free_port
 
@@ -138,9 +138,13 @@ class RealControlPlane:
         """Give it nodes, the demo's namespaces and rights, figures, and a kubelet that runs its pods."""
         await metrics.define_resources(api)
         rights = self.name if self.name in CLUSTERS else CLUSTERS[0]
-        for part in ("base", f"rights-{rights}"):
-            for manifest in _load_seed(part):
-                await api.ensure(manifest)
+        manifests = [*_load_seed("base"), *_load_seed(f"rights-{rights}")]
+        if self.name.startswith(FRESH):
+            manifests = [
+                manifest for manifest in _load_seed("base") if "steersman" not in manifest["metadata"].values()
+            ]
+        for manifest in manifests:
+            await api.ensure(manifest)
         mirror = Mirror(api, _get_now, lambda: str(uuid.uuid4()))
         await self._stack.enter_async_context(kubelet.serve_logs(port, credentials, mirror, _get_now))
         await kubelet.create_nodes(api, self.name, port, _get_now())
