@@ -1,5 +1,6 @@
 """The Helm chart: its shapes, what it says about missing values, and that it names only what exists."""
 
+import json
 import re
 import shlex
 from typing import Any
@@ -127,3 +128,42 @@ async def test_chart_with_its_network_policy_scores_100(shape: tuple[str, ...]) 
 
     assert "steersman scores 100 of 100" in answer.text
     assert "Not assessed" not in answer.text
+
+
+def test_extra_values_are_added_to_what_the_pod_has() -> None:
+    extras = {
+        "extraEnv": [{"name": "HTTPS_PROXY", "value": "http://proxy.example.com:3128"}],
+        "extraEnvFrom": [{"secretRef": {"name": "proxy"}}],
+        "extraVolumes": [{"name": "plugins", "emptyDir": {}}],
+        "extraVolumeMounts": [{"name": "plugins", "mountPath": "/plugins"}],
+        "initContainers": [{"name": "a", "image": "a"}, {"name": "b", "image": "b", "securityContext": {"runAsUser": 7}}],
+    }
+    plain = index_by_kind(render_chart())["Deployment"]["spec"]["template"]["spec"]
+
+    options = [f"--set-json={key}={json.dumps(value)}" for key, value in extras.items()]
+    pod = index_by_kind(render_chart(*options))["Deployment"]["spec"]["template"]["spec"]
+
+    (before,), (after,) = plain["containers"], pod["containers"]
+    assert after["env"] == before["env"] + extras["extraEnv"]
+    assert after["envFrom"] == extras["extraEnvFrom"]
+    assert after["volumeMounts"] == before["volumeMounts"] + extras["extraVolumeMounts"]
+    assert pod["volumes"] == plain["volumes"] + extras["extraVolumes"]
+    assert [init["securityContext"] for init in pod["initContainers"]] == [after["securityContext"], {"runAsUser": 7}]
+
+
+@pytest.mark.parametrize(
+    ("values", "account", "annotations"),
+    [
+        ("kubeconfig=false", "steersman", [None]),
+        ("serviceAccount.annotations.role=bot", "steersman", [{"role": "bot"}]),
+        ("kubeconfig=true", "default", []),
+        ("kubeconfig=true,serviceAccount.annotations.role=bot", "steersman-pod", [{"role": "bot"}]),
+        ("kubeconfig=true,serviceAccount.existing=mine", "mine", []),
+    ],
+)
+def test_pod_runs_as_the_account_that_has_the_annotations(values: str, account: str, annotations: list) -> None:
+    objects = render_chart("--set", values)
+
+    created = [manifest["metadata"] for manifest in objects if manifest["kind"] == "ServiceAccount"]
+    assert [(meta["name"], meta.get("annotations")) for meta in created] == [(account, each) for each in annotations]
+    assert index_by_kind(objects)["Deployment"]["spec"]["template"]["spec"]["serviceAccountName"] == account

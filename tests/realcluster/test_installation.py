@@ -1,11 +1,19 @@
 """What installs Steersman, on the real API server: it is taken, also where Pod Security is `restricted`."""
 
+import asyncio
+import os
+import shutil
+import subprocess
 from typing import Any
 
 import pytest
 import yaml
 from rigs.clusters.real import RealCluster
-from rigs.programs.helm import REPOSITORY, needs_helm, render_chart
+from rigs.controlplane.credentials import ADMIN
+from rigs.programs.helm import CHART, REPOSITORY, REQUIRED, needs_helm, render_chart
+
+from bot.rbac.login import build_login_manifests
+from bot.rbac.manifests import Account
 
 pytestmark = pytest.mark.real
 
@@ -43,3 +51,26 @@ async def test_the_chart_is_taken_in_every_shape(dev: RealCluster, database: str
     options = f"database={database},slackMode={slack},networkPolicy.enabled=true,kubeconfig=true"
 
     await check_is_taken(dev, list(render_chart("--set", options)))
+
+
+@pytest.mark.parametrize("helm", ["helm", "helm3"])
+@pytest.mark.parametrize("has_login", [True, False])
+async def test_chart_installs_and_upgrades_with_or_without_the_account_of_init(
+    dev: RealCluster, helm: str, has_login: bool
+) -> None:
+    if shutil.which(helm) is None and "CI" not in os.environ:
+        pytest.skip(f"There is no {helm} on this machine.")
+    space = await dev.namespace()
+    if has_login:
+        await dev.api.create(build_login_manifests(Account(space))[1].body)
+    words = [helm, "upgrade", "--install", "steersman", CHART, "--namespace", space, *REQUIRED]
+    words += ["--kubeconfig", str(dev.kubeconfig(ADMIN))]
+
+    for _ in range(2):
+        ran = await asyncio.to_thread(subprocess.run, words, cwd=REPOSITORY, capture_output=True, text=True)
+        assert ran.returncode == 0, ran.stderr
+
+    assert "steersman" in [account["metadata"]["name"] for account in await dev.api.list("serviceaccounts", space)]
+    assert "the policy has 2 clusters, and a pod reaches only its own without a kubeconfig" in ran.stdout
+    assert f"--cluster 'prod' --account {space}/steersman | kubectl --context 'prod' apply -f -" in ran.stdout
+    await dev.api.clear(space)

@@ -1,0 +1,87 @@
+"""`steersman chart` and `steersman secret`: what Helm needs from the command line."""
+
+import base64
+import json
+from importlib import metadata
+from pathlib import Path
+
+import pytest
+import yaml
+from click.testing import CliRunner
+from rigs.slack.workspace import APP_TOKEN, BOT_TOKEN, SIGNING_SECRET
+
+from bot import signing
+from bot.__main__ import cli
+
+KUBECONFIG = """\
+clusters: [{name: a, cluster: {server: "https://k8s.example.com", certificate-authority: ca.pem}}]
+users: [{name: bot, user: {tokenFile: prod.token}}]
+contexts: [{name: prod, context: {cluster: a, user: bot}}]
+"""
+
+
+@pytest.fixture(autouse=True)
+def _bot_folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir(tmp_path)
+    signing.create_key(tmp_path / "checkpoint.pem")
+    settings = {
+        "SLACK_BOT_TOKEN": f'"{BOT_TOKEN}"',
+        "SLACK_APP_TOKEN": APP_TOKEN,
+        "CHECKPOINT_KEY": "checkpoint.pem",
+        "KUBECONFIG": "kubeconfig",
+    }
+    Path(".env").write_text("".join(f"STEERSMAN_{name}={value}\n" for name, value in settings.items()))
+    Path("kubeconfig").write_text(KUBECONFIG)
+    Path("ca.pem").write_text("authority")
+    Path("prod.token").write_text("login\n")
+
+
+def print_secret(*options: str) -> dict[str, str]:
+    result = CliRunner().invoke(cli, ["secret", *options])
+    assert result.exit_code == 0, result.output
+    return {key: base64.b64decode(value).decode() for key, value in json.loads(result.output)["data"].items()}
+
+
+def test_chart_has_the_version_of_the_package() -> None:
+    folder = Path(CliRunner().invoke(cli, ["chart"]).output.strip())
+
+    chart = yaml.safe_load((folder / "Chart.yaml").read_text())
+
+    assert chart["version"] == chart["appVersion"] == metadata.version("steersman")
+
+
+def test_secret_has_the_tokens_and_the_key_but_no_kubeconfig_unless_named() -> None:
+    key = Path("checkpoint.pem").read_text()
+
+    assert print_secret() == {"slack-bot-token": BOT_TOKEN, "slack-app-token": APP_TOKEN, "checkpoint.pem": key}
+
+
+def test_secret_follows_the_settings_for_http_and_postgresql(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("STEERSMAN_SLACK_MODE", "http")
+    monkeypatch.setenv("STEERSMAN_SLACK_SIGNING_SECRET", SIGNING_SECRET)
+    monkeypatch.setenv("STEERSMAN_DATABASE_URL", "postgresql://db.example.com/steersman")
+
+    assert set(print_secret()) == {"slack-bot-token", "slack-signing-secret", "checkpoint.pem", "database-url"}
+
+
+def test_kubeconfig_in_the_secret_needs_no_other_file() -> None:
+    kubeconfig = yaml.safe_load(print_secret("--kubeconfig", "kubeconfig")["kubeconfig"])
+
+    assert kubeconfig["users"] == [{"name": "prod", "user": {"token": "login"}}]
+    assert kubeconfig["clusters"][0]["cluster"] == {
+        "server": "https://k8s.example.com",
+        "certificate-authority-data": base64.b64encode(b"authority").decode(),
+    }
+
+
+@pytest.mark.parametrize(
+    ("emptied", "said"),
+    [("prod.token", "prod.token is empty"), (".env", "STEERSMAN_SLACK_BOT_TOKEN"), ("checkpoint.pem", "checkpoint.pem")],
+)
+def test_secret_is_not_printed_with_a_missing_credential(emptied: str, said: str) -> None:
+    Path(emptied).write_text("")
+
+    result = CliRunner().invoke(cli, ["secret", "--kubeconfig", "kubeconfig"])
+
+    assert (result.exit_code, result.stdout) == (2, "")
+    assert said in result.stderr
