@@ -107,7 +107,7 @@ class Interview:
             words = contexts if answer == _ALL else _split_words(answer)
             chosen = [word if word in contexts else by_name.get(word, word) for word in words]
             if unknown := [word for word in chosen if word not in contexts]:
-                nearest = find_nearest(unknown[0], contexts) or contexts
+                nearest = find_nearest(unknown[0], by_name) or list(by_name)
                 raise UsageError(f"There is no context {join_names(unknown, 'or')}.", hint=format_did_you_mean(nearest))
             return list(dict.fromkeys(chosen))
 

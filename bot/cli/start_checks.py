@@ -50,10 +50,16 @@ def find_clusters(settings: Settings, policy: Policy) -> tuple[Mapping[str, Clus
     path = find_kubeconfig(settings)
     try:
         context_names = {context.name for context in list_contexts(path)}
-    except NotFound:
-        if "KUBERNETES_SERVICE_HOST" in os.environ and len(names) == 1:
+    except NotFound as error:
+        if "KUBERNETES_SERVICE_HOST" not in os.environ:
+            raise
+        if len(names) == 1:
             return {names[0]: InCluster()}, ()
-        raise
+        raise NotFound(
+            f"The policy has the clusters {join_names(names)}, but without a kubeconfig a pod reaches only its own.",
+            hint="Add one to the Secret (`steersman secret --kubeconfig FILE`), and set `kubeconfig: true` in the "
+            "chart's values, or STEERSMAN_KUBECONFIG.",
+        ) from error
     if not context_names.intersection(contexts.values()):
         raise NotFound(
             f"{path} has no context called {join_names(list(contexts.values()), 'or')}, which the policy names.",

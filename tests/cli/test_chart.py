@@ -12,6 +12,10 @@ from rigs.slack.workspace import APP_TOKEN, BOT_TOKEN, SIGNING_SECRET
 
 from bot import signing
 from bot.__main__ import cli
+from bot.cli.start_checks import find_clusters
+from bot.core.errors import NotFound
+from bot.demo.policy import build_demo_policy
+from bot.settings import read_settings
 
 KUBECONFIG = """\
 clusters: [{name: a, cluster: {server: "https://k8s.example.com", certificate-authority: ca.pem}}]
@@ -76,7 +80,11 @@ def test_kubeconfig_in_the_secret_needs_no_other_file() -> None:
 
 @pytest.mark.parametrize(
     ("emptied", "said"),
-    [("prod.token", "prod.token is empty"), (".env", "STEERSMAN_SLACK_BOT_TOKEN"), ("checkpoint.pem", "checkpoint.pem")],
+    [
+        ("prod.token", "prod.token is empty"),
+        (".env", "STEERSMAN_SLACK_BOT_TOKEN"),
+        ("checkpoint.pem", "checkpoint.pem"),
+    ],
 )
 def test_secret_is_not_printed_with_a_missing_credential(emptied: str, said: str) -> None:
     Path(emptied).write_text("")
@@ -85,3 +93,13 @@ def test_secret_is_not_printed_with_a_missing_credential(emptied: str, said: str
 
     assert (result.exit_code, result.stdout) == (2, "")
     assert said in result.stderr
+
+
+def test_pod_with_two_clusters_and_no_kubeconfig_is_told_which_value_to_set(monkeypatch: pytest.MonkeyPatch) -> None:
+    Path("kubeconfig").unlink()
+    monkeypatch.setenv("KUBERNETES_SERVICE_HOST", "127.0.0.1")
+
+    with pytest.raises(NotFound, match="`dev` and `prod`, but without a kubeconfig") as raised:
+        find_clusters(read_settings(), build_demo_policy())
+
+    assert "`kubeconfig: true`" in raised.value.hint

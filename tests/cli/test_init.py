@@ -182,7 +182,7 @@ def test_approver_who_was_not_named_before_is_added(folder: Path) -> None:
     assert "once another person approves: @cy" in explain(folder, "ann", PROD_DEPLOY)
 
 
-@pytest.mark.parametrize("line", ["ack myapp", "silence 2h myapp", "unsilence myapp", "promote myapp"])
+@pytest.mark.parametrize("line", ["ack myapp", "silence 2h myapp", "unsilence myapp", "promote myapp --from shop-prod"])
 def test_deployer_may_handle_alerts_and_promote(folder: Path, line: str) -> None:
     finish_init(folder, *CLUSTERS, *ANN, *BEN)
 
@@ -208,7 +208,7 @@ def test_channel_means_a_cluster_that_is_not_production(folder: Path, answer: st
         ([*ANN, "ann@example.org", "", ""], "The name ann is taken."),
         ([*ANN, "S01SRE", "On Call", ""], "A name "),
         ([*ANN, *BEN, "", "bne"], "bne was not added above. Name `ann` or `ben-o`, or an e-mail address."),
-        ([*ANN, *BEN, "", "ann"], "could never be approved"),
+        ([*ANN, *BEN, "", "ann"], "nobody could approve their own request"),
         ([*ANN, "", "", "#shop"], "#shop is not the link or the id of a channel."),
         ([*ANN, "", "", "C01SHOP", "shop"], "It must be `shop-prod` or `shop-dev`."),
         ([*ANN, "", "", "C01SHOP", "", "My Shop"], "A name "),

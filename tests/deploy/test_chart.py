@@ -136,7 +136,10 @@ def test_extra_values_are_added_to_what_the_pod_has() -> None:
         "extraEnvFrom": [{"secretRef": {"name": "proxy"}}],
         "extraVolumes": [{"name": "plugins", "emptyDir": {}}],
         "extraVolumeMounts": [{"name": "plugins", "mountPath": "/plugins"}],
-        "initContainers": [{"name": "a", "image": "a"}, {"name": "b", "image": "b", "securityContext": {"runAsUser": 7}}],
+        "initContainers": [
+            {"name": "a", "image": "a"},
+            {"name": "b", "image": "b", "securityContext": {"runAsUser": 7}},
+        ],
     }
     plain = index_by_kind(render_chart())["Deployment"]["spec"]["template"]["spec"]
 
