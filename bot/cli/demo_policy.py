@@ -8,7 +8,7 @@ from typing import TextIO
 
 import structlog
 
-from bot.cli.chat import build_chat_session, open_demo_pipeline, read_script_lines
+from bot.cli.chat import Demo, build_chat_session, maintain_leases, open_demo_bot, read_script_lines
 from bot.console.chat import Chat
 from bot.console.script import run_script
 from bot.console.session import ChatSetup
@@ -17,7 +17,6 @@ from bot.core.errors import NotFound, SteersmanError
 from bot.core.policy.directory import PolicyDirectory
 from bot.core.policy.engine import Policy
 from bot.core.policy.user_groups import map_people, with_everyone_in_groups
-from bot.core.requests.pipeline import Pipeline
 from bot.core.text.suggest import join_names
 from bot.demo.clusters import ADMIN, DemoClusters
 from bot.demo.controllers.delays import Delays
@@ -87,22 +86,22 @@ async def _run_trial_chat(settings: Settings, path: Path, script: TextIO | None,
 
     source = await PolicySource.from_file(path, registry, SystemClock(), on_change=adopt_policy, on_error=log_refusal)
     directory = PolicyDirectory(adapt_policy_to_console(source.policy, CLUSTERS))
-    async with open_demo_pipeline(settings, Delays(), directory) as (pipeline, demo_clusters):
+    async with open_demo_bot(settings, Delays(), directory) as demo:
+        demo_clusters = demo.clusters
         grant_policy_rights(demo_clusters, directory.policy, registry)
         if kubeconfig is not None:
             demo_clusters.write_kubeconfig(kubeconfig, ADMIN)
         async with run_in_background(source.watch):
-            await _run_chat(settings, pipeline, directory.policy, script, format_usage_hint(kubeconfig))
+            await _run_chat(settings, demo, directory.policy, script, format_usage_hint(kubeconfig))
     return 0
 
 
-async def _run_chat(
-    settings: Settings, pipeline: Pipeline, policy: Policy, script: TextIO | None, header_suffix: str
-) -> None:
+async def _run_chat(settings: Settings, demo: Demo, policy: Policy, script: TextIO | None, header_suffix: str) -> None:
     people = tuple(person.name for person in policy.people)
     channel = next((rule.channel for rule in policy.channels), CHANNEL)
-    session = build_chat_session(pipeline, ChatSetup(people, channel, settings.command), script)
-    if script is not None:
-        await run_script(session, read_script_lines(script))
-        return
-    await Chat(session, f"#{channel} · {policy.name} · you are @{people[0]} · ? help{header_suffix}").run()
+    session = build_chat_session(demo.pipeline, ChatSetup(people, channel, settings.command), script)
+    async with maintain_leases(demo.pipeline, session), demo.digests.post_to(session.output):
+        if script is not None:
+            await run_script(session, read_script_lines(script))
+            return
+        await Chat(session, f"#{channel} · {policy.name} · you are @{people[0]} · ? help{header_suffix}").run()
