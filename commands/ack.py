@@ -4,7 +4,7 @@ from typing import Annotated, ClassVar
 
 from bot.core.alerts.incident import Incident
 from bot.core.alerts.settings import Acknowledgement, build_delete_write, build_put_write
-from bot.core.args import AppRef, Arg, ChangeArgs, Opt, PlaceArgs
+from bot.core.args import ANY_OWNER, AppRef, Arg, ChangeArgs, Opt, PlaceArgs
 from bot.core.command import Context, action
 from bot.core.command_words import Keywords
 from bot.core.errors import NotFound
@@ -17,8 +17,11 @@ class AckArgs(ChangeArgs, PlaceArgs):
     """Say that you take care of an alert: its message shows it, and no one is reminded of it any more."""
 
     names_incident: ClassVar[bool] = True
+    names_owner: ClassVar[bool] = True
 
-    app: Annotated[AppRef, Arg(help="the alert's id as its message and `alerts` show it, or its app", metavar="alert")]
+    app: Annotated[
+        AppRef, ANY_OWNER, Arg(help="the alert's id as its message and `alerts` show it, or its app", metavar="alert")
+    ]
     off: Annotated[bool, Opt(help="remove your acknowledgement")] = False
 
 
@@ -27,6 +30,7 @@ class AckArgs(ChangeArgs, PlaceArgs):
     risk=Risk.LOW,
     needs=FIND,
     examples=("ack 3fa91c", "ack myapp", "ack 3fa91c --off"),
+    group="Monitoring",
     keywords=(
         Keywords(
             "{app} [--reason={rest}]",
@@ -46,7 +50,11 @@ async def ack(ctx: Context, args: AckArgs) -> Plan:
     acknowledgements = {
         setting.id: setting for setting in await ctx.alerts.list_settings() if isinstance(setting, Acknowledgement)
     }
-    before = [acknowledgements[incident.id] for incident in incidents if incident.id in acknowledgements]
+    before = [
+        acknowledgements[incident.id]
+        for incident in incidents
+        if incident.id in acknowledgements and incident.is_covered_by(acknowledgements[incident.id].since)
+    ]
     if args.off:
         return Plan(
             summary=f"Leave the alert of {names} to others" if before else f"No one takes care of {names}",
@@ -55,12 +63,10 @@ async def ack(ctx: Context, args: AckArgs) -> Plan:
             notes=_note_previous_owners(ctx, before),
             done=f"No one takes care of {names} now",
             undo=f"ack {args.app} {ctx.at()}",
+            quiet=True,
         )
-    new = [
-        incident
-        for incident in incidents
-        if incident.id not in acknowledgements or acknowledgements[incident.id].owner.id != ctx.actor.id
-    ]
+    own_ids = {acknowledgement.id for acknowledgement in before if acknowledgement.owner.id == ctx.actor.id}
+    new = [incident for incident in incidents if incident.id not in own_ids]
     return Plan(
         summary=f"Take care of {names}" if new else f"You take care of {names} already",
         steps=tuple(
@@ -74,6 +80,7 @@ async def ack(ctx: Context, args: AckArgs) -> Plan:
         notes=_note_previous_owners(ctx, before),
         done=f"You take care of {names}",
         undo=f"ack {args.app} --off {ctx.at()}",
+        quiet=True,
     )
 
 
@@ -83,14 +90,15 @@ async def find_open_incidents(ctx: Context) -> tuple[Incident, ...]:
         if ctx.incident.resolved is not None:
             raise NotFound(f"{ctx.incident.subject.label} has recovered: this alert is over.")
         return (ctx.incident,)
-    labels = {workload.label for workload in ctx.app.workloads}
+    labels = ctx.subject_labels
     incidents = tuple(
         incident
         for incident in (await ctx.alerts.get_state(ctx.place.cluster)).incidents
         if incident.resolved is None and incident.subject.place == ctx.place and incident.subject.label in labels
     )
     if not incidents:
-        raise NotFound(f"{ctx.app.name} has no open alert in {ctx.place}.", hint="`alerts` lists those that are open.")
+        name = ctx.target.name if ctx.target else labels[0]
+        raise NotFound(f"{name} has no open alert in {ctx.place}.", hint="`alerts` lists those that are open.")
     return incidents
 
 

@@ -258,6 +258,8 @@ class Plan:
     """Why the requester must confirm, even where the policy would run the plan at once."""
     dangerous: tuple[ObjectRef, ...] = field(default=(), metadata=ADDED)
     """The objects that `risk` is about, where it is not about all. The others have the risk of the command."""
+    quiet: bool = field(default=False, metadata=ADDED)
+    """Another message shows the result. If it runs at once, only the requester gets a reply, without a diff."""
 
     def gated_by(self, command: str) -> Self:
         """Return the plan as one of another command too: its gates apply, and but for `deploy` its grant is needed."""

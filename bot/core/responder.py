@@ -28,6 +28,8 @@ class Responder:
     """Whose change is told of; "" for what changes nothing."""
     notes: tuple[Note, ...] = ()
     """What each reply says about the request's line."""
+    private: bool = False
+    """Whether only the requester sees any reply."""
 
     async def __call__(self, reply: Reply) -> None:
         await self.conversation.post(await self.build_message(reply))
@@ -37,6 +39,7 @@ class Responder:
         await self.conversation.post(await self.build_message(reply, private=True))
 
     async def build_message(self, reply: Reply, *, private: bool = False) -> Message:
+        private = private or self.private
         stored_reply = await with_stored_buttons(sanitize_reply(reply.plus(*self.notes)), self.key, self.ledger)
         attributed = replace(stored_reply, requester="" if private else self.requester)
         return Message(self.key, self.channel, self.actor, attributed, private)
@@ -49,7 +52,7 @@ class Responder:
 
     def for_message(self, key: str, channel: str, actor: str) -> "Responder":
         """Return a responder for another message key."""
-        return replace(self, key=key, channel=channel, actor=actor, requester="", notes=())
+        return replace(self, key=key, channel=channel, actor=actor, requester="", notes=(), private=False)
 
     async def deliver(self, message: Message) -> None:
         """Deliver a message that was stored with a step. If that fails, it stays in the outbox.

@@ -27,6 +27,8 @@ class Proposal:
     @property
     def parts(self) -> tuple[Part, ...]:
         """The change as people see it first: without the server's defaults of new objects."""
+        if self.plan.quiet:
+            return (*self.preface, *collect_notes(self.plan, self.preview))
         return self.describe(hide_defaults(self.plan, self.preview))
 
     def describe(self, preview: Preview) -> tuple[Part, ...]:

@@ -131,6 +131,7 @@ class ActionSubmitter:
             decision = Confirm(proposal.plan.question)
         match decision:
             case Allow():
+                responder = replace(responder, private=proposal.plan.quiet)
                 await self.start(record, request, proposal, responder, self._enter_state)
             case Confirm() if proposal.plan.secret_key:  # to enter the value is to confirm
                 await self.start(record, request, proposal, responder, self._enter_state)
@@ -228,14 +229,16 @@ class ActionSubmitter:
         start_record = replace(start_record, audit_ids=tuple(write_ids.audit for write_ids in resume_state.write_ids))
         dry_run_suffix = "" if all(step.target.is_internal for step in plan.steps) else " · dry run ok"
         reply = Reply(f"{plan.summary}{dry_run_suffix}", Tone.WAIT, proposal.parts, str(context.place))
-        message = await responder.build_message(reply)
+        # A private message cannot be edited, so it is sent only once, with the result.
+        messages = () if responder.private else (await responder.build_message(reply),)
         record = await enter_state(
             replace(record, resume_state=resume_state.to_json(), began=self._clock.now()),
             ActionState.EXECUTING,
             start_record,
-            (message,),
+            messages,
         )
-        await responder.deliver(message)
+        for message in messages:
+            await responder.deliver(message)
         find_refusal = partial(self._find_refusal, record, request.action)
         await self._runner.run(
             RunningAction(record, resume_state, context.identity, context.reader, responder, find_refusal), value
