@@ -123,7 +123,8 @@ async def schedule(ctx: Context, args: DigestScheduleArgs) -> Plan:
 async def pause(ctx: Context, args: DigestPauseArgs) -> Plan:
     subscription = await _select_subscription(ctx, args, "pause")
     until = ctx.now + min(args.length, _MAX_PAUSE) if args.length else None
-    paused = replace(subscription, pause=Pause(until, args.reason))
+    needs_owner = subscription.pause is not None and subscription.pause.needs_owner
+    paused = replace(subscription, pause=Pause(until, args.reason, needs_owner))
     next_time = paused.find_next_slot(ctx.now)
     next_text = (
         f"; next {format_time(next_time, parse_zone(subscription.schedule.zone))}"
@@ -149,15 +150,21 @@ async def pause(ctx: Context, args: DigestPauseArgs) -> Plan:
     keywords=(Keywords("", (("digest report summary", "resume unpause restart"),), rank=680),),
 )
 async def resume(ctx: Context, args: DigestResumeArgs) -> Plan:
-    """Slots that were missed meanwhile are not posted."""
+    """Slots that were missed meanwhile are not posted. A digest that has lost its owner is taken over."""
     subscription = await _select_subscription(ctx, args, "resume")
-    if subscription.get_active_pause(ctx.now) is None:
+    active_pause = subscription.get_active_pause(ctx.now)
+    if active_pause is None:
         return Plan(f"The digest of {decode_scope(subscription)} is not paused", (), Risk.LOW)
     await ctx.services.workspace.require_postable(subscription.channel, subscription.owner.id)
+    resumed = replace(subscription, pause=None)
+    if active_pause.needs_owner:
+        for place in decode_scope(subscription).places:
+            await _check_read_access(ctx, place)
+        resumed = replace(resumed, owner=ctx.actor)
     next_text = format_time(subscription.schedule.find_next_slot(ctx.now), parse_zone(subscription.schedule.zone))
     return Plan(
-        summary=f"Resume the digest of {decode_scope(subscription)}",
-        steps=(build_put_write(replace(subscription, pause=None), subscription.precondition),),
+        summary=f"{'Take over' if active_pause.needs_owner else 'Resume'} the digest of {decode_scope(subscription)}",
+        steps=(build_put_write(resumed, subscription.precondition),),
         risk=Risk.LOW,
         notes=_note_other_owner(ctx, subscription),
         done=f"The digest of {decode_scope(subscription)} comes again; next {next_text}",

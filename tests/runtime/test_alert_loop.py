@@ -137,7 +137,7 @@ async def test_another_process_goes_on_where_this_one_stopped(watched_cluster: W
     assert len(watched_cluster.posted) == before
 
 
-async def test_channel_is_paused_and_its_owner_notified_when_the_owner_loses_read_access(
+async def test_channel_is_asked_to_take_over_its_alerts_when_their_owner_loses_read_access(
     watched_cluster: WatchedCluster,
 ) -> None:
     await deploy_image(watched_cluster, "myapp:v-bad")
@@ -147,11 +147,37 @@ async def test_channel_is_paused_and_its_owner_notified_when_the_owner_loses_rea
     await watched_cluster.observe(3 * MINUTE)
 
     (message,) = watched_cluster.posted
-    assert message.private
-    assert message.actor == "alice"
-    assert "I paused the alerts of a channel." in message.reply.headline
+    assert (message.channel, message.private) == ("ops", False)
+    (text,) = watched_cluster.texts()
+    assert "This channel no longer gets alerts of dev/shop." in text
+    assert "[Take over]" in text
+    assert "myapp" not in text
     (route,) = await watched_cluster.store.alerts.list_settings()
-    assert "does not let @alice read all of dev/shop" in route.paused
+    assert route.paused == "@alice set this up and can no longer read all of dev/shop."
+
+
+async def test_channel_learns_that_its_owner_left_before_anything_breaks(watched_cluster: WatchedCluster) -> None:
+    policy = watched_cluster.people.policy
+    others = tuple(person for person in policy.people if person.id != "alice")
+    watched_cluster.people.set_policy(replace(policy, people=others))
+
+    for _ in range(3):
+        await watched_cluster.observe(15 * MINUTE)
+
+    (message,) = watched_cluster.posted
+    assert message.reply.headline == "This channel no longer gets alerts of dev/shop."
+
+
+async def test_channel_that_is_shared_with_others_is_told_nothing_but_its_owner_is(
+    watched_cluster: WatchedCluster,
+) -> None:
+    watched_cluster.channel_errors["ops"] = "Its channel is shared with another organisation."
+
+    await watched_cluster.observe(15 * MINUTE)
+
+    (message,) = watched_cluster.posted
+    assert (message.channel, message.actor, message.private) == ("", "alice", True)
+    assert message.reply.headline == "I paused the alerts of a channel."
 
 
 async def test_fault_is_noticed_at_once_and_reported_after_its_delay(watched_cluster: WatchedCluster) -> None:

@@ -11,7 +11,7 @@ from rigs.fakes.clock import ShiftedClock
 from rigs.slack.channel import ChannelView
 from rigs.slack.rig import SlackRig
 from rigs.slack.running_bot import POLICY, BotInSlack, run_bot_in_slack
-from rigs.slack.workspace import ALICE, CAROL, SHOP
+from rigs.slack.workspace import ALICE, BOB, CAROL, SHOP
 
 from bot.core.plan import Place
 from bot.demo.clusters import DemoClusters
@@ -125,11 +125,15 @@ async def test_owner_who_lost_read_rights_gets_the_reason_instead_of_the_digest(
 
     clock.turn_to_digest()
 
-    direct_channel = await room.slack.users.direct_channel(ALICE.id)
-    direct_messages = await room.slack.until(lambda: room.slack.record.messages(direct_channel))
-    assert "I paused the digest" in direct_messages[-1].words
-    assert "The policy does not let you read all of dev/shop any more." in direct_messages[-1].words
+    notice = await room.sees("This channel no longer gets the digest of dev/shop", "can no longer read all of dev/shop")
     assert not list_digests(room)
+
+    await room.presses("Take over", CAROL.id, notice.ts)
+    await room.sees_ephemeral(CAROL.id, "You may not `digest resume` in dev/shop.")
+    await room.presses("Take over", BOB.id, notice.ts)
+    await room.sees("The digest of dev/shop comes again")
+    clock.turn_to_digest()
+    await room.slack.until(lambda: list_digests(room))
 
 
 async def test_externally_shared_channel_gets_no_digest(room: ChannelView, clock: DigestClock) -> None:

@@ -18,6 +18,10 @@ from bot.core.policy.rules import get_min_risk
 _ACCESS_CHECK_TIMEOUT: Final = 5.0  # seconds
 
 
+class ChannelClosed(Forbidden):
+    """Nothing may be posted to the channel, whoever owns its alerts."""
+
+
 @dataclass(frozen=True, slots=True)
 class RouteAccess:
     """Checks access for alert routes. `observer` is the identity for routes that the policy file declares."""
@@ -32,12 +36,12 @@ class RouteAccess:
     async def authorize_reader(self, route: AlertRoute, *, unreadable: bool = False) -> Reader:
         """Return a reader as the owner of a route, who may read all of its place.
 
-        An `unreadable` cluster cannot be asked what it lets them read, so the policy alone decides. Raises Forbidden
-        where the channel may not be told any more, Unavailable where that cannot be found out now.
+        An `unreadable` cluster cannot be asked what it lets them read, so the policy alone decides. Raises
+        ChannelClosed, Forbidden where the owner may not, and Unavailable where that cannot be found out now.
         """
         place = route.place
         if refusal := await self.check_channel(route.channel):
-            raise Forbidden(refusal, refused_by=RefusedBy.POLICY)
+            raise ChannelClosed(refusal, refused_by=RefusedBy.POLICY)
         if route.declared:
             return self.clusters.get_reader(place.cluster, self.observer, NamespaceScope((place.namespace or "*",)))
         command = self.registry.find("digest")

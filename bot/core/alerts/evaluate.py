@@ -5,10 +5,22 @@ The same look again changes nothing, so a restart is silent.
 
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
-from datetime import datetime
+from datetime import datetime, timedelta
 from typing import Final
 
+from bot.core.alerts.episodes import (
+    adopt_incident,
+    advance_episodes,
+    drop_remarks,
+    find_leading_episode,
+    mark_absent,
+    restart_absence,
+    sort_cause_first,
+    start_episodes,
+)
+from bot.core.alerts.history import list_ended_alerts, record_past_alerts
 from bot.core.alerts.incident import (
+    OUTAGE,
     UNREACHABLE,
     AlertFinding,
     AlertState,
@@ -16,6 +28,7 @@ from bot.core.alerts.incident import (
     FindingGroup,
     Incident,
     Observation,
+    PastAlert,
     Resolution,
 )
 from bot.core.alerts.timing import AlertTiming
@@ -34,7 +47,7 @@ def evaluate_incidents(state: AlertState, observation: Observation, now: datetim
     """Return a cluster's incidents after an observation, with new ones last.
 
     Missing data never resolves an incident: all its subjects must be seen healthy for `timing.recovery_period`. An
-    incident that returns within `timing.reopen_window` is reopened.
+    incident that returns within `timing.reopen_window` is reopened. Remarks neither open one nor keep it open.
     """
     expired = [
         incident
@@ -42,30 +55,39 @@ def evaluate_incidents(state: AlertState, observation: Observation, now: datetim
         if incident.resolved and now - incident.resolved >= timing.reopen_window
     ]
     incidents_by_subject = {incident.subject: incident for incident in state.incidents if incident not in expired}
-    groups = {
-        group.subject: group
-        for group in _merge_into_open_incidents(_iter_finding_groups(observation, now, timing), incidents_by_subject)
-    }
+    troubles = (group for group in _iter_finding_groups(observation, now, timing) if group.severity > Severity.INFO)
+    groups = {group.subject: group for group in _merge_into_open_incidents(troubles, incidents_by_subject)}
     causes = {subject: group.subject for group in groups.values() for subject in group.affects}
     incidents = list(_iter_still_displayed(expired, incidents_by_subject.values()))
-    for subject, incident in incidents_by_subject.items():
+    ended: list[PastAlert] = []
+    for subject, before in incidents_by_subject.items():
         group = groups.get(subject)
-        if group and (incident.resolved is None or group.severity > Severity.INFO):
-            incidents.append(_update_open_incident(incident, group, now, timing))
-        elif incident.resolved is not None:
-            incidents.append(incident)
+        if before.resolved is not None:
+            incidents.append(_reopen_incident(before, group, now, timing) if group else before)
+            continue
+        if not before.episodes:
+            before = adopt_incident(before, group.findings if group else (), now)
+        if group:
+            incident = _update_open_incident(before, _keep_unassessed(group, before, observation), now, timing)
         elif subject in causes:
-            incidents.append(replace(incident, healthy_since=None, caused_by=str(causes[subject])))
+            incident = replace(_stop_recovery(before, now), caused_by=str(causes[subject]))
         elif subject in observation.ignored:
-            incidents.append(replace(incident, resolved=now, caused_by="", resolution=Resolution.IGNORED))
-        elif not _is_known_healthy(incident, observation):
-            incidents.append(replace(incident, healthy_since=None))
+            incident = replace(before, resolved=now, caused_by="", resolution=Resolution.IGNORED, episodes=())
+        elif not _is_assessed(before, observation):
+            incident = _stop_recovery(before, now)
+        elif {subject, *before.affects} & observation.pending:
+            # The same cause may be waiting for its hold again. An outage has a short hold, so it would be back by now.
+            episodes = restart_absence(mark_absent(before.episodes, now), now, but=OUTAGE)
+            incident = replace(before, healthy_since=None, episodes=episodes)
         else:
-            incidents.append(_update_recovering_incident(incident, observation, now, timing))
-    for subject, group in groups.items():
-        if subject not in incidents_by_subject and group.severity > Severity.INFO:
-            incidents.append(_open_incident(group, now))
-    return replace(state, first_observed=state.first_observed or now, incidents=tuple(incidents))
+            incident = _update_recovering_incident(before, observation, now, timing)
+        incidents.append(incident)
+        ended += list_ended_alerts(before, incident, now)
+    incidents += (
+        _open_incident(group, now) for subject, group in groups.items() if subject not in incidents_by_subject
+    )
+    state = replace(state, first_observed=state.first_observed or now, incidents=tuple(incidents))
+    return record_past_alerts(state, ended, now)
 
 
 def is_flapping(incident: Incident, now: datetime, timing: AlertTiming) -> bool:
@@ -125,68 +147,102 @@ def _merge_into_open_incidents(
             yield group
 
 
-def _is_known_healthy(incident: Incident, observation: Observation) -> bool:
-    """Tell whether this look says for certain that nothing of an incident is left."""
-    missing = observation.unassessed_rules & {finding.rule for finding in incident.findings}
-    return (
-        not observation.read_error and not missing and not {incident.subject, *incident.affects} & observation.pending
-    )
+def _is_assessed(incident: Incident, observation: Observation) -> bool:
+    """Tell whether this look had the data to find what the incident is about."""
+    rules = {finding.rule for finding in drop_remarks(incident.findings)}
+    return not observation.read_error and not rules & observation.unassessed_rules
+
+
+def _keep_unassessed(group: FindingGroup, incident: Incident, observation: Observation) -> FindingGroup:
+    """Add the findings that could not be checked this time, so that missing data makes no incident milder."""
+    unassessed = observation.unassessed_rules - {finding.rule for finding in group.findings}
+    kept = [finding for finding in drop_remarks(incident.findings) if finding.rule in unassessed]
+    if not kept:
+        return group
+    severity = max(group.severity, *(finding.severity for finding in kept))
+    return replace(group, severity=severity, findings=sort_cause_first((*group.findings, *kept)))
+
+
+def _stop_recovery(incident: Incident, now: datetime) -> Incident:
+    """Return an incident of which nothing is known to be over."""
+    return replace(incident, healthy_since=None, episodes=restart_absence(incident.episodes, now))
+
+
+def _find_start(group: FindingGroup, now: datetime) -> datetime:
+    return min((now, *(finding.since for finding in drop_remarks(group.findings) if finding.since)))
 
 
 def _open_incident(group: FindingGroup, now: datetime) -> Incident:
-    since = min((finding.since for finding in group.findings if finding.since), default=now)
     full_hash = compute_digest([str(group.subject), now.isoformat()])
     # With a digit and a letter it is neither taken for a number nor for the name of an app.
     names = (full_hash[at : at + 6] for at in range(len(full_hash) - 5))
     name = next((name for name in names if not name.isalpha() and not name.isdecimal()), full_hash)
-    return Incident(name, group.subject, group.severity, group.findings, min(since, now), now, group.affects)
+    episodes = start_episodes(group.findings, group.severity, now)
+    since = _find_start(group, now)
+    return Incident(name, group.subject, group.severity, group.findings, since, now, group.affects, episodes=episodes)
+
+
+def _reopen_incident(incident: Incident, group: FindingGroup, now: datetime, timing: AlertTiming) -> Incident:
+    """Open a resolved incident again. It leaves its shared message, so that people notice it."""
+    return replace(
+        _open_incident(group, now),
+        id=incident.id,
+        opened=incident.opened,
+        change=incident.change,
+        returned=(*(at for at in incident.returned if now - at < timing.flapping_window), now),
+        posts=tuple(replace(post, notified=Severity.INFO) for post in incident.posts if not post.summary),
+    )
 
 
 def _update_open_incident(incident: Incident, group: FindingGroup, now: datetime, timing: AlertTiming) -> Incident:
-    """Update an incident that continues or has returned.
+    """Update an incident that continues. `since` follows its main cause.
 
-    Its text is kept while the same rules fire, because the counters in it change constantly. A returning incident
-    leaves its shared message, so that people notice it.
+    Its text is kept while the findings say the same, because the counters in it change constantly.
     """
-    rules = [finding.rule for finding in incident.findings]
-    has_same_rules = [finding.rule for finding in group.findings] == rules and incident.resolved is None
-    returned, posts = incident.returned, incident.posts
-    if incident.resolved is not None:
-        returned = (*(at for at in returned if now - at < timing.flapping_window), now)
-        posts = tuple(post for post in posts if not post.summary)
+    episodes = advance_episodes(
+        incident, group.findings, group.severity, now, _get_recovery_period(incident, now, timing)
+    )
+    cause = find_leading_episode(group.findings, episodes)
+    former_cause = find_leading_episode(incident.findings, incident.episodes)
+    has_other_cause = cause is not None and (former_cause is None or cause.key != former_cause.key)
+    says_the_same = _summarize_findings(group.findings) == _summarize_findings(incident.findings)
     return replace(
         incident,
         subject=group.subject,
         severity=group.severity,
-        findings=incident.findings if has_same_rules else group.findings,
+        findings=incident.findings if says_the_same else group.findings,
+        since=cause.since if cause and has_other_cause else incident.since,
         affects=group.affects,
         healthy_since=None,
-        resolved=None,
-        returned=returned,
         caused_by="",
-        posts=posts,
-        resolution=Resolution.RECOVERED,
-        ended_by="",
+        episodes=episodes,
+        reworded=incident.reworded if says_the_same else now,
     )
+
+
+def _summarize_findings(findings: Iterable[AlertFinding]) -> list[tuple[str, Severity, str, str]]:
+    return [(finding.rule, finding.severity, finding.title, finding.line) for finding in findings]
+
+
+def _get_recovery_period(incident: Incident, now: datetime, timing: AlertTiming) -> timedelta:
+    """Return how long a problem of this incident must be gone to be over."""
+    rules = {episode.name for episode in incident.episodes}
+    if rules & _CRASH_RULES:
+        period = timing.crash_recovery_period
+    else:
+        period = timing.unreadable_after if UNREACHABLE in rules else timing.recovery_period
+    return period * _FLAPPING_RECOVERY_FACTOR if is_flapping(incident, now, timing) else period
 
 
 def _update_recovering_incident(
     incident: Incident, observation: Observation, now: datetime, timing: AlertTiming
 ) -> Incident:
     """Update an open incident that has no findings left; resolve it after the calm period."""
-    rules = {finding.rule for finding in incident.findings}
-    recovery_period = (
-        timing.crash_recovery_period
-        if rules & _CRASH_RULES
-        else timing.unreadable_after
-        if UNREACHABLE in rules
-        else timing.recovery_period
-    )
-    if is_flapping(incident, now, timing):
-        recovery_period *= _FLAPPING_RECOVERY_FACTOR
     healthy_since = incident.healthy_since or now
-    if now - healthy_since < recovery_period:
-        return replace(incident, healthy_since=healthy_since, caused_by="")
+    if now - healthy_since < _get_recovery_period(incident, now, timing):
+        return replace(
+            incident, healthy_since=healthy_since, caused_by="", episodes=mark_absent(incident.episodes, now)
+        )
     ended_by = observation.stopped.get(incident.subject, "")
     return replace(
         incident,
@@ -195,6 +251,7 @@ def _update_recovering_incident(
         caused_by="",
         resolution=_choose_resolution(incident.subject, observation),
         ended_by=ended_by,
+        episodes=(),
     )
 
 

@@ -15,6 +15,8 @@ from bot.core.severity import Severity
 INCIDENT_ID: Final = re.compile("[0-9a-f]{6}")
 UNREACHABLE: Final = "cluster-unreachable"
 """The rule of a cluster that cannot be read. All other rules are those of `bot.core.health`."""
+OUTAGE: Final = "outage"
+"""The name of the episode in which an incident is critical."""
 
 
 @dataclass(frozen=True, slots=True, order=True)
@@ -50,6 +52,10 @@ class AlertFinding:
     pending_for: timedelta = field(default=timedelta(), metadata=stored_as("hold"))
     values: tuple[tuple[str, str], ...] = ()
     pod: str = ""
+
+    def is_due(self, now: datetime) -> bool:
+        """Tell whether it has lasted for its hold time."""
+        return self.since is None or self.since + self.pending_for <= now
 
 
 @dataclass(frozen=True, slots=True)
@@ -101,10 +107,30 @@ class Resolution(StrEnum):
 
 
 @dataclass(frozen=True, slots=True)
+class Episode:
+    """A time in which one rule fires for an incident, or in which it is critical. `name` is the rule, or `OUTAGE`.
+
+    One that `is_symptom` follows from another. `absent_since` is set while it is not seen, but not over yet.
+    """
+
+    name: str
+    title: str
+    since: datetime
+    is_symptom: bool = False
+    absent_since: datetime | None = None
+
+    @property
+    def key(self) -> tuple[str, datetime]:
+        """What tells it from an earlier episode of the same name."""
+        return self.name, self.since
+
+
+@dataclass(frozen=True, slots=True)
 class IncidentPost:
     """An incident's message in one channel: its `key`, and when it was posted (`at`).
 
-    `notified` is the highest severity that its readers were notified of, and `reminders` how often they were reminded.
+    `notified` is the severity that its readers know of: INFO if they do not know that it is open. `told` has the keys
+    of the episodes that they know of. `reminders` counts the reminders since they learned of an outage (`outage_told`).
     `content_hash` changes with what the message shows. A `summary` tells of several incidents.
     """
 
@@ -115,6 +141,8 @@ class IncidentPost:
     content_hash: str = field(default="", metadata=stored_as("face"))
     reminders: int = 0
     summary: bool = False
+    told: tuple[tuple[str, datetime], ...] = field(default=(), metadata=ADDED)
+    outage_told: datetime | None = field(default=None, metadata=ADDED)
 
 
 @dataclass(frozen=True, slots=True)
@@ -138,7 +166,8 @@ class Incident:
 
     `opened` is when it was first reported, and `returned` when it reopened. `healthy_since` is since when it has had no
     findings, or None. `caused_by` names its current cause. `resolution` is how it was `resolved`; if its workload was
-    stopped, `ended_by` names the person or tool.
+    stopped, `ended_by` names the person or tool. `episodes` are those that are not over, and `reworded` is when its
+    findings last changed.
     """
 
     id: str
@@ -156,6 +185,8 @@ class Incident:
     posts: tuple[IncidentPost, ...] = field(default=())
     resolution: Resolution = field(default=Resolution.RECOVERED, metadata=stored_as("ending"))
     ended_by: str = ""
+    episodes: tuple[Episode, ...] = field(default=(), metadata=ADDED)
+    reworded: datetime | None = field(default=None, metadata=ADDED)
 
     @property
     def main(self) -> AlertFinding:
@@ -167,18 +198,45 @@ class Incident:
         """When it was opened, or came back last."""
         return max((self.opened, *self.returned))
 
+    @property
+    def outage(self) -> Episode | None:
+        """The episode in which it is critical, if that is not over."""
+        return next((episode for episode in self.episodes if episode.name == OUTAGE), None)
+
+    def is_covered_by(self, acknowledged: datetime) -> bool:
+        """Tell whether an acknowledgement from that time still counts: it does not for an outage that began later."""
+        return self.outage is None or self.outage.since <= max(acknowledged, self.opened)
+
     def find_post(self, channel: str) -> IncidentPost | None:
         """Return the incident's post in a channel, or None."""
         return next((post for post in self.posts if post.channel == channel), None)
 
 
 @dataclass(frozen=True, slots=True)
+class PastAlert:
+    """An incident that is over, or the part of an open one that is: an outage, or a cause that was repaired."""
+
+    id: str
+    subject: AlertSubject
+    severity: Severity
+    title: str
+    since: datetime
+    until: datetime
+    resolution: Resolution = Resolution.RECOVERED
+    affects: tuple[AlertSubject, ...] = ()
+
+
+@dataclass(frozen=True, slots=True)
 class Storm:
-    """A burst of incidents that share one message in a channel until no more come. `last` is the newest."""
+    """A burst of incidents that share one message in a channel until no more come.
+
+    `last` is the time of the newest, and `told` is when the channel was last notified of new ones.
+    """
 
     channel: str
     key: str
     last: datetime
+    told: datetime | None = field(default=None, metadata=ADDED)
 
 
 @dataclass(frozen=True, slots=True)
@@ -186,7 +244,7 @@ class AlertState:
     """All that is known of one cluster's incidents: the open ones, and those that may still come back.
 
     `first_observed` is the time of the first observation; problems found then are not new. `version` counts the stored
-    updates.
+    updates. `past` has all that ended after `recorded_since`, oldest first.
     """
 
     cluster: str
@@ -194,3 +252,5 @@ class AlertState:
     storms: tuple[Storm, ...] = ()
     first_observed: datetime | None = field(default=None, metadata=stored_as("begun"))
     version: int = 0
+    past: tuple[PastAlert, ...] = field(default=(), metadata=ADDED)
+    recorded_since: datetime | None = field(default=None, metadata=ADDED)

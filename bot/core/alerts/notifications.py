@@ -1,6 +1,7 @@
 """Decide which alert messages each channel gets: one per incident, edited in place, with updates in its thread.
 
-A new message and a line that is `is_broadcast` notify people, an edit notifies nobody.
+A new message and a line that is `is_broadcast` notify people, an edit notifies nobody. People are notified when an
+incident begins, gets worse or gets a new cause.
 """
 
 from collections import defaultdict
@@ -10,7 +11,7 @@ from datetime import datetime
 from enum import StrEnum
 from typing import Final, TypeAlias
 
-from bot.core.alerts.incident import AlertState, Incident, IncidentPost, Storm
+from bot.core.alerts.incident import OUTAGE, AlertState, Incident, IncidentPost, Resolution, Storm
 from bot.core.alerts.settings import Acknowledgement, AlertRoute, IncidentView, Setting, Silence, list_visible_subjects
 from bot.core.alerts.timing import AlertTiming
 from bot.core.json_values import compute_digest
@@ -39,29 +40,55 @@ class IncidentCard:
 class ThreadEvent(StrEnum):
     """Why there is a line in the thread of a message."""
 
-    WORSE = "worse"
+    BEGAN = "began"
+    """It began, but its message does not notify the channel: that is shared with others, or is in a thread."""
     RETURNED = "returned"
+    WORSE = "worse"
+    NEW_CAUSE = "cause"
     REMINDER = "reminder"
+    MILDER = "milder"
     RESOLVED = "resolved"
 
 
 @dataclass(frozen=True, slots=True)
-class ThreadUpdate:
-    """A line in the thread of the message `key`; a `is_broadcast` one is shown in the channel too."""
+class IncidentNews:
+    """What a channel is told of one incident. `causes` are the titles of the causes that are new to it."""
 
-    channel: str
-    key: str
     event: ThreadEvent
     incident: Incident
-    places: tuple[Place, ...]
-    number: int = 0
-    mentions: tuple[str, ...] = ()
+    causes: tuple[str, ...] = ()
 
     @property
     def is_broadcast(self) -> bool:
-        """Whether the line also appears in the channel, as when a resolved critical incident returns."""
-        critical_returned = self.event is ThreadEvent.RETURNED and self.incident.severity is Severity.CRITICAL
-        return critical_returned or self.event in (ThreadEvent.WORSE, ThreadEvent.REMINDER)
+        """Whether it also appears in the channel. Good news does not, nor a warning that returns as it was."""
+        if self.event is ThreadEvent.RETURNED:
+            return self.incident.severity is Severity.CRITICAL or bool(self.causes)
+        return self.event not in (ThreadEvent.MILDER, ThreadEvent.RESOLVED)
+
+
+@dataclass(frozen=True, slots=True)
+class ThreadUpdate:
+    """A line in the thread of the message `key`. Under a shared message it has the same `news` of several incidents."""
+
+    channel: str
+    key: str
+    news: tuple[IncidentNews, ...]
+    places: tuple[Place, ...]
+    mentions: tuple[str, ...] = ()
+
+    @property
+    def event(self) -> ThreadEvent:
+        return self.news[0].event
+
+    @property
+    def incident(self) -> Incident:
+        """The first of its incidents."""
+        return self.news[0].incident
+
+    @property
+    def is_broadcast(self) -> bool:
+        """Whether the line also appears in the channel."""
+        return any(news.is_broadcast for news in self.news)
 
 
 Notification: TypeAlias = IncidentCard | ThreadUpdate
@@ -105,18 +132,12 @@ class _ChannelPlanner:
     timing: AlertTiming
 
     def plan_channel(self, state: AlertState) -> tuple[AlertState, list[Notification]]:
-        lines: list[Notification] = []
-        incidents: dict[str, Incident] = {}
-        for incident in state.incidents:
-            post = incident.find_post(self.channel)
-            if post is not None:
-                post, planned = self._plan_thread_updates(incident, post)
-                lines += planned
-                incidents[incident.id] = _with_post(incident, post)
-            else:
-                incidents[incident.id] = incident
+        incidents = {incident.id: incident for incident in state.incidents}
         storm = next((storm for storm in state.storms if storm.channel == self.channel), None)
         storm = self._assign_messages(state, incidents, storm)
+        lines = list(self._plan_thread_updates(incidents, storm))
+        if storm and any(line.key == storm.key and line.event is ThreadEvent.BEGAN for line in lines):
+            storm = replace(storm, told=self.now)
         cards = list(self._plan_cards(incidents))
         others = [storm for storm in state.storms if storm.channel != self.channel]
         storms = (*others, *((storm,) if storm else ()))
@@ -132,7 +153,7 @@ class _ChannelPlanner:
         )
         old = [incident for incident in new if incident.began <= subscribed_since]
         if len(old) > _MAX_SEPARATE_OLD_INCIDENTS:
-            self._share_message(incidents, old, f"before-{self._build_shared_key(old)}")
+            self._add_posts(incidents, old, f"before-{self._build_shared_key(old)}", summary=True)
             new = [incident for incident in new if incident not in old]
         recent = [
             post
@@ -141,15 +162,17 @@ class _ChannelPlanner:
             and not post.summary
             and self.now - post.at < self.timing.storm_window
         ]
-        storm_is_active = storm is not None and self.now - storm.last < self.timing.storm_window
-        if new and (storm_is_active or len(recent) + len(new) > self.timing.storm_threshold):
-            key = storm.key if storm and storm_is_active else f"storm-{self._build_shared_key(new)}"
-            self._share_message(incidents, new, key)
-            return Storm(self.channel, key, self.now)
+        if new and storm and self.now - storm.last < self.timing.storm_window:
+            self._add_posts(incidents, new, storm.key, summary=True, notifies=False)
+            return replace(storm, last=self.now)
+        if new and len(recent) + len(new) > self.timing.storm_threshold:
+            key = f"storm-{self._build_shared_key(new)}"
+            self._add_posts(incidents, new, key, summary=True)
+            return Storm(self.channel, key, self.now, told=self.now)
         for incident in new:
-            incidents[incident.id] = _with_post(
-                incident, IncidentPost(self.channel, self._build_own_key(incident), self.now, incident.severity)
-            )
+            key = self._build_own_key(incident)
+            is_hidden_outage = "~" in key and incident.severity is Severity.CRITICAL
+            self._add_posts(incidents, [incident], key, notifies=not is_hidden_outage)
         return storm
 
     def _build_own_key(self, incident: Incident) -> str:
@@ -160,46 +183,99 @@ class _ChannelPlanner:
         return f"alert-{incident.id}@{self.channel}"
 
     def _is_new(self, incident: Incident) -> bool:
-        quiet = (
-            incident.resolved or incident.caused_by or self._find_silence(incident) or incident.find_post(self.channel)
-        )
+        return incident.find_post(self.channel) is None and self._may_notify(incident)
+
+    def _may_notify(self, incident: Incident) -> bool:
+        """Tell whether an incident is wrong now, in its own right, and this channel wants to hear of it."""
+        is_absent = incident.episodes and all(episode.absent_since for episode in incident.episodes)
+        quiet = incident.resolved or is_absent or incident.caused_by or self._find_silence(incident)
         return not quiet and any(route.matches(incident) for route in self.routes)
 
-    def _share_message(self, incidents: dict[str, Incident], members: Sequence[Incident], key: str) -> None:
-        """Let these incidents share one message."""
+    def _add_posts(
+        self,
+        incidents: dict[str, Incident],
+        members: Sequence[Incident],
+        key: str,
+        *,
+        summary: bool = False,
+        notifies: bool = True,
+    ) -> None:
+        """Show these incidents in the message `key`. Unless that `notifies`, a line in its thread will."""
         for member in members:
-            incidents[member.id] = _with_post(
-                member, IncidentPost(self.channel, key, self.now, member.severity, summary=True)
-            )
+            post = IncidentPost(self.channel, key, self.now, Severity.INFO, summary=summary)
+            incidents[member.id] = _with_post(member, self._mark_told(member, post) if notifies else post)
 
-    def _plan_thread_updates(self, incident: Incident, post: IncidentPost) -> tuple[IncidentPost, list[Notification]]:
-        """Return the lines that people have to read besides the edited message."""
-        if post.summary or self._find_silence(incident) or incident.caused_by:
-            return post, []
-        events: list[tuple[ThreadEvent, int]] = []
-        if incident.resolved == self.now:
-            events.append((ThreadEvent.RESOLVED, len(incident.returned)))
-        if incident.returned[-1:] == (self.now,):
-            events.append((ThreadEvent.RETURNED, len(incident.returned)))
-            post = replace(post, reminders=0)
-        if incident.resolved is None and incident.severity > post.notified:
-            events.append((ThreadEvent.WORSE, len(incident.returned)))
-            post = replace(post, notified=incident.severity)
-        due = self._count_due_reminders(incident)
-        if due > post.reminders:
-            events.append((ThreadEvent.REMINDER, 10 * len(incident.returned) + due))
-            post = replace(post, reminders=due)
-        places = self._places
-        return post, [
-            ThreadUpdate(self.channel, post.key, event, incident, places, number, self._list_mentions([incident]))
-            for event, number in events
-        ]
+    def _plan_thread_updates(self, incidents: dict[str, Incident], storm: Storm | None) -> Iterator[ThreadUpdate]:
+        """Yield the lines that people have to read besides the edited messages, and remember that they were told."""
+        pausing_key = storm.key if storm and storm.told and self.now - storm.told < self.timing.storm_pause else ""
+        posts = [(incident, post) for incident in incidents.values() if (post := incident.find_post(self.channel))]
+        reminded_keys = {post.key for incident, post in posts if self._is_reminder_due(incident, post, self.now)}
+        news_by_line: defaultdict[tuple[str, ThreadEvent], list[IncidentNews]] = defaultdict(list)
+        for incident, post in posts:
+            if post.key == pausing_key and post.notified is Severity.INFO:
+                continue
+            # One reminder under a shared message takes along those that would follow shortly.
+            remind_until = self.now + self.timing.storm_window if post.key in reminded_keys else self.now
+            post, news = self._find_news(incident, post, remind_until)
+            incidents[incident.id] = _with_post(incident, post)
+            if news:
+                news_by_line[post.key, news.event].append(news)
+        for (key, _), all_news in news_by_line.items():
+            members = [news.incident for news in all_news]
+            # A new message has the mentions itself.
+            was_posted = any(post.content_hash for _, post in posts if post.key == key)
+            mentions = self._list_mentions(members) if was_posted else ()
+            yield ThreadUpdate(self.channel, key, tuple(all_news), self._places, mentions)
 
-    def _count_due_reminders(self, incident: Incident) -> int:
-        """Return how many reminders are due. Only unacknowledged critical incidents get any."""
-        if incident.severity < Severity.CRITICAL or incident.resolved or incident.id in self.acknowledgements:
-            return 0
-        lasted = self.now - incident.began
+    def _find_news(
+        self, incident: Incident, post: IncidentPost, remind_until: datetime
+    ) -> tuple[IncidentPost, IncidentNews | None]:
+        """Return the most important thing that the channel does not know yet, and the post once it does.
+
+        Bad news waits for the end of a silence.
+        """
+        if incident.resolved:
+            has_ended = post.notified > Severity.INFO and bool(post.told)
+            news = self._tell_good_news(ThreadEvent.RESOLVED, incident, post) if has_ended else None
+            # Only what had recovered comes back as it was. Anything else is news to the channel again.
+            told = post.told if incident.resolution is Resolution.RECOVERED else ()
+            return replace(post, notified=Severity.INFO, told=told), news
+        if self._may_notify(incident) and (news := _find_bad_news(incident, post)):
+            return self._mark_told(incident, post), news
+        if post.notified is Severity.CRITICAL and incident.severity < Severity.CRITICAL and not incident.outage:
+            return replace(post, notified=incident.severity), self._tell_good_news(ThreadEvent.MILDER, incident, post)
+        if self._is_reminder_due(incident, post, remind_until):
+            reminded = replace(post, reminders=self._count_due_reminders(incident, post, remind_until))
+            return reminded, IncidentNews(ThreadEvent.REMINDER, incident)
+        return post, None
+
+    def _tell_good_news(self, event: ThreadEvent, incident: Incident, post: IncidentPost) -> IncidentNews | None:
+        """A shared message shows good news by its edit alone."""
+        is_selected = any(route.list_subjects(incident) for route in self.routes)
+        quiet = post.summary or self._find_silence(incident) or not is_selected
+        return None if quiet else IncidentNews(event, incident)
+
+    def _mark_told(self, incident: Incident, post: IncidentPost) -> IncidentPost:
+        """Return the post once its readers know what is wrong now. Reminders start again with each outage."""
+        told = tuple(
+            episode.key for episode in incident.episodes if episode.absent_since is None or episode.key in post.told
+        )
+        knows_outage = incident.outage is not None and incident.outage.key in told
+        if post.notified is Severity.INFO or _has_untold_outage(incident, post):
+            post = replace(post, reminders=0, outage_told=self.now)
+        return replace(post, notified=Severity.CRITICAL if knows_outage else incident.severity, told=told)
+
+    def _is_reminder_due(self, incident: Incident, post: IncidentPost, at: datetime) -> bool:
+        """Only critical incidents that no one has acknowledged get reminders."""
+        return (
+            incident.severity is post.notified is Severity.CRITICAL
+            and self._count_due_reminders(incident, post, at) > post.reminders
+            and self._find_acknowledgement(incident) is None
+            and self._may_notify(incident)
+        )
+
+    def _count_due_reminders(self, incident: Incident, post: IncidentPost, at: datetime) -> int:
+        lasted = at - (post.outage_told or incident.began)
         return sum(lasted >= after for after in self.timing.reminders)
 
     def _plan_cards(self, incidents: dict[str, Incident]) -> Iterator[IncidentCard]:
@@ -221,7 +297,11 @@ class _ChannelPlanner:
             yield IncidentCard(self.channel, key, views, self._places, self._list_mentions(members), summary, new)
 
     def _build_view(self, incident: Incident) -> IncidentView:
-        return IncidentView(incident, self.acknowledgements.get(incident.id), self._find_silence(incident))
+        return IncidentView(incident, self._find_acknowledgement(incident), self._find_silence(incident))
+
+    def _find_acknowledgement(self, incident: Incident) -> Acknowledgement | None:
+        acknowledgement = self.acknowledgements.get(incident.id)
+        return acknowledgement if acknowledgement and incident.is_covered_by(acknowledgement.since) else None
 
     def _find_silence(self, incident: Incident) -> Silence | None:
         """Return the silence that covers everything this channel sees of an incident, if any."""
@@ -243,10 +323,36 @@ class _ChannelPlanner:
         return tuple(dict.fromkeys(route.place for route in self.routes))
 
     def _build_shared_key(self, incidents: Sequence[Incident]) -> str:
-        return f"{compute_digest([incident.id for incident in incidents])[:8]}@{self.channel}"
+        return f"{compute_digest([self.now.isoformat(), *(incident.id for incident in incidents)])[:8]}@{self.channel}"
+
+
+def _find_bad_news(incident: Incident, post: IncidentPost) -> IncidentNews | None:
+    """Return whether an incident began, returned, got worse or got a new cause since the channel was last told."""
+    causes = [
+        episode
+        for episode in incident.episodes
+        if episode.name != OUTAGE and not episode.is_symptom and episode.absent_since is None
+    ]
+    if post.notified is Severity.INFO:
+        if post.at >= incident.began:
+            return IncidentNews(ThreadEvent.BEGAN, incident)
+        former_rules = {name for name, _ in post.told}
+        titles = tuple(cause.title for cause in causes if cause.name not in former_rules)
+        return IncidentNews(ThreadEvent.RETURNED, incident, titles)
+    titles = tuple(cause.title for cause in causes if cause.key not in post.told)
+    if _has_untold_outage(incident, post):
+        return IncidentNews(ThreadEvent.WORSE, incident, titles)
+    return IncidentNews(ThreadEvent.NEW_CAUSE, incident, titles) if titles else None
+
+
+def _has_untold_outage(incident: Incident, post: IncidentPost) -> bool:
+    outage = incident.outage
+    return outage is not None and outage.absent_since is None and outage.key not in post.told
 
 
 def _with_post(incident: Incident, post: IncidentPost) -> Incident:
+    if post in incident.posts:
+        return incident
     others = (other_post for other_post in incident.posts if other_post.channel != post.channel)
     return replace(incident, posts=(*others, post))
 
@@ -264,4 +370,5 @@ def _list_displayed_values(view: IncidentView, places: Sequence[Place]) -> list[
         len(incident.returned),
         view.acknowledged and view.acknowledged.owner.id,
         view.silence and [view.silence.id, view.silence.until],
+        *([incident.reworded] if incident.reworded else []),
     ]

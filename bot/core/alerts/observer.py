@@ -7,15 +7,16 @@ from dataclasses import dataclass, field, replace
 from datetime import datetime
 from typing import Final, Protocol
 
-from bot.core.alerts.channel_access import RouteAccess
+from bot.core.alerts.channel_access import ChannelClosed, RouteAccess
 from bot.core.alerts.details import find_preceding_change, find_who_stopped, read_incident_details
 from bot.core.alerts.evaluate import evaluate_incidents
-from bot.core.alerts.incident import AlertState, Observation
+from bot.core.alerts.incident import AlertState, Incident, Observation
 from bot.core.alerts.message_writer import AlertWriter
 from bot.core.alerts.notifications import IncidentCard, Notification, NotificationPlan, plan_notifications
 from bot.core.alerts.observation import observe
-from bot.core.alerts.settings import AlertRoute, Setting, build_put_write
+from bot.core.alerts.settings import AlertRoute, Setting, build_put_write, list_visible_subjects
 from bot.core.alerts.store import AlertStore
+from bot.core.alerts.take_over import describe_lost_access
 from bot.core.alerts.timing import AlertTiming
 from bot.core.clock import Clock, sleep_or_wake
 from bot.core.cluster import Clusters, NamespaceScope, Reader
@@ -77,6 +78,7 @@ class AlertObserver:
     timing: AlertTiming = field(default_factory=AlertTiming)
     _unreadable_since: dict[str, datetime] = field(default_factory=dict)
     _refused_routes: set[str] = field(default_factory=set)
+    _routes_checked: dict[str, datetime] = field(default_factory=dict)
     _detail_tasks: set[asyncio.Task[None]] = field(default_factory=set)
 
     async def run(self) -> None:
@@ -123,8 +125,9 @@ class AlertObserver:
 
         Raises StoreUnavailable, and Superseded where another process does the same.
         """
-        observation = await self._observe_cluster(cluster, pods)
+        observation = await self._observe_cluster(cluster, pods, await self.alerts.list_settings())
         now = self.clock.now()
+        # Read again: a silence may have begun while the cluster was read.
         stored_state, settings = await asyncio.gather(self.alerts.get_state(cluster), self.alerts.list_settings())
         state = await self._attach_changes(
             stored_state, evaluate_incidents(stored_state, observation, now, self.timing)
@@ -141,7 +144,9 @@ class AlertObserver:
                 self._start_detail_tasks(plan.notifications, readers, now)
         return observation.due
 
-    async def _observe_cluster(self, cluster: str, pods: FollowedPods | None) -> Observation:
+    async def _observe_cluster(
+        self, cluster: str, pods: FollowedPods | None, settings: Sequence[Setting]
+    ) -> Observation:
         reader = self.clusters.get_reader(cluster, self.access.observer, NamespaceScope(("*",)))
         watched_pods = tuple(pods.pods.values()) if pods and pods.synced and not pods.error else None
         try:
@@ -151,14 +156,14 @@ class AlertObserver:
             return Observation(cluster, read_error=error.message, unreadable_since=since)
         self._unreadable_since.pop(cluster, None)
         # With thousands of pods it takes longer than the people who type commands should wait.
-        return await asyncio.to_thread(observe, snapshot, self.clock.now(), self.timing.speedup)
+        return await asyncio.to_thread(observe, snapshot, self.clock.now(), self.timing.speedup, settings)
 
     async def _attach_changes(self, stored_state: AlertState, state: AlertState) -> AlertState:
-        """Add the preceding change to new incidents, and who stopped the workload to stopped ones."""
+        """Add the preceding change to new incidents and causes, and who stopped the workload to stopped ones."""
         stored_incidents = {incident.id: incident for incident in stored_state.incidents}
         incidents = []
         for incident in state.incidents:
-            if incident.id not in stored_incidents:
+            if incident.id not in stored_incidents or incident.since != stored_incidents[incident.id].since:
                 incident = replace(incident, change=await find_preceding_change(incident, self.ledger))
             elif incident.ended_by != stored_incidents[incident.id].ended_by:
                 incident = replace(incident, ended_by=await find_who_stopped(incident, self.ledger))
@@ -170,8 +175,12 @@ class AlertObserver:
     ) -> tuple[NotificationPlan, Mapping[AlertRoute, Reader]]:
         """Return the messages that may be sent now, with a reader for each route's owner.
 
-        Routes that are no longer permitted are ignored.
+        Routes that are no longer permitted are paused. All are checked from time to time, so that a channel learns of
+        it before it misses an alert.
         """
+        checks_all = now - self._routes_checked.setdefault(state.cluster, now) >= self.timing.access_interval
+        if checks_all:
+            self._routes_checked[state.cluster] = now
         readers: dict[AlertRoute, Reader] = {}
         while True:
             plan = plan_notifications(state, settings, now, self.timing)
@@ -182,7 +191,9 @@ class AlertObserver:
                 if isinstance(setting, AlertRoute) and setting.place.cluster == state.cluster
             ]
             unchecked_routes = [
-                route for route in routes if route.channel in channels and not route.paused and route not in readers
+                route
+                for route in routes
+                if (checks_all or route.channel in channels) and not route.paused and route not in readers
             ]
             if not unchecked_routes:
                 return plan, readers
@@ -195,48 +206,64 @@ class AlertObserver:
                         await self._pause_route(route, error, now)
 
     async def _pause_route(self, route: AlertRoute, error: Forbidden, now: datetime) -> None:
-        """Pause a channel's alerts and tell the owner why. Routes from the policy file are retried at each check."""
+        """Pause a channel's alerts and tell it why, or else their owner. Routes of the policy file are only skipped."""
         if route.declared:
             if route.id not in self._refused_routes:
                 self.report_error(f"alerts of {route.place} in {route.channel}", error)
             self._refused_routes.add(route.id)
             return
+        if isinstance(error, ChannelClosed):
+            reason, notice = error.message, self.writer.build_pause_notice(route, error.message)
+        else:
+            reason = describe_lost_access(route.owner, route.place)
+            notice = await self.writer.build_take_over_notice(route, reason)
+        await self.outbox.post(notice)  # first, so that no crash leaves a pause that nobody knows of
+        self.wake_outbox()
         with suppress(Stale):  # it was changed meanwhile
-            paused = build_put_write(replace(route, paused=error.message), route)
+            paused = build_put_write(replace(route, paused=reason), route)
             await self.alerts.apply(paused, compute_digest([route.id, now.isoformat()]))
-            await self.outbox.post(self.writer.build_pause_notice(route, error.message, now))
-            self.wake_outbox()
 
     def _start_detail_tasks(
         self, notifications: Sequence[Notification], readers: Mapping[AlertRoute, Reader], now: datetime
     ) -> None:
-        """Begin to read the cause, the log and the events of new incidents, for the threads of their messages."""
-        for card in notifications:
-            # In a rollout's thread, the rollout's message already has the details.
-            if isinstance(card, IncidentCard) and card.new and not card.summary and "~" not in card.key:
-                incident = card.incidents[0].incident
-                route_readers = (
-                    reader
-                    for route, reader in readers.items()
-                    if route.channel == card.channel and route.matches(incident)
-                )
-                if reader := next(route_readers, None):
-                    task = asyncio.create_task(self._post_details(card, reader, now), name=f"details of {card.key}")
-                    self._detail_tasks.add(task)
-                    task.add_done_callback(self._detail_tasks.discard)
+        """Begin to read the cause, the log and the events of new incidents and new causes, for their threads."""
+        for notification in notifications:
+            incident = _find_incident_to_detail(notification)
+            route_readers = (
+                reader
+                for route, reader in readers.items()
+                if incident and route.channel == notification.channel and route.matches(incident)
+            )
+            if incident and (reader := next(route_readers, None)):
+                details = self._post_details(notification, incident, reader, now)
+                task = asyncio.create_task(details, name=f"details of {notification.key}")
+                self._detail_tasks.add(task)
+                task.add_done_callback(self._detail_tasks.discard)
 
-    async def _post_details(self, card: IncidentCard, reader: Reader, now: datetime) -> None:
+    async def _post_details(
+        self, notification: Notification, incident: Incident, reader: Reader, now: datetime
+    ) -> None:
         try:
             async with asyncio.timeout(_DETAILS_TIMEOUT):
-                reply = await read_incident_details(card.incidents[0].incident, reader, now)
+                reply = await read_incident_details(incident, reader, now)
             if reply is not None:
-                await self.outbox.post(await self.writer.build_details(card, reply))
+                await self.outbox.post(await self.writer.build_details(notification, reply, now))
                 self.wake_outbox()
         except (SteersmanError, TimeoutError):
             pass  # the alert itself was sent
         except Exception as error:  # noqa: BLE001 - it has no caller that could tell of it
-            self.report_error(f"details of {card.key}", error)
+            self.report_error(f"details of {notification.key}", error)
 
     async def wait_for_details(self) -> None:
         """Wait until the details of all new incidents are posted."""
         await asyncio.gather(*self._detail_tasks)
+
+
+def _find_incident_to_detail(notification: Notification) -> Incident | None:
+    """Return the one incident that a notification has new facts about, if its channel may read all of it."""
+    if isinstance(notification, IncidentCard):
+        incident, has_news = notification.incidents[0].incident, notification.new and not notification.summary
+    else:
+        news, *others = notification.news
+        incident, has_news = news.incident, not others and bool(news.causes)
+    return incident if has_news and incident.subject in list_visible_subjects(incident, notification.places) else None

@@ -12,7 +12,8 @@ class AlertTiming:
     An incident is over when it has been well for `recovery_period`, or `crash_recovery_period` where containers
     crashed: the kubelet forgets its back-off after ten minutes. Within `reopen_window` it comes back instead of
     beginning again. `unreadable_after` is how long a cluster may be unreadable before that is told. More than
-    `storm_threshold` new ones within `storm_window` share one message.
+    `storm_threshold` new ones within `storm_window` share one message, and those that join it are announced together,
+    once in `storm_pause` at most. A channel's right to its alerts is checked every `access_interval`.
 
     Clusters are read at the interval `poll_interval`, and when a finding becomes due. The rules' hold times are divided
     by `speedup`.
@@ -25,6 +26,8 @@ class AlertTiming:
     reopen_window: timedelta = timedelta(minutes=30)
     unreadable_after: timedelta = timedelta(minutes=2)
     storm_window: timedelta = timedelta(minutes=5)
+    storm_pause: timedelta = timedelta(minutes=1)
+    access_interval: timedelta = timedelta(minutes=15)
     flapping_window: timedelta = timedelta(hours=1)
     reminders: tuple[timedelta, ...] = (timedelta(hours=1), timedelta(hours=4), timedelta(hours=12))
     storm_threshold: int = 10

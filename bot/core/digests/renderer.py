@@ -7,6 +7,7 @@ from functools import partial
 from typing import Final
 
 from bot.core.alerts.store import AlertsReader
+from bot.core.alerts.take_over import build_take_over_reply, describe_lost_access
 from bot.core.clock import Clock
 from bot.core.cluster import Clusters, NamespaceScope
 from bot.core.command import CommandRegistry
@@ -63,22 +64,21 @@ class DigestRenderer:
     observer: Identity
 
     async def __call__(self, slot: Slot) -> RenderedSlot:
-        """Return the digest or, if it is no longer permitted, a pause and a message to its owner.
+        """Return the digest or, if it is no longer permitted, a pause and a message that says why.
 
         Raises Unavailable where it cannot be found out who may read it: then it is tried again.
         """
         subscription, scope = slot.subscription, decode_scope(slot.subscription)
-        reason = await self.check_channel(subscription.channel)
+        if reason := await self.check_channel(subscription.channel):
+            return await self._pause_digest(slot, reason)
         read_errors: Sequence[str] = [""] * len(scope.places)
-        if not reason and not is_declared(subscription):
+        if not is_declared(subscription):
             try:
                 read_errors = await asyncio.gather(
                     *(self._check_owner_access(subscription.owner, place) for place in scope.places)
                 )
-            except Forbidden as error:
-                reason = error.message
-        if reason:
-            return await self._pause_digest(slot, reason)
+            except Forbidden:
+                return await self._ask_to_take_over(slot)
         summaries = map(partial(self._summarize_place, subscription), scope.places, read_errors)
         rendered = render_digest(await asyncio.gather(*summaries))
         late = (
@@ -134,8 +134,17 @@ class DigestRenderer:
         stored_reply = await with_stored_buttons(sanitize_reply(reply), key, self.ledger)
         return Message(key, slot.subscription.channel, slot.subscription.owner.id, stored_reply)
 
+    async def _ask_to_take_over(self, slot: Slot) -> RenderedSlot:
+        """Tell the channel that the owner may no longer read its digest."""
+        subscription, scope = slot.subscription, decode_scope(slot.subscription)
+        reason = describe_lost_access(subscription.owner, *scope.places)
+        name = f"the digest of {scope} that comes {subscription.schedule.description}"
+        reply = build_take_over_reply(name, reason, subscription.place, _build_resume_line(subscription))
+        message = replace(await self._build_message(slot, "", reply), actor="")
+        return RenderedSlot([message], Pause(None, reason, needs_owner=True))
+
     async def _pause_digest(self, slot: Slot, reason: str) -> RenderedSlot:
-        """Notify only the owner.
+        """Notify only the owner, because nothing may be posted to the channel.
 
         A digest from the policy file has none, so it is logged and retried at the next slot.
         """
@@ -143,8 +152,12 @@ class DigestRenderer:
         if is_declared(subscription):
             self.log(subscription.id, reason)
             return RenderedSlot(())
-        resume = Button("Resume", f"digest resume --id {subscription.id}{format_lock_place(subscription.place)}")
+        resume = Button("Resume", _build_resume_line(subscription))
         parts = (Text(reason), Note("After that is corrected, it can go on."), Buttons((resume,)))
         reply = Reply(f"I paused the digest that comes {subscription.schedule.description}.", Tone.WARN, parts)
         message = await self._build_message(slot, "", replace(reply, place=str(subscription.place)))
         return RenderedSlot([replace(message, channel="", private=True)], Pause(None, reason))
+
+
+def _build_resume_line(subscription: Subscription) -> str:
+    return f"digest resume --id {subscription.id}{format_lock_place(subscription.place)}"

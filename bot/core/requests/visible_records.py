@@ -4,7 +4,7 @@ from collections.abc import Collection
 from dataclasses import dataclass, replace
 from datetime import datetime
 
-from bot.core.alerts.incident import UNREACHABLE, AlertState, Incident
+from bot.core.alerts.incident import AlertState, Incident, PastAlert
 from bot.core.alerts.settings import Setting
 from bot.core.alerts.store import AlertsReader
 from bot.core.command import Command, Context
@@ -73,7 +73,12 @@ class _VisibleAlerts(AlertsReader):
             for incident in state.incidents
             if self._may_see(incident)
         )
-        return replace(state, incidents=incidents)
+        past = tuple(
+            replace(record, affects=tuple(subject for subject in record.affects if covers(subject.place)))
+            for record in state.past
+            if self._may_see(record)
+        )
+        return replace(state, incidents=incidents, past=past)
 
     async def list_settings(self) -> tuple[Setting, ...]:
         return tuple(
@@ -85,12 +90,11 @@ class _VisibleAlerts(AlertsReader):
     async def count_posted(self, channel: str, since: datetime) -> int:
         return await self.alerts.count_posted(channel, since)
 
-    def _may_see(self, incident: Incident) -> bool:
+    def _may_see(self, incident: Incident | PastAlert) -> bool:
         """An incident of the whole cluster is visible through what it affects; one that affects nothing, to all."""
         if any(self.visibility.covers(subject.place) for subject in (incident.subject, *incident.affects)):
             return True
-        concerns_all = not incident.affects or incident.main.rule == UNREACHABLE
-        return concerns_all and self.visibility.overlaps(incident.subject.place)
+        return not incident.affects and self.visibility.overlaps(incident.subject.place)
 
 
 @dataclass(frozen=True, slots=True)

@@ -7,7 +7,7 @@ from typing import Final, Protocol
 
 from bot.core import codec
 from bot.core.errors import Stale
-from bot.core.json_values import Json, compute_digest, stored_as
+from bot.core.json_values import ADDED, Json, compute_digest, stored_as
 from bot.core.outbox import Message
 from bot.core.people import Actor
 from bot.core.plan import INTERNAL_API_VERSION, Absent, ObjectRef, Place, Precondition, StateWrite, Unchanged, Verb
@@ -20,10 +20,14 @@ KIND: Final = "Subscription"
 
 @dataclass(frozen=True, slots=True)
 class Pause:
-    """Why a subscription is paused, and until when; None where a person must resume it."""
+    """Why a subscription is paused, and until when; None where a person must resume it.
+
+    If it `needs_owner`, its owner may no longer read it, and the person who resumes it takes it over.
+    """
 
     until: datetime | None
     reason: str = ""
+    needs_owner: bool = field(default=False, metadata=ADDED)
 
 
 @dataclass(frozen=True, slots=True)

@@ -158,7 +158,7 @@ async def test_an_owner_who_may_not_read_one_of_several_places_any_more_gets_non
     ).render_slot()
 
     assert paused
-    assert "The policy does not let you read all of dev/shop any more." in format_reply(reply)
+    assert "@eve set this up and can no longer read all of prod/shop and dev/shop." in format_reply(reply)
 
 
 async def test_policy_digest_has_no_owner_so_its_problem_is_logged() -> None:
