@@ -15,7 +15,7 @@ def list_app_subjects(index: ClusterIndex, app: AppRef) -> frozenset[Subject]:
     """Return everything whose problems are an app's too. The quotas of its namespaces stop its pods as well."""
     workloads = match_workloads(app, [item.workload for item in index.workloads])
     own = [index.build_subject(workload.kind.kind, workload.place.namespace, workload.name) for workload in workloads]
-    if not any(workload.replicas for workload in workloads):
+    if app.kind is None and not any(workload.replicas for workload in workloads):
         own += match_owners(index, app)
     return frozenset(related for subject in own for related in _iter_related_subjects(index, subject))
 
