@@ -1,17 +1,19 @@
 """Group problems by workload or node: the main cause first, then its effects."""
 
 from collections import defaultdict
-from collections.abc import Iterable, Iterator, Sequence, Set
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Final
 
+from bot.core.diagnosis.faults import CLOCK_SKEW
 from bot.core.health.assess import Assessment
 from bot.core.health.excuses import SYMPTOM_RULES
 from bot.core.health.problem import Problem, Rule, Severity, Subject
+from bot.core.health.snapshots.objects import LONG_AGO
 
 _MIN_SHARED_CAUSE: Final = 3  # this many workloads with the same cause are reported together
 _MAX_NAMES: Final = 5
-_LOST_NODE_TAINTS: Final = ("node.kubernetes.io/unreachable", "node.kubernetes.io/not-ready")
+_LOST_NODE_TAINTS: Final = ("node.kubernetes.io/unreachable", "node.kubernetes.io/not-ready", "untolerated taint(s)")
 
 
 @dataclass(frozen=True, slots=True)
@@ -81,7 +83,7 @@ def _group_by_lost_node(groups: Sequence[ProblemGroup], lost: Sequence[Problem])
     nodes = {problem.subject.name: problem for problem in lost}
     below: defaultdict[str, list[ProblemGroup]] = defaultdict(list)
     for group in groups:
-        if name := _find_lost_node(group, nodes.keys()):
+        if name := _find_lost_node(group, nodes):
             below[name].append(group)
         elif group.subject not in {problem.subject for problem in lost}:
             yield group
@@ -93,14 +95,20 @@ def _group_by_lost_node(groups: Sequence[ProblemGroup], lost: Sequence[Problem])
             yield _build_cause_group(problem.subject, problems, below[name])
 
 
-def _find_lost_node(group: ProblemGroup, lost: Set[str]) -> str:
+def _find_lost_node(group: ProblemGroup, lost: Mapping[str, Problem]) -> str:
     """Return the lost node that explains all of a workload's pods in trouble, "" where none does.
 
-    Pods that look for a new node count too, if the scheduler names the lost one among its reasons.
+    Pods that look for a new node count too, if they began after the loss and the scheduler names its taint. Newer
+    schedulers no longer say which taint it is.
     """
     nodes = frozenset().union(*(problem.nodes for problem in group.problems))
-    waits = any(mark in problem.sentence for problem in group.problems for mark in _LOST_NODE_TAINTS)
-    if not lost or not nodes or not nodes <= (lost | ({""} if waits else set())):
+    lost_since = min((problem.since for problem in lost.values() if problem.since), default=LONG_AGO)
+    waits = any(
+        mark in problem.sentence and (problem.since is None or problem.since + CLOCK_SKEW >= lost_since)
+        for problem in group.problems
+        for mark in _LOST_NODE_TAINTS
+    )
+    if not lost or not nodes or not nodes <= (lost.keys() | ({""} if waits else set())):
         return ""
     return min(nodes - {""}, default=min(lost))
 

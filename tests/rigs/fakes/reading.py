@@ -100,6 +100,9 @@ class FakePods:
         app = selector.removeprefix("app=")
         return tuple(pod for pod in self.fake.all_pods if not selector or pod.labels.get("app") == app)
 
+    async def list_compact(self, namespace: str | None) -> tuple[Pod, ...]:
+        return tuple(pod for pod in await self.list("") if namespace in (None, pod.namespace))
+
     async def get(self, namespace: str, name: str) -> Pod:
         pods = [pod for pod in self.fake.all_pods if pod.name == name]
         if not pods:
@@ -154,6 +157,10 @@ class FakeObjects:
 
     async def list_names(self, kind: ServedKind, namespace: str) -> tuple[str, ...]:
         return tuple(row[0] for row in self.fake.tables.get((kind.resource, namespace), ()))
+
+    async def map_objects(self, kind: ServedKind, namespace: str | None, convert, *, fields="", selector="") -> tuple:
+        await self.fake.raise_or_hang(kind.resource)
+        return tuple(convert(body) for key, body in self.fake.manifests.items() if key.startswith(f"{kind.resource}/"))
 
     async def get(self, ref: ObjectRef) -> Json:
         await self.fake.raise_or_hang(ref.resource)

@@ -18,15 +18,16 @@ _MIN_RESTARTS: Final = 3
 _OOM_WINDOW: Final = timedelta(minutes=60)
 _TOLERANCE: Final = timedelta(seconds=30)
 # A container that crashes after more than ten minutes is never backed off; only its restarts tell of the loop.
-_SLOW_LOOP_RESTARTS: Final = 5
-_SLOW_LOOP_RUN: Final = timedelta(hours=1)
+_SLOW_LOOPS: Final = ((5, timedelta(hours=1)), (50, timedelta(hours=6)))  # fewest restarts, longest run
+MANY_RESTARTS: Final = 10
 _NODE_RESTART_REASONS: Final = frozenset({"Unknown", "ContainerStatusUnknown"})
 
 
 def estimate_crash_start(container: ContainerState, now: datetime, *, killed_by_probe: bool) -> datetime | None:
     """Return since when, at least, a container has been crashing again and again; None where it does not.
 
-    Between two crashes it runs, and may even be ready: it has recovered once it runs longer than it did before.
+    Between two crashes it runs, and may even be ready: it has recovered once it runs longer than it did before,
+    and much longer after many restarts.
     A long run that ends well is no crash: many workers end after a fixed time.
     """
     run_started = container.running_since or (container.terminated.started if container.terminated else None)
@@ -39,9 +40,9 @@ def estimate_crash_start(container: ContainerState, now: datetime, *, killed_by_
     running_for = now - container.running_since if container.running_since else timedelta()
     if lasted >= _BACK_OFF_RESET:
         crashed = (ended.exit_code != 0 or killed_by_probe) and ended.reason not in _NODE_RESTART_REASONS
-        often = container.restarts >= _SLOW_LOOP_RESTARTS and lasted <= _SLOW_LOOP_RUN
+        often = any(container.restarts >= restarts and lasted <= run for restarts, run in _SLOW_LOOPS)
         return started if crashed and often and running_for <= 2 * lasted else None
-    if running_for > lasted + _TOLERANCE:
+    if running_for > lasted * (3 if container.restarts >= MANY_RESTARTS else 1) + _TOLERANCE:
         return None
     waited = run_started - ended.finished if run_started else _parse_back_off(container)
     before = started - max(timedelta(), waited - _FIRST_WAIT)

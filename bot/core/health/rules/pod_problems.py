@@ -12,7 +12,7 @@ from bot.core.diagnosis.node_groups import NO_SCALE_UP_REASON, SCALE_UP_REASONS
 from bot.core.diagnosis.pod_faults import find_pod_faults
 from bot.core.health.problem import Rule, Subject
 from bot.core.health.rules import workload_context
-from bot.core.health.rules.containers import estimate_crash_start, find_oom_kill
+from bot.core.health.rules.containers import MANY_RESTARTS, estimate_crash_start, find_oom_kill
 from bot.core.health.snapshots.cluster import ClusterIndex
 from bot.core.pod import CRASH_LOOP_BACK_OFF, ContainerState, Pod
 
@@ -31,7 +31,6 @@ _RUN_QUEUE_PENDING_FOR: Final = timedelta(minutes=15)  # runs commonly queue for
 _FIRST_REPORT: Final = timedelta(seconds=10) + CLOCK_SKEW  # a kubelet marks a new pod as not ready within this time
 _RECOVERED_AFTER: Final = timedelta(minutes=15)
 _STARTUP_GRACE: Final = timedelta(minutes=2)  # a new pod may fail briefly while it gets its image, volumes and network
-_MANY_RESTARTS: Final = 10  # this many restarts count as a crash loop without waiting
 
 _PULL_ERRORS: Final = frozenset({"ErrImagePull", "ImagePullBackOff"})
 _KINDS: Final = {"secret": "Secret", "configmap": "ConfigMap"}  # pragma: allowlist secret
@@ -121,7 +120,7 @@ def _find_container_problem(index: ClusterIndex, pod: Pod, container: ContainerS
         rule, since = Rule.CANNOT_START if fault.reason in NEVER_STARTED else Rule.CRASH_LOOP, crashing
     else:
         return None
-    skip_pending = rule is Rule.CRASH_LOOP and container.restarts >= _MANY_RESTARTS
+    skip_pending = rule is Rule.CRASH_LOOP and container.restarts >= MANY_RESTARTS
     return PodProblem(
         rule=rule,
         pod=pod,
@@ -144,11 +143,15 @@ def _find_pod_level_problem(index: ClusterIndex, pod: Pod) -> PodProblem | None:
         rule, since, title, state = Rule.UNSCHEDULABLE, pod.scheduled_at, "no node takes the pod", "waits for a node"
         if pod.is_run or _is_node_coming(index, pod):
             pending_for = _RUN_QUEUE_PENDING_FOR if pod.is_run else _SCALE_UP_PENDING_FOR
+    elif not pod.node and index.now - pod.created >= _STARTUP_GRACE:
+        rule, since, title = Rule.UNSCHEDULABLE, pod.created, "no scheduler takes the pod"
+        state = "has not been looked at by a scheduler. Check its `schedulerName`, and that the scheduler runs"
+        pending_for = _RUN_QUEUE_PENDING_FOR if pod.is_run else None
     elif _is_run_at_work(pod):
         return None
     elif pod.node and pod.phase == "Pending":
         rule, since, title, state = Rule.STUCK_STARTING, pod.scheduled_at, "pod does not start", "has not started yet"
-    elif pod.node and not workload_context.is_rollout_progressing(index, owner):
+    elif pod.node and not workload_context.is_rolling_out(index, pod):
         rule, since, title, state = Rule.NOT_READY, pod.ready_changed_at, "pod is not ready", "runs, but is not ready"
         pending_for = None if workload_context.is_half_ready(index, owner) else _HALF_DOWN_PENDING_FOR
     else:

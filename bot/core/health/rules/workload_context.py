@@ -20,13 +20,13 @@ def get_stuck_after(item: WorkloadSnapshot) -> timedelta:
     return max(_STUCK_AFTER + item.min_ready, deadline if item.workload.status.ready else timedelta())
 
 
-def is_rollout_progressing(index: ClusterIndex, subject: Subject) -> bool:
-    """Return whether a rollout is making progress, in which case unready pods are not a problem yet."""
-    item = index.find_workload(subject)
+def is_rolling_out(index: ClusterIndex, pod: Pod) -> bool:
+    """Tell whether a rollout explains that a pod is not ready. It does not for longer than it may stand still."""
+    item = index.find_workload(index.get_owner(pod))
     return (
         item is not None
         and assess_workload(item.workload) is WorkloadHealth.ROLLING
-        and index.now - find_last_activity(index, item) < get_stuck_after(item)
+        and index.now - (pod.ready_changed_at or pod.created) < get_stuck_after(item)
     )
 
 

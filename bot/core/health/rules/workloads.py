@@ -117,7 +117,9 @@ def _build_refusal(
 
 
 def _is_settled(item: WorkloadSnapshot) -> bool:
-    """Tell whether no rollout is under way that explains missing pods. A paused one explains none."""
+    """Tell whether no rollout is under way that explains missing pods. A paused one does if it has made none yet."""
+    if item.workload.paused:
+        return item.workload.status.replicas > 0
     return assess_workload(item.workload) not in (WorkloadHealth.ROLLING, WorkloadHealth.STUCK)
 
 
