@@ -19,6 +19,7 @@ from bot.core.digests.trends import Trends, compute_trends
 from bot.core.errors import Forbidden, Unavailable
 from bot.core.health.app_subjects import list_app_subjects
 from bot.core.health.assess import Assessment
+from bot.core.health.counting import count_workloads
 from bot.core.health.problem import Subject
 from bot.core.health.reading import read_snapshot
 from bot.core.health.snapshots.cluster import ClusterIndex, ClusterSnapshot
@@ -225,15 +226,13 @@ def compute_health(
         if entry.problem.subject.place.namespace in ("", *visible)
         and (subjects is None or entry.problem.subject in subjects)
     )
-    assessment, workloads = tuned.assessment.filter_by_namespaces(visible), snapshot.workloads or ()
+    assessment = tuned.assessment.filter_by_namespaces(visible)
     if subjects is not None:
-        index = ClusterIndex(snapshot, now)
-        assessment, workloads = (
-            assessment.filter_by_subjects(subjects),
-            [item for item in workloads if index.get_workload_subject(item) in subjects],
-        )
-    ready = sum(workload.workload.status.available >= workload.workload.replicas for workload in workloads)
-    return PlaceHealth(assessment, len(workloads), ready, ignored)
+        assessment = assessment.filter_by_subjects(subjects)
+    workloads, ready = count_workloads(
+        ClusterIndex(snapshot, now), assessment.problems, lambda subject: subjects is None or subject in subjects
+    )
+    return PlaceHealth(assessment, workloads, ready, ignored)
 
 
 async def _list_bot_changes(

@@ -185,34 +185,36 @@ def _describe_state(
     """Describe the overall state. What could not be checked is never reported as healthy."""
     critical = sum(group.severity is Severity.CRITICAL for group in broken)
     readiness = (
-        f"{health.ready} of {pluralize(health.workloads, 'workload')} {_conjugate_have(health.ready)} all replicas."
+        f" {health.ready} of {pluralize(health.workloads, 'workload')} {_conjugate_have(health.ready)} all replicas."
+        if health.workloads
+        else ""
     )
     if critical:
         critical_text = f", {critical} of them critical" if critical < len(broken) else ""
         kind = "problem" if critical_text else "critical problem"
-        return Tone.BAD, f"{pluralize(len(broken), kind)}{critical_text}. {readiness}"
+        return Tone.BAD, f"{pluralize(len(broken), kind)}{critical_text}.{readiness}"
     if broken:
-        return Tone.WARN, f"{pluralize(len(broken), 'problem')}. {readiness}"
+        return Tone.WARN, f"{pluralize(len(broken), 'problem')}.{readiness}"
     if new_count:
-        return Tone.WARN, f"{pluralize(new_count, 'problem')} just began. {readiness}"
+        return Tone.WARN, f"{pluralize(new_count, 'problem')} just began.{readiness}"
     if report.alerts:
         verb = "is" if len(report.alerts) == 1 else "are"
         return (
             Tone.WARN,
-            f"Nothing is broken now, but {pluralize(len(report.alerts), 'alert')} {verb} open. {readiness}",
+            f"Nothing is broken now, but {pluralize(len(report.alerts), 'alert')} {verb} open.{readiness}",
         )
     if ignored := {entry.problem.subject for entry in health.ignored if entry.problem.severity > Severity.INFO}:
         return (
             Tone.PLAIN,
-            f"No problem except {len(ignored)} that {'is' if len(ignored) == 1 else 'are'} ignored. {readiness}",
+            f"No problem except {len(ignored)} that {'is' if len(ignored) == 1 else 'are'} ignored.{readiness}",
         )
     if not complete:
-        return Tone.PLAIN, f"No problem in what I could check. {readiness}"
+        return Tone.PLAIN, f"No problem in what I could check.{readiness}"
     if upcoming:
         tone = Tone.WARN if any(group.severity > Severity.INFO for group in upcoming) else Tone.GOOD
-        return tone, f"No problem now, {len(upcoming)} coming up. {readiness}"
+        return tone, f"No problem now, {len(upcoming)} coming up.{readiness}"
     if health.ready < health.workloads:  # too new to count as a problem
-        return Tone.GOOD, f"No problem now. {readiness}"
+        return Tone.GOOD, f"No problem now.{readiness}"
     if not health.workloads and report.app:
         return Tone.WARN, f"There is no app `{report.app}` here any more."
     if not health.workloads:

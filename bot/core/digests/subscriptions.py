@@ -4,7 +4,7 @@ from collections.abc import Iterable
 from datetime import datetime, timedelta
 from typing import Final
 
-from bot.core.args import AppRef
+from bot.core.args import AppRef, parse_owner
 from bot.core.cluster import Reader
 from bot.core.command import list_
 from bot.core.digests.report import DAY, WEEK
@@ -40,7 +40,11 @@ def decode_scope(subscription: Subscription) -> DigestScope:
         Place(get_text(place, "cluster"), get_text(place, "namespace")) for place in get_items(stored_scope, "also")
     )
     app = get_text(stored_scope, "app")
-    return DigestScope((subscription.place, *more), AppRef.parse(app) if app else None)
+    return DigestScope((subscription.place, *more), _parse_app(app) if app else None)
+
+
+def _parse_app(text: str) -> AppRef:
+    return owner if isinstance(owner := parse_owner(text), AppRef) else AppRef.parse(text)
 
 
 def is_digest(subscription: Subscription) -> bool:

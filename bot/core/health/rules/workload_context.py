@@ -20,6 +20,16 @@ def get_stuck_after(item: WorkloadSnapshot) -> timedelta:
     return max(_STUCK_AFTER + item.min_ready, deadline if item.workload.status.ready else timedelta())
 
 
+def is_rollout_progressing(index: ClusterIndex, subject: Subject) -> bool:
+    """Return whether a rollout is under way and has not stopped moving."""
+    item = index.find_workload(subject)
+    return (
+        item is not None
+        and assess_workload(item.workload) is WorkloadHealth.ROLLING
+        and index.now - find_last_activity(index, item) < get_stuck_after(item)
+    )
+
+
 def is_rolling_out(index: ClusterIndex, pod: Pod) -> bool:
     """Tell whether a rollout explains that a pod is not ready. It does not for longer than it may stand still."""
     item = index.find_workload(index.get_owner(pod))

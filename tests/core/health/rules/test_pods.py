@@ -256,6 +256,7 @@ def test_a_pod_that_ends_or_is_held_back_on_purpose_is_no_problem(status: Json) 
     objects["pods"][0]["status"] |= status
     if status.get("conditions", [{}])[0].get("reason") == "SchedulingGated":
         del objects["pods"][0]["spec"]["nodeName"], objects["pods"][0]["status"]["containerStatuses"]
+        objects["pods"][0]["spec"]["schedulingGates"] = [{"name": "example.com/queue"}]
 
     assert not find_problems(objects, lab.now + HOUR)
 
