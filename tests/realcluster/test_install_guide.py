@@ -19,6 +19,7 @@ from rigs.programs.installed import Shell, install_wheel, list_guide_blocks
 from rigs.programs.local_pod import unpack_pod
 from rigs.slack.channel import ChannelView
 from rigs.slack.rig import SlackRig
+from rigs.slack.scopes import MANIFEST
 from rigs.slack.workspace import ALICE, APP_TOKEN, BOB, BOT_TOKEN, CAROL, DEVELOPERS, SHOP
 
 pytestmark = [pytest.mark.real, pytest.mark.slow, pytest.mark.timeout(600), needs_helm]
@@ -74,6 +75,7 @@ def find_commands(text: str) -> list[str]:
 
 
 async def test_printed_commands_lead_to_a_deploy_that_a_second_person_approves(slack: SlackRig, tmp_path: Path) -> None:
+    slack.installation.scopes = MANIFEST  # the app was made with the printed link
     starting = (locate_cluster(os.environ[SOCKET], f"{FRESH}{name}") for name in ("dev", "prod"))
     programs, *_ = await asyncio.gather(asyncio.to_thread(install_wheel, tmp_path / "installed"), *starting)
     async with open_fresh_cluster("dev", tmp_path) as dev, open_fresh_cluster("prod", tmp_path) as prod:
