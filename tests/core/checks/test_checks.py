@@ -105,3 +105,61 @@ def test_a_check_tells_its_fault_from_what_is_fine(check) -> None:
 
     assert is_failing(check, **wrong)
     assert not is_failing(check, **right)
+
+
+def make_cloud_ingress(ingress_class, annotations, **spec):
+    paths = [{"backend": {"service": {"name": "it"}}}]
+    rules = [{"host": "shop.example.com", "http": {"paths": paths}}]
+    spec |= {"ingressClassName": ingress_class, "rules": rules}
+    return make_single_object(metadata={"name": "it", "annotations": annotations}, spec=spec)
+
+
+@pytest.mark.parametrize(
+    ("annotations", "spec", "fails"),
+    [
+        ({"alb.ingress.kubernetes.io/certificate-arn": "arn:aws:acm:x"}, {}, False),
+        ({"alb.ingress.kubernetes.io/listen-ports": '[{"HTTPS": 443}]'}, {}, False),
+        ({"networking.gke.io/managed-certificates": "shop"}, {}, False),
+        ({}, {"tls": [{"secretName": "default"}]}, False),
+        ({"alb.ingress.kubernetes.io/listen-ports": '[{"HTTP": 80}]'}, {}, True),
+        ({}, {"tls": [{"hosts": ["other.example.com"]}]}, True),
+    ],
+)
+def test_tls_may_come_from_the_ingress_controller(annotations, spec, fails) -> None:
+    assert is_failing("ingress-tls", ingresses=make_cloud_ingress("alb", annotations, **spec)) is fails
+
+
+@pytest.mark.parametrize(
+    ("ingress_class", "target", "kind", "fails"),
+    [
+        ("alb", "instance", "NodePort", False),
+        ("alb", "", "NodePort", False),
+        ("gce", "", "NodePort", False),
+        ("alb", "ip", "NodePort", True),
+        ("alb", "instance", "LoadBalancer", True),
+        ("nginx", "", "NodePort", True),
+    ],
+)
+def test_a_node_port_that_the_ingress_needs_is_no_second_way_in(ingress_class, target, kind, fails) -> None:
+    ingresses = make_cloud_ingress(ingress_class, {"alb.ingress.kubernetes.io/target-type": target} if target else {})
+    services = make_single_object(spec={"selector": {"app": "web"}, "type": kind})
+
+    assert is_failing("two-ways-in", ingresses=ingresses, services=services) is fails
+
+
+@pytest.mark.parametrize(
+    ("rule", "fails"),
+    [
+        ({}, True),
+        ({"from": [{"namespaceSelector": {}}]}, True),
+        ({"from": [{"ipBlock": {"cidr": "0.0.0.0/0"}}]}, True),
+        ({"from": [{"podSelector": {}}]}, False),
+        ({"from": [{"namespaceSelector": {}, "podSelector": WEB}]}, False),
+        ({"from": [{"ipBlock": {"cidr": "0.0.0.0/0", "except": ["10.0.0.0/8"]}}]}, False),
+        ({"ports": [{"port": 443}]}, False),
+    ],
+)
+def test_a_network_policy_that_allows_everything_undoes_the_others(rule, fails) -> None:
+    policies = [*make_single_object(spec={"policyTypes": ["Ingress"]}), *make_single_object(spec={"ingress": [rule]})]
+
+    assert is_failing("network-policy", networkpolicies=policies) is fails

@@ -1,5 +1,6 @@
 """Ingresses, load balancers and certificates."""
 
+import json
 from datetime import timedelta
 
 import pytest
@@ -13,7 +14,8 @@ from rigs.clusters.health import (
     format_time,
     make_condition,
 )
-from rigs.clusters.virtual_cluster import NAMESPACE, VirtualCluster, deploy_web
+from rigs.clusters.virtual_cluster import NAMESPACE, VirtualCluster
+from rigs.samples.traffic import make_ingress, make_served_cluster
 
 from bot.core.health.problem import Rule, Severity
 from bot.demo.objects import Json
@@ -23,20 +25,7 @@ DAY = timedelta(days=1)
 
 @pytest.fixture
 def lab() -> VirtualCluster:
-    """A Deployment behind a Service, an hour old."""
-    lab = VirtualCluster()
-    deploy_web(lab, "myapp:v1", replicas=2)
-    ports = [{"name": "http", "port": 80, "targetPort": 8080}]
-    lab.create("services", {"metadata": {"name": "web"}, "spec": {"selector": {"app": "web"}, "ports": ports}})
-    lab.wait(3600)
-    return lab
-
-
-def make_ingress(service: str = "web", port: Json | None = None) -> Json:
-    backend = {"service": {"name": service, "port": port or {"name": "http"}}}
-    rules = [{"host": "shop.example.com", "http": {"paths": [{"path": "/cart", "backend": backend}]}}]
-    meta = {"name": "shop", "namespace": NAMESPACE, "creationTimestamp": "2026-01-01T00:00:00Z"}
-    return {"metadata": meta, "spec": {"ingressClassName": "nginx", "rules": rules}, "status": {}}
+    return make_served_cluster()
 
 
 @pytest.mark.parametrize(
@@ -64,6 +53,66 @@ def test_an_ingress_to_what_does_not_exist_names_the_path_and_what_is_missing(
 def test_an_ingress_may_name_a_port_or_its_number(lab: VirtualCluster, port: Json) -> None:
     objects = copy_objects(lab.store)
     objects["ingresses"] = [make_ingress(port=port)]
+
+    assert not find_problems(objects, lab.now)
+
+
+def test_an_ingress_that_cuts_off_a_running_workload_is_its_critical_problem(lab: VirtualCluster) -> None:
+    wrong_port, no_service, leftover = (copy_objects(lab.store) for _ in range(3))
+    wrong_port["ingresses"] = [make_ingress(port={"number": 81})]
+    no_service |= {"ingresses": [make_ingress()], "services": []}
+    leftover["ingresses"] = [make_ingress("gone")]
+
+    problems = [find_problems(objects, lab.now)[Rule.INGRESS_BROKEN] for objects in (wrong_port, no_service, leftover)]
+
+    assert [(problem.subject.label, problem.severity) for problem in problems] == [
+        ("deploy/web", Severity.CRITICAL),
+        ("deploy/web", Severity.CRITICAL),
+        ("ingress/shop", Severity.WARNING),
+    ]
+
+
+def make_forward_action(service: str, weight: int = 100) -> str:
+    groups = [{"serviceName": service, "servicePort": 80, "weight": weight}, {"targetGroupARN": "arn:aws:x"}]
+    return json.dumps({"type": "forward", "forwardConfig": {"targetGroups": groups}})
+
+
+@pytest.mark.parametrize(
+    ("action", "missing"),
+    [
+        ('{"type": "redirect"}', ""),
+        ("{not json", ""),
+        (make_forward_action("web"), ""),
+        (make_forward_action("canary", weight=0), ""),
+        (make_forward_action("canary"), "service canary"),
+        ("", "the ALB action act"),
+    ],
+)
+def test_an_alb_action_is_judged_by_the_services_that_it_forwards_to(
+    lab: VirtualCluster, action: str, missing: str
+) -> None:
+    objects = copy_objects(lab.store)
+    objects["ingresses"] = [make_ingress("act", {"name": "use-annotation"})]
+    objects["ingresses"][0]["metadata"]["annotations"] = {"alb.ingress.kubernetes.io/actions.act": action}
+
+    values = [problem.values for problem in find_problems(objects, lab.now).values()]
+
+    assert values == ([(("shop.example.com/cart", missing),)] if missing else [])
+
+
+@pytest.mark.parametrize(
+    "metadata",
+    [
+        {"annotations": {"nginx.ingress.kubernetes.io/permanent-redirect": "https://example.com"}},
+        {"annotations": {"steersman.dev/ignore": "ingress-broken"}},
+        {"deletionTimestamp": "2026-01-02T00:00:00Z"},
+    ],
+)
+def test_an_ingress_that_redirects_is_ignored_or_is_deleted_needs_no_service(
+    lab: VirtualCluster, metadata: Json
+) -> None:
+    objects = copy_objects(lab.store) | {"ingresses": [make_ingress()], "services": []}
+    objects["ingresses"][0]["metadata"] |= metadata
 
     assert not find_problems(objects, lab.now)
 

@@ -1,11 +1,14 @@
 """Volume claims, autoscalers, quotas and disruption budgets."""
 
+from dataclasses import replace
+
 import pytest
 from rigs.clusters.health import (
     HOUR,
     MINUTE,
     Objects,
     assert_problem_begins,
+    build_snapshot,
     copy_objects,
     find_problems,
     format_time,
@@ -14,6 +17,8 @@ from rigs.clusters.health import (
 )
 from rigs.clusters.virtual_cluster import DEPLOYMENTS, NAMESPACE, VirtualCluster, deploy_web
 
+from bot.core.health.assess import assess_cluster
+from bot.core.health.grouping import group_problems
 from bot.core.health.problem import Rule, Severity
 from bot.demo.objects import Json
 
@@ -186,3 +191,79 @@ def test_a_disruption_budget_that_never_allows_a_drain_is_a_remark(lab: VirtualC
 
     assert problem.severity is Severity.INFO
     assert not find_problems(copy_with_budget(lab, healthy=3, wanted=2, allowed=1), lab.now + HOUR)
+
+
+@pytest.mark.parametrize(("used", "hard"), [("120", "100"), ("1", "0")])
+def test_a_quota_that_is_exceeded_is_a_warning(lab: VirtualCluster, used: str, hard: str) -> None:
+    objects = copy_objects(lab.store)
+    status = {"hard": {"pods": hard, "services": "0"}, "used": {"pods": used, "services": "0"}}
+    objects["resourcequotas"] = [make_object("team", "ResourceQuota") | {"status": status}]
+
+    (problem,) = find_problems(objects, lab.now).values()
+
+    assert (problem.rule, problem.severity, problem.title) == (
+        Rule.QUOTA_EXCEEDED,
+        Severity.WARNING,
+        "quota is exceeded",
+    )
+    assert problem.sentence == f"Quota team has {used} of {hard} pods in use and allows no more."
+
+
+def test_a_failed_volume_counts_after_five_minutes_and_a_released_one_never(lab: VirtualCluster) -> None:
+    objects = copy_objects(lab.store)
+    status = {"phase": "Failed", "message": "no deleter", "lastPhaseTransitionTime": format_time(lab.now)}
+    objects["persistentvolumes"] = [{"metadata": {"name": "data"}, "status": status}]
+
+    problem = assert_problem_begins(objects, Rule.VOLUME_FAILED, lab.now + 5 * MINUTE)
+    status["phase"] = "Released"
+
+    assert problem.sentence == "Volume data has failed: no deleter."
+    assert not find_problems(objects, lab.now + HOUR)
+
+
+def test_an_autoscaler_that_does_not_get_its_replicas_counts_after_a_quarter_of_an_hour(lab: VirtualCluster) -> None:
+    objects = copy_with_autoscaler(lab)
+    status = objects["horizontalpodautoscalers"][0]["status"]
+    status |= {"currentReplicas": 2, "desiredReplicas": 3, "lastScaleTime": format_time(lab.now)}
+
+    problem = assert_problem_begins(objects, Rule.AUTOSCALER_MISMATCH, lab.now + 15 * MINUTE)
+    status["currentReplicas"] = 3
+
+    assert problem.sentence == "Autoscaler web wants 3 pods and has 2."
+    assert not find_problems(objects, lab.now + HOUR)
+
+
+def test_an_autoscaler_whose_replicas_are_set_back_counts_although_it_has_just_scaled(lab: VirtualCluster) -> None:
+    objects = copy_with_autoscaler(lab)
+    (scaler,) = objects["horizontalpodautoscalers"]
+    scaler["status"] |= {"currentReplicas": 2, "desiredReplicas": 3, "lastScaleTime": format_time(lab.now)}
+    event = make_event(scaler, "SuccessfulRescale", "New size: 3; reason: cpu", format_time(lab.now))
+    objects["events"] = [event | {"count": 60, "firstTimestamp": format_time(lab.now - HOUR)}]
+
+    assert (
+        "another tool may set the replicas back" in find_problems(objects, lab.now)[Rule.AUTOSCALER_MISMATCH].sentence
+    )
+
+
+def test_an_api_that_is_down_is_one_incident_with_the_autoscalers_that_need_it(lab: VirtualCluster) -> None:
+    now, message = format_time(lab.now), "the server is currently unable to handle it (get pods.metrics.k8s.io)"
+    objects = copy_with_autoscaler(
+        lab, make_condition("ScalingActive", "False", now, "FailedGetResourceMetric", message)
+    )
+    down = make_condition("Available", "False", now, "MissingEndpoints", "no addresses")
+    objects["apiservices"] = [{"metadata": {"name": "v1beta1.metrics.k8s.io"}, "status": {"conditions": [down]}}]
+
+    problem = assert_problem_begins(objects, Rule.API_UNAVAILABLE, lab.now + 5 * MINUTE)
+    (group,) = group_problems(assess_cluster(build_snapshot(objects), lab.now + HOUR))
+
+    assert problem.sentence == "The API v1beta1.metrics.k8s.io is not available: no addresses."
+    assert (group.subject, [caused.subject.label for caused in group.caused]) == (problem.subject, ["deploy/web"])
+
+
+def test_volumes_and_apis_that_may_not_be_listed_are_unassessed_without_a_complaint(lab: VirtualCluster) -> None:
+    snapshot = replace(build_snapshot(copy_objects(lab.store)), volumes=None, api_services=None, claims=None)
+
+    assessment = assess_cluster(snapshot, lab.now)
+
+    assert {Rule.VOLUME_FAILED, Rule.API_UNAVAILABLE} <= assessment.unassessed.keys()
+    assert assessment.missing_lists == ("claims",)
