@@ -12,7 +12,7 @@ from rigs.clusters.health import (
     format_time,
     make_condition,
 )
-from rigs.clusters.virtual_cluster import DEPLOYMENTS, NAMESPACE, VirtualCluster
+from rigs.clusters.virtual_cluster import DEPLOYMENTS, VirtualCluster
 from rigs.samples.traffic import make_ingress, make_served_cluster
 
 from bot.core.health.assess import assess_cluster
@@ -90,7 +90,7 @@ def test_a_selector_that_nearly_matches_finds_its_workload_under_any_name(lab: V
 
 
 def test_a_service_that_lost_its_workload_is_a_warning_and_after_a_day_a_remark(lab: VirtualCluster) -> None:
-    lab.store.delete(DEPLOYMENTS, NAMESPACE, "web")
+    lab.delete(DEPLOYMENTS, "web")
     lab.wait(60)
 
     assert (find_outage(lab).severity, find_outage(lab).subject.label) == (Severity.WARNING, "service/web")
