@@ -2,15 +2,18 @@
 
 from collections.abc import Sequence
 from dataclasses import replace
-from datetime import datetime
+from datetime import datetime, timedelta
+from typing import Final
 
 from bot.core.alerts.incident import AlertFinding, AlertSubject, FindingGroup, Observation
 from bot.core.alerts.settings import Setting
 from bot.core.alerts.tuning import TagIndex, assess_with_settings
 from bot.core.health.grouping import ProblemGroup, group_problems
-from bot.core.health.problem import Problem, Severity, Subject
+from bot.core.health.problem import Problem, Rule, Severity, Subject
 from bot.core.health.snapshots.cluster import ClusterSnapshot
 from bot.core.health.snapshots.workloads import WorkloadSnapshot
+
+_USUAL_START: Final = timedelta(minutes=2)
 
 
 def observe(
@@ -19,7 +22,7 @@ def observe(
     """Return a cluster's current and pending problems. The rules' hold times are divided by `speedup`."""
     tuned, tags = assess_with_settings(snapshot, now, settings, speedup), TagIndex(snapshot, now)
     assessment = tuned.assessment
-    pending = {problem.subject for problem in assessment.pending if problem.severity > Severity.INFO}
+    pending = {problem.subject for problem in assessment.pending if _delays_recovery(problem, now)}
     broken = {problem.subject for problem in assessment.problems if problem.severity > Severity.INFO}
     ignored = {entry.problem.subject for entry in tuned.ignored if entry.problem.severity > Severity.INFO}
     workloads = {_to_workload_subject(item): item for item in snapshot.workloads or ()}
@@ -37,6 +40,12 @@ def observe(
             if not item.workload.replicas and item.workload.kind.scalable
         },
     )
+
+
+def _delays_recovery(problem: Problem, now: datetime) -> bool:
+    """Tell whether a pending problem keeps an incident open. A frequent CronJob nearly always has a pod that starts."""
+    starts = problem.subject.kind == "CronJob" and problem.rule in (Rule.UNSCHEDULABLE, Rule.STUCK_STARTING)
+    return problem.severity > Severity.INFO and not (starts and now - (problem.since or now) < _USUAL_START)
 
 
 def _to_finding_group(group: ProblemGroup, tags: TagIndex) -> FindingGroup:

@@ -19,6 +19,7 @@ from rigs.clusters.health import (
 from rigs.clusters.virtual_cluster import VirtualCluster
 from rigs.samples.jobs import NIGHT, make_complete_condition, make_cron_job, make_failed_condition, make_job
 
+from bot.core.alerts.observation import observe
 from bot.core.health.assess import assess_cluster
 from bot.core.health.problem import Rule, Severity
 from bot.demo.objects import Json
@@ -250,6 +251,18 @@ def test_a_frequent_cron_job_that_works_has_no_pending_warning(objects: Objects)
     assessment = assess_cluster(build_snapshot(objects), NIGHT + 2 * MINUTE + 10 * SECOND)
 
     assert (assessment.problems, assessment.pending) == ((), ())
+
+
+def test_the_starting_pod_of_a_run_keeps_no_incident_open_for_two_minutes(objects: Objects) -> None:
+    owner = {"apiVersion": "batch/v1", "kind": "Job", "name": "backup-1", "controller": True}
+    job = make_job("backup-1", NIGHT, owner="backup", active=1)
+    metadata = job["metadata"] | {"name": "backup-1-x", "uid": "x", "ownerReferences": [owner]}
+    objects["cronjobs"], objects["jobs"] = [make_cron_job(NIGHT, NIGHT - HOUR, active=1)], [job]
+    objects["pods"] = [{"metadata": metadata, "spec": {"nodeName": "lab-worker-1"}, "status": {"phase": "Pending"}}]
+
+    early, late = (observe(build_snapshot(objects), NIGHT + minutes * MINUTE).pending for minutes in (1, 3))
+
+    assert (early, [subject.label for subject in late]) == (frozenset(), ["cronjob/backup"])
 
 
 def test_a_manual_run_of_a_suspended_cron_job_can_fail(objects: Objects) -> None:

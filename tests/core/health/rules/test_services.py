@@ -90,7 +90,9 @@ def test_a_selector_that_nearly_matches_finds_its_workload_under_any_name(lab: V
 
 
 def test_a_service_that_lost_its_workload_is_a_warning_and_after_a_day_a_remark(lab: VirtualCluster) -> None:
-    lab.delete(DEPLOYMENTS, "web")
+    for resource in (DEPLOYMENTS, "replicasets.apps", "pods"):
+        for item in lab.store.list(resource):
+            lab.delete(resource, item["metadata"]["name"])
     lab.wait(60)
 
     assert (find_outage(lab).severity, find_outage(lab).subject.label) == (Severity.WARNING, "service/web")
