@@ -25,7 +25,8 @@ async def operated(demo):
     store, owners = world.clusters["dev"].store, []
     labels = {"app.kubernetes.io/name": "books"}
     template = {"metadata": {"labels": labels}, "spec": {"containers": [{"name": "db", "image": "db:v-bad"}]}}
-    custom = {"apiVersion": "autoscaling.k8s.io/v1", "kind": "VerticalPodAutoscaler", "spec": {}}
+    target = {"apiVersion": "apps/v1", "kind": "Deployment", "name": "none"}
+    custom = {"apiVersion": "autoscaling.k8s.io/v1", "kind": "VerticalPodAutoscaler", "spec": {"targetRef": target}}
     spec = {"replicas": 2, "selector": {"matchLabels": labels}, "template": template}
     for resource, name, body in (
         (CUSTOM, "ledger", custom),
