@@ -16,6 +16,7 @@ from bot.core.command import CommandRegistry
 from bot.core.errors import NotFound, SteersmanError
 from bot.core.policy.directory import PolicyDirectory
 from bot.core.policy.engine import Policy
+from bot.core.policy.rules import Admission
 from bot.core.policy.user_groups import map_people, with_everyone_in_groups
 from bot.core.text.suggest import join_names
 from bot.demo.clusters import ADMIN, DemoClusters
@@ -49,12 +50,12 @@ def adapt_policy_to_console(policy: Policy, clusters: Collection[str]) -> Policy
             f"The demo has the clusters {join_names(list(clusters))}, and the policy only {policy_clusters}.",
             hint="To try the policy, rename one of its clusters to a cluster of the demo.",
         )
+    quorum = max((gate.approval_rule.quorum for gate in policy.gates if gate.approval_rule), default=0)
+    policy = with_everyone_in_groups(policy, quorum + 1)  # only Slack knows the members
     names_by_id = {person.id: person.name for person in policy.people}
-    by_name = map_people(
-        with_everyone_in_groups(policy), lambda ids: tuple(names_by_id[person_id] for person_id in ids)
-    )  # only Slack knows the members
-    people = tuple(replace(person, id=person.name) for person in policy.people)
-    return replace(by_name, people=people, user_groups=())
+    by_name = map_people(policy, lambda ids: tuple(names_by_id[key] for key in ids if key in names_by_id))
+    people = tuple(replace(person, id=person.name, listed=True) for person in policy.people)
+    return replace(by_name, people=people, user_groups=(), admission=Admission())
 
 
 def grant_policy_rights(demo_clusters: DemoClusters, policy: Policy, registry: CommandRegistry) -> None:

@@ -61,6 +61,7 @@ def hour() -> FakeClock:
 
 @pytest.fixture
 async def api(slack: SlackRig) -> AsyncIterator[SlackApi]:
+    slack.installation.scopes |= {"users:read.email"}
     async with open_slack_api(BOT_TOKEN, time_limit=timedelta(seconds=10), base_url=slack.api_url) as slack_api:
         yield slack_api
 

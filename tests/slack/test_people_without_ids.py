@@ -81,7 +81,7 @@ async def test_team_of_sixty_works_by_a_policy_of_under_25_lines(tmp_path: Path)
         await room.sees_ephemeral(DEV.id, "You are @dev0.", "(group developers)", f"steersman:deployer, for {DEV.id}")
         await room.types("who-can deploy to prod/shop", HELPER.id)
         await room.sees_ephemeral(HELPER.id, "Anyone in developers, anyone in sre may", "--break-glass")
-        await room.types("audit @dev0", SRES[1].id)
+        await room.types("audit @dev0 on prod", SRES[1].id)
         await room.sees_ephemeral(SRES[1].id, "1 action", "approved by @sre0")
 
         await room.types("lock myapp in dev/shop --reason testing", DEV.id)
@@ -161,6 +161,7 @@ async def test_people_listed_by_address_request_and_approve(slack: SlackRig, tmp
         .replace(DEV_GROUP.id, f"[{ALICE.email}]")
         .replace(SRE_GROUP.id, f"[{BOB.email}, absent@acme.example]")
     )
+    slack.installation.scopes |= {"users:read.email"}
     async with run_small_world("myapp") as world, run_team_bot(slack, world, tmp_path, policy):
         room = ChannelView(slack)
         await room.types("deploy myapp v2 to prod", ALICE.id)
