@@ -206,7 +206,7 @@ def rbac(
         if report and audit:
             raise click.UsageError("--report and --audit are two questions: ask one.")
         settings = read_settings()
-        return run_audit(settings, context) if audit else run_report(settings, file, account, context)
+        return run_audit(settings, file, context) if audit else run_report(settings, file, account, context)
     from bot.cli.rbac import render_rights
 
     click.echo(render_rights(file, cluster, mode, account, constrained=constrained), nl=False)

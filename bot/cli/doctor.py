@@ -11,16 +11,17 @@ from typing import Final
 
 from prometheus_client import CollectorRegistry
 
+from bot.cli.doctor_people import check_people
 from bot.cli.rbac import fetch_rbac_objects
 from bot.cli.start_checks import SlackCredentials, find_clusters, find_missing, read_slack_credentials
 from bot.core.clock import Clock
 from bot.core.cluster import NamespaceScope, Right
 from bot.core.command import CommandRegistry
-from bot.core.errors import Forbidden, NotFound, SteersmanError, TooManyRequests, UsageError
+from bot.core.errors import Forbidden, NotFound, SteersmanError, UsageError
 from bot.core.listing import pluralize
 from bot.core.people import KubeconfigUser
-from bot.core.policy.directory import PolicyDirectory
 from bot.core.policy.engine import Policy
+from bot.core.policy.explain import describe_long_names, describe_people
 from bot.core.policy.rules import OBSERVER_IDENTITY
 from bot.core.rights import list_required_rights
 from bot.core.text.suggest import join_names
@@ -36,14 +37,13 @@ from bot.settings import Settings, SlackMode, read_settings
 from bot.signing import load_signer
 from bot.slack.api_client import SlackApi, open_slack_api
 from bot.slack.channel_check import find_channel_problem
-from bot.slack.directory import Organisation, SlackDirectory
+from bot.slack.directory import Organisation
 from bot.slack.token_check import TokenInfo, build_socket_url_fetcher, check_token_info, fetch_installation
 from bot.store.check import check_database
 
 _EXIT_PROBLEMS: Final = 2
 _CLOCK_TOLERANCE: Final = timedelta(seconds=60)
 _SLACK_TIMEOUT: Final = timedelta(seconds=10)
-_MAX_PEOPLE: Final = 100  # Slack answers about so many people a minute
 _MAX_NAMES: Final = 4
 
 
@@ -93,8 +93,10 @@ async def run_checks(policy_file: Path, clock: Clock) -> AsyncIterator[CheckResu
     policy, registry = None, load_registry()
     try:
         policy = read_policy(policy_file, registry)
-        people, clusters = pluralize(len(policy.people), "person", "people"), [rule.name for rule in policy.clusters]
+        people, clusters = describe_people(policy), [rule.name for rule in policy.clusters]
         yield CheckResult(CheckStatus.OK, "policy", f"{policy_file} is valid: {people}, on {join_names(clusters)}.")
+        for advice in describe_long_names(policy):
+            yield CheckResult(CheckStatus.NOTE, "policy", advice)
     except BadPolicy as error:
         for problem in error.problems:
             text = f"{policy_file}, {problem} (docs/policy.md explains each key)" if problem.line else str(problem)
@@ -127,8 +129,10 @@ async def _check_slack(settings: Settings, policy: Policy | None, clock: Clock) 
             yield CheckResult(CheckStatus.NOTE, "without", missing)
         for channel in dict.fromkeys(rule.channel for rule in policy.channels):
             yield await _run_check("channel", _check_channel(api, channel))
-        async for result in _check_people(api, token_info, policy, clock):
-            yield result
+        organisation = Organisation(token_info.installation.workspace, token_info.installation.enterprise)
+        database_url = settings.database_url.get_secret_value()
+        async for is_right, text in check_people(api, organisation, policy, database_url, clock):
+            yield CheckResult(CheckStatus.OK if is_right else CheckStatus.WRONG, "people", text)
 
 
 async def _check_tokens(settings: Settings, keys: SlackCredentials, token_info: TokenInfo) -> str:
@@ -159,24 +163,6 @@ async def _check_channel(api: SlackApi, channel: str) -> str:
     return f"{channel} can be posted to."
 
 
-async def _check_people(
-    api: SlackApi, token_info: TokenInfo, policy: Policy, clock: Clock
-) -> AsyncIterator[CheckResult]:
-    organisation = Organisation(token_info.installation.workspace, token_info.installation.enterprise)
-    directory, known_count = SlackDirectory(api, PolicyDirectory(policy), organisation, clock), 0
-    for person in policy.people[:_MAX_PEOPLE]:
-        try:
-            await directory.get_person(person.id)
-            known_count += 1
-        except TooManyRequests:
-            break
-        except SteersmanError as error:
-            yield CheckResult(CheckStatus.WRONG, "people", f"{person.name}: {_describe_error(error)}")
-    yield CheckResult(
-        CheckStatus.OK, "people", f"Slack knows {known_count} of {len(policy.people)} as members who may use the bot."
-    )
-
-
 async def _check_clusters(
     settings: Settings, policy_file: Path, policy: Policy, registry: CommandRegistry
 ) -> AsyncIterator[CheckResult]:
@@ -187,11 +173,12 @@ async def _check_clusters(
         yield build_failure("cluster", error)
         return
     for name in missing_contexts:
+        context = policy.get_context(name)
         yield CheckResult(
             CheckStatus.WRONG,
             "cluster",
-            f"{name}: the kubeconfig has no context of that name. Add it, or rename one: "
-            f"`kubectl config rename-context NAME {name}`.",
+            f"{name}: the kubeconfig has no context {'of that name' if context == name else context}. Add it, give the "
+            f"cluster its `context` in the policy, or rename one: `kubectl config rename-context NAME {context}`.",
         )
     try:
         for name in clusters.names:
@@ -205,6 +192,7 @@ async def _check_cluster(
     clusters: KubeClusters, name: str, settings: Settings, policy_file: Path, policy: Policy, registry: CommandRegistry
 ) -> AsyncIterator[CheckResult]:
     bot = clusters.get_reader(name, KubeconfigUser(), NamespaceScope(("*",)))
+    context = policy.get_context(name)
     try:
         excess = await find_excess_rights(bot, list_named_namespaces(policy))
         account, constrained = await _find_account(clusters, name), await is_constrained(bot)
@@ -216,7 +204,7 @@ async def _check_cluster(
     if excess:
         state = CheckStatus.NOTE if settings.allow_overprivileged else CheckStatus.WRONG
         yield CheckResult(state, "cluster", _describe_error(build_excess_error(name, excess)))
-    apply = _format_apply_command(policy_file, name, account, constrained=constrained)
+    apply = _format_apply_command(policy_file, name, context, account, constrained=constrained)
     for gap in gaps:
         problem = _describe_gap(name, gap, registry)
         yield CheckResult(CheckStatus.WRONG, "rights", f"{problem} Apply the policy's rights: `{apply}`")
@@ -229,7 +217,7 @@ async def _check_cluster(
             CheckStatus.NOTE, "rights", f"{name} was not checked for rights that are left over: {error.message}"
         )
         return
-    for result in _describe_leftovers(find_leftovers(existing, expected, account), name, apply):
+    for result in _describe_leftovers(find_leftovers(existing, expected, account), name, context, apply):
         yield result
 
 
@@ -246,21 +234,21 @@ async def _find_account(clusters: KubeClusters, cluster: str) -> Account:
             return Account()
 
 
-def _format_apply_command(policy_file: Path, cluster: str, account: Account, *, constrained: bool) -> str:
+def _format_apply_command(policy_file: Path, cluster: str, context: str, account: Account, *, constrained: bool) -> str:
     """Return the command that applies the policy's rights to this login, in the form that it has them now."""
     words = ["steersman", "rbac", "--policy", str(policy_file), "--cluster", cluster]
     words += ["--account", str(account)] if account != Account() else []
     words += ["--constrained"] if constrained else []
-    return f"{shlex.join(words)} | kubectl --context {shlex.quote(cluster)} apply -f -"
+    return f"{shlex.join(words)} | kubectl --context {shlex.quote(context)} apply -f -"
 
 
-def _describe_leftovers(leftovers: Leftovers, cluster: str, apply: str) -> Iterator[CheckResult]:
+def _describe_leftovers(leftovers: Leftovers, cluster: str, context: str, apply: str) -> Iterator[CheckResult]:
     for role, rights in leftovers.too_wide:
         text = f"{role} on {cluster} allows more than the policy needs: {_format_rights(rights)}."
         yield CheckResult(CheckStatus.WRONG, "rights", f"{text} Apply the policy's rights: `{apply}`")
     if names := [*leftovers.unneeded, *(binding for binding, _ in leftovers.joined)]:
         # Apply first: until then, the people of a narrowed role have only the binding that is removed.
-        fix = " && ".join([apply, *write_removals(leftovers, cluster)])
+        fix = " && ".join([apply, *write_removals(leftovers, context)])
         text = (
             f"{cluster} has rights that the policy no longer needs: {_join_first_names([str(name) for name in names])}."
         )

@@ -6,7 +6,14 @@ from pathlib import Path
 from bot.console.output import TerminalOutput
 from bot.core.listing import pluralize
 from bot.core.parsing.command_parser import CommandParser
-from bot.core.policy.explain import ExplainInput, describe_people, describe_rules, describe_unlisted, explain_line
+from bot.core.policy.explain import (
+    ExplainInput,
+    describe_long_names,
+    describe_people,
+    describe_rules,
+    describe_unlisted,
+    explain_line,
+)
 from bot.core.text.suggest import join_names
 from bot.policyfile import load
 from bot.runtime.wiring import load_registry, read_policy
@@ -19,7 +26,15 @@ def check_policy_file(path: Path) -> str:
     grants, gates = pluralize(len(policy.grants), "grant"), pluralize(len(policy.gates), "gate")
     clusters = join_names([rule.name for rule in policy.clusters])
     text = f"{path.name} is valid: {people}, {roles}, {grants} and {gates} on {clusters}."
-    return "\n".join([text, *(f"  {rule}" for rule in (*describe_unlisted(policy), *describe_rules(policy)))])
+    return "\n".join(
+        [
+            text,
+            *(
+                f"  {rule}"
+                for rule in (*describe_unlisted(policy), *describe_rules(policy), *describe_long_names(policy))
+            ),
+        ]
+    )
 
 
 def render_schema() -> str:

@@ -19,6 +19,7 @@ from bot.core.policy.rules import Mode
 from bot.core.reply import Note, Reply, Table, Tone
 from bot.core.text.suggest import join_names
 from bot.kube.credentials import Kubeconfig
+from bot.kube.kubeconfig import list_contexts
 from bot.rbac.manifests import Account, build_manifests
 from bot.rbac.render import render_manifests
 from bot.rbac.report import RbacObjects, find_direct_access
@@ -47,12 +48,24 @@ _BINDINGS: Final = ServedKind(_RBAC, "RoleBinding", "rolebindings", "rolebinding
 def run_report(settings: Settings, file: Path, account: str, context: str | None) -> int:
     """Print who can make the policy's changes directly, without the bot. Returns 0. Raises BadPolicy."""
     registry = load_registry()
-    return asyncio.run(_print_report(settings, read_policy(file, registry), registry, parse_account(account), context))
+    policy, context = read_policy(file, registry), _resolve_context(settings, file, context)
+    return asyncio.run(_print_report(settings, policy, registry, parse_account(account), context))
 
 
-def run_audit(settings: Settings, context: str | None) -> int:
+def run_audit(settings: Settings, file: Path, context: str | None) -> int:
     """Print what the login of a context may do that a bot should not. Returns the exit code."""
-    return asyncio.run(_print_audit(settings, context))
+    return asyncio.run(_print_audit(settings, _resolve_context(settings, file, context)))
+
+
+def _resolve_context(settings: Settings, file: Path, name: str | None) -> str | None:
+    """Accept the policy's name of a cluster where the kubeconfig has no context called so."""
+    if (
+        name is None
+        or not file.is_file()
+        or any(name == known.name for known in list_contexts(find_kubeconfig(settings)))
+    ):
+        return name
+    return read_policy(file, load_registry()).get_context(name)
 
 
 async def fetch_rbac_objects(reader: Reader) -> RbacObjects:

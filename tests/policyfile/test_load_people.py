@@ -20,7 +20,7 @@ BY_ADDRESS = TEAM_POLICY.replace("S0SUPPORT1", "[kim@example.com]") + "email-dom
         (TEAM_POLICY.replace("trusted-groups: [sre]", "trusted-groups: [sree]"), "no group `sree`.*`sre`"),
         (TEAM_POLICY.replace('"Dave in #platform"', "U0DAVE004"), "is not under `people`"),
         (TEAM_POLICY.replace("S0SUPPORT1", "[kim@example.com]"), r"add `email-domains: \[example.com\]`"),
-        (TEAM_POLICY.replace("  dev:", '  old: {context: gke_shop-dev_europe-west1_main}\n  dev:'), "the same context"),
+        (TEAM_POLICY.replace("  dev:", "  old: {context: gke_shop-dev_europe-west1_main}\n  dev:"), "the same context"),
         (BY_ADDRESS.replace("members: slack\n", ""), "needs `members: slack`"),
         (BY_ADDRESS.replace("members: slack\n", "").replace("S0DEV00001", "workspace"), "`workspace` admits people"),
         (BY_ADDRESS.replace("trusted-groups: [sre]", "trusted-groups: [support]"), "is no group of Slack"),
@@ -66,14 +66,27 @@ def test_check_says_whom_the_policy_admits(file: str) -> None:
 
 @pytest.mark.parametrize(
     ("group", "answer", "may_break_glass"),
-    [("support", "may not `deploy`", False), ("developers", "approves: anyone in sre", False), ("sre", "approves", True)],
+    [
+        ("support", "may not `deploy`", False),
+        ("developers", "approves: anyone in sre", False),
+        ("sre", "approves", True),
+    ],
 )
 def test_explain_answers_for_a_member_of_a_group(file: str, group: str, answer: str, may_break_glass: bool) -> None:
-    output = join_lines(run_cli("policy", "explain", "--policy", file, "--as", group, "deploy x v2 to prod/shop").output)
+    output = join_lines(
+        run_cli("policy", "explain", "--policy", file, "--as", group, "deploy x v2 to prod/shop").output
+    )
 
     assert f"An unlisted member of {group} may" in output
     assert answer in output
     assert ("--break-glass" in output) is may_break_glass
+
+
+def test_check_proposes_a_short_name_for_a_long_context(file: str) -> None:
+    arn = "arn:aws:eks:eu-west-1:123456789012:cluster/pay"
+    Path(file).write_text(TEAM_POLICY.replace("clusters:\n", f'clusters:\n  "{arn}": {{}}\n'))
+
+    assert f'`pay: {{context: "{arn}"}}`' in run_cli("policy", "check", file).output
 
 
 def test_rbac_has_the_roles_of_groups_and_names_no_person(file: str) -> None:

@@ -81,7 +81,7 @@ async def test_team_of_sixty_works_by_a_policy_of_under_25_lines(tmp_path: Path)
         await room.sees_ephemeral(DEV.id, "You are @dev0.", "(group developers)", f"steersman:deployer, for {DEV.id}")
         await room.types("who-can deploy to prod/shop", HELPER.id)
         await room.sees_ephemeral(HELPER.id, "Anyone in developers, anyone in sre may", "--break-glass")
-        await room.types("audit @dev0 on prod", SRES[1].id)
+        await room.types("audit @dev0", SRES[1].id)
         await room.sees_ephemeral(SRES[1].id, "1 action", "approved by @sre0")
 
         await room.types("lock myapp in dev/shop --reason testing", DEV.id)
@@ -94,6 +94,11 @@ async def test_team_of_sixty_works_by_a_policy_of_under_25_lines(tmp_path: Path)
         slack.installation.change(replace(DEV_GROUP, users=(*DEV_GROUP.users, EVE.id)))
         await room.types("can deploy to prod/shop", EVE.id)
         await room.sees_ephemeral(EVE.id, "Yes, you may")
+
+        await room.types(
+            f"kubectl --context {load_text(TEAM_POLICY).get_context('prod')} -n shop get pods", HELPERS[1].id
+        )
+        await room.sees_ephemeral(HELPERS[1].id, "prod/shop", "myapp")
 
         people = (*DEVS, *HELPERS, *SRES)
         assert [(await directory.get_person(person.id)).name for person in people] == [person.name for person in people]

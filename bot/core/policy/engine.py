@@ -271,6 +271,10 @@ class Policy:
     def get_environment(self, cluster: str) -> Environment:
         return next((rule.environment for rule in self.clusters if rule.name == cluster), Environment.PRODUCTION)
 
+    def get_context(self, cluster: str) -> str:
+        """The name of a cluster's context in the kubeconfig."""
+        return next((rule.context_name for rule in self.clusters if rule.name == cluster), cluster)
+
     def find_default_place(self, channel: str) -> Place | None:
         return next((rule.place for rule in self.channels if rule.channel == channel), None)
 

@@ -14,6 +14,7 @@ from bot.core.parsing.command_parser import CommandParser
 from bot.core.parsing.place_words import split_place
 from bot.core.people import Actor
 from bot.core.plan import Place, Risk
+from bot.core.policy.context_names import shorten_contexts
 from bot.core.policy.engine import Allow, Confirm, Deny, NeedsApproval, Policy, PolicyDecision, describe_members
 from bot.core.policy.rules import WORKSPACE, Gate, Grant, Person, get_min_risk, widen_place
 from bot.core.policy.user_groups import with_sample_member
@@ -92,6 +93,16 @@ def describe_unlisted(policy: Policy) -> tuple[str, ...]:
         for grant in policy.grants
         for group in groups
         if group.id in grant.people
+    )
+
+
+def describe_long_names(policy: Policy) -> tuple[str, ...]:
+    """Return advice for each cluster that has the long name of its context."""
+    short_names = shorten_contexts([rule.name for rule in policy.clusters])
+    return tuple(
+        f'Messages would be shorter with `{short_name}: {{context: "{name}"}}` under `clusters`; see docs/policy.md.'
+        for name, short_name in short_names.items()
+        if short_name != name
     )
 
 

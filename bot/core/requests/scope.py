@@ -37,6 +37,17 @@ class RequestScope:
     def default_place(self) -> Place | None:
         return self.thread or self.policy.find_default_place(self.channel)
 
+    def replace_context(self, word: str) -> str:
+        """A word that names a cluster, or could name a namespace, keeps that meaning."""
+        typed = (word, word.rpartition("/")[0])
+        if any(rule.name in typed for rule in self.policy.clusters):
+            return word
+        for name in self.visible_clusters:
+            context = self.policy.get_context(name)
+            if context in typed and not context.replace("-", "").isalnum():
+                return name + word.removeprefix(context)
+        return word
+
     def get_home_namespace(self, app: str) -> str:
         return self.policy.find_app_namespace(app)
 

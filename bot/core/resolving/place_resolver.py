@@ -101,10 +101,10 @@ class _ClassifiedPlace:
 
 
 async def _classify_place(query: PlaceQuery, scope: ResolverScope) -> _ClassifiedPlace:
-    cluster, namespace = query.where.cluster, query.where.namespace
+    cluster, namespace = scope.replace_context(query.where.cluster), query.where.namespace
     if cluster:
         _require_cluster(cluster, scope)
-    for word in query.where.words:
+    for word in map(scope.replace_context, query.where.words):
         first, second = (
             _split_place_word(word, query, scope)
             if "/" in word

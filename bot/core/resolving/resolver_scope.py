@@ -25,6 +25,10 @@ class ResolverScope(Protocol):
         """The channel's default place."""
         ...
 
+    def replace_context(self, word: str) -> str:
+        """Return a typed place with the cluster's name in place of its context, as in a pasted kubectl line."""
+        ...
+
     def get_home_namespace(self, app: str) -> str:
         """The namespace that the policy gives an app; "" where it says nothing."""
         ...

@@ -46,9 +46,11 @@ def list_counting(ids: tuple[str, ...], members: dict[str, frozenset[str]], open
 def test_grants_count_for_unlisted_members_only_with_members_slack(unlisted: bool) -> None:
     commands = [command for command in load_registry() if command.name in ("pods", "deploy", "drain", "autoscale")]
     for seed in range(30):
-        policy, members = make_policy(Random(seed), unlisted=unlisted)
+        policy, members = make_policy(Random(seed), unlisted=unlisted)  # noqa: S311
         open_groups = (*members, WORKSPACE) if unlisted else ()
-        grants = (replace(grant, people=tuple(list_counting(grant.people, members, open_groups))) for grant in policy.grants)
+        grants = (
+            replace(grant, people=tuple(list_counting(grant.people, members, open_groups))) for grant in policy.grants
+        )
         model = replace(policy, grants=tuple(grants))
 
         filled = with_members(policy, members, LOOKED_UP)
@@ -69,7 +71,7 @@ def test_unlisted_members_approve_or_skip_approvals_only_through_trusted_groups(
         return [gate.exempt, gate.approval_rule.approvers, gate.approval_rule.undo_alone, policy.break_glass[0].people]
 
     for seed in range(100):
-        policy, members = make_policy(Random(seed), unlisted=unlisted)
+        policy, members = make_policy(Random(seed), unlisted=unlisted)  # noqa: S311
 
         filled = with_members(policy, members, LOOKED_UP)
 
@@ -79,14 +81,14 @@ def test_unlisted_members_approve_or_skip_approvals_only_through_trusted_groups(
 
 
 def test_version_is_the_same_whoever_was_looked_up() -> None:
-    policy, members = make_policy(Random(1), unlisted=True)
+    policy, members = make_policy(Random(1), unlisted=True)  # noqa: S311
 
     assert with_members(policy, members, LOOKED_UP).version == with_members(policy, members).version == policy.version
     assert replace(policy, admission=Admission(True, ("S1", "S2", "S3"))).version != policy.version
 
 
 def test_mention_of_a_group_reaches_no_untrusted_member() -> None:
-    policy, members = make_policy(Random(1), unlisted=True)
+    policy, members = make_policy(Random(1), unlisted=True)  # noqa: S311
     policy = replace(policy, groups=(Group("s1", ("S1",)), Group("all", (WORKSPACE,))), admission=Admission(True))
     policy = replace(policy, grants=(replace(policy.grants[0], people=(WORKSPACE,)),))
 

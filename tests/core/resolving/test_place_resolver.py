@@ -82,6 +82,9 @@ class FakeResolverContext:
     closed: tuple[str, ...] = ()  # clusters that one sees, and may not do this on
     homes: Mapping[str, str] = field(default_factory=dict)
 
+    def replace_context(self, word: str) -> str:
+        return word
+
     def get_home_namespace(self, app: str) -> str:
         return self.homes.get(app, "")
 

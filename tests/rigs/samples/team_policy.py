@@ -12,7 +12,7 @@ from bot.policyfile.load import load_policy
 from bot.runtime.wiring import load_registry
 
 _DOCS: Final = (Path(__file__).parents[3] / "docs/policy.md").read_text()
-TEAM_POLICY: Final[str] = re.findall(r"```yaml\n(version: 1\n.*?)```", _DOCS, re.S)[0]
+TEAM_POLICY: Final[str] = re.findall(r"```yaml\n(version: 1\n.*?)```", _DOCS, re.S)[0].replace("C0SHOPDEV", SHOP.id)
 
 DEVS: Final = tuple(Person(f"U1DEV{number:04}", f"dev{number}") for number in range(40))
 HELPERS: Final = tuple(Person(f"U2HELP{number:03}", f"help{number}") for number in range(14))
