@@ -29,7 +29,7 @@ from bot.core.parsing.free_text.vocabulary import (
     SMALL_WORDS,
     VERB_OBJECTS,
 )
-from bot.core.parsing.free_text.word_classifier import KnownNames, is_change, list_unknown_words
+from bot.core.parsing.free_text.word_classifier import KnownNames, is_change, is_strict, list_unknown_words
 from bot.core.parsing.place_words import PREPOSITIONS
 from bot.core.schedules.parser import is_schedule_word
 from bot.core.text.tokenizer import Token
@@ -129,8 +129,10 @@ def suggest_readings(
     """Return the buttons for a line that was not fully understood: the best matches, and what was `guessed` so far."""
     command, rest = lexicon.parser.find_command(words)
     best = find_keyword_matches(lexicon, words, names)
-    unknown = [word for word in list_unknown_words(rest, names) if not is_schedule_word(word.text)]
-    if command and len(unknown) <= 1:  # a command with one mistake, not a sentence
+    unknown = [
+        word for word in list_unknown_words(rest, names) if not is_schedule_word(word.text) and word.text != "for"
+    ]
+    if command and (len(unknown) <= 1 or is_strict(command)):  # a command with one mistake, not a sentence
         with_reason = [
             candidate
             for candidate in best

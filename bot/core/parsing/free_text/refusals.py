@@ -8,7 +8,7 @@ from bot.core.errors import UsageError
 from bot.core.parsing.command_parser import CommandParser
 from bot.core.parsing.free_text.conditions import find_condition, takes_time
 from bot.core.parsing.free_text.phrase_matcher import NamedChange
-from bot.core.parsing.free_text.word_classifier import KnownNames, has_app_slot, list_unknown_words
+from bot.core.parsing.free_text.word_classifier import KnownNames, has_app_slot, is_strict, list_unknown_words
 from bot.core.parsing.place_words import PREPOSITIONS
 from bot.core.parsing.usage import list_parameters
 from bot.core.text.suggest import join_names
@@ -38,7 +38,8 @@ def explain_words(
     app = next((word for word in change.words if word.text.lower().rpartition("/")[2] in names.apps), None)
     if app is None or not has_app_slot(change.command):
         return None
-    if parser.find_command(words)[0] is change.command and _lacks_option(change.command, words):
+    is_typed = parser.find_command(words)[0] is change.command
+    if is_typed and (_lacks_option(change.command, words) or is_strict(change.command)):
         return None  # the command's own error names it
     others = [word for word in change.words if word != app]
     unknown = list_unknown_words(others, names)

@@ -9,7 +9,7 @@ from rapidfuzz import process
 from rapidfuzz.distance import OSA
 
 from bot.core.args import KIND_WORDS, AppRef
-from bot.core.command import Command, Query
+from bot.core.command import Action, Command, Query
 from bot.core.parsing.command_parser import Parsed
 from bot.core.parsing.place_words import PREPOSITIONS
 from bot.core.text.tokenizer import Token
@@ -83,6 +83,11 @@ def is_change(parsed: Parsed) -> bool:
 
 def has_app_slot(command: Command) -> bool:
     return "app" in command.args.model_fields
+
+
+def is_strict(command: Command) -> bool:
+    """Tell whether a change has no words besides its name, so that a line with that name is never a sentence."""
+    return isinstance(command, Action) and not (command.keywords or command.synonyms)
 
 
 def is_name(word: Token, names: KnownNames) -> bool:
