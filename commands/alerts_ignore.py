@@ -63,7 +63,7 @@ async def ignore(ctx: Context, args: IgnoreArgs) -> Plan:
         summary=f"Ignore {new.description} for {format_duration(args.length)}",
         steps=(build_put_write(new, current),),
         risk=risk,
-        effects=(_build_effect(new, risk),),
+        effects=(_build_effect(ctx, new, risk),),
         also_gated_as="silence",
         notes=(*replaced, *await note_unmatched_labels(ctx, selection)),
         done=f"{new.description} is ignored until {format_time(until, parse_zone(ctx.zone or 'UTC'), ctx.now)}",
@@ -102,7 +102,7 @@ async def unignore(ctx: Context, args: UnignoreArgs) -> Plan:
         summary=f"Stop ignoring {ended.description}",
         steps=(build_delete_write(ended),),
         risk=Risk.LOW,
-        effects=(_build_effect(ended, Risk.LOW),),
+        effects=(_build_effect(ctx, ended, Risk.LOW),),
         also_gated_as="unsilence",
         notes=(Note(f"@{ended.owner.name} ignored it: {ended.reason}"),) if others else (),
         done=f"{ended.description} counts again",
@@ -122,9 +122,10 @@ def _build_ignore_line(ctx: Context, setting: IgnoredRule) -> str:
     return f"alerts ignore {setting.rule} {minutes}m {options}"
 
 
-def _build_effect(setting: IgnoredRule, risk: Risk) -> Effect:
+def _build_effect(ctx: Context, setting: IgnoredRule, risk: Risk) -> Effect:
     """Labels may select any app, so the gates of all apps apply to them."""
-    return Effect(setting.place, (setting.selection.app.rpartition("/")[2] or EVERY_APP,), risk)
+    labels = (setting.selection.app, *ctx.subject_labels)
+    return Effect(setting.place, tuple(label.rpartition("/")[2] or EVERY_APP for label in labels), risk)
 
 
 async def _list_ignored_rules(ctx: Context) -> Sequence[IgnoredRule]:

@@ -305,7 +305,7 @@ class RoutePart(SelectionPart):
 
 Routes = Annotated[
     tuple[RoutePart, ...],
-    Field(strict=False, min_length=1),
+    Field(strict=False),
     BeforeValidator(_wrap_severity, json_schema_input_type=Literal["critical", "warning"] | tuple[RoutePart, ...]),
 ]
 

@@ -5,7 +5,7 @@ from typing import Annotated, ClassVar
 from pydantic import AfterValidator
 
 from bot.core.alerts.selection import Selection, Tags
-from bot.core.args import AppRef, Opt, WidePlaceArgs
+from bot.core.args import ANY_OWNER, AppRef, Opt, WidePlaceArgs
 from bot.core.command import Context
 from bot.core.health.problem import Rule
 from bot.core.health.snapshots.workloads import build_workload_snapshot
@@ -48,7 +48,9 @@ class SelectorArgs(WidePlaceArgs):
 class SelectionArgs(SelectorArgs):
     """For those that may also be about one app, which must exist."""
 
-    app: Annotated[AppRef | None, Opt("--for", help="only this app: `for myapp`", metavar="app")] = None
+    names_owner: ClassVar[bool] = True
+
+    app: Annotated[AppRef | None, ANY_OWNER, Opt("--for", help="only this app: `for myapp`", metavar="app")] = None
 
     @property
     def selection(self) -> Selection:
@@ -58,7 +60,9 @@ class SelectionArgs(SelectorArgs):
 class EndingArgs(SelectorArgs):
     """For commands that end a setting. Its app is not looked up, because it may be gone."""
 
-    of: Annotated[AppRef | None, Opt("--for", "--app", help="only that of this app: `for myapp`", metavar="app")] = None
+    of: Annotated[
+        AppRef | None, ANY_OWNER, Opt("--for", "--app", help="only that of this app: `for myapp`", metavar="app")
+    ] = None
     id: Annotated[str, Opt(help="which one: `alerts` has a button for each", excludes=("of", "selector"))] = ""
 
     @property

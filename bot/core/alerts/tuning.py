@@ -10,7 +10,7 @@ from typing import Final
 from bot.core.alerts.selection import HoldRule, Selection, Tags
 from bot.core.alerts.settings import HoldTimes, IgnoredRule, Setting
 from bot.core.apps import APP_LABELS
-from bot.core.args import AppRef
+from bot.core.args import KIND_WORDS, AppRef
 from bot.core.health.app_subjects import list_app_subjects
 from bot.core.health.assess import Assessment, assess_cluster
 from bot.core.health.excuses import SYMPTOM_RULES, drop_ignored
@@ -19,6 +19,7 @@ from bot.core.health.snapshots.cluster import ClusterIndex, ClusterSnapshot
 from bot.core.policy.rules import matches_any
 
 _FRONT_KINDS: Final = frozenset({"Service", "Ingress", "Certificate"})
+_ENDING_KINDS: Final = frozenset({"CronJob", "Job", "Pod"})
 
 
 @dataclass(frozen=True, slots=True)
@@ -60,19 +61,28 @@ class TagIndex:
         return not selection or all(map(selection.matches, self.list_tags(subject)))
 
     def _build_tags(self, subject: Subject) -> Tags:
-        labels = self._index.get_labels(subject)
-        own_name = (subject.name,) if subject.place.namespace else ()
-        names = (*(labels[key] for key in APP_LABELS if key in labels), *own_name, subject.label)
+        """Name an object by everything that a line may call it: its app, itself, its operator, its pods' owners."""
+        index = self._index
+        labels = index.get_labels(subject)
+        app_keys = APP_LABELS if index.find_workload(subject) else (*APP_LABELS, "app.kubernetes.io/instance")
+        lineages = (owner for pod in index.list_pods(subject) for owner in index.list_lineage(pod))
+        owners = filter(None, (subject, index.find_operator(subject), *lineages)) if subject.place.namespace else ()
+        names = (
+            *(labels[key] for key in app_keys if key in labels),
+            *(name for owner in owners for name in (owner.name, owner.label)),
+        )
         return Tags(tuple(dict.fromkeys(names)), dict(labels))
 
     def _list_served_workloads(self, subject: Subject) -> Sequence[Subject]:
         namespace = subject.place.namespace
         if namespace not in self._served:
             served: defaultdict[Subject, list[Subject]] = defaultdict(list)
-            for item in self._index.workloads:
-                if item.workload.place.namespace == namespace:
-                    for related in list_app_subjects(self._index, AppRef(item.workload.name, item.workload.kind)):
-                        served[related].append(self._index.get_workload_subject(item))
+            for workload in self._index.list_workload_subjects():
+                if workload.place.namespace == namespace and workload.kind not in _ENDING_KINDS:
+                    kind = KIND_WORDS.get(workload.kind.lower())
+                    ref = AppRef(workload.name, kind, "" if kind else workload.kind.lower())
+                    for related in list_app_subjects(self._index, ref):
+                        served[related].append(workload)
             self._served[namespace] = served
         return self._served[namespace].get(subject, ())
 
