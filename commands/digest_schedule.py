@@ -1,14 +1,18 @@
 """`digest daily 09:00`, `digest pause`, `resume` and `stop`: digests that are posted to a channel on a schedule."""
 
+from collections.abc import Mapping
 from dataclasses import replace
 from datetime import timedelta
-from typing import Annotated, Final
+from typing import Annotated, Any, Final, Literal
+
+from pydantic import model_validator
 
 from bot.core.args import Arg, ChangeArgs, Duration, Opt, WidePlaceArgs
 from bot.core.command import Context, action, list_
 from bot.core.command_words import Keywords
 from bot.core.digests.arguments import TimedScopeArgs, get_reader_for, resolve_digest_scope
 from bot.core.digests.subscriptions import (
+    build_schedule_line,
     check_readable,
     compute_period_start,
     decode_scope,
@@ -39,19 +43,30 @@ _MAX_PAUSE: Final = timedelta(days=365)
 
 
 class DigestScheduleArgs(ChangeArgs, TimedScopeArgs):
-    """Post a digest to this channel on a schedule."""
+    """Post a digest to this channel on a schedule. A daily and a weekly one can stand side by side."""
 
 
 class OneDigestArgs(ChangeArgs, WidePlaceArgs):
     """Change a digest of this channel."""
 
     id: Annotated[str, Opt(help="which, where this channel has several: `digests` shows the ids")] = ""
+    which: Annotated[Literal["daily", "weekly"] | None, Arg(help="where this channel has both", metavar="weekly")] = (
+        None
+    )
 
 
 class DigestPauseArgs(OneDigestArgs):
     """Pause a digest of this channel, for a time or until it is resumed."""
 
     length: Annotated[Duration | None, Arg(help="for how long", metavar="3d")] = None
+
+    @model_validator(mode="before")
+    @classmethod
+    def _parse_length_first(cls, values: Mapping[str, Any]) -> Mapping[str, Any]:
+        """Read `3d` and `3d weekly` as well as `weekly 3d`."""
+        if not str(values.get("which", ""))[:1].isdecimal():
+            return values
+        return {**values, "which": values.get("length"), "length": values["which"]}
 
 
 class DigestResumeArgs(OneDigestArgs):
@@ -88,9 +103,11 @@ async def schedule(ctx: Context, args: DigestScheduleArgs) -> Plan:
     for place in scope.places:
         await _check_read_access(ctx, place)
     await ctx.services.workspace.require_postable(ctx.channel, ctx.actor.id)
-    name = make_subscription_id(ctx.channel, encode_scope(scope))
+    names = [make_subscription_id(ctx.channel, encode_scope(scope), number) for number in range(2)]
     subscriptions = {subscription.id: subscription for subscription in await ctx.subscriptions.list_active()}
-    existing = subscriptions.get(name)
+    siblings = [subscriptions[name] for name in names if name in subscriptions]
+    existing = next((sibling for sibling in siblings if sibling.schedule.is_weekly == when.is_weekly), None)
+    name = existing.id if existing else next(name for name in names if name not in subscriptions)
     if existing and existing.schedule == when and existing.pause is None:
         return Plan(f"The digest of {scope} comes {when.description} already", (), Risk.LOW)
     new = Subscription(
@@ -98,17 +115,19 @@ async def schedule(ctx: Context, args: DigestScheduleArgs) -> Plan:
     )
     if existing:
         new = replace(existing, owner=ctx.actor, schedule=when, pause=None)
-    preview = await build_digest(ctx, scope, compute_period_start(new, ctx.now))
+    preview = await build_digest(ctx, scope, compute_period_start(new, ctx.now), when.zone)
     next_text = format_time(when.find_next_slot(ctx.now), parse_zone(when.zone))
     return Plan(
         summary=f"Post a digest of {scope} to this channel, {when.description}",
         steps=(build_put_write(new, existing.precondition if existing else Absent()),),
         risk=Risk.LOW,
-        notes=(*_explain_time_zone(ctx, args, when), Note(f"Now it would say: {_format_digest_preview(preview.main)}")),
+        notes=(
+            *_explain_time_zone(ctx, args, when),
+            *(_describe_sibling(sibling, existing) for sibling in siblings if sibling.schedule != when),
+            Note(f"Now it would say: {_format_digest_preview(preview.main)}"),
+        ),
         done=f"The digest of {scope} comes {when.description}; next {next_text}",
-        undo=build_digest_line("Stop", new)
-        if existing is None
-        else f"digest schedule {existing.schedule.command_text}{scope.options}",
+        undo=build_schedule_line(existing) if existing else build_digest_line("Stop", new),
     )
 
 
@@ -132,11 +151,11 @@ async def pause(ctx: Context, args: DigestPauseArgs) -> Plan:
         else " until it is resumed"
     )
     return Plan(
-        summary=f"Pause the digest of {decode_scope(subscription)}",
+        summary=f"Pause the {_name_digest(subscription)}",
         steps=(build_put_write(paused, subscription.precondition),),
         risk=Risk.LOW,
         notes=_note_other_owner(ctx, subscription),
-        done=f"The digest of {decode_scope(subscription)} is paused{next_text}",
+        done=f"The {_name_digest(subscription)} is paused{next_text}",
         undo=build_digest_line("Resume", subscription),
     )
 
@@ -154,7 +173,7 @@ async def resume(ctx: Context, args: DigestResumeArgs) -> Plan:
     subscription = await _select_subscription(ctx, args, "resume")
     active_pause = subscription.get_active_pause(ctx.now)
     if active_pause is None:
-        return Plan(f"The digest of {decode_scope(subscription)} is not paused", (), Risk.LOW)
+        return Plan(f"The {_name_digest(subscription)} is not paused", (), Risk.LOW)
     await ctx.services.workspace.require_postable(subscription.channel, subscription.owner.id)
     resumed = replace(subscription, pause=None)
     if active_pause.needs_owner:
@@ -163,11 +182,11 @@ async def resume(ctx: Context, args: DigestResumeArgs) -> Plan:
         resumed = replace(resumed, owner=ctx.actor)
     next_text = format_time(subscription.schedule.find_next_slot(ctx.now), parse_zone(subscription.schedule.zone))
     return Plan(
-        summary=f"{'Take over' if active_pause.needs_owner else 'Resume'} the digest of {decode_scope(subscription)}",
+        summary=f"{'Take over' if active_pause.needs_owner else 'Resume'} the {_name_digest(subscription)}",
         steps=(build_put_write(resumed, subscription.precondition),),
         risk=Risk.LOW,
         notes=_note_other_owner(ctx, subscription),
-        done=f"The digest of {decode_scope(subscription)} comes again; next {next_text}",
+        done=f"The {_name_digest(subscription)} comes again; next {next_text}",
         undo=build_digest_line("Pause", subscription),
     )
 
@@ -176,7 +195,7 @@ async def resume(ctx: Context, args: DigestResumeArgs) -> Plan:
     "digest stop",
     risk=Risk.LOW,
     needs=(list_("namespaces"),),
-    examples=("digest stop", "digest stop in shop"),
+    examples=("digest stop", "digest stop weekly", "digest stop in shop"),
     group="Monitoring",
     keywords=(Keywords("", (("digest report summary", "stop off disable cancel unsubscribe"),), rank=660),),
     fillers=("daily", "weekly"),
@@ -184,14 +203,12 @@ async def resume(ctx: Context, args: DigestResumeArgs) -> Plan:
 async def stop(ctx: Context, args: DigestStopArgs) -> Plan:
     subscription = await _select_subscription(ctx, args, "stop")
     return Plan(
-        summary=f"Stop the digest of {decode_scope(subscription)}",
+        summary=f"Stop the {_name_digest(subscription)}",
         steps=(build_delete_write(subscription),),
         risk=Risk.LOW,
         notes=_note_other_owner(ctx, subscription),
-        done=f"The digest of {decode_scope(subscription)} is stopped",
-        undo=f"digest schedule {subscription.schedule.command_text}{decode_scope(subscription).options}"
-        if subscription.channel == ctx.channel
-        else "",
+        done=f"The {_name_digest(subscription)} is stopped",
+        undo=build_schedule_line(subscription) if subscription.channel == ctx.channel else "",
     )
 
 
@@ -218,13 +235,17 @@ async def _select_subscription(ctx: Context, args: OneDigestArgs, verb: str) -> 
             for candidate in subscriptions
             if is_digest(candidate) and candidate.id == args.id and _is_visible(ctx, candidate)
         )
+    if args.which:
+        candidates = tuple(
+            candidate for candidate in candidates if candidate.schedule.is_weekly == (args.which == "weekly")
+        )
     at_place = [candidate for candidate in candidates if candidate.place == ctx.place]
     if not candidates:
         raise NotFound("This channel gets no such digest.", hint="`digests` lists those that it gets.")
     if len(at_place) != 1:
         message = f"There {'are several digests' if at_place else 'is no digest'} of {ctx.place} here."
         choices = [
-            Choice(str(decode_scope(candidate)), build_digest_line(verb, candidate))
+            Choice(f"{decode_scope(candidate)}, {candidate.schedule.description}", build_digest_line(verb, candidate))
             for candidate in at_place or candidates
         ]
         raise NotFound(message, hint="Which one do you mean?", choices=choices)
@@ -243,6 +264,17 @@ def _is_visible(ctx: Context, subscription: Subscription) -> bool:
 
 def _note_other_owner(ctx: Context, subscription: Subscription) -> tuple[Note, ...]:
     return () if subscription.owner.id == ctx.actor.id else (Note(f"It was set up by @{subscription.owner.name}."),)
+
+
+def _describe_sibling(sibling: Subscription, replaced: Subscription | None) -> Note:
+    """Say what becomes of a digest of the same scope that the channel has."""
+    if sibling is replaced:
+        return Note(f"This replaces the one that comes {sibling.schedule.description}.")
+    return Note(f"The one that comes {sibling.schedule.description} stays. `digests` lists both.")
+
+
+def _name_digest(subscription: Subscription) -> str:
+    return f"{'weekly ' if subscription.schedule.is_weekly else ''}digest of {decode_scope(subscription)}"
 
 
 def _explain_time_zone(ctx: Context, args: DigestScheduleArgs, when: Schedule) -> tuple[Note, ...]:

@@ -92,7 +92,9 @@ class SqlSubscriptions(Subscriptions):
             if row is None or row.version != slot.subscription.version or not done.rowcount:
                 raise Superseded("Another process has taken this slot over, or its subscription was changed.")
             newest = update(subscriptions).where(subscriptions.c.id == row.id)
-            await transaction.execute(newest.values(posted=max(row.posted, to_micros(slot.at))))
+            # This keeps `told`. The version stays, so a change that was planned meanwhile is still valid.
+            content = dumps(replace(slot.subscription, version=0, last_posted=None))
+            await transaction.execute(newest.values(posted=max(row.posted, to_micros(slot.at)), content=content))
             if pause:
                 await _write_subscription(transaction, row, replace(slot.subscription, pause=pause), slot.key)
             await outbox.put_messages(self._database, transaction, messages)

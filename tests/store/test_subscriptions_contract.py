@@ -112,6 +112,16 @@ async def test_only_one_process_claims_a_slot_and_posts_its_message(stores: Stor
     assert await claim_due_keys(me) == [due.key]
 
 
+async def test_what_a_slot_told_is_kept_without_outdating_a_planned_change(me: StoreView) -> None:
+    before = await add_subscription(me)
+    claimed = await me.subscriptions.claim(make_slot(before))
+
+    await me.subscriptions.finish(replace(claimed, subscription=replace(before, told=("a1", "b2"))), [])
+
+    after = await read_subscription(me, before.id)
+    assert (after.told, after.precondition) == (("a1", "b2"), before.precondition)
+
+
 async def test_a_slot_whose_process_died_is_taken_over_and_the_dead_process_can_post_no_more(
     stores: Stores, me: StoreView
 ) -> None:

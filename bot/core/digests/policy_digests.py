@@ -1,5 +1,6 @@
 """Digests that the policy's file declares, kept as subscriptions like those that people set up in the chat."""
 
+from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from datetime import datetime
 
@@ -30,9 +31,7 @@ async def sync_policy_digests(policy: Policy, subscriptions: Subscriptions, now:
     stored_by_id = {
         subscription.id: subscription for subscription in await subscriptions.list_active() if is_declared(subscription)
     }
-    declared_by_id = {
-        subscription.id: subscription for subscription in (_build_subscription(rule, now) for rule in policy.digests)
-    }
+    declared_by_id = {subscription.id: subscription for subscription in _build_subscriptions(policy.digests, now)}
     writes: list[StateWrite] = [
         build_delete_write(subscription) for name, subscription in stored_by_id.items() if name not in declared_by_id
     ]
@@ -45,7 +44,8 @@ async def sync_policy_digests(policy: Policy, subscriptions: Subscriptions, now:
             await subscriptions.apply(write, compute_digest([write.target.name, write.body, now.isoformat()]))
 
 
-def _build_subscription(rule: DigestRule, now: datetime) -> Subscription:
-    subject = encode_scope(DigestScope((rule.place,)), declared=True)
-    name = make_subscription_id(rule.channel, subject)
-    return Subscription(name, rule.channel, _POLICY_ACTOR, rule.place, subject, rule.schedule, created=now, since=now)
+def _build_subscriptions(rules: Sequence[DigestRule], now: datetime) -> Iterator[Subscription]:
+    for at, rule in enumerate(rules):
+        scope = encode_scope(DigestScope((rule.place,)), declared=True)
+        name = make_subscription_id(rule.channel, scope, sum(earlier.channel == rule.channel for earlier in rules[:at]))
+        yield Subscription(name, rule.channel, _POLICY_ACTOR, rule.place, scope, rule.schedule, created=now, since=now)

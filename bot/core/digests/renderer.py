@@ -12,6 +12,7 @@ from bot.core.clock import Clock
 from bot.core.cluster import Clusters, NamespaceScope
 from bot.core.command import CommandRegistry
 from bot.core.digests.message import render_digest
+from bot.core.digests.repeats import drop_repeats
 from bot.core.digests.report import DigestReport, ReportSources, gather_report
 from bot.core.digests.sections import PlaceSummary, summarize_report
 from bot.core.digests.subscriptions import (
@@ -79,8 +80,10 @@ class DigestRenderer:
                 )
             except Forbidden:
                 return await self._ask_to_take_over(slot)
-        summaries = map(partial(self._summarize_place, subscription), scope.places, read_errors)
-        rendered = render_digest(await asyncio.gather(*summaries))
+        summaries = await asyncio.gather(*map(partial(self._summarize_place, subscription), scope.places, read_errors))
+        told = () if subscription.schedule.is_weekly else subscription.told
+        shortened = [drop_repeats(summary, told) for summary in summaries]
+        rendered = render_digest([summary for summary, _ in shortened])
         late = (
             (Note(f"This digest is {format_rounded_duration(slot.late)} late: I could not post it in time."),)
             if slot.late
@@ -89,7 +92,7 @@ class DigestRenderer:
         messages = [await self._build_message(slot, "", replace(rendered.main, parts=(*late, *rendered.main.parts)))]
         if rendered.details is not None:
             messages.append(await self._build_message(slot, "~details", rendered.details))
-        return RenderedSlot(messages)
+        return RenderedSlot(messages, told=frozenset().union(*(topics for _, topics in shortened)))
 
     async def _check_owner_access(self, owner: Actor, place: Place) -> str:
         """Check the owner's access to a place. Return "" if it is granted, or why it cannot be checked now.

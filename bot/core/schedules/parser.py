@@ -89,7 +89,8 @@ def _parse_days_and_time(text: str, zone: str) -> Schedule:
             rest.append(typed)
         previous_word = word
     # What is missing is filled in for the example.
-    schedule = Schedule(_build_crontab_line(days or range(1, 6), times[0] if times else "9"), zone)
+    example_days = (1,) if "weekly" in text.lower().split() else range(1, 6)
+    schedule = Schedule(_build_crontab_line(days or example_days, times[0] if times else "9"), zone)
     if rest:
         schedule = Schedule(schedule.line, _parse_zone(rest, schedule))
     if not days or not times:

@@ -3,7 +3,7 @@
 import asyncio
 from collections.abc import Awaitable, Callable, Sequence
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from enum import StrEnum
 from typing import Final, TypeAlias
 
@@ -28,11 +28,15 @@ class SlotOutcome(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class RenderedSlot:
-    """The messages of a slot; with a `pause` its subscription is paused, and they should say why."""
+    """The messages of a slot; with a `pause` its subscription is paused, and they should say why.
+
+    `told` becomes that of the subscription.
+    """
 
     messages: Sequence[Message]
     pause: Pause | None = None
     failed: bool = False
+    told: frozenset[str] = frozenset()
 
     @property
     def outcome(self) -> SlotOutcome:
@@ -100,7 +104,9 @@ class SlotPoster:
                 if rendered is None:
                     await self._subscriptions.release(claimed)
             if rendered is not None:
-                await self._subscriptions.finish(claimed, rendered.messages, rendered.pause)
+                subscription = replace(claimed.subscription, told=tuple(sorted(rendered.told)))
+                posted = replace(claimed, subscription=subscription)
+                await self._subscriptions.finish(posted, rendered.messages, rendered.pause)
                 self._wake_outbox()
             self._on_outcome(claimed, rendered.outcome if rendered else SlotOutcome.FAILED)
 

@@ -36,7 +36,8 @@ class Subscription:
 
     `scope` is what it reports about, in the words of the part that renders it; `place` is where the policy decides
     about changes to it. Slots after `since`, the time of its last change, are due. `version` counts the changes, and
-    `last_posted` is its newest slot that was posted; both come from the store.
+    `last_posted` is its newest slot that was posted; both come from the store. `told` is what its last
+    message need not say again, in the words of the part that renders it.
     """
 
     id: str
@@ -50,6 +51,7 @@ class Subscription:
     pause: Pause | None = None
     version: int = 0
     last_posted: datetime | None = field(default=None, metadata=stored_as("posted"))
+    told: tuple[str, ...] = field(default=(), metadata=ADDED)
 
     @property
     def ref(self) -> ObjectRef:
@@ -132,6 +134,7 @@ class Subscriptions(SubscriptionsReader, Protocol):
     async def finish(self, slot: Slot, messages: Sequence[Message], pause: Pause | None = None) -> None:
         """Hand over the messages of a slot for posting, and close it for good; pause its subscription if need be.
 
+        What the slot's subscription has as `told` is kept for the next slot.
         Raises Superseded where another process has taken the slot over: nothing is posted then.
         """
         ...
@@ -141,9 +144,9 @@ class Subscriptions(SubscriptionsReader, Protocol):
         ...
 
 
-def make_subscription_id(channel: str, scope: Json) -> str:
-    """Return the id of the one subscription that a channel has for a scope; short enough to be typed."""
-    return compute_digest([channel, codec.encode(scope)])[:8]
+def make_subscription_id(channel: str, scope: Json, number: int = 0) -> str:
+    """Return the id of a channel's first subscription for a scope, or of a further one; short enough to be typed."""
+    return compute_digest([channel, codec.encode(scope), *([number] if number else [])])[:8]
 
 
 def build_put_write(subscription: Subscription, expects: Precondition, *, from_now: bool = True) -> StateWrite:
@@ -152,7 +155,7 @@ def build_put_write(subscription: Subscription, expects: Precondition, *, from_n
     Slots before the write are not due then; without `from_now`, `since` stays as it is.
     """
     verb = Verb.CREATE if isinstance(expects, Absent) else Verb.PATCH
-    body: Json = {"subscription": codec.encode(replace(subscription, last_posted=None)), "from_now": from_now}
+    body: Json = {"subscription": codec.encode(replace(subscription, last_posted=None, told=())), "from_now": from_now}
     return StateWrite(subscription.ref, verb, body, expects)
 
 

@@ -81,7 +81,7 @@ class MemorySubscriptions:
         row, claim = self.tables.rows[slot.subscription.id], self._find_own_claim(slot)
         if claim is None or row.version != slot.subscription.version:
             raise Superseded("Another process has taken this slot over, or its subscription was changed.")
-        claim.posted = True
+        claim.posted, row.content = True, slot.subscription
         row.posted = max(slot.at, row.posted or slot.at)
         if pause:
             row.write(replace(slot.subscription, pause=pause), slot.key)
