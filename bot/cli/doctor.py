@@ -23,7 +23,7 @@ from bot.core.people import KubeconfigUser
 from bot.core.policy.engine import Policy
 from bot.core.policy.explain import describe_long_names, describe_people
 from bot.core.policy.rules import OBSERVER_IDENTITY
-from bot.core.rights import list_required_rights
+from bot.core.rights import OPTIONAL_HEALTH_READS, list_required_rights
 from bot.core.text.suggest import join_names
 from bot.kube.clusters import KubeClusters
 from bot.policyfile.problem import BadPolicy
@@ -207,7 +207,9 @@ async def _check_cluster(
     apply = _format_apply_command(policy_file, name, context, account, constrained=constrained)
     for gap in gaps:
         problem = _describe_gap(name, gap, registry)
-        yield CheckResult(CheckStatus.WRONG, "rights", f"{problem} Apply the policy's rights: `{apply}`")
+        optional = all(right in OPTIONAL_HEALTH_READS for right, _ in gap.rights)
+        state = CheckStatus.NOTE if optional else CheckStatus.WRONG
+        yield CheckResult(state, "rights", f"{problem} Apply the policy's rights: `{apply}`")
     if not excess and not gaps:
         yield CheckResult(CheckStatus.OK, "cluster", f"{name} answers, and gives each role what its commands need.")
     try:  # the bot's own login may read nothing, but the observer lists roles and bindings for the checks
