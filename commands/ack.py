@@ -3,7 +3,7 @@
 from typing import Annotated, ClassVar
 
 from bot.core.alerts.incident import Incident
-from bot.core.alerts.settings import Acknowledgement, build_delete_write, build_put_write
+from bot.core.alerts.settings import Acknowledgement, build_delete_write, build_put_write, find_acknowledgement
 from bot.core.args import ANY_OWNER, AppRef, Arg, ChangeArgs, Opt, PlaceArgs
 from bot.core.command import Context, action
 from bot.core.command_words import Keywords
@@ -51,9 +51,9 @@ async def ack(ctx: Context, args: AckArgs) -> Plan:
         setting.id: setting for setting in await ctx.alerts.list_settings() if isinstance(setting, Acknowledgement)
     }
     before = [
-        acknowledgements[incident.id]
+        acknowledgement
         for incident in incidents
-        if incident.id in acknowledgements and incident.is_covered_by(acknowledgements[incident.id].since)
+        if (acknowledgement := find_acknowledgement(incident, acknowledgements.values()))
     ]
     if args.off:
         return Plan(

@@ -5,8 +5,9 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Annotated, Final, Literal
 
-from bot.core.alerts.incident import UNREACHABLE, AlertState, Incident
+from bot.core.alerts.incident import UNREACHABLE, AlertState, Incident, PastAlert
 from bot.core.alerts.mention_group import resolve_group
+from bot.core.alerts.past_alerts import Period, render_past_alerts
 from bot.core.alerts.permissions import check_all_readable
 from bot.core.alerts.route_line import build_off_line, build_route_line
 from bot.core.alerts.selection import Selection
@@ -20,6 +21,7 @@ from bot.core.alerts.settings import (
     build_delete_write,
     build_put_write,
     build_route_id,
+    find_acknowledgement,
     list_selected_subjects,
     list_visible_subjects,
 )
@@ -40,6 +42,7 @@ from bot.core.severity import Severity
 from bot.core.text.calendar import format_time, parse_zone
 from bot.core.text.durations import format_age
 from bot.core.text.suggest import join_names
+from bot.core.text.time_range import TIME_RANGE_EXAMPLES
 from commands.alerts_ignore import build_unignore_line
 from commands.silence import build_unsilence_line
 
@@ -51,7 +54,9 @@ _ONLY_READABLE: Final = Note(f"{NOT_EVERYTHING} These are the alerts of the name
 
 
 class AlertsArgs(SelectionArgs):
-    """List what is wrong now, since when, and who takes care of it."""
+    """List what is wrong now, since when, and who takes care of it; or the alerts of a time in the past."""
+
+    period: Annotated[Period | None, Arg(help=f"past alerts: {TIME_RANGE_EXAMPLES}", metavar="7d")] = None
 
 
 class AlertsHereArgs(ChangeArgs, SelectionArgs):
@@ -74,24 +79,27 @@ class AlertsOffArgs(ChangeArgs, EndingArgs):
 @query(
     "alerts",
     needs=(list_("namespaces"), *SNAPSHOT_RIGHTS),
-    examples=("alerts", "alerts on prod", "alerts for myapp"),
+    examples=("alerts", "alerts on prod", "alerts for myapp", "alerts 7d", "alerts yesterday"),
     then="alerts here",
     group="Monitoring",
     synonyms=("incidents", "incident", "outage", "alarms", "whats firing", "firing"),
-    keywords=(Keywords("", ("alert alarm firing incident page outage",), rank=1130),),
+    keywords=(Keywords("[{span}] [--for={app}]", ("alert alarm firing incident page outage",), rank=1130),),
 )
 async def alerts(ctx: Context, args: AlertsArgs) -> Reply:
     state, settings = await ctx.alerts.get_state(ctx.place.cluster), await ctx.alerts.list_settings()
     places = await _list_readable_places(ctx, state, settings)
+    if args.period:
+        reply = render_past_alerts(state, args.period, ctx.place, places, args.selection, ctx.now)
+        return reply if ctx.place in places else reply.plus(_ONLY_READABLE)
     incidents = [
         incident
         for incident in state.incidents
         if incident.resolved is None and list_selected_subjects(incident, places, args.selection)
     ]
     incidents.sort(key=lambda incident: (-incident.severity, incident.since, incident.id))
-    acknowledgements = {setting.id: setting for setting in settings if isinstance(setting, Acknowledgement)}
+    acknowledgements = {incident.id: find_acknowledgement(incident, settings) for incident in incidents}
     silences = [setting for setting in settings if isinstance(setting, Silence)]
-    rows = [_build_row(ctx, incident, places, acknowledgements.get(incident.id), silences) for incident in incidents]
+    rows = [_build_row(ctx, incident, places, acknowledgements[incident.id], silences) for incident in incidents]
     visible_silences = [silence for silence in silences if _is_inside(silence.place, places)]
     ignored_rules = [
         setting for setting in settings if isinstance(setting, IgnoredRule) and _applies_to(setting.place, places)
@@ -101,7 +109,7 @@ async def alerts(ctx: Context, args: AlertsArgs) -> Reply:
     unacknowledged = [
         incident
         for incident in incidents
-        if incident.id not in acknowledgements and _is_inside(incident.subject.place, places)
+        if not acknowledgements[incident.id] and _is_inside(incident.subject.place, places)
     ][:_MAX_BUTTONS]
     buttons = (
         *(
@@ -277,10 +285,11 @@ async def _list_readable_places(ctx: Context, state: AlertState, settings: Seque
             raise
     else:
         return [ctx.place]
+    known_alerts: tuple[Incident | PastAlert, ...] = (*state.incidents, *state.past)
     candidates = {
         subject.place
-        for incident in state.incidents
-        for subject in (incident.subject, *incident.affects)
+        for alert in known_alerts
+        for subject in (alert.subject, *alert.affects)
         if subject.place.namespace
     }
     candidates |= {

@@ -8,7 +8,6 @@ from bot.core.alerts.incident import AlertFinding, Incident
 from bot.core.alerts.message import render_incident
 from bot.core.alerts.settings import AlertRoute, Setting, build_incident_view
 from bot.core.reply import Buttons, Fields, Note, Reply
-from bot.core.severity import Severity
 from bot.core.text.calendar import format_time, parse_zone
 from bot.core.text.durations import format_rounded_duration
 
@@ -41,7 +40,6 @@ def _describe_routing(incident: Incident, routes: Sequence[AlertRoute]) -> Itera
     matching_routes = [route for route in routes if route.matches(incident)]
     for route in matching_routes:
         origin = "the policy's file says so" if route.declared else f"@{route.owner.name} set it up"
-        kind = "critical alerts" if route.min_severity is Severity.CRITICAL else "alerts"
-        yield Note(f"This channel gets {kind} of {route.place}: {origin}.")
+        yield Note(f"This channel gets {route.description}: {origin}.")
     if not matching_routes:
         yield Note("This channel does not get it: `alerts here` posts alerts to a channel.")

@@ -5,11 +5,11 @@ from dataclasses import replace
 from datetime import datetime, timedelta
 from typing import Final
 
-from bot.core.alerts.incident import OUTAGE, AlertState, AlertSubject, Incident, PastAlert
+from bot.core.alerts.incident import OUTAGE, AlertState, Incident, PastAlert
 from bot.core.severity import Severity
 
 _RETENTION: Final = timedelta(days=31)
-_MAX_RECORDS: Final = 500  # for each cluster; they are read with its incidents at every look
+_MAX_SUBJECTS: Final = 1_000  # in all records of a cluster, which are read with its incidents at every look
 
 
 def list_ended_alerts(before: Incident, after: Incident, now: datetime) -> list[PastAlert]:
@@ -25,28 +25,23 @@ def list_ended_alerts(before: Incident, after: Incident, now: datetime) -> list[
     return [
         PastAlert(
             id=before.id,
-            subject=replace(before.subject, tags=()),
+            subject=before.subject,
             severity=Severity.CRITICAL if outage else Severity.WARNING,
             title=main.title,
             since=min(episode.since for episode in related),
             until=max(episode.absent_since or now for episode in related),
             resolution=after.resolution,
-            affects=_keep_one_for_each_place(before),
+            affects=before.affects,
         )
     ]
 
 
 def record_past_alerts(state: AlertState, ended: Sequence[PastAlert], now: datetime) -> AlertState:
     """Add these records to the state, and drop the oldest ones."""
-    records = (*state.past, *ended)
-    surplus = len(records) - _MAX_RECORDS
-    dropped = [record for at, record in enumerate(records) if at < surplus or now - record.until > _RETENTION]
-    recorded_since = max((state.recorded_since or now, *(record.until for record in dropped)))
-    kept = tuple(record for record in records if record not in dropped)
-    return replace(state, past=kept, recorded_since=recorded_since)
-
-
-def _keep_one_for_each_place(incident: Incident) -> tuple[AlertSubject, ...]:
-    """One affected object is enough to show the record to the readers of its namespace."""
-    by_place = {subject.place: replace(subject, tags=()) for subject in reversed(incident.affects)}
-    return tuple(reversed(by_place.values()))
+    records = [*state.past, *ended]
+    recorded_since = state.recorded_since or now
+    size = sum(1 + len(record.affects) for record in records)
+    while records and (size > _MAX_SUBJECTS or now - records[0].until > _RETENTION):
+        dropped = records.pop(0)
+        size, recorded_since = size - 1 - len(dropped.affects), max(recorded_since, dropped.until)
+    return replace(state, past=tuple(records), recorded_since=recorded_since)

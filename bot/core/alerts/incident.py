@@ -30,6 +30,11 @@ class AlertSubject:
     label: str
     tags: tuple[Tags, ...] = field(default=(), compare=False, metadata=ADDED)
 
+    @property
+    def is_cluster(self) -> bool:
+        """Whether it is the cluster itself, which is a subject while it cannot be read."""
+        return not self.place.namespace and self.label == f"cluster/{self.place.cluster}"
+
     def __str__(self) -> str:
         return f"{self.label} in {self.place}" if self.place.namespace else f"{self.label} on {self.place.cluster}"
 
@@ -202,10 +207,6 @@ class Incident:
     def outage(self) -> Episode | None:
         """The episode in which it is critical, if that is not over."""
         return next((episode for episode in self.episodes if episode.name == OUTAGE), None)
-
-    def is_covered_by(self, acknowledged: datetime) -> bool:
-        """Tell whether an acknowledgement from that time still counts: it does not for an outage that began later."""
-        return self.outage is None or self.outage.since <= max(acknowledged, self.opened)
 
     def find_post(self, channel: str) -> IncidentPost | None:
         """Return the incident's post in a channel, or None."""

@@ -5,14 +5,22 @@ incident begins, gets worse or gets a new cause.
 """
 
 from collections import defaultdict
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime
 from enum import StrEnum
 from typing import Final, TypeAlias
 
 from bot.core.alerts.incident import OUTAGE, AlertState, Incident, IncidentPost, Resolution, Storm
-from bot.core.alerts.settings import Acknowledgement, AlertRoute, IncidentView, Setting, Silence, list_visible_subjects
+from bot.core.alerts.settings import (
+    Acknowledgement,
+    AlertRoute,
+    IncidentView,
+    Setting,
+    Silence,
+    find_acknowledgement,
+    list_visible_subjects,
+)
 from bot.core.alerts.timing import AlertTiming
 from bot.core.json_values import compute_digest
 from bot.core.plan import Place
@@ -108,7 +116,7 @@ def plan_notifications(
     """Return what is new for each channel since it was last told."""
     cluster_settings = [setting for setting in settings if setting.place.cluster == state.cluster]
     silences = [setting for setting in cluster_settings if isinstance(setting, Silence)]
-    acknowledgements = {setting.id: setting for setting in cluster_settings if isinstance(setting, Acknowledgement)}
+    acknowledgements = [setting for setting in cluster_settings if isinstance(setting, Acknowledgement)]
     routes_by_channel: defaultdict[str, list[AlertRoute]] = defaultdict(list)
     for route in cluster_settings:
         if isinstance(route, AlertRoute) and not route.paused:
@@ -127,7 +135,7 @@ class _ChannelPlanner:
     channel: str
     routes: Sequence[AlertRoute]
     silences: Sequence[Silence]
-    acknowledgements: Mapping[str, Acknowledgement]
+    acknowledgements: Sequence[Acknowledgement]
     now: datetime
     timing: AlertTiming
 
@@ -270,7 +278,7 @@ class _ChannelPlanner:
         return (
             incident.severity is post.notified is Severity.CRITICAL
             and self._count_due_reminders(incident, post, at) > post.reminders
-            and self._find_acknowledgement(incident) is None
+            and find_acknowledgement(incident, self.acknowledgements) is None
             and self._may_notify(incident)
         )
 
@@ -297,11 +305,9 @@ class _ChannelPlanner:
             yield IncidentCard(self.channel, key, views, self._places, self._list_mentions(members), summary, new)
 
     def _build_view(self, incident: Incident) -> IncidentView:
-        return IncidentView(incident, self._find_acknowledgement(incident), self._find_silence(incident))
-
-    def _find_acknowledgement(self, incident: Incident) -> Acknowledgement | None:
-        acknowledgement = self.acknowledgements.get(incident.id)
-        return acknowledgement if acknowledgement and incident.is_covered_by(acknowledgement.since) else None
+        return IncidentView(
+            incident, find_acknowledgement(incident, self.acknowledgements), self._find_silence(incident)
+        )
 
     def _find_silence(self, incident: Incident) -> Silence | None:
         """Return the silence that covers everything this channel sees of an incident, if any."""

@@ -1,12 +1,12 @@
 """What people decide about alerts: which channel gets them, what is acknowledged, silent or ignored."""
 
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime
 from typing import ClassVar, Final, TypeAlias
 
 from bot.core import codec
-from bot.core.alerts.incident import UNREACHABLE, AlertSubject, Incident
+from bot.core.alerts.incident import AlertSubject, Incident, PastAlert
 from bot.core.alerts.selection import EVERYTHING, HoldRule, Selection
 from bot.core.errors import Stale
 from bot.core.json_values import ADDED, Json, compute_digest, stored_as
@@ -137,13 +137,13 @@ class StoredSetting:
     action: str = ""
 
 
-def list_visible_subjects(incident: Incident, places: Collection[Place]) -> tuple[AlertSubject, ...]:
+def list_visible_subjects(incident: Incident | PastAlert, places: Collection[Place]) -> tuple[AlertSubject, ...]:
     """Return the incident's subject and affected objects, limited to what these places may see.
 
     What belongs to a whole cluster concerns a namespace only through what it affects in it; but a cluster that cannot
     be read concerns all of them.
     """
-    unreadable = incident.main.rule == UNREACHABLE
+    unreadable = incident.subject.is_cluster
     return tuple(
         subject
         for subject in (incident.subject, *incident.affects)
@@ -155,11 +155,11 @@ def list_visible_subjects(incident: Incident, places: Collection[Place]) -> tupl
 
 
 def list_selected_subjects(
-    incident: Incident, places: Collection[Place], selection: Selection
+    incident: Incident | PastAlert, places: Collection[Place], selection: Selection
 ) -> tuple[AlertSubject, ...]:
     """Return the visible subjects that are selected. A cluster that cannot be read concerns every app."""
     subjects = list_visible_subjects(incident, places)
-    if not selection or incident.main.rule == UNREACHABLE:
+    if not selection or incident.subject.is_cluster:
         return subjects
     return tuple(subject for subject in subjects if any(map(selection.matches, subject.tags)))
 
@@ -257,13 +257,19 @@ class IncidentView:
     silence: Silence | None = None
 
 
+def find_acknowledgement(incident: Incident, settings: Iterable[Setting]) -> Acknowledgement | None:
+    """Return who takes care of an incident. An acknowledgement does not count for an outage that began after it."""
+    for setting in settings:
+        if isinstance(setting, Acknowledgement) and setting.id == incident.id:
+            outage = incident.outage
+            return None if outage and outage.since > max(setting.since, incident.opened) else setting
+    return None
+
+
 def build_incident_view(incident: Incident, settings: Sequence[Setting], now: datetime) -> IncidentView:
     """Return an incident with who takes care of it, and the silence that it is under."""
-    acknowledgement = next(
-        (setting for setting in settings if isinstance(setting, Acknowledgement) and setting.id == incident.id), None
-    )
     silence = next(
         (setting for setting in settings if isinstance(setting, Silence) and setting.covers(incident.subject, now)),
         None,
     )
-    return IncidentView(incident, acknowledgement, silence)
+    return IncidentView(incident, find_acknowledgement(incident, settings), silence)

@@ -41,6 +41,7 @@ from bot.core.parsing.place_words import PREPOSITIONS
 from bot.core.text.tokenizer import Token
 
 _NUMBER: Final = re.compile(r"[0-9]+(\.[0-9]+)*")
+_DAYS: Final = ("today", "yesterday")
 _ARTICLES: Final = frozenset({"the", "a", "an", "me", "my", "our"})
 LONGEST_PHRASE: Final = 5
 _MOST_READINGS: Final = 32
@@ -223,8 +224,9 @@ class PhraseMatcher:
         """What each word may be. `lenient` takes the nearest name for an unknown one. Only a query may drop a word."""
         is_query = isinstance(command, Query)
         may_drop = lenient and is_query
+        has_period = "period" in command.args.model_fields
         filler = self._get_filler_words(command) - (
-            {"since"} if self._parser.takes_value(command, "--since") else set()
+            {"since", *_DAYS} if has_period else {"since"} if self._parser.takes_value(command, "--since") else set()
         )
         numbered = command.name == "deploy" and any(word.text.lower() in ("version", "tag") for word in words)
         joined = join_kinds(words, filler) if has_app_slot(command) else words
@@ -241,7 +243,13 @@ class PhraseMatcher:
             )
             app, colon, tag = text.partition(":")
             if text == "since" and preposition == "" and (when := next(remaining, None)):
-                yield (WordMeaning(option=("--since", when.text)),)
+                yield (
+                    WordMeaning(value=f"{when.text}..today")
+                    if has_period
+                    else WordMeaning(option=("--since", when.text)),
+                )
+            elif has_period and text in _DAYS:
+                yield (WordMeaning(value=text),)
             elif may_drop and meanings and text in names.apps and not has_app_slot(command):
                 yield (*meanings, WordMeaning(sure=False))
             elif meanings:
