@@ -79,9 +79,13 @@ def _find_failed_run(index: ClusterIndex, history: _History) -> Problem | None:
     if not failed:
         return None
     problem = build_job_problem(index, index.get_subject(history.cron_job), failed[-1])
+    severity = history.rate_failures(len(failed))
+    if severity is Severity.CRITICAL:
+        since = min(failed[0].ended, compute_next_run(history.cron_job, history.good_until) or index.now)
+        problem = replace(problem, sentence=f"{problem.sentence} {_describe_last_success(index, history)}", since=since)
     return replace(
         problem,
-        severity=history.rate_failures(len(failed)),
+        severity=severity,
         values=(*problem.values, *_describe_schedule(history.cron_job)),
     )
 

@@ -1,29 +1,35 @@
 """Jobs that failed, get no pod, or run for long."""
 
-from collections import defaultdict
+import re
 from collections.abc import Iterator
-from datetime import timedelta
+from datetime import datetime, timedelta
 from typing import Final
 
 from bot.core.health.problem import Problem, Rule, Severity, Subject
 from bot.core.health.snapshots.cluster import ClusterIndex
 from bot.core.health.snapshots.jobs import JobSnapshot
+from bot.core.health.snapshots.objects import LONG_AGO
 
 _LONG_RUN: Final = timedelta(hours=12)
 _REFUSED_PENDING_FOR: Final = timedelta(minutes=5)
 _DAY: Final = timedelta(days=1)
+_RUN_SUFFIX: Final = re.compile(r"(-(v?\d+|(?=[a-f]*\d)[\da-f]{6,}|[bcdfghj-np-tv-xz\d]{5}))+$")
+"""What tells the runs of one task apart: a number, a hash, or what `generateName` adds."""
 
 
 def find_failed_jobs(index: ClusterIndex) -> Iterator[Problem]:
-    """Yield the Jobs that gave up, but not those of CronJobs. Of an operator's Jobs the newest that ended counts."""
-    ended: defaultdict[Subject, list[JobSnapshot]] = defaultdict(list)
-    for job in index.jobs:
-        if not job.is_unfinished and not job.cron_job:
-            ended[_get_subject(index, job)].append(job)
-    for subject, jobs in ended.items():
-        newest = max(jobs, key=lambda job: (job.created, job.failed is not None))
-        if newest.failed is not None:
-            yield build_job_problem(index, subject, newest)
+    """Yield the Jobs that gave up and that no later one made good, but not those of CronJobs."""
+    ended = [job for job in index.jobs if not job.is_unfinished and not job.cron_job]
+    last_good: dict[Subject, datetime] = {}
+    failed: dict[Subject, JobSnapshot] = {}
+    for job in sorted(ended, key=lambda job: job.created):
+        if job.complete:
+            last_good[_get_series(index, job)] = job.created
+    for job in sorted(ended, key=lambda job: job.ended):
+        if job.failed is not None and last_good.get(_get_series(index, job), LONG_AGO) < job.ended:
+            failed[_get_subject(index, job)] = job
+    for subject, job in failed.items():
+        yield build_job_problem(index, subject, job)
 
 
 def find_refused_jobs(index: ClusterIndex) -> Iterator[Problem]:
@@ -78,6 +84,15 @@ def build_job_problem(index: ClusterIndex, subject: Subject, job: JobSnapshot) -
         since=failure.since if failure else None,
         values=(("reason", failure.reason if failure else ""),),
         pods=tuple(pod.name for pod in pods),
+    )
+
+
+def _get_series(index: ClusterIndex, job: JobSnapshot) -> Subject:
+    """Return what the runs of one task share: their owner, or their name without its suffix."""
+    return (
+        _get_subject(index, job)
+        if job.owner
+        else index.build_subject(job.kind, job.namespace, _RUN_SUFFIX.sub("", job.name))
     )
 
 

@@ -18,6 +18,7 @@ _FIRST_START_PENDING_FOR: Final = timedelta(minutes=10)  # a node may have to be
 _STATUS_DELAY: Final = timedelta(seconds=30)  # from a pod's scheduling to the kubelet's first status
 _LEFTOVER_AFTER: Final = timedelta(days=1)
 _PRIMARY_ROLES: Final = frozenset({"primary", "master", "leader"})
+_POD_NAME_LABEL: Final = "statefulset.kubernetes.io/pod-name"
 _TYPO: Final = 0.65  # difflib's ratio; two swapped letters in a word of three give 0.67
 
 
@@ -121,9 +122,19 @@ def _diagnose_route(index: ClusterIndex, targets: ServiceTargets, route: _Route)
         subject = index.get_workload_subject(running[0])
         return _Outage("service has no endpoints", "does not answer: it has no pod", subject, since)
     templates = (owner.pod_labels for owner in index.owners if owner.namespace == service.namespace)
-    if selected or any(_selects(service, labels) for labels in templates):
-        return None  # it is scaled to zero
+    if selected or any(_selects(service, labels) for labels in templates) or _is_scaled_away(index, service):
+        return None
     return _diagnose_selector(index, targets, route)
+
+
+def _is_scaled_away(index: ClusterIndex, service: ServiceSnapshot) -> bool:
+    """Tell whether it selects a role or a name that pods get as they run, and no such pod is wanted now."""
+    name, _, ordinal = service.selector.get(_POD_NAME_LABEL, "").rpartition("-")
+    return any(
+        (item.workload.name == name and ordinal.isdecimal() and int(ordinal) >= item.workload.replicas)
+        or (not item.workload.replicas and _find_missing_role(service, item.pod_labels))
+        for item in index.select_workloads(service.namespace, {})
+    )
 
 
 def _diagnose_ports(targets: ServiceTargets, route: _Route) -> _Outage | None:

@@ -56,7 +56,10 @@ def test_the_third_failed_run_in_a_row_is_critical_though_the_cluster_keeps_only
     objects["jobs"] = [make_job("backup-3", NIGHT, make_failed_condition(NIGHT + MINUTE), owner="backup")]
     objects["cronjobs"] = [make_cron_job(NIGHT, NIGHT - 3 * DAY + MINUTE)]
 
-    assert find_problems(objects, NIGHT + HOUR)[Rule.JOB_FAILED].severity is Severity.CRITICAL
+    problem = find_problems(objects, NIGHT + HOUR)[Rule.JOB_FAILED]
+
+    assert (problem.severity, problem.since) == (Severity.CRITICAL, NIGHT - 2 * DAY)
+    assert problem.sentence.endswith("backoff limit. CronJob backup last succeeded 3 d ago.")
 
 
 @pytest.mark.parametrize(("deadline", "minutes"), [(None, 5), (1200, 20)])

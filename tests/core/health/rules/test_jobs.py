@@ -77,3 +77,23 @@ def test_a_job_whose_pods_are_refused_counts_after_five_minutes(objects: Objects
 
     assert problem.sentence == 'Job migrate cannot start: serviceaccount "db" not found.'
     assert not find_problems(objects, NIGHT + HOUR)
+
+
+@pytest.mark.parametrize(
+    ("failed", "complete", "minutes", "is_open"),
+    [
+        ("migrate-12", "migrate-13", 5, False),
+        ("migrate-x7kqz", "migrate-bcd4f", 5, False),
+        ("shard-1", "shard-2", 0, True),
+        ("import-users", "import-stock", 5, True),
+    ],
+)
+def test_a_failed_job_is_made_good_by_a_later_run_of_the_same_task(
+    objects: Objects, failed: str, complete: str, minutes: int, *, is_open: bool
+) -> None:
+    objects["jobs"] = [
+        make_job(failed, NIGHT, make_failed_condition(NIGHT + MINUTE)),
+        make_job(complete, NIGHT + minutes * MINUTE, make_complete_condition(NIGHT + 9 * MINUTE)),
+    ]
+
+    assert bool(find_problems(objects, NIGHT + HOUR)) is is_open

@@ -159,3 +159,15 @@ def test_an_annotation_of_the_service_switches_the_rule_off(lab: VirtualCluster)
     objects["services"][0]["metadata"]["annotations"] = {"steersman.dev/ignore": "no-endpoints"}
 
     assert not find_problems(objects, lab.now + HOUR)
+
+
+@pytest.mark.parametrize(
+    ("replicas", "selector"),
+    [(0, {"app": "web", "active": "true"}), (2, {"statefulset.kubernetes.io/pod-name": "web-2"})],
+)
+def test_a_service_for_a_pod_that_was_scaled_away_is_quiet(lab: VirtualCluster, replicas: int, selector: Json) -> None:
+    lab.change(DEPLOYMENTS, "web", replicas=replicas)
+    change_service(lab, selector=selector)
+    lab.wait(60)
+
+    assert find_outage(lab, make_ingress()) is None
