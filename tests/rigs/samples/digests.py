@@ -178,6 +178,8 @@ def build_large_report() -> RecordedReport:
         for kind in ("deployments", "pods", "events")
     }
     objects |= copies
+    for node in objects["nodes"]:
+        node["status"]["allocatable"]["pods"] = "1000"
     health = compute_health(build_snapshot(objects), cluster.now, {f"team{number:02}" for number in range(20)})
     return RecordedReport(
         place=Place("lab", ""), now=cluster.now, since=cluster.now - DAY, health=health, objects=objects
