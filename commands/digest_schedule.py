@@ -1,16 +1,19 @@
 """`digest daily 09:00`, `digest pause`, `resume` and `stop`: digests that are posted to a channel on a schedule."""
 
-from collections.abc import Mapping
 from dataclasses import replace
 from datetime import timedelta
-from typing import Annotated, Any, Final, Literal
+from typing import Final
 
-from pydantic import model_validator
-
-from bot.core.args import Arg, ChangeArgs, Duration, Opt, WidePlaceArgs
+from bot.core.args import ChangeArgs
 from bot.core.command import Context, action, list_
 from bot.core.command_words import Keywords
-from bot.core.digests.arguments import TimedScopeArgs, get_reader_for, resolve_digest_scope
+from bot.core.digests.arguments import (
+    DigestPauseArgs,
+    OneDigestArgs,
+    TimedScopeArgs,
+    get_reader_for,
+    resolve_digest_scope,
+)
 from bot.core.digests.subscriptions import (
     build_schedule_line,
     check_readable,
@@ -44,29 +47,6 @@ _MAX_PAUSE: Final = timedelta(days=365)
 
 class DigestScheduleArgs(ChangeArgs, TimedScopeArgs):
     """Post a digest to this channel on a schedule. A daily and a weekly one can stand side by side."""
-
-
-class OneDigestArgs(ChangeArgs, WidePlaceArgs):
-    """Change a digest of this channel."""
-
-    id: Annotated[str, Opt(help="which, where this channel has several: `digests` shows the ids")] = ""
-    which: Annotated[Literal["daily", "weekly"] | None, Arg(help="where this channel has both", metavar="weekly")] = (
-        None
-    )
-
-
-class DigestPauseArgs(OneDigestArgs):
-    """Pause a digest of this channel, for a time or until it is resumed."""
-
-    length: Annotated[Duration | None, Arg(help="for how long", metavar="3d")] = None
-
-    @model_validator(mode="before")
-    @classmethod
-    def _parse_length_first(cls, values: Mapping[str, Any]) -> Mapping[str, Any]:
-        """Read `3d` and `3d weekly` as well as `weekly 3d`."""
-        if not str(values.get("which", ""))[:1].isdecimal():
-            return values
-        return {**values, "which": values.get("length"), "length": values["which"]}
 
 
 class DigestResumeArgs(OneDigestArgs):

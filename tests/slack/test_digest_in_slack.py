@@ -14,6 +14,7 @@ from rigs.slack.running_bot import POLICY, BotInSlack, run_bot_in_slack
 from rigs.slack.workspace import ALICE, BOB, CAROL, SHOP
 
 from bot.core.plan import Place
+from bot.demo import admission
 from bot.demo.clusters import DemoClusters
 from bot.runtime.wiring import SystemClock
 
@@ -83,6 +84,31 @@ async def test_a_channel_gets_its_digest_when_it_is_due_until_it_is_paused(
     await room.sees("The digest of dev/shop comes again")
     await room.types("digest stop")
     await room.sees("The digest of dev/shop is stopped")
+
+
+async def test_a_remark_stands_in_the_first_daily_digest_and_then_in_the_thread(
+    room: ChannelView, world: DemoClusters, clock: DigestClock
+) -> None:
+    spec = {"maxUnavailable": 0, "selector": {"matchLabels": {"app": "myapp"}}}
+    budget = {
+        "apiVersion": "policy/v1",
+        "kind": "PodDisruptionBudget",
+        "metadata": {"name": "myapp", "namespace": "shop"},
+        "spec": spec,
+    }
+    admission.create(world.clusters["dev"].store, "poddisruptionbudgets.policy", budget)
+    await room.types(f"digest daily {HOUR:02}:00 UTC")
+    await room.sees("The digest of dev/shop comes daily")
+
+    clock.turn_to_digest()
+    first = await room.sees("blocks drains", "Since", predicate=lambda message: not message.thread_ts)
+    clock.turn_to_digest()
+    details = await room.sees("Unchanged: Coming up")
+
+    [second] = [message for message in room.slack.record.messages(SHOP.id) if message.ts == details.thread_ts]
+    assert second.ts != first.ts
+    assert "1 coming up" in second.words
+    assert "blocks drains" not in second.words
 
 
 async def test_a_channel_subscribes_waits_reads_presses_a_button_pauses_and_stops(

@@ -4,6 +4,7 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime
+from fnmatch import fnmatchcase
 from functools import cached_property
 from typing import Final
 
@@ -16,7 +17,6 @@ from bot.core.health.assess import Assessment, assess_cluster
 from bot.core.health.excuses import SYMPTOM_RULES, drop_ignored
 from bot.core.health.problem import Problem, Rule, Severity, Subject
 from bot.core.health.snapshots.cluster import ClusterIndex, ClusterSnapshot
-from bot.core.policy.rules import matches_any
 
 _FRONT_KINDS: Final = frozenset({"Service", "Ingress", "Certificate"})
 _ENDING_KINDS: Final = frozenset({"CronJob", "Job", "Pod"})
@@ -143,7 +143,7 @@ def _find_hold(problem: Problem, holds: Sequence[HoldRule], tags: TagIndex) -> H
         hold
         for hold in holds
         if problem.rule in hold.rules
-        and matches_any(hold.namespaces, problem.subject.place.namespace)
+        and any(fnmatchcase(problem.subject.place.namespace, pattern) for pattern in hold.namespaces)
         and tags.is_selected(problem.subject, hold.selection)
     )
     return next(matching, None)

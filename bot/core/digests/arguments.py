@@ -1,11 +1,11 @@
 """Parse the scope of a digest: `digest myapp`, `digest daily 9:00 for myapp`, `digest on dev and prod`."""
 
 from collections.abc import Mapping, Sequence
-from typing import Annotated, Any, ClassVar, Final
+from typing import Annotated, Any, ClassVar, Final, Literal
 
 from pydantic import BeforeValidator, model_validator
 
-from bot.core.args import ANY_OWNER, AppRef, Arg, Opt, WidePlaceArgs
+from bot.core.args import ANY_OWNER, AppRef, Arg, ChangeArgs, Duration, Opt, WidePlaceArgs
 from bot.core.cluster import Reader
 from bot.core.command import Context
 from bot.core.digests.scope import DigestScope
@@ -51,6 +51,29 @@ class TimedScopeArgs(ScopeArgs):
         if "app" in values or _is_schedule(when) or not _is_schedule(when[1:]):
             return values
         return {**values, "app": when[0], "when": when[1:]}
+
+
+class OneDigestArgs(ChangeArgs, WidePlaceArgs):
+    """Change a digest of this channel."""
+
+    id: Annotated[str, Opt(help="which, where this channel has several: `digests` shows the ids")] = ""
+    which: Annotated[Literal["daily", "weekly"] | None, Arg(help="where this channel has both", metavar="weekly")] = (
+        None
+    )
+
+
+class DigestPauseArgs(OneDigestArgs):
+    """Pause a digest of this channel, for a time or until it is resumed."""
+
+    length: Annotated[Duration | None, Arg(help="for how long", metavar="3d")] = None
+
+    @model_validator(mode="before")
+    @classmethod
+    def _parse_length_first(cls, values: Mapping[str, Any]) -> Mapping[str, Any]:
+        """Read `3d` and `3d weekly` as well as `weekly 3d`."""
+        if not str(values.get("which", ""))[:1].isdecimal():
+            return values
+        return {**values, "which": values.get("length"), "length": values["which"]}
 
 
 def _is_schedule(words: Sequence[str]) -> bool:
