@@ -25,7 +25,6 @@ from bot.core.alerts.settings import (
     list_selected_subjects,
     list_visible_subjects,
 )
-from bot.core.alerts.tuning import TagIndex, assess_with_settings
 from bot.core.args import Arg, ChangeArgs, Opt
 from bot.core.command import Context, action, list_, query
 from bot.core.command_words import Keywords
@@ -33,6 +32,7 @@ from bot.core.digests.sections import find_new_problems
 from bot.core.errors import Choice, Forbidden, NotFound, Refused, Unavailable
 from bot.core.health.grouping import group_problems
 from bot.core.health.reading import SNAPSHOT_RIGHTS, read_snapshot
+from bot.core.health.tuning import TagIndex, assess_with_settings
 from bot.core.listing import listing, pluralize
 from bot.core.objects.lookup import NOT_EVERYTHING
 from bot.core.plan import Place, Plan, Risk
@@ -162,7 +162,7 @@ async def alerts(ctx: Context, args: AlertsArgs) -> Reply:
     group="Monitoring",
     keywords=(
         Keywords(
-            "critical [--mention={person}]",
+            "critical [--app={app}] [--mention={person}]",
             (
                 ("critical", "alert notification", "enable subscribe send post route channel here"),
                 ("critical", "notify only"),
@@ -170,7 +170,7 @@ async def alerts(ctx: Context, args: AlertsArgs) -> Reply:
             rank=640,
         ),
         Keywords(
-            "[--mention={person}]",
+            "[--app={app}] [--mention={person}]",
             (
                 "notify",
                 ("alert notification", "enable subscribe send post route channel here"),
@@ -221,7 +221,7 @@ async def here(ctx: Context, args: AlertsHereArgs) -> Plan:
     needs=(list_("namespaces"),),
     examples=("alerts off", "alerts off for myapp", "alerts off -l team=payments", "alerts off all on prod"),
     group="Monitoring",
-    keywords=(Keywords("", (("alert notification", "off disable stop unsubscribe"),), rank=630),),
+    keywords=(Keywords("[--for={app}]", (("alert notification", "off disable stop unsubscribe"),), rank=630),),
     fillers=("post",),
 )
 async def off(ctx: Context, args: AlertsOffArgs) -> Plan:
@@ -268,7 +268,7 @@ async def off(ctx: Context, args: AlertsOffArgs) -> Plan:
 
 def _is_meant(route: AlertRoute, place: Place, args: AlertsOffArgs) -> bool:
     """An app is looked for in the whole cluster unless the line names a place, as `alerts here` does."""
-    anywhere = args.scope == "all" or (args.of is not None and not args.where)
+    anywhere = args.scope == "all" or (args.for_ is not None and not args.where)
     at_place = route.place.cluster == place.cluster if anywhere else route.place == place
     return at_place and args.id in ("", route.id) and (not args.selection or args.selection == route.selection)
 

@@ -24,7 +24,7 @@ class IgnoreArgs(ChangeArgs, SelectionArgs):
     """Ignore one rule for a while, in alerts and digests: for an app, for labels, or in a whole place."""
 
     rule: Annotated[RuleName, Arg(help="which rule: the button Why of an alert names it", metavar="rule")]
-    length: Annotated[Duration, Arg(help="for how long, 30d at most", metavar="7d")]
+    length: Annotated[Duration, Arg(help="for how long, such as 7d; 30d at most", metavar="time")]
     why: Annotated[tuple[str, ...], Arg(help="the reason, which `alerts` and digests show", metavar="why")] = ()
 
 

@@ -21,6 +21,7 @@ from bot.core.checks.report import (
 from bot.core.checks.score import CHECKS, CheckAssessment, get_check, run_checks
 from bot.core.command import Context, query
 from bot.core.command_words import Keywords
+from bot.core.health.tuning import build_workload_tags
 from bot.core.reply import Button, Buttons, Reply
 from bot.core.rights import FIND
 from bot.core.samples import DAY, Score
@@ -81,12 +82,19 @@ async def read_namespace_inventory(ctx: Context) -> Inventory:
     inventories = await read_inventories(
         ctx.reader, list({workload.label: workload for workload in workloads}.values()), ctx.now
     )
-    routes = [
-        setting.place
+    selections = [
+        setting.selection
         for setting in await ctx.alerts.list_settings()
-        if isinstance(setting, AlertRoute) and not setting.paused
+        if isinstance(setting, AlertRoute)
+        and not setting.paused
+        and setting.place in (place, replace(place, namespace=""))
     ]
-    return replace(inventories[place.namespace], alerted=place in routes or replace(place, namespace="") in routes)
+    alerted = frozenset(
+        workload.label
+        for workload in workloads
+        if any(selection.matches(build_workload_tags(workload)) for selection in selections)
+    )
+    return replace(inventories[place.namespace], alerted=alerted)
 
 
 async def _build_reply(ctx: Context, args: CheckArgs, assessment: CheckAssessment) -> Reply:

@@ -35,6 +35,14 @@ async def test_alerts_in_a_channel_end_the_remark_about_them(bot) -> None:
     assert "Nothing in dev/shop fails" in (await bot.says("check --only alerts")).text
 
 
+async def test_alerts_of_other_labels_do_not_end_the_remark(bot) -> None:
+    await bot.says("alerts here -l team=other", by="bob")
+    assert "No channel gets its alerts" in (await bot.says("check myapp --only alerts")).text
+
+    await bot.says("alerts here for myapp", by="bob")
+    assert "No channel gets its alerts" not in (await bot.says("check myapp --only alerts")).text
+
+
 async def test_fixed_finding_raises_the_score(demo) -> None:
     bot, world = demo
     store = world.clusters["dev"].store

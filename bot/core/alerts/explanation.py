@@ -7,6 +7,8 @@ from typing import Final
 from bot.core.alerts.incident import AlertFinding, Incident
 from bot.core.alerts.message import render_incident
 from bot.core.alerts.settings import AlertRoute, Setting, build_incident_view
+from bot.core.args import KIND_WORDS
+from bot.core.lock_messages import format_lock_place
 from bot.core.reply import Buttons, Fields, Note, Reply
 from bot.core.text.calendar import format_time, parse_zone
 from bot.core.text.durations import format_rounded_duration
@@ -23,6 +25,7 @@ def explain_incident(incident: Incident, settings: Sequence[Setting], channel: s
         *(part for part in reply.parts if not isinstance(part, Buttons)),
         *(Fields(tuple(_describe_rule(finding, incident.since))) for finding in incident.findings),
         *_describe_routing(incident, routes),
+        *_suggest_ignoring(incident),
         *((Buttons(buttons),) if buttons else ()),
     )
     return Reply(reply.headline, reply.tone, parts, reply.place)
@@ -34,6 +37,13 @@ def _describe_rule(finding: AlertFinding, incident_since: datetime) -> Iterator[
     yield from finding.values
     if finding.since and finding.since != incident_since:
         yield "Since", format_time(finding.since, _UTC)
+
+
+def _suggest_ignoring(incident: Incident) -> Iterator[Note]:
+    subject = incident.subject
+    if subject.label.partition("/")[0] in (*KIND_WORDS, "cronjob"):
+        line = f'alerts ignore {incident.main.rule} 7d "why" for {subject.label}{format_lock_place(subject.place)}'
+        yield Note(f"If this is known and can wait: `{line}`.")
 
 
 def _describe_routing(incident: Incident, routes: Sequence[AlertRoute]) -> Iterator[Note]:

@@ -7,11 +7,11 @@ from typing import Final
 
 from bot.core.alerts.incident import AlertFinding, AlertSubject, FindingGroup, Observation
 from bot.core.alerts.settings import Setting
-from bot.core.alerts.tuning import TagIndex, assess_with_settings
 from bot.core.health.grouping import ProblemGroup, group_problems
 from bot.core.health.problem import Problem, Rule, Severity, Subject
 from bot.core.health.snapshots.cluster import ClusterSnapshot
 from bot.core.health.snapshots.workloads import WorkloadSnapshot
+from bot.core.health.tuning import TagIndex, assess_with_settings
 
 _USUAL_START: Final = timedelta(minutes=2)
 

@@ -4,11 +4,11 @@ from typing import Annotated, ClassVar
 
 from pydantic import AfterValidator
 
-from bot.core.alerts.selection import Selection, Tags
+from bot.core.alerts.selection import Selection
 from bot.core.args import ANY_OWNER, AppRef, Opt, WidePlaceArgs
 from bot.core.command import Context
 from bot.core.health.problem import Rule
-from bot.core.health.snapshots.workloads import build_workload_snapshot
+from bot.core.health.tuning import build_workload_tags
 from bot.core.objects.label_selectors import parse_selector_text
 from bot.core.objects.lookup import PermittedReads
 from bot.core.reply import Note, Tone
@@ -60,28 +60,21 @@ class SelectionArgs(SelectorArgs):
 class EndingArgs(SelectorArgs):
     """For commands that end a setting. Its app is not looked up, because it may be gone."""
 
-    of: Annotated[
-        AppRef | None, ANY_OWNER, Opt("--for", "--app", help="only that of this app: `for myapp`", metavar="app")
+    for_: Annotated[
+        AppRef | None, ANY_OWNER, Opt("--app", help="only that of this app: `for myapp`", metavar="app")
     ] = None
-    id: Annotated[str, Opt(help="which one: `alerts` has a button for each", excludes=("of", "selector"))] = ""
+    id: Annotated[str, Opt(help="which one: `alerts` has a button for each", excludes=("for_", "selector"))] = ""
 
     @property
     def selection(self) -> Selection:
-        return Selection(str(self.of or ""), self.selector or "")
+        return Selection(str(self.for_ or ""), self.selector or "")
 
 
 async def note_unmatched_labels(ctx: Context, selection: Selection) -> tuple[Note, ...]:
     """Warn where no workload has the labels: a typo would otherwise go unnoticed until an alert is missed."""
-    if not selection.selector:
+    if not selection.selector or ctx.owners:
         return ()
-    workloads = (
-        ctx.target.workloads
-        if ctx.target
-        else await PermittedReads().get(ctx.reader.workloads.list(ctx.namespace), None)
-    )
-    if workloads is None:
-        return ()
-    labels = ({**build_workload_snapshot(workload).pod_labels, **workload.labels} for workload in workloads)
-    if any(selection.matches(Tags((selection.app,), workload_labels)) for workload_labels in labels):
+    workloads = await PermittedReads().get(ctx.reader.workloads.list(ctx.namespace), None)
+    if workloads is None or any(selection.matches(build_workload_tags(workload)) for workload in workloads):
         return ()
     return (Note(f"No Deployment, StatefulSet or DaemonSet there matches `{selection.selector}` now.", Tone.WARN),)

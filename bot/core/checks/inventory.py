@@ -74,12 +74,12 @@ class Application:
 
 @dataclass(frozen=True, slots=True)
 class Inventory:
-    """The workloads to check, and all objects of their namespace. `alerted`: a channel gets its alerts."""
+    """The workloads to check, and all objects of their namespace. A channel gets the alerts of those in `alerted`."""
 
     applications: tuple[Application, ...]
     objects: ObjectLists
     now: datetime
-    alerted: bool = False
+    alerted: frozenset[str] = frozenset()
 
     @property
     def by_label(self) -> Mapping[str, Application]:

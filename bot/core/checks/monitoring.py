@@ -52,7 +52,10 @@ def _check_tracing(app: Application) -> str | None:
 
 
 def _check_alerts(inventory: Inventory) -> Iterable[ObjectResult]:
-    return build_workload_check(lambda _: "" if inventory.alerted else "I post its alerts to no channel", "")(inventory)
+    def check_routed(app: Application) -> str:
+        return "" if app.label in inventory.alerted else "I post its alerts to no channel"
+
+    return build_workload_check(check_routed, "")(inventory)
 
 
 CHECKS: Final = (

@@ -7,11 +7,11 @@ from datetime import datetime, timedelta
 from typing import Final
 
 from bot.core.alerts.settings import Setting
-from bot.core.alerts.tuning import assess_with_settings
 from bot.core.digests.trends import merge_sampled_problems
 from bot.core.health.problem import Problem, Rule, Severity, Subject
 from bot.core.health.snapshots.cluster import ClusterIndex, ClusterSnapshot
 from bot.core.health.snapshots.workloads import WorkloadSnapshot
+from bot.core.health.tuning import assess_with_settings
 from bot.core.pod import Pod
 from bot.core.samples import Counts, SampledHour, SampledProblem, floor_to_hour
 from bot.core.workload import WorkloadKind

@@ -11,7 +11,6 @@ from typing import Final, TypeAlias
 
 from bot.core.alerts.settings import IncidentView, Setting, build_incident_view, list_visible_subjects
 from bot.core.alerts.store import AlertsReader
-from bot.core.alerts.tuning import IgnoredProblem, assess_with_settings
 from bot.core.args import AppRef
 from bot.core.checks.history import ScoreTrend, compute_score_trend
 from bot.core.cluster import Reader
@@ -23,6 +22,7 @@ from bot.core.health.counting import count_workloads
 from bot.core.health.problem import Subject
 from bot.core.health.reading import read_snapshot
 from bot.core.health.snapshots.cluster import ClusterIndex, ClusterSnapshot
+from bot.core.health.tuning import IgnoredProblem, assess_with_settings
 from bot.core.ledger import ActionRecord, ActionState, AuditQuery, AuditRecord, LedgerReader
 from bot.core.locks import ChangeLock, LockReader
 from bot.core.objects.managed_fields import name_tool

@@ -6,6 +6,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 from fractions import Fraction
+from itertools import filterfalse
 from typing import Final
 from zoneinfo import ZoneInfo
 
@@ -93,7 +94,7 @@ def summarize_report(report: DigestReport, zone: ZoneInfo, hint: str = "") -> Pl
         headline = f"I could not read {report.place.cluster}, so I do not know how it is."
         reason = f"{report.read_error} {hint}".strip() if report.denied else report.read_error
         return PlaceSummary(report.place, report.app, Tone.BAD, headline, (Note(reason, Tone.WARN),))
-    health = report.health
+    health = replace(report.health, assessment=_count_alerted_problems(report.health.assessment, report.alerts))
     groups = group_problems(health.assessment)
     upcoming = [group for group in groups if _is_upcoming(group)]
     broken = [group for group in groups if not _is_upcoming(group)]
@@ -135,6 +136,22 @@ def summarize_report(report: DigestReport, zone: ZoneInfo, hint: str = "") -> Pl
         Section(practices_title, practices_lines, topics=practices_lines),
         bool(report.score_trend and report.score_trend.rise),
     )
+
+
+def _count_alerted_problems(assessment: Assessment, alerts: Iterable[IncidentView]) -> Assessment:
+    """Let a problem count at once if its object has an open alert: new pods begin their hold times anew."""
+    alerted = {
+        (subject.place, subject.label)
+        for view in alerts
+        if not view.incident.healthy_since
+        for subject in (view.incident.subject, *view.incident.affects)
+    }
+
+    def is_alerted(problem: Problem) -> bool:
+        return problem.severity > Severity.INFO and (problem.subject.place, problem.subject.label) in alerted
+
+    problems = (*assessment.problems, *filter(is_alerted, assessment.pending))
+    return replace(assessment, problems=problems, pending=tuple(filterfalse(is_alerted, assessment.pending)))
 
 
 def _build_upcoming_section(

@@ -8,13 +8,14 @@ from rigs.clusters.health import HOUR, MINUTE, build_snapshot, copy_objects, cre
 from rigs.clusters.virtual_cluster import DEPLOYMENTS, NAMESPACE, VirtualCluster
 from rigs.fakes.store_values import BOB
 from rigs.samples.digests import SHOP, build_digest, build_report, make_healthy_cluster
+from rigs.samples.incidents import make_incident
 
 from bot.core.alerts.evaluate import evaluate_incidents
 from bot.core.alerts.incident import AlertState, Resolution
 from bot.core.alerts.notifications import IncidentCard, plan_notifications
 from bot.core.alerts.observation import observe
 from bot.core.alerts.selection import EVERYTHING, HoldRule, Selection
-from bot.core.alerts.settings import AlertRoute, HoldTimes, IgnoredRule
+from bot.core.alerts.settings import AlertRoute, HoldTimes, IgnoredRule, IncidentView
 from bot.core.alerts.timing import AlertTiming
 from bot.core.digests.hourly_sample import add_sample
 from bot.core.digests.report import compute_health
@@ -152,6 +153,18 @@ def test_digest_names_an_ignored_problem_apart_and_is_not_green(cluster: Virtual
         digest.main
     )
     assert add_sample(None, snapshot, cluster.now, settings).problems == ()
+
+
+def test_digest_counts_a_problem_at_once_while_its_alert_is_open() -> None:
+    cluster = make_healthy_cluster("web")
+    create_app(cluster, "pay", "pay:v-bad")
+    cluster.wait(45)
+    alert = IncidentView(make_incident(label="deploy/pay", place=SHOP))
+
+    without, with_alert = (build_digest(build_report(cluster, alerts=alerts)).main for alerts in ((), (alert,)))
+
+    assert without.headline.startswith("1 problem just began.")
+    assert with_alert.headline.startswith("1 critical problem.")
 
 
 def test_hold_time_delays_a_rule_and_its_symptoms(cluster: VirtualCluster) -> None:

@@ -17,6 +17,8 @@ from bot.core.health.assess import Assessment, assess_cluster
 from bot.core.health.excuses import SYMPTOM_RULES, drop_ignored
 from bot.core.health.problem import Problem, Rule, Severity, Subject
 from bot.core.health.snapshots.cluster import ClusterIndex, ClusterSnapshot
+from bot.core.health.snapshots.workloads import build_workload_snapshot
+from bot.core.workload import Workload
 
 _FRONT_KINDS: Final = frozenset({"Service", "Ingress", "Certificate"})
 _ENDING_KINDS: Final = frozenset({"CronJob", "Job", "Pod"})
@@ -85,6 +87,12 @@ class TagIndex:
                         served[related].append(workload)
             self._served[namespace] = served
         return self._served[namespace].get(subject, ())
+
+
+def build_workload_tags(workload: Workload) -> Tags:
+    """Return the tags of a workload from its manifest alone."""
+    labels = {**build_workload_snapshot(workload).pod_labels, **workload.labels}
+    return Tags((*(labels[key] for key in APP_LABELS if key in labels), workload.name, workload.label), labels)
 
 
 def assess_with_settings(
