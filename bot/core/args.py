@@ -129,7 +129,7 @@ def _parse_duration(value: object) -> object:
     if not isinstance(value, str):
         return value
     try:
-        duration = durationpy.from_str(value)
+        duration = durationpy.from_str(re.sub(r"(?<=\d)min", "m", value))  # replies write `min`
     except (durationpy.DurationError, OverflowError) as error:
         raise ValueError("must be a time such as 30s, 15m, 2h or 1d") from error
     if duration <= timedelta():

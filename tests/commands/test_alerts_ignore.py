@@ -18,6 +18,7 @@ LINE = 'alerts ignore crash-loop 7d "vendor bug" for myapp'
     "line",
     [
         LINE,
+        'alerts ignore crash-loop 6d23h60min "vendor bug" for myapp',
         'alerts ignore crash-loop for myapp for 7d "vendor bug"',
         "alerts ignore Crash-Loop for myapp 7d vendor bug",
         'alerts ignore crash-loop 1w --app myapp --reason "vendor bug"',

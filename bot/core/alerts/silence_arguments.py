@@ -9,7 +9,7 @@ from pydantic import model_validator
 from bot.core.alerts.incident import INCIDENT_ID
 from bot.core.args import ANY_OWNER, AppRef, Arg, ChangeArgs, Duration, Opt, WidePlaceArgs
 
-_DURATION: Final = re.compile(r"(\d+(\.\d+)?[smhdw])+", re.ASCII)
+_DURATION: Final = re.compile(r"(\d+(\.\d+)?(min|[smhdw]))+", re.ASCII)
 
 
 class SilenceArgs(ChangeArgs, WidePlaceArgs):
