@@ -20,6 +20,7 @@ from bot.core.lock_messages import format_lock_place
 from bot.core.objects.lookup import NOT_EVERYTHING
 from bot.core.plan import Place
 from bot.core.reply import Button, Buttons, Note, Reply, Tone
+from bot.core.rights import LIST_REPLICA_SETS
 from bot.core.schedules.subscriptions import Subscription
 from bot.core.text.calendar import format_time, parse_zone
 
@@ -42,6 +43,7 @@ class DigestsArgs(Args):
 @query(
     "digest",
     needs=SNAPSHOT_RIGHTS,
+    optional=(LIST_REPLICA_SETS,),
     examples=("digest", "digest on prod -A", "digest myapp", "digest on dev and prod"),
     aliases=("health", "cluster status"),
     then="digest schedule",

@@ -29,6 +29,7 @@ from bot.core.errors import Choice, Forbidden, NotFound, Refused, RefusedBy
 from bot.core.health.reading import SNAPSHOT_RIGHTS
 from bot.core.plan import Absent, Place, Plan, Risk
 from bot.core.reply import Bullets, Note, Reply
+from bot.core.rights import LIST_REPLICA_SETS
 from bot.core.schedules.parser import parse_schedule
 from bot.core.schedules.schedule import Schedule
 from bot.core.schedules.subscriptions import (
@@ -61,6 +62,7 @@ class DigestStopArgs(OneDigestArgs):
     "digest schedule",
     risk=Risk.LOW,
     needs=(list_("namespaces"), *SNAPSHOT_RIGHTS),
+    optional=(LIST_REPLICA_SETS,),
     examples=(
         "digest daily 09:00",
         "digest weekdays 8:30 Europe/Berlin",

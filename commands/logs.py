@@ -17,7 +17,7 @@ from bot.core.objects.log_lines import keep_newest_lines
 from bot.core.parsing.object_args import JOB_WORDS, POD_WORDS, PodRef
 from bot.core.pod import ContainerState, LogRequest, Pod
 from bot.core.reply import Button, Buttons, Code, Note, Part, Reply, Text, Tone
-from bot.core.rights import FIND
+from bot.core.rights import FIND, FIND_OWNERS
 from bot.core.text.durations import format_rounded_duration
 from bot.core.text.suggest import find_nearest, format_did_you_mean, join_names
 from bot.core.text.tokenizer import quote
@@ -51,6 +51,7 @@ class LogsArgs(PlaceArgs):
 @query(
     "logs",
     needs=(*FIND, list_("pods"), get("pods"), get("pods/log")),
+    optional=FIND_OWNERS,
     examples=("logs myapp", "logs myapp -c myapp --previous", "logs pod/myapp-0 --since 10m --tail 200", "logs sts/db"),
     group="Troubleshoot",
     synonyms=(

@@ -16,7 +16,7 @@ from bot.core.errors import UsageError
 from bot.core.listing import PODS, cells, column, listing, pluralize, visible_columns
 from bot.core.pod import PodOwner
 from bot.core.reply import Button, Buttons, Part, Reply, Tone
-from bot.core.rights import FIND
+from bot.core.rights import FIND, FIND_OWNERS
 
 _MAX_BUTTONS = 2
 _NORMAL_STATUSES = frozenset({"Running", "Completed", "Succeeded", "Terminating"})
@@ -34,6 +34,7 @@ class PodsArgs(WidePlaceArgs):
 @query(
     "pods",
     needs=(*FIND, list_("pods")),
+    optional=FIND_OWNERS,
     examples=("pods", "pods myapp --wide", "pods in shop", "pods -A"),
     aliases=("ps",),
     group="Troubleshoot",

@@ -14,7 +14,7 @@ from bot.core.errors import Choice, NotFound, UsageError
 from bot.core.lock_messages import format_lock_place
 from bot.core.plan import EVERY_APP, Effect, Plan, Risk
 from bot.core.reply import Note
-from bot.core.rights import FIND
+from bot.core.rights import FIND, FIND_OWNERS
 from bot.core.text.calendar import format_duration, format_time, parse_zone
 
 _MAX_DURATION: Final = timedelta(days=30)
@@ -38,6 +38,7 @@ class UnsilenceArgs(ChangeArgs, WidePlaceArgs):
     "silence",
     risk=Risk.LOW,
     needs=FIND,
+    optional=FIND_OWNERS,
     examples=("silence 2h", 'silence 2h "database migration" for myapp', "silence 3fa91c 30m", "silence 1d in shop"),
     group="Monitoring",
     keywords=(
@@ -79,6 +80,7 @@ async def silence(ctx: Context, args: SilenceArgs) -> Plan:
     "unsilence",
     risk=Risk.LOW,
     needs=FIND,
+    optional=FIND_OWNERS,
     examples=("unsilence myapp", "unsilence 3fa91c", "unsilence in shop"),
     group="Monitoring",
     keywords=(

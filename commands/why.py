@@ -17,7 +17,7 @@ from bot.core.diagnosis.node_groups import build_status_ref, describe_node_group
 from bot.core.diagnosis.rollout_snapshot import RolloutSnapshot, inspect_rollout
 from bot.core.health.explanation import describe_problem, explain_owners, list_problems
 from bot.core.health.problem import Problem, Severity
-from bot.core.health.reading import read_snapshot
+from bot.core.health.reading import SNAPSHOT_RIGHTS, read_snapshot
 from bot.core.json_values import get_text
 from bot.core.ledger import ActionRecord, AuditQuery
 from bot.core.listing import pluralize
@@ -88,6 +88,7 @@ class _ExternalChange:
 @query(
     "why",
     needs=(*FIND, *REVISIONS, *PODS, get("configmaps")),
+    optional=SNAPSHOT_RIGHTS,
     examples=("why myapp", "why deploy/cart-web in shop", "why 3fa91c"),
     group="Troubleshoot",
     synonyms=(
@@ -155,7 +156,7 @@ async def why(ctx: Context, args: WhyArgs) -> Reply:
         key=_is_stuck,
         reverse=True,
     )
-    problems = () if examined else await reads.get(_find_passing_problems(ctx), ())
+    problems = () if examined else await reads.get(_find_other_problems(ctx), ())
     diff = await _read_diffs(ctx, last.action) if isinstance(last, _BotChange) else ()
     parts = (
         *(_describe_cause(snapshot, unhealthy[:index]) for index, snapshot in enumerate(unhealthy)),
@@ -173,13 +174,8 @@ async def why(ctx: Context, args: WhyArgs) -> Reply:
     return Reply(headline, Tone.BAD if unhealthy else Tone.WARN if problems else Tone.PLAIN, parts, str(ctx.place))
 
 
-async def _find_passing_problems(ctx: Context) -> Sequence[Problem]:
-    """Return what is wrong with an app whose pods are all ready just now: it crashes at times, or loses pods."""
-    lists = await asyncio.gather(
-        *(ctx.reader.pods.list(ctx.place.namespace, workload.selector) for workload in ctx.app.workloads)
-    )
-    if not any(pod.restarts or pod.reason for pods in lists for pod in pods):
-        return ()
+async def _find_other_problems(ctx: Context) -> Sequence[Problem]:
+    """Return what is wrong with an app whose pods are all ready: it crashes at times, or gets no traffic."""
     problems = list_problems(await read_snapshot(ctx.reader, ctx.namespace), ctx.subject_labels, ctx.now)
     return [problem for problem in problems if problem.severity > Severity.INFO]
 

@@ -235,6 +235,8 @@ class Query(_Findable):
     run: Callable[[Context, Any], Awaitable[Reply]]
     then: str = ""
     open_to_all: bool = False
+    optional: tuple[Right, ...] = ()
+    """Those of `needs` without which the command still works, and only says less."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -300,6 +302,7 @@ def query(
     aliases: Sequence[str] = (),
     then: str = "",
     open_to_all: bool = False,
+    optional: Sequence[Right] = (),
     group: str = "",
     synonyms: Sequence[str | Synonyms] = (),
     keywords: Sequence[Keywords] = (),
@@ -308,15 +311,17 @@ def query(
     """Declare a reading command. The args model is read from the handler's second annotation."""
 
     def declare(handler: Callable[[Context, A], Awaitable[Reply]]) -> Query:
+        extra = tuple(right for right in dict.fromkeys(optional) if right not in needs)
         return Query(
             name,
             _find_args_model(handler),
-            tuple(needs),
+            (*needs, *extra),
             tuple(examples),
             tuple(aliases),
             handler,
             then,
             open_to_all,
+            extra,
             group=group,
             synonyms=tuple(synonyms),
             keywords=tuple(keywords),

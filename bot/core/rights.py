@@ -25,6 +25,10 @@ REVISIONS: Final[tuple[Right, ...]] = (list_("replicasets.apps"), list_("control
 PODS: Final[tuple[Right, ...]] = (list_("pods"), list_("events"), get("pods/log"))
 """To see why a rollout does not move."""
 
+LIST_REPLICA_SETS: Final = list_("replicasets.apps")
+FIND_OWNERS: Final = (list_("pods"), LIST_REPLICA_SETS, list_("jobs.batch"), list_("cronjobs.batch"))
+"""To resolve the name of any other owner of pods. Without one of these, fewer owners are known."""
+
 FOLLOW: Final[tuple[Right, ...]] = (
     *FIND,
     *(right for kind in WORKLOAD_RESOURCES for right in (get(kind), watch(kind))),
@@ -106,7 +110,7 @@ def list_required_rights(command: Command) -> tuple[Right, ...]:
         *ANY_KIND,
         *WRITE_STORAGE_CLASSES,
         *OPTIONAL_HEALTH_READS,
-        *(command.optional if isinstance(command, Action) else ()),
+        *(() if isinstance(command, Decision) else command.optional),
     )
     return tuple(dict.fromkeys(right for right in command.needs if right not in optional))
 

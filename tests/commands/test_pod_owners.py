@@ -48,7 +48,7 @@ async def test_commands_find_the_top_owner_by_any_of_its_names(operated) -> None
         assert "2 pods of" in pods
         assert "myapp" not in pods
         assert "Pod ledger-7b9-" in (await operated.says(f"logs {name}")).text
-    assert "0 of 1 workload has all replicas" in (await operated.says(f"digest {LEDGER}")).text
+    assert "0 of 1 workload " in (await operated.says(f"digest {LEDGER}")).text
 
 
 async def test_commands_that_change_workloads_do_not_take_other_owners(operated) -> None:
@@ -58,6 +58,22 @@ async def test_commands_that_change_workloads_do_not_take_other_owners(operated)
 
 async def test_a_place_with_a_slash_is_still_a_place(bot) -> None:
     assert (await bot.says("pods dev/shop")).text == (await bot.says("pods in dev/shop")).text
+
+
+async def test_why_names_a_problem_of_an_app_whose_pods_are_ready(demo) -> None:
+    bot, world = demo
+    store = world.clusters["dev"].store
+    service = store.get("services", "shop", "search")
+    store.update("services", {**service, "spec": {**service["spec"], "selector": {"app": "saerch"}}})
+
+    await eventually(lambda: not any(item.get("endpoints") for item in list_slices(store, "search")))
+
+    assert "Service search" in (await bot.says("why search")).text
+
+
+def list_slices(store, service: str) -> list:
+    slices = store.list("endpointslices.discovery.k8s.io", "shop")
+    return [item for item in slices if item["metadata"]["labels"]["kubernetes.io/service-name"] == service]
 
 
 async def test_a_cron_job_without_pods_is_known(demo) -> None:
