@@ -7,11 +7,13 @@ from datetime import timedelta
 from pathlib import Path
 
 import pytest
+from rigs.bots.chat import as_text
 from rigs.bots.whole_bot import make_deployment
 from rigs.clusters.health import format_time, make_condition
-from rigs.clusters.real import DEV, LONE, RealCluster, eventually
+from rigs.clusters.real import DEV, LONE, RealCluster, eventually, run_real_bot
 from rigs.clusters.watched_clusters import ALICE, WatchedCluster, watch_cluster
 from rigs.controlplane.api import Json
+from rigs.fakes.process_ledger import ProcessLedger
 
 from bot.core.alerts.settings import AlertRoute, build_put_write
 from bot.core.plan import Place
@@ -39,7 +41,10 @@ async def deploy_image(cluster: RealCluster, space: str, image: str, *, replicas
     containers = [{"name": "web", "image": image}]
     spec: Json = {"replicas": replicas, "template": {"spec": {"containers": containers}}}
     await cluster.api.patch("deployments.apps", space, "web", {"spec": spec})
+    await wait_for_pods(cluster, space, image, replicas)
 
+
+async def wait_for_pods(cluster: RealCluster, space: str, image: str, replicas: int = 3) -> None:
     async def is_settled() -> bool:
         listed_pods = await cluster.api.list("pods", space)
         pods = [pod for pod in listed_pods if pod["spec"]["containers"][0]["image"] == image]
@@ -91,6 +96,35 @@ async def test_a_crash_alert_of_the_observer_has_its_cause_and_logs(
 
         assert "its last exit code is 1." in watched_cluster.thread("details")
         assert "Connection refused" in watched_cluster.thread("details")
+
+
+@pytest.mark.parametrize("channel", ["ops", "shop"], ids=["in another channel", "in the thread of the deploy"])
+async def test_a_crash_alert_has_its_log_its_cause_and_the_change_before_it_with_the_printed_rights(
+    dev: RealCluster, web_namespace: str, tmp_path: Path, channel: str
+) -> None:
+    await dev.kubectl().run("apply -f -", text=render_demo_rights(DEV))
+    ledger = ProcessLedger()
+    async with (
+        watch_cluster(dev.kubeconfig(BOT), DEV, tmp_path) as watched_cluster,
+        run_real_bot([dev], tmp_path, ledger=ledger) as bot,
+    ):
+        watched_cluster.observer = replace(watched_cluster.observer, ledger=ledger)
+        route = AlertRoute("r1", Place(DEV, web_namespace), ALICE, watched_cluster.clock.now(), channel, declared=True)
+        await watched_cluster.store.alerts.apply(build_put_write(route), "declare")
+        await watched_cluster.observe()
+
+        await bot.says(f"deploy web v-crash --cluster {DEV} -n {web_namespace}")
+        await wait_for_pods(dev, web_namespace, "web:v-crash")
+        await watched_cluster.observe(3 * MINUTE)
+
+        card, details = (as_text(message.reply) for message in watched_cluster.posted)
+        assert "deploy/web: container crashes." in card
+        assert "Just before: @alice: Deploy web v-crash" in card
+        assert "[Undo]" in card
+        assert "its last exit code is 1." in details
+        assert "the image changed from `web:v1` to `web:v-crash`" in details
+        assert "Connection refused" in details
+        assert watched_cluster.bugs == []
 
 
 async def test_a_healthy_rollout_and_a_scaling_are_no_alert(

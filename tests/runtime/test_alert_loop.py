@@ -231,3 +231,40 @@ async def test_a_crash_after_a_deploy_offers_to_take_that_deploy_back(watched_cl
 
     myapp = watched_cluster.world.clusters["dev"].store.get("deployments.apps", "shop", "myapp")
     assert myapp["spec"]["template"]["spec"]["containers"][0]["image"] == "myapp:v1"
+
+
+async def test_a_crash_beside_an_old_warning_notifies_with_its_log_and_its_own_change(
+    watched_cluster: WatchedCluster,
+) -> None:
+    store = watched_cluster.world.clusters["dev"].store
+    metric = {"metric": {"name": "queue"}, "target": {"type": "AverageValue", "averageValue": "10"}}
+    spec = {"scaleTargetRef": {"apiVersion": "apps/v1", "kind": "Deployment", "name": "myapp"}, "maxReplicas": 5}
+    spec["metrics"] = [{"type": "External", "external": metric}]
+    resource = "horizontalpodautoscalers.autoscaling"
+    admission.create(store, resource, {"metadata": {"name": "myapp", "namespace": "shop"}, "spec": spec})
+    await eventually(lambda: store.get(resource, "shop", "myapp").get("status", {}).get("conditions"))
+    await observe_until(watched_cluster, "autoscaler does not work", 6 * MINUTE)
+    async with run_whole_bot(watched_cluster.world) as whole_bot:
+        watched_cluster.observer = replace(watched_cluster.observer, ledger=whole_bot.ledger)
+
+        await whole_bot.bot.says("deploy myapp v-crash")
+        await wait_for_crash(watched_cluster)
+        await observe_until(watched_cluster, "new problem", MINUTE)
+
+    _, line = watched_cluster.texts()
+    assert "deploy/myapp has a new problem: container crashes." in line
+    assert "Just before: @alice: Deploy myapp v-crash" in line
+    assert "[Undo]" in line
+    assert "Connection refused" in watched_cluster.thread("~details")
+
+
+async def test_a_crash_of_an_operators_pod_has_its_log_in_the_thread(watched_cluster: WatchedCluster) -> None:
+    owner = {"apiVersion": "example.io/v1", "kind": "Database", "name": "db", "uid": "db", "controller": True}
+    metadata = {"name": "db-1", "namespace": "shop", "ownerReferences": [owner]}
+    pod = {"metadata": metadata, "spec": {"containers": [{"name": "db", "image": "db:v-crash"}]}}
+    admission.create(watched_cluster.world.clusters["dev"].store, "pods", pod)
+    await wait_for_crash(watched_cluster)
+
+    await observe_until(watched_cluster, "database/db", 3 * MINUTE)
+
+    assert "Connection refused" in watched_cluster.thread("~details")

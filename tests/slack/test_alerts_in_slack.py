@@ -11,7 +11,7 @@ from rigs.slack.channel import ChannelView
 from rigs.slack.faults import make_rate_limit_fault
 from rigs.slack.mentions import find_by_type
 from rigs.slack.rig import SlackRig
-from rigs.slack.running_bot import run_bot_in_slack
+from rigs.slack.running_bot import POLICY, run_bot_in_slack
 from rigs.slack.workspace import ALICE, BOB, OPS, SHOP
 
 from bot.core.alerts.timing import AlertTiming
@@ -34,6 +34,9 @@ async def test_incident_is_one_message_from_start_to_end(room: ChannelView) -> N
     slack_message = await room.sees("deploy/myapp: image cannot be pulled", "Deploy myapp v-bad")
     await room.presses("Acknowledge", BOB.id, slack_message.ts)
     await room.sees("Acknowledged by", "@bob", predicate=lambda message: message.ts == slack_message.ts)
+    reply = await room.sees_ephemeral(BOB.id, "You take care of deploy/myapp")
+    assert "acknowledged by" not in reply.words
+    assert [message for message in room.slack.record.messages(SHOP.id) if "ake care of" in message.words] == [reply]
     await room.types("undo myapp")
 
     await room.sees("deploy/myapp: resolved after", predicate=lambda message: message.ts == slack_message.ts)
@@ -51,6 +54,23 @@ async def test_an_alert_in_another_channel_leads_to_the_message_of_the_deploy(ro
     (link,) = find_by_type(alert.blocks, "link")
     deploy = slack.record.posts(SHOP.id)[0]
     assert link["url"] == f"https://acme.slack.com/archives/{SHOP.id}/p{deploy.ts.replace('.', '')}"
+
+
+async def test_alerts_of_a_person_who_lost_their_role_are_taken_over_as_they_were(
+    room: ChannelView, tmp_path: Path
+) -> None:
+    await room.types("alerts here for myapp")
+    await room.sees("This channel gets alerts of myapp in dev/shop")
+    (tmp_path / "policy.yaml").write_text(POLICY.replace("[U01ALICE, U02BOB, U03CAROL]", "[U02BOB, U03CAROL]"))
+    await room.types("deploy myapp v-bad", by=BOB.id)
+
+    notice = await room.sees("This channel no longer gets alerts of myapp in dev/shop.")
+    await room.presses("Take over", ALICE.id, notice.ts)
+    await room.sees_ephemeral(ALICE.id, "You may not")
+    await room.presses("Take over", BOB.id, notice.ts)
+
+    await room.sees("This channel gets alerts of myapp in dev/shop", predicate=lambda message: message.ts > notice.ts)
+    await room.sees("deploy/myapp: image cannot be pulled")
 
 
 async def test_an_alert_outlasts_a_rate_limit_and_is_posted_once(room: ChannelView) -> None:

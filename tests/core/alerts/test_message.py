@@ -74,6 +74,22 @@ def test_alert_links_to_the_change_message_in_another_channel() -> None:
     assert [part.key for part in team.parts if isinstance(part, Link)] == []
 
 
+def test_outage_in_the_thread_of_a_change_is_also_shown_in_the_channel() -> None:
+    observed = make_running_cluster("web")
+    observed.alerts()
+    observed.observe()
+    observed.change = PrecedingChange(observed.cluster.now, "@alice: Deploy web v-bad", "ops", "request1")
+    observed.cluster.change(DEPLOYMENTS, "web", strategy={"type": "Recreate"})
+    observed.cluster.image(DEPLOYMENTS, "web", "web:v-bad")
+
+    observed.advance(10 * MINUTE)
+
+    (card,), (line,) = observed.messages, observed.lines
+    assert card.key.startswith("request1~")
+    assert line.is_broadcast
+    assert "Just before: @alice: Deploy web v-bad" in as_text(render_thread_update(line, observed.cluster.now))
+
+
 def test_a_resolved_message_says_how_long_it_took_and_offers_nothing() -> None:
     observed = make_running_cluster("web")
     observed.alerts()
@@ -165,7 +181,8 @@ def test_namespace_channel_gets_no_alert_of_another_namespace() -> None:
 
     assert "vault deploy/ledger" in list_message_texts(observed, "ops")[0]
     (text,) = list_message_texts(observed, "shop")
-    assert "deploy/web" in text
+    assert "Pods of deploy/web ran on this node. They do not serve until it is back or they start on another" in text
+    assert "[Why deploy/web]" in text
     assert "vault" not in text
     assert "ledger" not in text
 
