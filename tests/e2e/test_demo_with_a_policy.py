@@ -106,6 +106,27 @@ class ScriptedInput:
         return heard.err
 
 
+class InputUntilAlerts:
+    """Asks for the alerts until the bot has looked for them."""
+
+    def __init__(self, capsys: pytest.CaptureFixture[str]) -> None:
+        self.output = ""
+        self._capsys = capsys
+        self._deadline = time.monotonic() + 60
+
+    def readline(self) -> str:
+        self.output += self._capsys.readouterr().out
+        return "" if "open alert" in self.output or time.monotonic() > self._deadline else "@alice alerts in dev/shop\n"
+
+
+def test_the_demo_with_a_policy_looks_for_alerts(capsys: pytest.CaptureFixture[str]) -> None:
+    script = InputUntilAlerts(capsys)
+
+    run_trial(Settings.model_construct(), Path(EXAMPLE), cast("TextIO", script))
+
+    assert "There is no open alert in dev/shop." in script.output
+
+
 def test_a_change_of_the_file_counts_while_the_demo_runs(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     file = tmp_path / "p.yaml"
     file.write_text(Path(EXAMPLE).read_text())

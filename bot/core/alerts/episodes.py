@@ -87,6 +87,12 @@ def find_leading_episode(findings: Iterable[AlertFinding], episodes: Iterable[Ep
     return next((causes[finding.rule] for finding in findings if finding.rule in causes), None)
 
 
+def has_other_cause(before: Incident, after: Incident) -> bool:
+    """Tell whether an incident has returned, or has another main cause than before."""
+    former, present = (find_leading_episode(incident.findings, incident.episodes) for incident in (before, after))
+    return before.since != after.since or (former is not None and present is not None and former.key != present.key)
+
+
 def drop_remarks(findings: Iterable[AlertFinding]) -> list[AlertFinding]:
     """Return the findings that are warnings or worse."""
     return [finding for finding in findings if finding.severity > Severity.INFO]

@@ -204,14 +204,14 @@ def _update_open_incident(incident: Incident, group: FindingGroup, now: datetime
     )
     cause = find_leading_episode(group.findings, episodes)
     former_cause = find_leading_episode(incident.findings, incident.episodes)
-    has_other_cause = cause is not None and (former_cause is None or cause.key != former_cause.key)
+    cause_changed = cause is not None and (former_cause is None or cause.key != former_cause.key)
     says_the_same = _summarize_findings(group.findings) == _summarize_findings(incident.findings)
     return replace(
         incident,
         subject=group.subject,
         severity=group.severity,
         findings=incident.findings if says_the_same else group.findings,
-        since=cause.since if cause and has_other_cause else incident.since,
+        since=cause.since if cause and cause_changed else incident.since,
         affects=group.affects,
         healthy_since=None,
         caused_by="",

@@ -9,13 +9,13 @@ from bot.core.alerts.message import render_card, render_thread_update
 from bot.core.alerts.notifications import IncidentCard, Notification, ThreadUpdate
 from bot.core.alerts.route_line import build_route_line
 from bot.core.alerts.settings import AlertRoute
-from bot.core.alerts.take_over import build_take_over_reply
 from bot.core.json_values import compute_digest
 from bot.core.ledger import Ledger
 from bot.core.outbox import Message, Notice
 from bot.core.reply import Mention, Note, Reply, Text, Tone
 from bot.core.responder import with_stored_buttons
 from bot.core.sanitized_reply import sanitize_reply
+from bot.core.schedules.take_over import build_take_over_reply
 
 
 @dataclass(frozen=True, slots=True)

@@ -9,6 +9,7 @@ from typing import Final, Protocol
 
 from bot.core.alerts.channel_access import ChannelClosed, RouteAccess
 from bot.core.alerts.details import find_preceding_change, find_who_stopped, read_incident_details
+from bot.core.alerts.episodes import has_other_cause
 from bot.core.alerts.evaluate import evaluate_incidents
 from bot.core.alerts.incident import AlertState, Incident, Observation
 from bot.core.alerts.message_writer import AlertWriter
@@ -16,7 +17,6 @@ from bot.core.alerts.notifications import IncidentCard, Notification, Notificati
 from bot.core.alerts.observation import observe
 from bot.core.alerts.settings import AlertRoute, Setting, build_put_write, list_visible_subjects
 from bot.core.alerts.store import AlertStore
-from bot.core.alerts.take_over import describe_lost_access
 from bot.core.alerts.timing import AlertTiming
 from bot.core.clock import Clock, sleep_or_wake
 from bot.core.cluster import Clusters, NamespaceScope, Reader
@@ -26,6 +26,7 @@ from bot.core.json_values import compute_digest
 from bot.core.ledger import LedgerReader
 from bot.core.outbox import Outbox
 from bot.core.pod import Pod
+from bot.core.schedules.take_over import describe_lost_access
 
 _MIN_PAUSE: Final = 0.5  # seconds between two looks, at least
 _PAUSE_FACTOR: Final = 2  # minimum pause, as a multiple of the last check's duration
@@ -163,7 +164,7 @@ class AlertObserver:
         stored_incidents = {incident.id: incident for incident in stored_state.incidents}
         incidents = []
         for incident in state.incidents:
-            if incident.id not in stored_incidents or incident.since != stored_incidents[incident.id].since:
+            if incident.id not in stored_incidents or has_other_cause(stored_incidents[incident.id], incident):
                 incident = replace(incident, change=await find_preceding_change(incident, self.ledger))
             elif incident.ended_by != stored_incidents[incident.id].ended_by:
                 incident = replace(incident, ended_by=await find_who_stopped(incident, self.ledger))

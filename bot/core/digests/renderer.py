@@ -7,7 +7,6 @@ from functools import partial
 from typing import Final
 
 from bot.core.alerts.store import AlertsReader
-from bot.core.alerts.take_over import build_take_over_reply, describe_lost_access
 from bot.core.clock import Clock
 from bot.core.cluster import Clusters, NamespaceScope
 from bot.core.command import CommandRegistry
@@ -37,6 +36,7 @@ from bot.core.samples import SamplesReader
 from bot.core.sanitized_reply import sanitize_reply
 from bot.core.schedules.slot_poster import RenderedSlot
 from bot.core.schedules.subscriptions import Pause, Slot, Subscription
+from bot.core.schedules.take_over import build_take_over_reply, describe_lost_access
 from bot.core.text.calendar import parse_zone
 from bot.core.text.durations import format_rounded_duration
 
