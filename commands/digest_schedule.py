@@ -1,5 +1,6 @@
 """`digest daily 09:00`, `digest pause`, `resume` and `stop`: digests that are posted to a channel on a schedule."""
 
+from collections.abc import Sequence
 from dataclasses import replace
 from datetime import timedelta
 from typing import Final
@@ -227,7 +228,7 @@ async def _select_subscription(ctx: Context, args: OneDigestArgs, verb: str) -> 
     if len(at_place) != 1:
         message = f"There {'are several digests' if at_place else 'is no digest'} of {ctx.place} here."
         choices = [
-            Choice(f"{decode_scope(candidate)}, {candidate.schedule.description}", build_digest_line(verb, candidate))
+            Choice(_label_choice(candidate, candidates), build_digest_line(verb, candidate))
             for candidate in at_place or candidates
         ]
         raise NotFound(message, hint="Which one do you mean?", choices=choices)
@@ -253,6 +254,13 @@ def _describe_sibling(sibling: Subscription, replaced: Subscription | None) -> N
     if sibling is replaced:
         return Note(f"This replaces the one that comes {sibling.schedule.description}.")
     return Note(f"The one that comes {sibling.schedule.description} stays. `digests` lists both.")
+
+
+def _label_choice(subscription: Subscription, candidates: Sequence[Subscription]) -> str:
+    """Name a digest by its scope, and by its schedule where another has the same scope."""
+    scope = decode_scope(subscription)
+    is_shared = sum(decode_scope(candidate) == scope for candidate in candidates) > 1
+    return f"{scope}, {subscription.schedule.description}" if is_shared else str(scope)
 
 
 def _name_digest(subscription: Subscription) -> str:
