@@ -12,8 +12,9 @@ from bot.core.errors import Forbidden, UsageError
 from bot.core.image import Image, find_by_digest, format_relative_version, format_version, is_short_digest
 from bot.core.json_values import Json
 from bot.core.ledger import find_last_revision_record
+from bot.core.parsing.forms import ON, PLACE, build_form_button
 from bot.core.plan import ClusterWrite, FollowTarget, Plan, Risk
-from bot.core.reply import Button, Buttons, Note, Part, Reply, Table, Tone
+from bot.core.reply import Button, Buttons, Note, Reply, Table, Tone
 from bot.core.rights import CHANGE_PODS
 from bot.core.rollouts import change_warnings
 from bot.core.rollouts.app_state import WorkloadHealth, assess_workload
@@ -264,24 +265,24 @@ async def _offer_versions(ctx: Context, args: DeployArgs, target: DeployTarget) 
     sources_by_image.pop(target.container.image, None)
     runs = f"{args.app} runs {format_version(target.container.image)}"
     notes = tuple(Note(message, Tone.WARN) for message in read_errors)
+    answers = {"app": str(args.app), PLACE: str(ctx.place), "container": args.container or "", "reason": args.reason}
+    answers |= {"break_glass": args.break_glass, "dry_run": ON if args.dry_run else ""}
+    form = build_form_button(deploy, answers, "Another version…")
     if not sources_by_image:
         hint = Note(f"No other version is known here. Say one: `{ctx.prefix} deploy {args.app} v2`.")
-        return Reply(f"Which version? {runs}.", Tone.WAIT, (*notes, hint), str(ctx.place))
+        return Reply(f"Which version? {runs}.", Tone.WAIT, (*notes, hint, Buttons((form,))), str(ctx.place))
     offered = list(sources_by_image.items())[:_MAX_OFFERED]
     table = Table(
         ("Version", "Known from"),
         tuple((_format_image_label(image, target), "; ".join(sources)) for image, sources in offered),
         total=len(sources_by_image),
     )
-    buttons = Buttons(
-        tuple(
-            Button(f"Deploy {_format_image_label(image, target)}", _build_offered_line(ctx, args, image, target))
-            for image, _ in offered
-            if image not in failed_images
-        )
-    )
-    parts: tuple[Part, ...] = (table, *notes, *((buttons,) if buttons.items else ()))
-    return Reply(f"Which version? {runs}.", Tone.WAIT, parts, str(ctx.place))
+    buttons = [
+        Button(f"Deploy {_format_image_label(image, target)}", _build_offered_line(ctx, args, image, target))
+        for image, _ in offered
+        if image not in failed_images
+    ]
+    return Reply(f"Which version? {runs}.", Tone.WAIT, (table, *notes, Buttons((*buttons, form))), str(ctx.place))
 
 
 def _format_image_label(image: str, target: DeployTarget) -> str:

@@ -35,6 +35,7 @@ from bot.slack.channel_check import find_channel_problem
 from bot.slack.directory import Organisation, SlackDirectory
 from bot.slack.home_tab import HomeTab
 from bot.slack.metrics import SendCollector, SlackMetrics
+from bot.slack.receive.command_forms import CommandModals
 from bot.slack.receive.http import SignedRequestHandler, serve_http
 from bot.slack.receive.listeners import Listeners
 from bot.slack.receive.receiver import SlackReceiver
@@ -180,6 +181,7 @@ async def start_bot(
             service,
             immediate_replies,
             metrics,
+            modals=CommandModals(service.pipeline.forms, menus_load=settings.slack_mode is not SlackMode.HTTP),
             prefix=settings.command,
             publish_home=show_home,
             on_uninstalled=report_uninstall,

@@ -3,6 +3,7 @@
 import asyncio
 from collections.abc import AsyncGenerator, Sequence
 from dataclasses import dataclass, field, replace
+from functools import partial
 from typing import Final, assert_never
 
 from prompt_toolkit import PromptSession
@@ -19,11 +20,12 @@ from rich.console import RenderableType
 from rich.live import Live
 from rich.text import Text as Line
 
+from bot.console.forms import prompt_for_answers
 from bot.console.session import ButtonPress, Quit, Session, SwitchUser, TypedCommand
 from bot.console.terminal import catch_interrupt, discard_typeahead, suppress_echo
 from bot.console.tour import TourStep
 from bot.core.errors import Refused
-from bot.core.reply import SECRET_FORM, Button, Draft
+from bot.core.reply import COMMAND_FORM, SECRET_FORM, Button, Draft
 from bot.core.requests.form_answers import check_form_answer
 from bot.core.text.sanitize import sanitize
 
@@ -158,6 +160,15 @@ class Chat:
         button = self.session.output.find_button(press.word)
         if button is None or not button.form or press.text:
             return press
+        if button.form == COMMAND_FORM:
+            forms, channel = self.session.forms, self.session.setup.channel
+            answers = await prompt_for_answers(
+                forms.build_form(button, channel),
+                partial(forms.suggest_values, button, press.by, channel),
+                partial(forms.compose_line, button),
+                self.session.output.note,
+            )
+            return None if answers is None else replace(press, answers=answers)
         if button.form == SECRET_FORM:
             value = await self._read_answer("Value: ", secret=True)
             return replace(press, text=value) if value else None

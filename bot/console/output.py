@@ -107,8 +107,8 @@ class TerminalOutput:
         if word.isdecimal():
             numbers = self._number_buttons()
             return next((button for button in self._iter_buttons() if numbers.get(button.id) == int(word)), None)
-        label = word.casefold()
-        return next((button for button in self._iter_buttons() if button.label.casefold() == label), None)
+        labels = (word.casefold(), f"{word.casefold().rstrip('.')}…")  # the label of a form ends with an ellipsis
+        return next((button for button in self._iter_buttons() if button.label.casefold() in labels), None)
 
     def list_button_labels(self) -> tuple[str, ...]:
         """The buttons that have a number, as they are shown."""

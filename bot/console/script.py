@@ -7,7 +7,7 @@ from bot.console.attachments import STANDARD_INPUT, find_file_option
 from bot.console.session import ButtonPress, Quit, Session, SwitchUser, TypedCommand
 from bot.core.manifests.reader import LIMITS
 from bot.core.masking import MASK
-from bot.core.reply import SECRET_FORM
+from bot.core.reply import COMMAND_FORM, SECRET_FORM
 from bot.core.requests.typed_secrets import mask_secret_value
 from bot.core.text.sanitize import to_one_line
 
@@ -39,7 +39,8 @@ async def run_script(session: Session, lines: AsyncIterator[str], *, needs_confi
                     if button is not None and button.form not in ("", SECRET_FORM)
                     else MASK
                 )
-                echo = f"click {word}{form_text and f': {masked_text}'}"
+                is_echoed_later = button is not None and button.form == COMMAND_FORM  # as its line, if that is valid
+                echo = f"click {word}: {masked_text}" if form_text and not is_echoed_later else f"click {word}"
             case TypedCommand(by, text):
                 echo = f"{session.setup.prefix} {mask_secret_value(text)}"
                 if find_file_option(text) == STANDARD_INPUT:

@@ -6,11 +6,14 @@ from dataclasses import dataclass
 from typing import Protocol
 
 from bot.console.attachments import STANDARD_INPUT, find_file_option, read_attachment
+from bot.console.forms import describe_form, parse_answers
 from bot.console.output import TerminalOutput
 from bot.core.actions.replies import build_error_reply
-from bot.core.errors import Refused
+from bot.core.errors import Refused, UsageError
 from bot.core.inbox import Conversation, Request
-from bot.core.reply import SECRET_FORM, Button, Code, Draft, Reply, Text, Tone
+from bot.core.parsing.forms import Answers
+from bot.core.reply import COMMAND_FORM, SECRET_FORM, Button, Code, Draft, Reply, Text, Tone
+from bot.core.requests.form_assistant import FormAssistant
 from bot.core.text.slack_text import encode_text
 
 _QUIT_WORDS = frozenset({"quit", "exit", "q"})
@@ -20,6 +23,9 @@ _BLANKS = "\ufeff\u00a0 \t\r\n"  # a script from another system may begin with a
 
 class ChatBackend(Protocol):
     """The pipeline, as far as a chat needs it."""
+
+    @property
+    def forms(self) -> FormAssistant: ...
 
     async def handle(self, request: Request, conversation: Conversation) -> object: ...
 
@@ -48,11 +54,15 @@ class TypedCommand:
 
 @dataclass(frozen=True, slots=True)
 class ButtonPress:
-    """A pressed button; `word` is its number or label, `text` what its form is filled with."""
+    """A pressed button; `word` is its number or label, `text` what its form is filled with.
+
+    A command's form has `field=value` words as its `text`, or the `answers` to its prompts.
+    """
 
     by: str
     word: str
     text: str = ""
+    answers: Answers | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -118,6 +128,8 @@ class Session:
             and not console_input.text
         ):
             await self.output.show_reply(key, _build_draft_reply(button.label, button.draft))
+        elif button is not None and button.form == COMMAND_FORM:
+            await self._send_form(console_input, button, key)
         elif button is not None and button.form == SECRET_FORM and not console_input.text:
             await self.output.show_reply(key, Reply(f"The value is missing: `click {button.label}: value`.", Tone.WARN))
         elif button is not None:
@@ -134,6 +146,27 @@ class Session:
         else:
             await self.output.show_reply(key, self._build_no_button_reply(console_input.word))
         return self.output.get_last_reply(key)
+
+    @property
+    def forms(self) -> FormAssistant:
+        return self._backend.forms
+
+    async def _send_form(self, press: ButtonPress, button: Button, key: str) -> None:
+        """Send the line of a command's form. Without answers, show the form."""
+        form = self.forms.build_form(button, self.setup.channel)
+        if press.answers is None and not press.text:
+            await self.output.show_reply(key, describe_form(form, button.label))
+            return
+        try:
+            line = self.forms.compose_line(
+                button, parse_answers(form, press.text) if press.answers is None else press.answers
+            )
+        except UsageError as error:
+            await self.output.show_reply(key, build_error_reply(error))
+            return
+        self.output.open_message(key, line)
+        self.output.note(f"{self.setup.prefix} {line}", "dim")
+        await self._backend.handle(Request(key, press.by, self.setup.channel, line), self.output)
 
     async def _send_command(self, console_input: TypedCommand, key: str) -> None:
         attachment = console_input.attachment

@@ -37,6 +37,7 @@ def build_manifest(registry: CommandRegistry, command: str, address: str = "") -
     events_url = f"{_validate_address(address)}{PATH}" if address else ""
     url: Json = {"url": events_url} if events_url else {}
     request_url: Json = {"request_url": events_url} if events_url else {}
+    options_url: Json = {"message_menu_options_url": events_url} if events_url else {}  # the typeahead of forms
     return {
         "_metadata": {"major_version": 1, "minor_version": 1},
         "display_information": {
@@ -79,7 +80,7 @@ def build_manifest(registry: CommandRegistry, command: str, address: str = "") -
         },
         "settings": {
             "event_subscriptions": {"bot_events": list(EVENTS), **request_url},
-            "interactivity": {"is_enabled": True, **request_url},
+            "interactivity": {"is_enabled": True, **request_url, **options_url},
             "org_deploy_enabled": False,
             "socket_mode_enabled": not address,
             "token_rotation_enabled": False,

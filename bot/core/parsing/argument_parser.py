@@ -104,7 +104,17 @@ class ArgumentParser:
             return ()
         return self.positional[at].choices if at < len(self.positional) else ()
 
+    def read_values(self, words: Sequence[Token]) -> tuple[Mapping[str, object], TypedPlace] | None:
+        """Return the values by field and the place, without checking them; None if a word belongs to no field."""
+        try:
+            return self._assign_words(words)
+        except (click.NoSuchOption, UsageError, HelpWanted):
+            return None
+
     def _parse_words(self, words: Sequence[Token]) -> Args:
+        return self._validate_args(*self._assign_words(words))
+
+    def _assign_words(self, words: Sequence[Token]) -> tuple[_FieldValues, TypedPlace]:
         positionals, option_values = self._split_options(rewrite_place_lists(words, self.spellings))
         if HELP in option_values:
             raise HelpWanted(self.command.name)
@@ -117,11 +127,10 @@ class ArgumentParser:
         )
         where = self._build_place(option_values, places)
         if any(parameter.metavar.lower() == "name=value" for parameter in self.positional):
-            check_assignments(rest, words[-1:])
+            check_assignments(rest, words[-1:], self.positional[-1].field)
         has_value_option = any(not option.flag for option in option_values)
-        return self._validate_args(
-            self._assign_positionals(rest, has_value_option=has_value_option) | _to_field_values(option_values), where
-        )
+        values = self._assign_positionals(rest, has_value_option=has_value_option) | _to_field_values(option_values)
+        return values, where
 
     def _split_options(self, words: Sequence[Token]) -> tuple[list[Token], _OptionValues]:
         """Split the words into positionals and option values. A flag gives one empty text per use."""

@@ -3,7 +3,7 @@
 Which command is meant is decided here; how one command is written, in argument_parser.py; where, in place_words.py.
 """
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Final
 
@@ -55,6 +55,10 @@ class Parsed:
         return self.line + place_words.format_place_options(
             TypedPlace(cluster, namespace, everywhere=model.takes_everywhere and not namespace)
         )
+
+
+class UnknownCommand(UsageError):
+    """The first word of a line is no command."""
 
 
 class CommandParser:
@@ -111,6 +115,10 @@ class CommandParser:
         argument_parser = self._argument_parsers[command.name]
         args = argument_parser.parse(words)
         return Parsed(command, args, argument_parser.format_line(args))
+
+    def read_values(self, command: Command, words: Sequence[Token]) -> tuple[Mapping[str, object], TypedPlace] | None:
+        """Return what the words behind a command say, complete and valid or not; None if one belongs to no field."""
+        return self._argument_parsers[command.name].read_values(words)
 
     def replace_args(self, parsed: Parsed, **fields: object) -> Parsed:
         """The same command with other arguments."""
@@ -255,7 +263,7 @@ class CommandParser:
             return UsageError(message, suggestions=(command.name,), choices=reordered)
         else:
             message = f"There is no command `{shorten(first.text)}`. {format_did_you_mean(suggestions)}".strip()
-        return UsageError(
+        return (UsageError if subcommands else UnknownCommand)(
             message, hint=self._help_hint, suggestions=suggestions, choices=self._build_choices(corrected_lines)
         )
 

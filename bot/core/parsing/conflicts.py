@@ -19,10 +19,10 @@ def check_exclusions(parameters: Sequence[Parameter], fields: Container[str]) ->
             )
 
 
-def check_assignments(words: Sequence[Token], last: Sequence[Token]) -> None:
+def check_assignments(words: Sequence[Token], last: Sequence[Token], field: str) -> None:
     """Raise UsageError for a name with two values, and for a comma that may only separate one word from the next.
 
-    `last` holds the last word of the line, if there is one.
+    `last` holds the last word of the line, if there is one. `field` is the one that takes the words.
     """
     ends_line = [word.typed for word in last]
     values: dict[str, str] = {}
@@ -34,9 +34,7 @@ def check_assignments(words: Sequence[Token], last: Sequence[Token]) -> None:
             raise UsageError(
                 f"I cannot tell whether the last `{value[-1]}` belongs to the value of `{shorten(name)}`.",
                 hint=f'Remove it, or put the value in quotes to keep it: `{shorten(name)}="…{value[-1]}"`.',
-                field="values",
+                field=field,
             )
         if values.setdefault(name, value) != value:
-            raise UsageError(
-                f"`{shorten(name)}` is given twice, with different values.", hint="Keep one.", field="values"
-            )
+            raise UsageError(f"`{shorten(name)}` is given twice, with different values.", hint="Keep one.", field=field)

@@ -3,7 +3,8 @@
 A form decides nothing: its line is sent like a typed one.
 """
 
-from collections.abc import Iterator, Mapping
+import re
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from enum import StrEnum
 from typing import Final, TypeAlias
@@ -13,7 +14,7 @@ from bot.core.errors import UsageError
 from bot.core.parsing.command_parser import CommandParser
 from bot.core.parsing.usage import EVERYWHERE, Parameter, format_value, get_summary, list_parameters
 from bot.core.reply import COMMAND_FORM, Button
-from bot.core.text.tokenizer import quote, tokenize
+from bot.core.text.tokenizer import Token, quote, tokenize
 
 Answers: TypeAlias = Mapping[str, str]
 """What a form holds, by the names of its fields. A switch that is on has `ON`."""
@@ -77,6 +78,14 @@ class Suggestion:
     description: str = ""
 
 
+@dataclass(frozen=True, slots=True)
+class Suggestions:
+    """The values for a field. Those of the `unread` clusters are missing."""
+
+    values: tuple[Suggestion, ...] = ()
+    unread: tuple[str, ...] = ()
+
+
 def build_form_button(command: Command, answers: Answers | None = None, label: str = "") -> Button:
     """Return a button that opens a command's form, filled with `answers`. In one reply, each needs its own label."""
     filled = tuple((name, value) for name, value in (answers or {}).items() if value)
@@ -118,6 +127,27 @@ def compose_line(command: Command, answers: Answers) -> str:
     if command.args.takes_cluster and (place := answers.get(PLACE, "").strip()):
         words += ["in", _quote_answer(place, PLACE)]
     return " ".join(words)
+
+
+def name_fields(command: Command, message: str) -> str:
+    """Return an error's message with the labels of the form in the place of `<n>` and `--for`."""
+    for parameter in _list_form_parameters(command):
+        message = re.sub(rf"(?<![\w-]){re.escape(parameter.name)}(?![\w-])", _get_label(parameter), message)
+    return message
+
+
+def read_answers(parser: CommandParser, command: Command, words: Sequence[Token]) -> dict[str, str] | None:
+    """Return the answers that the words behind a command give; None if its form cannot hold them all."""
+    if (reading := parser.read_values(command, words)) is None:
+        return None
+    values, where = reading
+    parameters = {parameter.field: parameter for parameter in _list_form_parameters(command)}
+    places = [name for name in (where.cluster, *where.words, where.namespace) if name]
+    if not values.keys() <= parameters.keys() or len(where.words) > 1:
+        return None
+    answers = {name: format_answer(parameters[name], value) for name, value in values.items()}
+    answers |= {PLACE: "/".join(places), EVERYWHERE.field: ON if where.everywhere else ""}
+    return {name: value for name, value in answers.items() if value}
 
 
 def is_complete(parser: CommandParser, command: Command, answers: Answers) -> bool:

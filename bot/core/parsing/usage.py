@@ -69,6 +69,9 @@ EVERYWHERE: Final = Parameter(
 )
 HELP: Final = Parameter("help", "", "what this command does", ("--help", "-h"), flag=True)
 
+COMMON_FIELDS: Final = frozenset(ChangeArgs.model_fields)
+"""The options that every change has."""
+
 _NAME_METAVARS: Final = frozenset(
     {"check", "file", "group", "id", "kind/name", "person", "place", "time", "v1", "v2", "zone"}
 )
@@ -79,9 +82,7 @@ _NAME_METAVARS: Final = frozenset(
 def list_parameters(model: type[Args]) -> tuple[Parameter, ...]:
     """Return a model's fields without the place: positionals first, the options common to all changes last."""
     unsorted = [_build_parameter(name, info) for name, info in model.model_fields.items() if name != "where"]
-    return tuple(
-        sorted(unsorted, key=lambda parameter: (bool(parameter.spellings), parameter.field in ChangeArgs.model_fields))
-    )
+    return tuple(sorted(unsorted, key=lambda parameter: (bool(parameter.spellings), parameter.field in COMMON_FIELDS)))
 
 
 def list_place_parameters(model: type[Args]) -> tuple[Parameter, ...]:

@@ -1,20 +1,20 @@
 """Interpret a request with the requester's rights: its line, command, place and app."""
 
 import asyncio
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 from hashlib import sha256
 from typing import Final, assert_never
 
 from bot.core.alerts.incident import INCIDENT_ID, Incident
-from bot.core.args import KIND_WORDS, AppRef, ClusterArgs, PlaceArgs
+from bot.core.args import KIND_WORDS, AppArgs, AppRef, ClusterArgs, PlaceArgs
 from bot.core.clock import Clock
 from bot.core.cluster import Clusters
 from bot.core.codec import dumps
 from bot.core.command import Action, CommandRegistry, Context, Decision, DecisionArgs
 from bot.core.digests.subscriptions import to_policy_place
-from bot.core.errors import NotFound, SteersmanError, UsageError
+from bot.core.errors import NotFound, Refused, SteersmanError, UsageError
 from bot.core.inbox import Request
 from bot.core.parsing.command_parser import CommandParser, Parsed
 from bot.core.parsing.free_text.interpretation import FreeTextInterpreter
@@ -26,7 +26,7 @@ from bot.core.parsing.place_words import UnknownPlace
 from bot.core.people import Actor, Directory
 from bot.core.plan import Place
 from bot.core.policy.engine import Policy
-from bot.core.reply import MANIFESTS_FORM, NO_MANIFESTS, SECRET_FORM, Button, Draft
+from bot.core.reply import COMMAND_FORM, MANIFESTS_FORM, NO_MANIFESTS, SECRET_FORM, Button, Draft
 from bot.core.requests.command_intent import require_direction, require_imperative, require_version
 from bot.core.requests.deleted_apps import explain_deletion
 from bot.core.requests.form_answers import check_form_answer
@@ -39,7 +39,7 @@ from bot.core.resolving.corrections import add_name_corrections
 from bot.core.resolving.place_resolver import PlaceQuery, ResolvedTarget, UnknownApp, resolve_target
 from bot.core.services import WritableServices
 from bot.core.text.suggest import format_did_you_mean
-from bot.core.text.tokenizer import quote_answer
+from bot.core.text.tokenizer import Token, quote_answer
 
 _MAX_PENDING: Final = 200
 _NAMES_TIMEOUT_SECONDS: Final = 5.0
@@ -114,7 +114,8 @@ class RequestInterpreter:
         try:
             parsed = self.parser.parse(line)
         except UsageError as error:
-            if is_mistyped_option(self.parser.split_words(line), error):
+            words = self.parser.split_words(line)
+            if is_mistyped_option(words, error) or self._is_bare_change(words):
                 raise
             reparsed = self.parser.parse_with_app(line, topic.name) if topic and topic.name else None
             return reparsed or await self._parse_free_text(line, actor, request, topic, error)
@@ -130,6 +131,11 @@ class RequestInterpreter:
         if self._free_text.may_be_free_text(parsed, words, map_cluster_aliases(policy, policy.list_clusters(actor))):
             return await self._interpret_free_text(line, actor, request, topic, literal=parsed) or parsed
         return parsed
+
+    def _is_bare_change(self, words: Sequence[Token]) -> bool:
+        """Tell whether the words are only the name of a change without an app: in `job run`, `run` is no CronJob."""
+        command, rest = self.parser.find_command(words)
+        return isinstance(command, Action) and len(words) > 1 and not rest and not issubclass(command.args, AppArgs)
 
     async def _redirect_to_approvals(self, parsed: Parsed, typed_name: str) -> Parsed:
         """Handle a decision. If it names an app instead of an action, show the app's requests for review first."""
@@ -218,7 +224,7 @@ class RequestInterpreter:
         literal: Parsed | None = None,
     ) -> Parsed | None:
         """Return the command that free text means, or None. Raises a question with buttons, or a refusal."""
-        names = await self._fetch_known_names(actor, request, topic)
+        names = await self.fetch_known_names(actor, request, topic)
         match self._free_text.interpret(self.parser.split_words(line), names, guess=guess, literal=literal):
             case Run(parsed):
                 return parsed
@@ -229,7 +235,7 @@ class RequestInterpreter:
             case other:
                 assert_never(other)
 
-    async def _fetch_known_names(self, actor: Actor, request: Request, topic: ThreadTopic | None) -> KnownNames:
+    async def fetch_known_names(self, actor: Actor, request: Request, topic: ThreadTopic | None) -> KnownNames:
         """Return the names that this person may use, and their default app: the thread's, else the last one."""
         apps = self._registry.find("apps")
         if apps is None:
@@ -256,6 +262,10 @@ class RequestInterpreter:
         if not request.button:
             return Button("", normalize_dry_run(request.text))
         button = await self._ledger.get_button(request.button)
+        if button.form == COMMAND_FORM:  # its line alone may be a change that nobody asked for
+            raise Refused(
+                "This button opens a form, so I ran nothing.", hint=f"`help {button.line}` shows what to type."
+            )
         if button.form in ("", SECRET_FORM) or not request.text.strip():
             return button
         if button.draft is not None:

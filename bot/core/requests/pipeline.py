@@ -44,8 +44,10 @@ from bot.core.parsing.help import build_command_help
 from bot.core.people import Actor, Directory, TimeoutDirectory
 from bot.core.plan import Place
 from bot.core.policy.engine import Policy
-from bot.core.reply import SECRET_FORM, Button, Buttons
-from bot.core.requests.interpreter import RequestInterpreter
+from bot.core.reply import SECRET_FORM, Button, Buttons, Reply
+from bot.core.requests.form_assistant import FormAssistant
+from bot.core.requests.form_offers import FailedLine, FormOffers
+from bot.core.requests.interpreter import RequestInterpreter, ThreadTopic
 from bot.core.requests.partial_answers import run_query
 from bot.core.requests.suggestions import SuggestionCheck, keep_dry_run
 from bot.core.requests.typed_secrets import mask_unnamed_value, refuse_redacted, refuse_secret, refuse_typed_secret
@@ -122,6 +124,8 @@ class Pipeline:
         self._interpreter = RequestInterpreter(
             registry, policy, self._directory, clusters, services, clock, prefix=prefix, timeout=limits.answer
         )
+        self._form_offers = FormOffers(self._interpreter.parser)
+        self.forms = FormAssistant(self._interpreter.parser, policy, self._directory, clusters)
         self._decisions = DecisionHandler(
             policy, ledger, clock, self._submitter, self._rebuild_request, self._find_command, self._directory
         )
@@ -181,6 +185,7 @@ class Pipeline:
         for task in self._resume_tasks:
             task.cancel()
         await asyncio.gather(*self._resume_tasks, return_exceptions=True)
+        await self.forms.close()
         await self._runner.close()
 
     async def complete(self, actor_id: str, channel: str, text: str) -> tuple[str, ...]:
@@ -248,16 +253,43 @@ class Pipeline:
             await responder.deliver(message)
         except (Ambiguous, NotFound, UsageError) as error:
             keep_dry_run(self._interpreter.parser, line, error)
-            raise await self._filter_suggestions(error, actor, request, topic.place if topic else None) from None
+            checked_error = await self._filter_suggestions(error, actor, request, topic.place if topic else None)
+            await responder.reply_privately(await self._explain_error(checked_error, line, actor, request, topic))
+
+    async def _explain_error(
+        self,
+        error: SteersmanError,
+        line: str,
+        actor: Actor,
+        request: Request,
+        topic: ThreadTopic | None,
+        place: Place | None = None,
+    ) -> Reply:
+        """Return the reply to an error. After a typed line it may offer a form, or the nearest commands."""
+        if request.button or request.attachment:
+            return build_error_reply(error, place)
+        thread = topic.place if topic else None
+        failed_line = FailedLine(
+            line,
+            error,
+            may_use=lambda command: bool(self._policy().list_clusters(actor, command)),
+            fetch_names=partial(self._interpreter.fetch_known_names, actor, request, topic),
+            check=self._build_suggestion_check(actor, request, thread),
+            thread=thread,
+        )
+        return await self._form_offers.build_reply(failed_line, place)
 
     async def _filter_suggestions(
         self, error: SteersmanError, actor: Actor, request: Request, thread: Place | None
     ) -> SteersmanError:
         """Return the error with only those buttons that would work for this person."""
+        return await self._build_suggestion_check(actor, request, thread).filter_choices(error)
+
+    def _build_suggestion_check(self, actor: Actor, request: Request, thread: Place | None) -> SuggestionCheck:
         context = partial(
             self._interpreter.build_context, actor=actor, channel=request.channel, now=self._clock.now(), thread=thread
         )
-        return await SuggestionCheck(self._interpreter.parser, context).filter_choices(error)
+        return SuggestionCheck(self._interpreter.parser, context)
 
     async def _run_command(
         self,
@@ -299,8 +331,14 @@ class Pipeline:
                 reported_error = await self._filter_suggestions(
                     error, context.actor, request, context.place if context.namespace else None
                 )
+            place = context.place if isinstance(parsed.args, ClusterArgs) else None
+            line = (
+                request.text
+                if isinstance(command, Query)
+                else parsed.format_line_at(context.place.cluster, context.place.namespace)
+            )
             await responder.reply_privately(
-                build_error_reply(reported_error, context.place if isinstance(parsed.args, ClusterArgs) else None)
+                await self._explain_error(reported_error, line, context.actor, request, None, place)
             )
 
     async def _rebuild_request(self, record: ActionRecord, request_id: str) -> ActionRequest:

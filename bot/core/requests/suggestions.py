@@ -49,11 +49,12 @@ class SuggestionCheck:
         return command is not best_command and not isinstance(command, Query)
 
     async def _try_choices(self, choices: Sequence[Choice]) -> tuple[tuple[Choice, ...], list[SteersmanError]]:
-        failures = await asyncio.gather(*(self._find_failure(choice.line) for choice in choices))
+        failures = await asyncio.gather(*(self.find_failure(choice.line) for choice in choices))
         working = tuple(choice for choice, failure in zip(choices, failures, strict=True) if failure is None)
         return working, list(filter(None, failures))
 
-    async def _find_failure(self, line: str) -> SteersmanError | None:
+    async def find_failure(self, line: str) -> SteersmanError | None:
+        """Return why a line would lead nowhere; None if it works, or cannot be tried now."""
         try:
             async with asyncio.timeout(_TIMEOUT_SECONDS):
                 await self._try_line(self.parser.parse(line))
@@ -85,12 +86,12 @@ class SuggestionCheck:
 
 def keep_dry_run(parser: CommandParser, typed: str, error: SteersmanError) -> None:
     """Add `--dry-run` to each change that the error offers, if the typed line has it. Drop those that take none."""
-    if not error.choices or not _is_dry_run(parser, typed):
+    if not error.choices or not is_dry_run(parser, typed):
         return
     choices = []
     for choice in error.choices:
         command, _ = parser.find_command(parser.split_words(choice.line))
-        if isinstance(command, Action) and not _is_dry_run(parser, choice.line):
+        if isinstance(command, Action) and not is_dry_run(parser, choice.line):
             line = f"{choice.line} --dry-run"
             choices.append(Choice(line if choice.label == choice.line else choice.label, line))
         elif not isinstance(command, Decision):
@@ -98,7 +99,7 @@ def keep_dry_run(parser: CommandParser, typed: str, error: SteersmanError) -> No
     error.choices = tuple(choices)
 
 
-def _is_dry_run(parser: CommandParser, line: str) -> bool:
+def is_dry_run(parser: CommandParser, line: str) -> bool:
     return any(word.text.lower().startswith("--dry") and not word.quoted for word in parser.split_words(line))
 
 

@@ -39,6 +39,7 @@ class Listeners:
         self._app.command(_ANY)(self._build_listener(payloads.parse_command))
         self._app.block_action(_ANY)(self._build_listener(payloads.parse_press))
         self._app.view_submission(_ANY)(self._build_listener(payloads.parse_submission))
+        self._app.block_suggestion(_ANY)(self._build_listener(payloads.parse_keystroke))
         self._app.shortcut(_ANY)(self._build_listener(payloads.parse_shortcut))
         self._app.event(_ANY)(self._build_listener(lambda payload: payloads.parse_event(payload, installation.bot)))
 

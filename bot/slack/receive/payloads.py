@@ -7,12 +7,15 @@ Shapes: docs.slack.dev (slash commands, interaction payloads, Events API).
 import json
 import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from typing import Final, TypeAlias
 
-from bot.core.json_values import Json, JsonValue, get_mapping, get_path
+from bot.core.json_values import Json, JsonValue, get_items, get_mapping, get_path
+from bot.core.parsing.forms import ON
 from bot.core.text.tokenizer import find_first_value
 from bot.slack.render.blocks import PRESS
+from bot.slack.render.command_form import COMMAND_MODAL, TYPED
 from bot.slack.render.views import ANSWER, FILE, FORM
 from bot.slack.route import Route, Source
 
@@ -53,6 +56,25 @@ class FormSubmitted:
 
 
 @dataclass(frozen=True, slots=True)
+class CommandFormSubmitted:
+    """A command's form: `answers` by the names of its fields, and the ids of its input `blocks`."""
+
+    button: str
+    answers: dict[str, str] = field(repr=False)
+    blocks: tuple[str, ...]
+
+
+@dataclass(frozen=True, slots=True)
+class OptionsWanted:
+    """The menu `name` of a command's form was opened or typed into; `answers` are those that Slack sends along."""
+
+    button: str
+    name: str
+    typed: str = field(repr=False)
+    answers: dict[str, str] = field(repr=False)
+
+
+@dataclass(frozen=True, slots=True)
 class ShortcutUsed:
     """Our shortcut, used on a message; `text` is all text of that message."""
 
@@ -83,6 +105,8 @@ IncomingEvent: TypeAlias = (
     TextSent
     | ButtonPressed
     | FormSubmitted
+    | CommandFormSubmitted
+    | OptionsWanted
     | ShortcutUsed
     | HomeOpened
     | SharingChanged
@@ -146,6 +170,11 @@ def parse_press(payload: Json) -> Incoming | None:
 def parse_submission(payload: Json) -> Incoming | None:
     """A form that was sent."""
     return _parse_interaction(payload, _read_submission)
+
+
+def parse_keystroke(payload: Json) -> Incoming | None:
+    """A request for the options of a menu. It has no trigger, and is never stored."""
+    return _parse_interaction({**payload, "trigger_id": "options"}, _read_keystroke)
 
 
 def parse_shortcut(payload: Json) -> Incoming | None:
@@ -234,19 +263,44 @@ def _read_press(payload: Json, user: str) -> tuple[Route, IncomingEvent]:
     return route, UnknownInteraction()
 
 
-def _read_submission(payload: Json, user: str) -> tuple[Route, IncomingEvent]:
-    fallback_route = Route(Source.FORM, user)
+def _read_form_origin(payload: Json, user: str) -> tuple[str, Route]:
+    """Return the button of a form and where it was pressed; no button if the form is not this person's."""
     match _parse_json(_get_text(payload, "view.private_metadata")):
-        case {"button": str(button), "route": str(route_json)} if _get_text(payload, "view.callback_id") == FORM:
-            pass
-        case _:
-            return fallback_route, UnknownInteraction()
-    try:
-        form_route = Route.from_json(route_json)
-    except ValueError:
+        case {"button": str(button), "route": str(route_json)}:
+            with suppress(ValueError):
+                if (route := Route.from_json(route_json)).user == user:
+                    return button, route
+    return "", Route(Source.FORM, user)
+
+
+def _read_keystroke(payload: Json, user: str) -> tuple[Route, IncomingEvent]:
+    button, route = _read_form_origin(payload, user)
+    name, typed = _get_text(payload, "action_id"), _get_text(payload, "value")
+    return route, OptionsWanted(button, name, typed, _read_answers(payload))
+
+
+def _read_answers(payload: Json) -> dict[str, str]:
+    """Return what a command's form holds. A text that stands in for a menu replaces the menu's choice."""
+    answers: dict[str, str] = {}
+    blocks = get_mapping(payload, "view.state.values")
+    for block_id in sorted(blocks):  # `app` before `app:typed`
+        block = blocks[block_id]
+        state = block.get(block_id) if isinstance(block, Mapping) else None
+        if (text := _get_text(state, "value") or _get_text(state, "selected_option.value")).strip():
+            answers[block_id.removesuffix(TYPED)] = text
+        answers |= {_get_text(option, "value"): ON for option in get_items(state, "selected_options")}
+    return answers
+
+
+def _read_submission(payload: Json, user: str) -> tuple[Route, IncomingEvent]:
+    fallback_route, callback = Route(Source.FORM, user), _get_text(payload, "view.callback_id")
+    button, form_route = _read_form_origin(payload, user)
+    if not button or callback not in (FORM, COMMAND_MODAL):
         return fallback_route, UnknownInteraction()
-    if form_route.user != user:
-        return fallback_route, UnknownInteraction()
+    if callback == COMMAND_MODAL:
+        blocks = [block for block in get_items(payload, "view.blocks") if block.get("type") == "input"]
+        block_ids = tuple(_get_text(block, "block_id") for block in blocks)
+        return form_route, CommandFormSubmitted(button, _read_answers(payload), block_ids)
     inputs = dict(get_mapping(payload, "view.state.values"))
     file = _find_file_url(get_mapping(inputs.pop(FILE, None), FILE))
     if len(inputs) != 1:

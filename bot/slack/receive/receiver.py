@@ -10,20 +10,23 @@ from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import replace
 from typing import Final, Protocol, TypeAlias, assert_never
 
-from bot.core.errors import NotFound, SteersmanError, StoreUnavailable
+from bot.core.errors import NotFound, SteersmanError, StoreUnavailable, UsageError
 from bot.core.inbox import Request
 from bot.core.json_values import Json
-from bot.core.reply import MANIFESTS_FORM, SECRET_FORM, Button
+from bot.core.reply import COMMAND_FORM, MANIFESTS_FORM, SECRET_FORM, Button
 from bot.core.requests.form_answers import check_form_answer, takes_attachment
 from bot.core.text.tokenizer import quote
 from bot.slack.api_client import SlackRefusal
 from bot.slack.metrics import SlackMetrics
 from bot.slack.receive.app_name import find_mentioned_app
+from bot.slack.receive.command_forms import CommandModals
 from bot.slack.receive.payloads import (
     ButtonPressed,
+    CommandFormSubmitted,
     FormSubmitted,
     HomeOpened,
     Incoming,
+    OptionsWanted,
     SharingChanged,
     ShortcutUsed,
     TextSent,
@@ -103,6 +106,7 @@ class SlackReceiver:
         immediate_replies: ImmediateReplies,
         metrics: SlackMetrics,
         *,
+        modals: CommandModals,
         prefix: str,
         publish_home: Callable[[str], Awaitable[None]],
         on_uninstalled: Callable[[], None],
@@ -118,6 +122,7 @@ class SlackReceiver:
         self._on_uninstalled = on_uninstalled
         self._report = report
         self._offers_file_input = can_read_files
+        self._modals = modals
         self._in_flight = 0
         self._background_tasks: set[asyncio.Task[None]] = set()
 
@@ -174,7 +179,9 @@ class SlackReceiver:
                 return None
             case UnknownInteraction():
                 return self._reply_privately(incoming, _EXPIRED_TEXT)
-            case TextSent() | ButtonPressed() | FormSubmitted() | ShortcutUsed():
+            case OptionsWanted():  # only the person sees them, so the channel is not checked
+                return await self._modals.list_options(await self._get_command_button(event.button), route, event)
+            case TextSent() | ButtonPressed() | FormSubmitted() | CommandFormSubmitted() | ShortcutUsed():
                 await self._workspace_check.refuse_early(incoming)
             case other:
                 assert_never(other)
@@ -191,6 +198,8 @@ class SlackReceiver:
                 await self._store_request(incoming, button=button)
             case FormSubmitted():
                 return await self._accept_form(incoming, event)
+            case CommandFormSubmitted():
+                return await self._accept_command_form(incoming, event)
             case ShortcutUsed(text):
                 app = find_mentioned_app(text, await self._backend.list_apps(route.user, route.channel))
                 if not app:
@@ -222,10 +231,30 @@ class SlackReceiver:
         await self._store_request(incoming, text=answer, button=submission.button)
         return None
 
+    async def _accept_command_form(self, incoming: Incoming, submission: CommandFormSubmitted) -> Acknowledgement:
+        """Store the form's line as a typed one, or keep the form open with the error at its field."""
+        try:
+            line = self._modals.compose_line(await self._get_command_button(submission.button), submission)
+        except UsageError as error:
+            if not error.field:
+                raise
+            return _build_form_error(error.field, f"{error.message} {error.hint}".replace("`", "").strip())
+        await self._store_request(incoming, text=line)
+        return None
+
+    async def _get_command_button(self, button_id: str) -> Button:
+        """Return the button of a command's form. Raises NotFound."""
+        button = await self._find_form_button(button_id)
+        if button is None or button.form != COMMAND_FORM:
+            raise NotFound(_EXPIRED_TEXT)
+        return button
+
     async def _store_request(self, incoming: Incoming, *, text: str = "", button: str = "", file: str = "") -> None:
         """Store a request. Its `file` is downloaded after the acknowledgement (`request_preparer.py`)."""
         route = replace(incoming.route, file=file)
-        thread_key = await self._backend.find_thread_key(route.channel, route.thread) if route.thread else ""
+        # A form shows all that its line means, so the thread adds no app or place.
+        has_topic = route.thread and not isinstance(incoming.event, CommandFormSubmitted)
+        thread_key = await self._backend.find_thread_key(route.channel, route.thread) if has_topic else ""
         request = Request(
             incoming.key,
             route.user,
@@ -254,9 +283,13 @@ class SlackReceiver:
 
     async def _open_form(self, button: Button, trigger: str, route: Route) -> None:
         label = button.draft.name if button.draft else button.form.capitalize()
-        view = build_form(button, button.label, label, encode_form_metadata(button.id, route))
         takes_file = button.form == MANIFESTS_FORM and self._offers_file_input
         try:
+            view = (
+                self._modals.build_modal(button, route)
+                if button.form == COMMAND_FORM
+                else build_form(button, button.label, label, encode_form_metadata(button.id, route))
+            )
             await self._immediate_replies.open_form(trigger, with_file_input(view) if takes_file else view)
         except SteersmanError as error:
             # A refused call may have used up the trigger, so the simpler form waits for the next press.
@@ -282,9 +315,11 @@ class SlackReceiver:
         route, event = incoming.route, incoming.event
         escaped_text = escape_text(reply_text.strip(), _MAX_REPLY_LENGTH)
         match event:
-            case FormSubmitted(_, input_name, _):
+            case OptionsWanted():
+                return {"options": []}
+            case FormSubmitted(_, input_name, _) | CommandFormSubmitted(blocks=[input_name, *_]):
                 return _build_form_error(input_name, reply_text.strip())
-            case UnknownInteraction() if route.source is Source.FORM:
+            case UnknownInteraction() | CommandFormSubmitted() if route.source is Source.FORM:
                 return {"response_action": "update", "view": _build_notice_view(reply_text)}
         if route.source is Source.COMMAND:
             return {"response_type": "ephemeral", "text": escaped_text.source}

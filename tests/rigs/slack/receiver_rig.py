@@ -20,6 +20,7 @@ from bot.core.reply import Button
 from bot.runtime.wiring import SystemClock
 from bot.slack.api_client import open_slack_api
 from bot.slack.metrics import SlackMetrics
+from bot.slack.receive.command_forms import CommandModals
 from bot.slack.receive.http import SignedRequestHandler, serve_http
 from bot.slack.receive.listeners import Listeners
 from bot.slack.receive.receiver import SlackReceiver
@@ -167,6 +168,7 @@ async def _build_receiver(slack: SlackRig, backend: RecordingBackend) -> AsyncIt
             backend,
             immediate_replies,
             metrics,
+            modals=CommandModals(backend, menus_load=True),  # no test of it has a command's form
             prefix="/k8s",
             publish_home=backend.show_home,
             on_uninstalled=backend.lost,

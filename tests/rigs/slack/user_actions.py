@@ -9,6 +9,8 @@ from itertools import count
 from typing import Final
 from uuid import uuid4
 
+from rigs.slack.block_elements import INPUTS, check_element
+from rigs.slack.checking import Validator
 from rigs.slack.deliveries import Deliveries
 from rigs.slack.envelopes import Delivery, Envelope, EnvelopeKind
 from rigs.slack.local import LocalSlackClient
@@ -161,9 +163,41 @@ class UserActions:
     async def submit(self, user: str, answers: Mapping[str, object], *, copies: int = 1) -> Delivery:
         """Send the form on top, filled in: by action_id a text, or the value of what is chosen."""
         view = await self._wait_for_form()
+        for block in view["blocks"]:
+            element = block.get("element", {})
+            if element.get("type") == "external_select" and (answer := answers.get(element["action_id"])):
+                offered = await self.list_options(user, element["action_id"], str(answer))
+                assert answer in offered, f"{answer!r} is not to be chosen; there are {', '.join(offered)}"
         values = build_form_state(view, dict(answers))
         acting = self._local.act("view_submit", user=user, values=values)
         return await self._wait_for_delivery(_match_form("view_submission", user, view), acting, copies)
+
+    async def type_into_menu(self, user: str, action_id: str, typed: str = "") -> Delivery:
+        """Type into a menu of the form on top. Slack may send none of the form's state, so none is sent."""
+        view = await self._wait_for_form()
+        payload = await self._build_payload(
+            "block_suggestion",
+            user,
+            await self.direct_channel(user),
+            view={**view, "state": {"values": {}}},
+            container={"type": "view", "view_id": view["id"]},
+            action_id=action_id,
+            block_id=action_id,
+            value=typed,
+        )
+        del payload["trigger_id"], payload["response_url"]
+        delivery = await self._deliveries.send(Envelope(str(uuid4()), EnvelopeKind.INTERACTIVE, payload))
+        assert delivery.acked, "the options did not come within three seconds"
+        check = Validator()
+        if any(delivery.payload.values()):
+            check_element(check, "", {"type": "static_select", **delivery.payload}, INPUTS)
+        assert not check.errors, check.errors
+        return delivery
+
+    async def list_options(self, user: str, action_id: str, typed: str = "") -> list[str]:
+        """The values that a menu of the form on top offers for what is typed."""
+        answer = (await self.type_into_menu(user, action_id, typed)).payload
+        return [option["value"] for group in answer.get("option_groups", [answer]) for option in group["options"]]
 
     async def close(self, user: str) -> Delivery | None:
         """Close the forms; the app hears of it only where the form says so."""

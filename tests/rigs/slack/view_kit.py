@@ -55,12 +55,18 @@ def build_form_state(view: Json, answers: Json) -> Json:
         if not _is_input(block):
             continue
         element = block["element"]
-        answer = answers.get(element["action_id"])
+        answer = answers.get(element["action_id"], _get_initial_answer(element))
         unknown.discard(element["action_id"])
         assert answer or block.get("optional"), f"the form's field {block['label']['text']!r} must be filled in"
         values[block["block_id"]] = {element["action_id"]: _build_field_state(element, answer)}
     assert not unknown, f"the form has no field {', '.join(sorted(unknown))}"
     return values
+
+
+def _get_initial_answer(element: Json) -> object:
+    """What a field holds if the user does not touch it."""
+    chosen = [option["value"] for option in element.get("initial_options", ())]
+    return element.get("initial_value") or element.get("initial_option", {}).get("value") or chosen or None
 
 
 def _build_field_state(element: Json, answer: object) -> Json:
@@ -69,6 +75,9 @@ def _build_field_state(element: Json, answer: object) -> Json:
     if kind.startswith("multi_") or kind == "checkboxes":
         chosen = answer if isinstance(answer, list | tuple) else ()
         return {"type": kind, "selected_options": [by_value[value] for value in chosen]}
+    if kind == "external_select":
+        option = {"text": {"type": "plain_text", "text": answer}, "value": answer}
+        return {"type": kind, "selected_option": option if answer else None}
     if by_value:
         assert answer is None or answer in by_value, f"{answer!r} is not to be chosen; there are {', '.join(by_value)}"
         return {"type": kind, "selected_option": by_value.get(str(answer))}

@@ -116,6 +116,11 @@ def extract_entities(words: Sequence[Token], names: KnownNames) -> Sentence:
     return Sentence(dict(entities), tuple(others))
 
 
+def find_shape(word: str) -> str:
+    """Return the kind of value that a word looks like, such as `version`; "" for a plain word."""
+    return next((kind for kind, shape in _SHAPES.items() if shape.fullmatch(word)), "")
+
+
 def _normalize_amounts(texts: Sequence[str]) -> str:
     """Write numbers, times and sizes as the commands take them."""
     digits = " ".join(str(_NUMBERS.index(text)) if text in _NUMBERS else text for text in texts)

@@ -24,6 +24,7 @@ from bot.core.parsing.free_text.readers import LONGEST_SENTENCE, read_line
 from bot.core.parsing.free_text.refusals import explain_condition, explain_words
 from bot.core.parsing.free_text.results import (
     Interpretation,
+    MissingApp,
     ReaderName,
     Reading,
     Refuse,
@@ -59,7 +60,7 @@ class FreeTextInterpreter:
         `may_be_free_text`. Raises HelpWanted for `--help`, as the strict parser does.
         """
         if literal is not None:
-            if (word := _find_stray_word(literal)) and not self._is_sentence(literal, words, names.clusters):
+            if (word := _find_stray_word(literal, words)) and not self._is_sentence(literal, words, names.clusters):
                 return self._read_stray_word(literal, word, names)
             return self._reread_sentence(literal, words, names)
         if result := self._refuse_unsupported(words, names) or self._split_commands(words, names):
@@ -75,7 +76,7 @@ class FreeTextInterpreter:
 
     def may_be_free_text(self, parsed: Parsed, words: Sequence[Token], clusters: Container[str]) -> bool:
         """Return whether a line that parses may mean something else. This needs no names from the clusters."""
-        return self._is_sentence(parsed, words, clusters) or bool(_find_stray_word(parsed))
+        return self._is_sentence(parsed, words, clusters) or bool(_find_stray_word(parsed, words))
 
     def _refuse_unsupported(self, words: Sequence[Token], names: KnownNames) -> Refuse | None:
         """Refuse `exec` and its like, with the nearest alternative for the named app."""
@@ -183,7 +184,7 @@ class FreeTextInterpreter:
         choices = list(map(_make_choice, lines))
         if lines[0].command.name == "rollout status":
             choices.insert(0, Choice("All apps", f"apps{format_place_options(lines[0].where)}"))
-        return Suggest(Ambiguous("Which app do you mean?", choices=choices), ReaderName.MISSING_APP)
+        return Suggest(MissingApp(choices), ReaderName.MISSING_APP)
 
     def _run_or_suggest(
         self, words: Sequence[Token], names: KnownNames, readings: Sequence[Reading]
@@ -259,10 +260,11 @@ class FreeTextInterpreter:
         return Suggest(Ambiguous(f"Is `{word}` the place or the version?", choices=choices), ReaderName.STRAY_WORD)
 
 
-def _find_stray_word(parsed: Parsed) -> str:
+def _find_stray_word(parsed: Parsed, words: Sequence[Token]) -> str:
     """Return the version of a deploy if it looks like no version: `deploy myapp prod`, `deploy myapp pls`."""
     version: object = getattr(parsed.args, "version", "")
-    return version if isinstance(version, str) and version.isalpha() else ""
+    is_stray = isinstance(version, str) and version.isalpha() and Token(version, quoted=True) not in words
+    return str(version) if is_stray else ""
 
 
 def _make_choice(parsed: Parsed) -> Choice:

@@ -77,3 +77,10 @@ class Unsure(Ambiguous):
             super().__init__("I am not sure what you mean.", hint="Did you mean this?", choices=choices)
         else:
             super().__init__("This can mean several things.", hint="Which one do you mean?", choices=choices)
+
+
+class MissingApp(Ambiguous):
+    """A line names no app; `choices` are the line for each app at the channel's place."""
+
+    def __init__(self, choices: Sequence[Choice]) -> None:
+        super().__init__("Which app do you mean?", choices=choices)
