@@ -158,6 +158,7 @@ def test_with_an_address_everything_is_sent_there() -> None:
     assert made["settings"]["socket_mode_enabled"] is False
     assert made["features"]["slash_commands"][0]["url"] == at
     assert made["settings"]["interactivity"]["request_url"] == at
+    assert made["settings"]["interactivity"]["message_menu_options_url"] == at
     assert made["settings"]["event_subscriptions"]["request_url"] == at
 
 

@@ -303,6 +303,7 @@ class RequestInterpreter:
             ),
             zone=await self._directory.get_time_zone(actor),
             incident=target.incident,
+            owners=target.owners,
             production=scope.is_production(target.place.cluster),
         )
         return restrict_records(context, scope.policy, parsed.command)
@@ -325,6 +326,7 @@ class RequestInterpreter:
             format_line_at=parsed.format_line_at,
             cluster_is_whole=args.cluster_is_whole or self._asks_about_cluster(args.list_asked_words()),
             names_config_map=args.names_config_map,
+            names_owner=args.names_owner,
         )
         try:
             target = await resolve_target(query, scope)
