@@ -12,7 +12,7 @@ from bot.core.errors import Forbidden, UsageError
 from bot.core.image import Image, find_by_digest, format_relative_version, format_version, is_short_digest
 from bot.core.json_values import Json
 from bot.core.ledger import find_last_revision_record
-from bot.core.parsing.forms import ON, PLACE, build_form_button
+from bot.core.parsing.forms import PLACE, build_form_button
 from bot.core.plan import ClusterWrite, FollowTarget, Plan, Risk
 from bot.core.reply import Button, Buttons, Note, Reply, Table, Tone
 from bot.core.rights import CHANGE_PODS
@@ -265,8 +265,7 @@ async def _offer_versions(ctx: Context, args: DeployArgs, target: DeployTarget) 
     sources_by_image.pop(target.container.image, None)
     runs = f"{args.app} runs {format_version(target.container.image)}"
     notes = tuple(Note(message, Tone.WARN) for message in read_errors)
-    answers = {"app": str(args.app), PLACE: str(ctx.place), "container": args.container or "", "reason": args.reason}
-    answers |= {"break_glass": args.break_glass, "dry_run": ON if args.dry_run else ""}
+    answers = {"app": str(args.app), PLACE: str(ctx.place), "container": args.container or ""}
     form = build_form_button(deploy, answers, "Another version…")
     if not sources_by_image:
         hint = Note(f"No other version is known here. Say one: `{ctx.prefix} deploy {args.app} v2`.")

@@ -277,7 +277,7 @@ async def test_without_a_version_the_known_ones_are_offered_as_buttons() -> None
         ("v1", "revision 1"),
     )
     assert "What edge runs is not known: edge does not answer." in str(reply.parts)
-    assert [(button.label, button.line) for button in reply.buttons()] == [
+    assert [(button.label, button.line) for button in reply.buttons() if not button.form] == [
         (f"Deploy {tag}", f"deploy myapp {tag} {AT}") for tag in ("v4", "v1")
     ], "what failed here is listed, but not offered"
 
@@ -291,7 +291,7 @@ async def test_a_known_image_that_its_tag_would_not_name_is_offered_in_full() ->
 
     reply = await there.answers("deploy myapp")
 
-    assert [button.line for button in reply.buttons()] == [
+    assert [button.line for button in reply.buttons() if not button.form] == [
         f"deploy myapp old/myapp:v1 {AT}",
         f"deploy myapp {pinned} {AT}",
     ]
@@ -304,7 +304,7 @@ async def test_deploy_explains_how_to_name_a_version_if_no_other_is_known() -> N
 
     assert reply.headline == "Which version? myapp runs v1."
     assert "Say one: `/k8s deploy myapp v2`." in str(reply.parts)
-    assert not reply.buttons()
+    assert [button.label for button in reply.buttons()] == ["Another version…"]
 
 
 async def test_an_image_that_only_its_runtime_can_read_can_still_be_replaced_by_a_full_one() -> None:

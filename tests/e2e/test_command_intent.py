@@ -31,9 +31,9 @@ def read_container(world, name: str):
 
 
 def list_changes(bot: Bot, answer: Answer) -> list[str]:
-    """Return the lines of the buttons that would change something."""
+    """Return the lines of the buttons that would change something. One that opens a form changes nothing yet."""
     command_parser = bot.pipeline._interpreter.parser
-    lines = [button.line for button in answer.reply.buttons()]
+    lines = [button.line for button in answer.reply.buttons() if not button.form]
     return [line for line in lines if not isinstance(command_parser.parse(line).command, Query)]
 
 

@@ -104,7 +104,8 @@ async def test_unknown_name_is_reported_and_no_other_change_is_offered(bot: Bot)
         answer = await bot.says(typed, by="bob")
 
         assert headline in answer.reply.headline
-        assert [button.line for button in answer.reply.buttons()] == buttons
+        assert [button.line for button in answer.reply.buttons() if not button.form] == buttons
+        assert len([button for button in answer.reply.buttons() if button.form]) <= 1
 
 
 async def test_request_to_stop_a_drain_is_not_offered_a_drain(bot: Bot) -> None:

@@ -70,7 +70,7 @@ async def test_form_writes_values_exactly_and_stores_no_secret(
 
         secret = await slack.users.submit(ALICE.id, {"variables": "A=1\nDB_PASSWORD=hunter2-canary"})
         await slack.users.submit(ALICE.id, {"variables": f"TEXT={value}\n\nB=2"})
-        await room.sees("TEXT", "rolled out")
+        await room.sees("myapp runs with TEXT=")
 
     assert "DB_PASSWORD looks like a secret" in secret.payload["errors"]["variables"]
     variables = read_spec(world, "dev")["template"]["spec"]["containers"][0]["env"]

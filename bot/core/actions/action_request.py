@@ -7,7 +7,9 @@ from bot.core.args import ChangeArgs
 from bot.core.command import Action, Context
 from bot.core.parsing import usage
 from bot.core.parsing.command_parser import Parsed
+from bot.core.parsing.forms import ON
 from bot.core.plan import Plan
+from bot.core.reply import COMMAND_FORM, Button
 from bot.core.text.tokenizer import quote
 
 
@@ -31,6 +33,17 @@ class ActionRequest:
         """Return the reason, whether to use break-glass, and whether this is a dry run."""
         args = self.parsed.args
         return args if isinstance(args, ChangeArgs) else ChangeArgs()
+
+    def add_change_options(self, button: Button) -> Button:
+        """Add this request's reason, break-glass and dry run to a follow-up button: to its line, or to its form."""
+        if button.form != COMMAND_FORM:
+            return replace(button, line=self.with_change_options(button.line))
+        options = self.change_options
+        texts = (
+            {"reason": options.reason, "break_glass": options.break_glass} if button.line == self.action.name else {}
+        )
+        answers = texts | {"dry_run": ON if options.dry_run else ""}
+        return replace(button, answers=(*((name, text) for name, text in answers.items() if text), *button.answers))
 
     def with_change_options(self, line: str) -> str:
         """Add this request's reason, break-glass and dry run to the line of a follow-up button."""

@@ -192,7 +192,7 @@ class ActionSubmitter:
                 raise
             if isinstance(plan, Reply):
                 reply = replace(plan, place=plan.place or str(context.place))
-                return reply.with_buttons(lambda button: replace(button, line=request.with_change_options(button.line)))
+                return reply.with_buttons(request.add_change_options)
             if not plan.steps:
                 return build_no_change_reply(plan, context.place)
             check_scope(request, self._policy(), plan.equivalent_command)

@@ -30,7 +30,8 @@ _MOST_COMMANDS: Final = 3
 _GUESSED: Final = 1.3
 """The factor for a command that the readers of sentences have found too."""
 _LEAST_SHARE: Final = 0.4
-"""A command is offered only if its score is at least this share of the nearest one's."""
+_ALWAYS_ENOUGH: Final = 3.5
+"""A command is offered if it has this share of the nearest one's score, or the score of one rare word of a summary."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -75,7 +76,7 @@ class FormOffers:
         offers = await asyncio.gather(*(self._build_offers(near, sentence, names, line) for near in commands))
         buttons = tuple(button for offer in offers for button in offer)
         if isinstance(error, Unsure) or (command is None and len(words) > 1 and isinstance(error, UnknownCommand)):
-            if {button.line for button in buttons} == {choice.line for choice in error.choices}:
+            if {button.line for button in buttons} <= {choice.line for choice in error.choices}:
                 return reply
             return Reply("I am not sure what you mean.", Tone.WAIT, (_describe_commands(commands), Buttons(buttons)))
         new = tuple(button for button in buttons if button not in reply.buttons())
@@ -113,13 +114,15 @@ class FormOffers:
                 and (not has_failed if near.command is typed else not typed or near.command in related)
             )
         }
-        least = _LEAST_SHARE * max(scores.values(), default=0)
+        least = min(_LEAST_SHARE * max(scores.values(), default=0), _ALWAYS_ENOUGH)
         nearest = [name for name in sorted(scores, key=lambda name: -scores[name]) if scores[name] >= least]
         is_first = bool(guessed) and (guessed[0].name in scores or not isinstance(error, Unsure))
         ordered = dict.fromkeys(
             [*(command.name for command in guessed[:is_first]), *nearest, *(command.name for command in guessed)]
         )
-        return [command for name in list(ordered)[:_MOST_COMMANDS] if (command := self._parser.registry.find(name))]
+        # If only a name is wrong, the command was understood.
+        most = 1 if isinstance(error, NotFound) and not isinstance(typed, Query) else _MOST_COMMANDS
+        return [command for name in list(ordered)[:most] if (command := self._parser.registry.find(name))]
 
     async def _build_offers(
         self, command: Command, sentence: Sentence, names: KnownNames, line: FailedLine
@@ -148,15 +151,16 @@ class FormOffers:
 def _offer_own_form(command: Command, answers: dict[str, str], line: FailedLine) -> tuple[Buttons, ...]:
     """Return the form of a change that lacks an argument or has a wrong one."""
     error = line.error
-    is_wrong = isinstance(error, UsageError | UnknownApp) and not error.choices
+    lacks_argument = any(field.required and not field.value for field in generate_form(command, answers).fields)
+    is_wrong = (lacks_argument or isinstance(error, UsageError | UnknownApp)) and not error.choices
     if not (is_wrong or isinstance(error, MissingApp)) or not line.may_use(command):
         return ()
-    if isinstance(error, UnknownApp):
-        answers = {name: value for name, value in answers.items() if name != "app"}
     return (Buttons((_build_form_button(command, answers, line),)),)
 
 
 def _build_form_button(command: Command, answers: dict[str, str], line: FailedLine) -> Button:
+    if isinstance(line.error, NotFound):
+        answers = {name: value for name, value in answers.items() if f"`{value}`" not in line.error.message}
     if line.thread and PLACE not in answers:
         answers = answers | {PLACE: str(line.thread) if command.args.takes_namespace else line.thread.cluster}
     label = " ".join(filter(None, (command.name, answers.get("app"))))

@@ -76,8 +76,8 @@ def test_form_says_what_each_example_says() -> None:
             again = PARSER.parse(compose_line(parsed.command, answers))
             compared += 1
 
-            assert (again.line, again.where.everywhere, bool(again.where)) == (
-                parsed.line,
+            assert (again.line.replace('"', ""), again.where.everywhere, bool(again.where)) == (
+                parsed.line.replace('"', ""),
                 parsed.where.everywhere,
                 bool(parsed.where),
             )

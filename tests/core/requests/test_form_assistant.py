@@ -1,6 +1,7 @@
 """Forms through the whole pipeline: every command's form can be sent, and suggestions show only what may be read."""
 
 import asyncio
+from dataclasses import replace
 
 import pytest
 from rigs.bots.chat import Bot
@@ -12,6 +13,8 @@ from bot.core.command import Action
 from bot.core.errors import UsageError
 from bot.core.parsing.forms import Suggestions, build_form_button, read_answers
 from bot.core.policy.engine import Confirm
+from bot.core.policy.rules import Grant
+from bot.demo.policy import build_demo_policy
 from bot.runtime.wiring import load_registry
 
 REGISTRY = load_registry()
@@ -36,7 +39,8 @@ async def test_form_of_every_command_is_answered_as_its_typed_example(bot: Bot, 
         line = bot.pipeline.forms.compose_line(build_form_button(command), answers)
         answer = await bot.says(line, by="bob")
 
-        assert await interpret_line(bot, line, by="bob") == await interpret_line(bot, example.full_line, by="bob")
+        sent, typed = [await interpret_line(bot, text, by="bob") for text in (line, example.full_line)]
+        assert sent.replace('"', "") == typed.replace('"', "")  # a list takes a quoted phrase as its words
         assert "Something went wrong" not in answer.text
         assert "Usage:" not in answer.text
         if isinstance(command, Action) and "Confirm" in [button.label for button in answer.reply.buttons()]:
@@ -87,13 +91,19 @@ async def test_suggestions_are_those_of_the_person_and_the_other_answers(bot: Bo
         assert await suggest(bot, "deploy", field, by="nobody") == Suggestions()
 
 
-async def test_suggestions_have_no_name_of_a_namespace_without_a_grant(bot: Bot) -> None:
-    everything = await suggest(bot, "logs", "app", by="bob")
-    [hidden, *_] = [app.value for app in everything.values if app.description.endswith("/monitoring")]
+async def test_suggestions_have_no_name_of_a_place_without_a_grant(world) -> None:
+    grants = (Grant(("alice",), "viewer", ("*",), ("shop",)), Grant(("alice",), "deployer", ("dev",), ("shop",)))
+    async with run_whole_bot(world, policy=replace(build_demo_policy(), grants=grants)) as whole:
+        apps, places = [await suggest(whole.bot, "logs", field) for field in ("app", "where")]
+        versions = await suggest(whole.bot, "deploy", "version")
+        targets, sources = [await suggest(whole.bot, "promote", field) for field in ("where", "from_")]
+        hidden = await suggest(whole.bot, "deploy", "version", app="grafana")
 
-    assert hidden not in list_values(await suggest(bot, "logs", "app"))
-    assert list_values(await suggest(bot, "logs", "where", "monitoring")) == []
-    assert list_values(await suggest(bot, "deploy", "version", app=hidden)) == []
+    assert {place for app in apps.values for place in app.description.split(", ")} == {"dev/shop", "prod/shop"}
+    assert all(version.description.endswith("/shop") for version in versions.values)
+    assert list_values(places) == list_values(sources) == ["dev/shop", "dev", "prod", "prod/shop"]
+    assert list_values(targets) == ["dev/shop", "dev"]
+    assert list_values(hidden) == []
 
 
 async def test_dead_cluster_is_named_and_does_not_hold_up_the_suggestions() -> None:

@@ -73,9 +73,15 @@ async def test_query_that_needs_nothing_more_runs_at_the_tap(bot: Bot) -> None:
 
 
 async def test_no_command_is_offered_that_the_person_may_not_use_or_did_not_ask_for(bot: Bot) -> None:
-    for line, by in (("blorp fizz", "bob"), ("drain", "alice"), ("scale", "eve"), ("don't restart cart", "bob")):
+    for line, by in (
+        ("blorp fizz", "bob"),
+        ("secret set", "alice"),
+        ("drain", "carol"),
+        ("scale", "eve"),
+        ("don't restart cart", "bob"),
+    ):
         assert (await say_first(bot, line, by)).reply.buttons() == ()
-    assert "drain" not in list_forms(await say_first(bot, "kernel patching means we evict dev-worker-1", "alice"))
+    assert "drain" not in list_forms(await say_first(bot, "kernel patching means we evict dev-worker-1", "carol"))
     assert [button.label for button in (await say_first(bot, "scale myapp 5 6")).reply.buttons()] == ["scale myapp…"]
 
 

@@ -39,7 +39,7 @@ _KEYWORD: Final = 2.0
 _SUMMARY: Final = 1.2
 _DETAIL: Final = 0.6
 
-_VALUE: Final = 1.2  # for a version, a number and so on, if the command has a field for it
+_VALUE: Final = 4.0  # for a version, a number and so on, if the command has a field for it
 _COMMON_WORD: Final = 0.3
 _SIMILAR_WORD: Final = 0.7
 _MISFIT: Final = 0.6  # the factor for a change that is asked about, or a command that cannot take the named app
@@ -151,7 +151,7 @@ class CommandIndex:
         for stem in (stem for phrase in met for part in phrase for stem in part & shared):
             weights[stem] = max(weights[stem], _KEYWORD * max(stems[stem], _SIMILAR_WORD))
         score = sum(weight * self._rarities[stem] for stem, weight in weights.items())
-        score += _VALUE * _KEYWORD * len(self._filler.match_values(page.command, sentence))
+        score += _VALUE * len(self._filler.match_values(page.command, sentence))
         if sentence.words[0] in QUESTION_WORDS and not isinstance(page.command, Query):
             score *= _MISFIT
         return score * (_MISFIT if "app" in sentence.entities and not _takes_app(page.command) else 1.0)
