@@ -53,7 +53,7 @@ async def test_commands_find_the_top_owner_by_any_of_its_names(operated) -> None
 
 async def test_commands_that_change_workloads_do_not_take_other_owners(operated) -> None:
     assert "There is no app `ledger`" in (await operated.says("restart ledger")).text
-    assert "There is no `kafka/ledger`" in (await operated.says("logs kafka/ledger")).text
+    assert "I see no pod of `kafka/ledger`" in (await operated.says("logs kafka/ledger")).text
 
 
 async def test_a_place_with_a_slash_is_still_a_place(bot) -> None:
@@ -109,5 +109,5 @@ async def test_an_owner_known_only_by_reference_can_be_acknowledged_and_silenced
 
 
 async def test_a_name_that_owns_nothing_silences_nothing(chat: LockRig) -> None:
-    assert "There is no `cluster/other`" in await chat.says("silence 2h for cluster/other")
+    assert "I see no pod of `cluster/other`" in await chat.says("silence 2h for cluster/other")
     assert not await chat.alerts.list_settings()

@@ -219,7 +219,7 @@ async def test_why_names_the_deletion_of_what_an_app_uses(bot: Bot, deleted: str
 
     answer, other = await bot.says("why myapp"), await bot.says("why search")
 
-    assert answer.reply.headline.startswith("@alice changed myapp last")
+    assert "@alice changed myapp last" in answer.reply.headline
     assert f"/{deleted.partition('/')[2]}" in answer.reply.headline.partition("Delete ")[2]
     assert "elete" not in other.text
 

@@ -16,7 +16,7 @@ from bot.core.health.snapshots.workloads import build_workload_snapshot
 from bot.core.objects.lookup import PermittedReads
 from bot.core.plan import Place
 from bot.core.pod import PodOwner
-from bot.core.workload import Workload
+from bot.core.workload import WORKLOAD_KINDS, Workload
 
 _JOBS: Final = ServedKind("batch/v1", "Job", "jobs", "job", (), True, ("list",))
 _CRON_JOBS: Final = ServedKind("batch/v1", "CronJob", "cronjobs", "cronjob", (), True, ("list",))
@@ -44,6 +44,8 @@ async def find_pod_owners(
     index = ClusterIndex(snapshot, LONG_AGO)  # names do not depend on the time
     found: dict[Place, tuple[PodOwner, ...]] = {}
     for subject in match_owners(index, app):
+        if subject.kind in WORKLOAD_KINDS and index.find_workload(subject) is None:
+            continue  # it may not be listed, which the resolver explains
         found[subject.place] = (*found.get(subject.place, ()), _build_pod_owner(index, subject))
     return found
 

@@ -324,7 +324,10 @@ async def _explain_unknown_app(query: PlaceQuery, ref: AppRef, place: Place, sco
         else [name for workload in workloads for name in (get_app_name(workload), workload.name)]
     )
     hint = format_did_you_mean(find_nearest(str(ref), list(names)))
-    app_label = f"`{ref}`" if ref.kind or ref.other_kind else f"app `{ref}`"
+    if ref.other_kind:  # the object may exist and own no pods
+        message = f"I see no pod of `{ref}` in {place}."
+        return UnknownApp(str(ref), tuple(names), message, hint=hint or "`pods` lists those that are there.")
+    app_label = f"`{ref}`" if ref.kind else f"app `{ref}`"
     known_names = tuple(names)
     if not hint and (refusal := await explain_unlisted_kinds(reader, workloads, place.namespace)):
         message = f"I cannot tell whether there is an app `{ref}` in {place}. {refusal.message}"

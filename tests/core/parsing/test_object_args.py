@@ -35,7 +35,7 @@ def test_object_reference_is_parsed_and_survives_a_round_trip(line: str, meant: 
 
 
 @pytest.mark.parametrize(
-    "line", ["show svc/", "show /web", "show svc/../x", "show svc/a/b", "logs svc/web", "logs pod/", "show deploy/"]
+    "line", ["show svc/", "show /web", "show svc/../x", "show svc/a/b", "logs svc/", "logs pod/", "show deploy/"]
 )
 def test_invalid_name_is_refused(line: str) -> None:
     with pytest.raises(UsageError):
