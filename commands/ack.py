@@ -10,7 +10,7 @@ from bot.core.command_words import Keywords
 from bot.core.errors import NotFound
 from bot.core.plan import Plan, Risk
 from bot.core.reply import Note
-from bot.core.rights import FIND
+from bot.core.rights import FIND, FIND_OWNERS
 
 
 class AckArgs(ChangeArgs, PlaceArgs):
@@ -29,6 +29,7 @@ class AckArgs(ChangeArgs, PlaceArgs):
     "ack",
     risk=Risk.LOW,
     needs=FIND,
+    optional=FIND_OWNERS,
     examples=("ack 3fa91c", "ack myapp", "ack 3fa91c --off"),
     group="Monitoring",
     keywords=(
