@@ -46,9 +46,10 @@ def render_past_alerts(
     except ValueError as error:
         raise UsageError(f"`{period}` does not fit: it {error}.", field="period") from error
     open_incidents = (incident for incident in state.incidents if incident.resolved is None)
-    alerts: list[tuple[Incident | PastAlert, AlertSubject]] = [
+    known_alerts: list[Incident | PastAlert] = [*state.past, *open_incidents]
+    alerts = [
         (alert, subjects[0])
-        for alert in (*state.past, *open_incidents)
+        for alert in known_alerts
         if _overlaps(alert, time_range) and (subjects := list_selected_subjects(alert, places, selection))
     ]
     alerts.sort(key=lambda pair: pair[0].since, reverse=True)
