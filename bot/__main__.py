@@ -279,14 +279,21 @@ def secret(kubeconfig: Path | None) -> None:
 
 @cli.command()
 @_POLICY
-def doctor(file: Path) -> int:
+@click.option("--send", metavar="CHANNEL", help="Instead, post test messages there and say which Slack refuses.")
+@click.option("--user", metavar="ID", default="", help="With --send: the member (U…) who gets the private ones.")
+def doctor(file: Path, send: str | None, user: str) -> int:
     """Check all that `run` needs, without serving: tokens, scopes, channels, clusters, rights, database, clock, policy.
 
     Each line that begins with WRONG says how to fix it. Exit codes: 0 in order, 2 something to correct.
     """
     from bot.cli.doctor import run_doctor
+    from bot.cli.doctor_send import run_send_check
     from bot.runtime.wiring import SystemClock
 
+    if send is not None:
+        return run_send_check(file, send, user, SystemClock(), click.echo)
+    if user:
+        raise click.UsageError("--user needs --send CHANNEL.")
     return run_doctor(file, SystemClock(), click.echo)
 
 

@@ -1,5 +1,6 @@
 """Answers arrive where people look: beside a message with replies, on Enterprise Grid, past a failing URL."""
 
+import json
 from collections.abc import AsyncIterator
 from dataclasses import replace
 from pathlib import Path
@@ -102,3 +103,12 @@ async def test_setting_caps_the_form_of_answers(slack: SlackRig, tmp_path: Path)
         answer = await slack.until(lambda: slack.record.find("myapp-"))
 
     assert answer.blocks == ()
+
+
+def test_setup_page_names_the_shortcut_and_the_optional_scopes_as_the_manifest_does() -> None:
+    root = Path(__file__).parents[2]
+    manifest = json.loads((root / "deploy/slack-manifest.json").read_text())
+    page = (root / "docs/slack.md").read_text()
+
+    assert f"*{manifest['features']['shortcuts'][0]['name']}*" in page
+    assert [scope for scope in manifest["oauth_config"]["scopes"]["bot_optional"] if f"`{scope}`" not in page] == []
