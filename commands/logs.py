@@ -4,9 +4,7 @@ import asyncio
 import json
 from typing import Annotated, ClassVar
 
-from pydantic import BeforeValidator
-
-from bot.core.args import AppRef, Arg, Duration, Label, Opt, PlaceArgs, parse_owner
+from bot.core.args import AppRef, Arg, Duration, Label, Opt, PlaceArgs
 from bot.core.command import Context, get, list_, query
 from bot.core.command_words import Keywords, Synonyms
 from bot.core.errors import Ambiguous, Choice, NotFound, Refused
@@ -14,7 +12,7 @@ from bot.core.listing import pluralize
 from bot.core.masking import redact
 from bot.core.objects.jobs import list_job_pods
 from bot.core.objects.log_lines import keep_newest_lines
-from bot.core.parsing.object_args import JOB_WORDS, POD_WORDS, PodRef
+from bot.core.parsing.object_args import OTHER_OWNER, PodRef
 from bot.core.pod import ContainerState, LogRequest, Pod
 from bot.core.reply import Button, Buttons, Code, Note, Part, Reply, Text, Tone
 from bot.core.rights import FIND, FIND_OWNERS
@@ -28,10 +26,6 @@ _MAX_PODS = 3
 _FINAL_PHASES = frozenset({"Failed", "Succeeded"})
 
 
-def _parse_other_owner(text: object) -> object:
-    return text if str(text).lower().partition("/")[0] in POD_WORDS | JOB_WORDS else parse_owner(text)
-
-
 class LogsArgs(PlaceArgs):
     """Show the newest log lines of an app or a pod."""
 
@@ -39,7 +33,7 @@ class LogsArgs(PlaceArgs):
 
     app: Annotated[
         PodRef | AppRef,
-        BeforeValidator(_parse_other_owner),
+        OTHER_OWNER,
         Arg(help="app, pod/…, or kind/name of any workload", metavar="app"),
     ]
     container: Annotated[Label | None, Opt("-c", help="which container, where there are several")] = None

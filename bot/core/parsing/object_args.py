@@ -4,10 +4,10 @@ import re
 from dataclasses import dataclass
 from typing import Annotated, Final, Self
 
-from pydantic import AfterValidator, GetCoreSchemaHandler, model_validator
+from pydantic import AfterValidator, BeforeValidator, GetCoreSchemaHandler, model_validator
 from pydantic_core import CoreSchema, core_schema
 
-from bot.core.args import KIND_WORDS, AppRef, Arg, PlaceArgs
+from bot.core.args import KIND_WORDS, AppRef, Arg, PlaceArgs, parse_owner
 
 _KIND: Final = re.compile(r"[A-Za-z][A-Za-z0-9]*(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*", re.ASCII)
 # A path segment, the loosest rule for object names. Roles have colons (`system:node`).
@@ -97,6 +97,14 @@ class PodRef(KindAndName):
         if kind.lower() not in POD_WORDS:
             raise ValueError("must be an app, or one of deploy/…, sts/…, ds/…, pod/…, job/…")
         return cls("pod", _validate_name(name))
+
+
+def _parse_other_owner(text: object) -> object:
+    return text if str(text).lower().partition("/")[0] in POD_WORDS | JOB_WORDS else parse_owner(text)
+
+
+OTHER_OWNER: Final = BeforeValidator(_parse_other_owner)
+"""As `ANY_OWNER`, for an argument that takes pods and Jobs as a `PodRef`."""
 
 
 class ObjectArgs(PlaceArgs):
