@@ -106,6 +106,12 @@ class SlackDirectory:
         await self._look_up_approvers(members)
         return await self._people.get_person(actor_id)
 
+    async def pin_addresses(self) -> None:
+        """Find the ids of the policy's addresses without a request, so that an alert can notify those people."""
+        with suppress(Unavailable):  # the next call tries again
+            await self._people.read_pins()
+            await self._look_up_approvers({})
+
     async def match_address(self, address: str) -> str:
         """Return the id of the full member with exactly this confirmed address. Raises Forbidden, or Unavailable."""
         user_info = await fetch_address_owner(self._api, address)

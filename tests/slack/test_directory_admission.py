@@ -242,6 +242,14 @@ async def test_changed_match_is_refused_after_a_restart_until_the_id_is_listed(
     assert await start(by_id).get_person(EVE.id) == Actor(EVE.id, "alice")
 
 
+async def test_alert_can_notify_people_by_address_who_never_typed(api: SlackApi, pins: Pins, hour: FakeClock) -> None:
+    people = PolicyDirectory(load_text(BY_ADDRESS), pins)
+
+    await SlackDirectory(api, people, ORGANISATION, hour).pin_addresses()
+
+    assert Actor(ALICE.id, "alice") in people.policy.build_group_mention("team").people
+
+
 async def test_pins_written_at_once_agree(pins: Pins) -> None:
     ids = await asyncio.gather(*(pins.pin_address(ALICE.email, Actor(person.id, "alice")) for person in (ALICE, EVE)))
 

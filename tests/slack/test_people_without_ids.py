@@ -85,7 +85,7 @@ async def test_team_of_sixty_works_by_a_policy_of_under_25_lines(tmp_path: Path)
         await room.sees_ephemeral(SRES[1].id, "1 action", "approved by @sre0")
 
         await room.types("lock myapp in dev/shop --reason testing", DEV.id)
-        await room.sees("myapp", "locked")
+        await room.sees("myapp in dev/shop is yours")
         await room.types("deploy myapp v2 to dev", OTHER_DEV.id)
         await room.sees("@dev0, anyone in developers or anyone in sre can lift it.")
 
