@@ -333,6 +333,9 @@ def _resolve_person(ctx: Context, change_lock: ChangeLock, typed_name: str) -> A
         if word in (person.name.lower(), person.id.lower()):
             return person
     near = find_nearest(word, [person.name for person in candidates])
+    if command and ctx.permissions.list_holding_groups(command, ctx.place):  # only Slack knows all their members
+        hint = f"{format_did_you_mean(near)} They can join the queue with `lock --queue`; then try again.".strip()
+        raise NotFound(f"I know no person called `{typed_name}` who may lock in {ctx.place}.", hint=hint)
     raise NotFound(f"No person called `{typed_name}` may lock in {ctx.place}.", hint=format_did_you_mean(near))
 
 

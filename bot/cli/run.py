@@ -28,6 +28,7 @@ from bot.core.policy.directory import PolicyDirectory
 from bot.kube.credentials import ClusterSource
 from bot.runtime.backend import Service, open_service
 from bot.runtime.probes import Readiness, serve_probes
+from bot.runtime.timers import Job, run_periodically
 from bot.runtime.wiring import SystemClock, load_registry, log_to_stderr, read_policy, report_bug, wrap_json_printer
 from bot.settings import Settings, SlackMode
 from bot.slack.api_client import open_slack_api
@@ -52,6 +53,7 @@ from bot.slack.token_check import TokenInfo, build_socket_url_fetcher, check_tok
 from bot.slack.workspace import SlackWorkspace
 from bot.store.engine import Store
 
+_ADDRESS_INTERVAL: Final = timedelta(seconds=20)
 _DRAIN_SECONDS: Final = 15.0  # seconds; with all else that is closed it stays below the thirty that Kubernetes gives
 _LOAD_BALANCER_GRACE_SECONDS: Final = (
     5.0  # seconds that a load balancer may keep sending to a process that is not ready
@@ -138,13 +140,13 @@ async def start_bot(
         if home is not None:
             await home.publish(person)
 
+    jobs: list[Job] = []
+
     def build_directory(policy_directory: PolicyDirectory) -> Directory:
-        return SlackDirectory(
-            api,
-            policy_directory,
-            Organisation(token_info.installation.workspace, token_info.installation.enterprise),
-            clock,
-        )
+        organisation = Organisation(token_info.installation.workspace, token_info.installation.enterprise)
+        directory = SlackDirectory(api, policy_directory, organisation, clock)
+        jobs.append(Job("addresses", _ADDRESS_INTERVAL, directory.pin_addresses))
+        return directory
 
     def report_uninstall() -> None:
         readiness.not_ready_reason = "the app was taken out of the workspace"
@@ -173,6 +175,9 @@ async def start_bot(
                 ),
             )
         )
+        for job in jobs:
+            await job.run()
+        await enter(run_periodically(jobs, report_bug))
         registry.register(BotCollector(service.monitor))
         readiness.list_unreachable = lambda: service.monitor.unreachable
         home = HomeTab(api, service.directory, service.ledger, service.policy, commands, clock, settings.command)

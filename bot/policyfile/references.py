@@ -247,12 +247,12 @@ def _check_channels(shape: PolicyShape) -> _PathErrors:
     for channel, place in shape.channels.items():
         yield from _check_defined(place.cluster, shape.clusters, "cluster", ("channels", channel, "cluster"))
         if place.mention:
-            yield from _check_defined(place.mention, shape.groups, "group", ("channels", channel, "mention"))
+            yield from _check_mention(shape, place.mention, ("channels", channel, "mention"))
         routes = [(route.namespace or place.namespace, route.app, route.labels) for route in place.alerts or ()]
         for at, route in enumerate(place.alerts or ()):
             path: Path = ("channels", channel, "alerts", at)
             if route.mention:
-                yield from _check_defined(route.mention, shape.groups, "group", (*path, "mention"))
+                yield from _check_mention(shape, route.mention, (*path, "mention"))
             if routes[at] in routes[:at]:
                 yield path, "an earlier entry selects the same alerts: keep one of the two"
 
@@ -260,6 +260,12 @@ def _check_channels(shape: PolicyShape) -> _PathErrors:
 def _check_holds(shape: PolicyShape) -> _PathErrors:
     for at, hold in enumerate(shape.holds):
         yield from _check_clusters(shape, hold.clusters, ("holds", at))
+
+
+def _check_mention(shape: PolicyShape, group: str, path: Path) -> _PathErrors:
+    yield from _check_defined(group, shape.groups, "group", path)
+    if WORKSPACE in shape.groups.get(group, ()):
+        yield path, f"`{group}` is the whole workspace, which alerts do not notify: name a smaller group"
 
 
 def _check_members(shape: PolicyShape, members_part: PeoplePart, path: Path) -> _PathErrors:

@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 import pytest
+import yaml
 from click.testing import CliRunner
 from rigs.bots.whole_bot import run_small_world
 from rigs.fakes.clock import ShiftedClock
@@ -217,3 +218,32 @@ def test_doctor_exits_with_2_on_a_fault(tmp_path: Path, monkeypatch: pytest.Monk
     assert "WRONG  slack     STEERSMAN_SLACK_BOT_TOKEN is not set." in result.output
     assert "ok     database" in result.output
     assert list(tmp_path.iterdir()) == []
+
+
+async def test_doctor_only_notes_a_right_that_one_health_rule_needs(installation: Installation) -> None:
+    store = installation.world.clusters["dev"].store
+    for role in store.list("clusterroles.rbac.authorization.k8s.io"):
+        rules = [rule for rule in role.get("rules") or () if "apiservices" not in rule.get("resources", ())]
+        store.update("clusterroles.rbac.authorization.k8s.io", {**role, "rules": rules})
+
+    lines, wrong = await installation.ask()
+
+    assert wrong == []
+    assert any("lacks rights on dev" in line and "apiservices" in line for line in lines)
+
+
+async def test_doctor_names_the_context_of_a_cluster_with_a_short_name(installation: Installation) -> None:
+    arn = "arn:aws:eks:eu-west-1:123456789012:cluster/shop"
+    installation.write_policy("prod: {environment: production}", f'prod: {{context: "{arn}"}}')
+    _, [missing] = await installation.ask()
+    assert f"prod: the kubeconfig has no context {arn}." in missing
+
+    path = installation.folder / "kubeconfig"
+    kubeconfig = yaml.safe_load(path.read_text())
+    next(context for context in kubeconfig["contexts"] if context["name"] == "prod")["name"] = arn
+    path.write_text(yaml.safe_dump(kubeconfig))
+    installation.apply_rights('deployer: {commands: [reads, "*"]}', "deployer: {commands: [reads]}")
+
+    _, wrong = await installation.ask()
+
+    assert any(f"--cluster prod | kubectl --context {arn} apply" in line for line in wrong)

@@ -26,6 +26,12 @@ BY_ADDRESS = TEAM_POLICY.replace("S0SUPPORT1", "[kim@example.com]") + "email-dom
         (BY_ADDRESS.replace("trusted-groups: [sre]", "trusted-groups: [support]"), "is no group of Slack"),
         (BY_ADDRESS.replace("kim@example.com", "kim@example.org"), "not of a domain under `email-domains`"),
         (BY_ADDRESS.replace("kim@example.com", "kim@evil.example.com"), "not of a domain under `email-domains`"),
+        (
+            TEAM_POLICY.replace("S0SUPPORT1", "workspace").replace(
+                "shop}}", "shop, alerts: warning, mention: support}}"
+            ),
+            "is the whole workspace",
+        ),
         (BY_ADDRESS.replace("kim@", "Kim@"), "lower-case ASCII"),
         (BY_ADDRESS.replace("kim@", "system:admin@"), "lower-case ASCII"),
         (BY_ADDRESS + "people: {U1: {name: kim, user: kim@example.com}}", "is the Kubernetes user of `U1`"),
