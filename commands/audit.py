@@ -16,7 +16,6 @@ from bot.core.listing import ROWS, listing, pluralize
 from bot.core.objects.limited_roles import note_limited_clusters
 from bot.core.people import Actor
 from bot.core.plan import Place
-from bot.core.policy.pins import PINNED
 from bot.core.reply import Button, Buttons, Code, Note, Part, Reply
 from bot.core.text.csv_export import format_csv
 from bot.core.text.time_range import TIME_RANGE_EXAMPLES, TimeRange, parse_time_range
@@ -28,6 +27,7 @@ _STARTED: Final = "STARTED"
 _APPROVED: Final = "APPROVED"
 _BREAK_GLASS: Final = "BREAK-GLASS"
 _INTERMEDIATE_KINDS: Final = (_STARTED, _APPROVED, _BREAK_GLASS, "ASKED", "NOT NOW", "REVIEWED", "EVICTING", "STOP")
+_PINNED: Final = "PINNED"
 _DENIED: Final = "DENIED"
 _DECISIONS: Final = {_APPROVED: "approved", _DENIED: "denied", "REVIEWED": "reviewed", "STOP": "stopped"}
 _TIME_LIKE: Final = re.compile(r"\d{4}-\d|.*\.\.")
@@ -191,7 +191,7 @@ async def audit(ctx: Context, args: AuditArgs) -> Reply:
     decisions = (
         sum(not _is_person(trail.requester, audit_filter.person) for trail, _ in trails) if audit_filter.person else 0
     )
-    pins = sum(trail.records[0].kind == PINNED for trail, _ in trails)
+    pins = sum(trail.records[0].kind == _PINNED for trail, _ in trails)
     actions = len(trails) - refusals - decisions - pins
     counts = [(actions, "action"), (refusals, "refusal"), (decisions, "decision"), (pins, "e-mail pin")]
     headline = f"{' and '.join(pluralize(count, noun) for count, noun in counts if count)} {filter_text}."

@@ -149,6 +149,8 @@ async def test_votes_of_unlisted_people_survive_a_restart_but_not_a_deactivation
             assert "visible_to_user_ids" not in str(
                 [button for block in card.blocks for button in block.get("elements", ()) if "Approve" in str(button)]
             )
+            await room.types("alerts here --mention everyone")
+            await room.sees_ephemeral(ALICE.id, "is the whole workspace")
             await room.presses("Approve", GUEST.id, card.ts)
             await room.sees_ephemeral(GUEST.id, "is a guest")
             await room.presses("Approve", CAROL.id, card.ts)

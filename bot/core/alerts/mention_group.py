@@ -2,6 +2,7 @@
 
 from bot.core.command import Context
 from bot.core.errors import UsageError
+from bot.core.policy.rules import WORKSPACE
 from bot.core.text.suggest import find_nearest, format_did_you_mean
 
 
@@ -10,8 +11,14 @@ async def resolve_group(ctx: Context, typed: str) -> str:
 
     A group that was picked in Slack arrives as `@handle` or `@subteam^ID`, and the policy may call it something else.
     """
-    if not typed or typed in ctx.permissions.groups:
-        return typed
+    group = typed if not typed or typed in ctx.permissions.groups else await _find_group(ctx, typed)
+    if group and group == ctx.permissions.find_group_name(WORKSPACE):
+        message = f"`{group}` is the whole workspace, which alerts do not notify."
+        raise UsageError(message, hint="Name a smaller group.", field="mention")
+    return group
+
+
+async def _find_group(ctx: Context, typed: str) -> str:
     name = typed.removeprefix("@").removeprefix("subteam^")
     by_lower_name = {group.lower(): group for group in ctx.permissions.groups}
     group = (

@@ -12,7 +12,7 @@ from bot.core.ledger import AuditQuery, AuditRecord, Ledger
 from bot.core.people import Actor
 from bot.core.plan import Place
 
-PINNED: Final = "PINNED"
+_PINNED: Final = "PINNED"
 
 
 @dataclass(frozen=True, slots=True)
@@ -33,7 +33,7 @@ class Pins:
             return member_id
         line, detail = f"listed as {address}", f"pinned to {actor.id}"
         await self.ledger.append_record(
-            AuditRecord(self.clock.now(), PINNED, _format_key(address), actor, "", line, Place("", ""), detail)
+            AuditRecord(self.clock.now(), _PINNED, _format_key(address), actor, "", line, Place("", ""), detail)
         )
         return await self.read_id(address)
 
