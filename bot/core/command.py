@@ -79,6 +79,10 @@ class Permissions(Protocol):
         """The names of the policy's groups."""
         ...
 
+    def is_whole_workspace(self, group: str) -> bool:
+        """Whether the policy's group of this name has all members of the front end."""
+        ...
+
     def find_group_name(self, group_id: str) -> str:
         """Return what the policy calls the chat's user group with this id, "" if it does not name it."""
         ...

@@ -2,7 +2,6 @@
 
 from bot.core.command import Context
 from bot.core.errors import UsageError
-from bot.core.policy.rules import WORKSPACE
 from bot.core.text.suggest import find_nearest, format_did_you_mean
 
 
@@ -12,7 +11,7 @@ async def resolve_group(ctx: Context, typed: str) -> str:
     A group that was picked in Slack arrives as `@handle` or `@subteam^ID`, and the policy may call it something else.
     """
     group = typed if not typed or typed in ctx.permissions.groups else await _find_group(ctx, typed)
-    if group and group == ctx.permissions.find_group_name(WORKSPACE):
+    if ctx.permissions.is_whole_workspace(group):
         message = f"`{group}` is the whole workspace, which alerts do not notify."
         raise UsageError(message, hint="Name a smaller group.", field="mention")
     return group

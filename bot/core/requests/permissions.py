@@ -14,7 +14,7 @@ from bot.core.ledger import ActionRecord, AuditRecord
 from bot.core.people import Actor
 from bot.core.plan import Place
 from bot.core.policy.engine import Allow, Confirm, Deny, NeedsApproval, Policy, PolicyDecision, describe_members
-from bot.core.policy.rules import get_min_risk
+from bot.core.policy.rules import WORKSPACE, get_min_risk
 from bot.core.policy.user_groups import with_sample_member
 from bot.core.policy.usual_effects import CONCERNS_NO_APP, SOMETIMES_GATED_AS
 from bot.core.policy.wording import describe_caveats, describe_condition, describe_stricter_changes, list_bypass_options
@@ -40,6 +40,9 @@ class PolicyPermissions:
     @property
     def groups(self) -> tuple[str, ...]:
         return tuple(group.name for group in self.policy.groups)
+
+    def is_whole_workspace(self, group: str) -> bool:
+        return any(known.id == WORKSPACE and known.name == group for known in self.policy.user_groups)
 
     def find_group_name(self, group_id: str) -> str:
         return next((group.name for group in self.policy.user_groups if group.id == group_id), "")
