@@ -1,21 +1,35 @@
-"""Blocks as a page that looks much as Slack shows them, and as pictures: those of docs/slack-messages.md.
+"""Blocks as a page that looks much as Slack shows them, and as pictures: those of the manual.
 
-`PYTHONPATH=tests python -m scripts.slack_preview` redraws them, with Chromium. A reading of the Block Kit reference of
-its own, made beside the renderer and not with it: what it does not know is an error.
+`PYTHONPATH=tests python -m scripts.slack_preview [NAME…]` redraws them with Chromium: all, or those with these names.
+A reading of the Block Kit reference of its own, made beside the renderer and not with it: what it does not know is an
+error.
 """
 
+import asyncio
 import html
 import re
 import subprocess
+import sys
 import tempfile
 from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Final, TypeAlias
 
+from rigs.bots.chat import Bot
 from rigs.samples.digests import build_app_down_report, build_week_report, render_digest_text
 from rigs.samples.incidents import make_open_and_resolved_replies
 from rigs.slack.samples import CARD, FAILED, PODS, PROGRESS, ROLLOUT_REPLY
 
+from bot.cli.chat import open_demo_bot
+from bot.core.policy.directory import PolicyDirectory
+from bot.core.reply import COMMAND_FORM
+from bot.demo.controllers.delays import FAST
+from bot.demo.policy import build_demo_policy
+from bot.runtime.wiring import SystemClock, load_registry
+from bot.settings import Settings
+from bot.slack.home_tab import HomeTab
+from bot.slack.render.command_form import build_command_modal
 from bot.slack.render.render import render
 
 Value: TypeAlias = object
@@ -30,33 +44,78 @@ PICTURES: Final = {
     "alert": make_open_and_resolved_replies,
     "digest-of-a-week": lambda: (render_digest_text(build_week_report()),),
 }
+REPLIES: Final = {"help": "help", "nearest": "give search more memory"}
+"""What alice types in the demo for a picture of the reply, at both widths."""
+FORMS: Final = {"form-deploy": "deploy myapp", "form-scale": "scale myapp", "form-env": "env set myapp on prod"}
+"""The same for a picture of the form that the reply offers."""
+DESKTOP: Final = 740
+MODAL: Final = 520
+PHONE: Final = 390
 _EMOJI: Final = {"white_check_mark": "✅", "x": "❌", "warning": "⚠️", "hourglass_flowing_sand": "⏳"}
 _NAMES: Final = {"U01ALICE": "@alice", "U02BOB": "@bob", "S0SRE1234": "@sre"}
 _HEIGHT: Final = re.compile(r"<title>(\d+)</title>")
 _STYLE: Final = Path(__file__).with_suffix(".css")
 
 
-def render_page(messages: Iterable[Sequence[Block]]) -> str:
-    """A page of messages, as the channel would show them one below the other."""
-    markup = "".join(
+def render_messages(messages: Iterable[Sequence[Block]]) -> str:
+    """The markup of messages, as the channel would show them one below the other."""
+    return "".join(
         '<div class="message"><div class="face">⎈</div><div class="body"><span class="who">Steersman</span>'
         f'<span class="app">APP</span><span class="when">09:00</span>{"".join(map(_render_block, blocks))}</div></div>'
         for blocks in messages
     )
-    return f'<!doctype html><meta charset="utf-8"><style>{_STYLE.read_text()}</style>{markup}'
 
 
-def draw_picture(messages: Iterable[Sequence[Block]], to: Path, *, width: int = 740) -> None:
-    """A PNG of that page, as high as it is. Raises CalledProcessError where Chromium fails, TimeoutExpired."""
+def render_view(view: Block) -> str:
+    """The markup of a modal or a Home tab."""
+    blocks = "".join(map(_render_block, _list_objects(view, "blocks")))
+    if view["type"] == "home":
+        return f'<div class="title">Steersman</div><div class="tabs"><b>Home</b> Messages About</div>{blocks}'
+    close, submit = _read_text(view, "close"), _read_text(view, "submit")
+    buttons = f'<span class="button">{close}</span><span class="button primary">{submit}</span>'
+    return f'<div class="title">{_read_text(view, "title")}</div>{blocks}<div class="actions footer">{buttons}</div>'
+
+
+def draw_picture(markup: str, to: Path, *, width: int = DESKTOP) -> None:
+    """A PNG of some markup, as high as it is. Raises CalledProcessError where Chromium fails, TimeoutExpired."""
+    style = f"{_STYLE.read_text()} html {{ width: {width}px }}"  # Chromium lays out no window under 500 pixels
+    script = "document.title = document.body.scrollHeight"
     with tempfile.TemporaryDirectory() as folder:
         source = Path(folder) / "page.html"
-        source.write_text(render_page(messages) + "<script>document.title = document.body.scrollHeight</script>")
+        source.write_text(
+            f'<!doctype html><meta charset="utf-8"><style>{style}</style>{markup}<script>{script}</script>'
+        )
         window = [f"--user-data-dir={folder}/profile", f"--window-size={width},100"]
         height = _HEIGHT.search(_run_chromium(*window, "--dump-dom", source.as_uri()))
         if height is None:
             raise ValueError("Chromium did not say how high the page is")
         window[1] = f"--window-size={width},{height[1]}"
         _run_chromium(*window, f"--screenshot={to}", source.as_uri())
+
+
+async def render_demo_screens() -> dict[str, str]:
+    """The markup of the demo's replies, forms and Home tab, by the names of their pictures."""
+    screens: dict[str, str] = {}
+    directory = PolicyDirectory(build_demo_policy())
+    async with open_demo_bot(Settings.model_construct(), FAST, directory) as demo:
+        bot = Bot(demo.pipeline)
+        for name, line in REPLIES.items():
+            screens[name] = render_messages([render((await bot.says(line)).reply).blocks])
+        for name, line in FORMS.items():
+            button = next(button for button in (await bot.says(line)).reply.buttons() if button.form == COMMAND_FORM)
+            form = demo.pipeline.forms.build_form(button, bot.channel)
+            screens[name] = render_view(build_command_modal(form, "", menus_load=True))
+
+        async def keep_home(_method: str, *, view: Block, **_: object) -> None:
+            screens["home"] = render_view(view)
+
+        await bot.says("deploy myapp v2 to prod")  # so that a request waits for bob
+        api = SimpleNamespace(call=keep_home)
+        home = HomeTab(
+            api, directory, demo.store.ledger, lambda: directory.policy, load_registry(), SystemClock(), "/k8s"
+        )
+        await home.publish("bob")
+    return screens
 
 
 def _run_chromium(*arguments: str) -> str:
@@ -79,8 +138,37 @@ def _render_block(block: Block) -> str:
             return f'<div class="block">{_render_chart(block)}</div>'
         case "divider":
             return "<hr>"
+        case "section":
+            return f'<div class="block">{_read_text(block, "text")}</div>'
+        case "input":
+            optional = ' <span class="hint">(optional)</span>' if block.get("optional") else ""
+            label, hint = f"<b>{_read_text(block, 'label')}</b>{optional}", _read_text(block, "hint")
+            return f'<div class="input">{label}{_render_input(block["element"])}<div class="hint">{hint}</div></div>'
         case other:
             raise ValueError(f"this preview knows no block {other}")
+
+
+def _render_input(element: Block) -> str:
+    kind = element["type"]
+    if kind == "checkboxes":
+        checked = _list_objects(element, "initial_options")
+        return "".join(
+            f'<div class="check"><input type="checkbox" {"checked" * (option in checked)}>'
+            f'<div>{_read_text(option, "text")}<div class="hint">{_read_text(option, "description")}</div></div></div>'
+            for option in _list_objects(element, "options")
+        )
+    if kind not in ("plain_text_input", "static_select", "external_select"):
+        raise ValueError(f"this preview knows no input {kind}")
+    value = html.escape(str(element.get("initial_value", ""))) or _read_text(element.get("initial_option", {}), "text")
+    placeholder = f'<span class="placeholder">{_read_text(element, "placeholder")}</span>'
+    look = "menu" if kind != "plain_text_input" else "lines" if element.get("multiline") else ""
+    return f'<div class="field {look}">{value or placeholder}</div>'
+
+
+def _read_text(owner: Block, name: str) -> str:
+    """The markup of a plain text object; "" where there is none."""
+    text = owner.get(name)
+    return html.escape(str(text["text"])) if isinstance(text, Mapping) else ""
 
 
 def _render_rich_text(element: Block) -> str:
@@ -177,12 +265,17 @@ def _list_objects(owner: Block, name: str) -> list[Block]:
     return [each for each in value if isinstance(each, Mapping)] if isinstance(value, Sequence) else []
 
 
-def main(folder: Path) -> None:
-    """Redraw the pictures of the documentation."""
+def main(folder: Path, names: Sequence[str] = ()) -> None:
+    """Redraw the pictures of the documentation, or only those with these names."""
     folder.mkdir(parents=True, exist_ok=True)
     for name, replies in PICTURES.items():
-        draw_picture([render(reply).blocks for reply in replies()], folder / f"{name}.png")
+        if name in names or not names:
+            draw_picture(render_messages(render(reply).blocks for reply in replies()), folder / f"{name}.png")
+    for name, markup in asyncio.run(render_demo_screens()).items():
+        if name in names or not names:
+            draw_picture(markup, folder / f"{name}.png", width=MODAL if name in FORMS else DESKTOP)
+            draw_picture(markup, folder / f"{name}-phone.png", width=PHONE)
 
 
 if __name__ == "__main__":
-    main(Path(__file__).parents[1] / "docs" / "slack")
+    main(Path(__file__).parents[1] / "docs" / "slack", sys.argv[1:])

@@ -7,7 +7,8 @@ from rigs.bots.chat import Bot
 from rigs.bots.interpreted_lines import interpret_line
 
 from bot.core.command import Query
-from bot.core.errors import SteersmanError
+from bot.core.errors import NotFound, SteersmanError
+from bot.core.inbox import Request
 from bot.core.parsing.command_parser import CommandParser
 from bot.core.parsing.free_text.word_classifier import is_change
 from bot.core.reply import COMMAND_FORM
@@ -33,7 +34,8 @@ class Outcome:
 async def measure_line(bot: Bot, typed: str, meant: str, *, by: str = "bob") -> Outcome:
     """Type a line, without carrying out a change. `meant` has the right lines or command names, with ` | ` between.
 
-    A query, a button and a form are compared by their command. A change that would run must have the right arguments.
+    A query, a button and a form are compared by their command. A change that would run must have the right arguments,
+    unless `meant` has none. An answer that a name does not exist is right if the right line gets it too.
     """
     parser = bot.pipeline._interpreter.parser
     right = {find_name(parser, line) for line in meant.split(" | ")} - {""}
@@ -42,6 +44,7 @@ async def measure_line(bot: Bot, typed: str, meant: str, *, by: str = "bob") -> 
         if is_change(parser.parse(reading)):
             lines = [await interpret_line(bot, line, by=by) for line in meant.split(" | ")]
             is_right = drop_reason(parser, reading) in [drop_reason(parser, line) for line in lines]
+            is_right = is_right or find_name(parser, reading) in meant.split(" | ")
             return Outcome(Reach.RUNS if is_right else Reach.WRONG_CHANGE, reading)
         if find_name(parser, reading) in right:
             return Outcome(Reach.RUNS, reading)
@@ -49,7 +52,17 @@ async def measure_line(bot: Bot, typed: str, meant: str, *, by: str = "bob") -> 
     reply = (await bot.says(typed, by=by)).reply
     shown = " ".join((reply.headline[:70], *(f"[{button.label}]" for button in reply.buttons())))
     forms = [button.form == COMMAND_FORM for button in reply.buttons() if find_name(parser, button.line) in right]
+    if not forms and reply.headline in await list_missing_names(bot, meant, by):
+        return Outcome(Reach.RUNS, shown)
     return Outcome(Reach.MISSED if not forms else Reach.FORM if all(forms) else Reach.BUTTON, shown)
+
+
+async def list_missing_names(bot: Bot, meant: str, by: str) -> list[str]:
+    """Return the answers of the right lines that name something which the demo does not have."""
+    actor = await bot.pipeline._directory.get_person(by)
+    check = bot.pipeline._build_suggestion_check(actor, Request("right", by, bot.channel), None)
+    failures = [await check.find_failure(line) for line in meant.split(" | ") if "--help" not in line]
+    return [failure.message for failure in failures if isinstance(failure, NotFound)]
 
 
 def find_name(parser: CommandParser, line: str) -> str:

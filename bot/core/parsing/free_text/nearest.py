@@ -59,11 +59,11 @@ class NearCommand:
 
 @dataclass(frozen=True, slots=True)
 class _Page:
-    """The weight of each stem of a command, and its phrases: each is met if a sentence has a stem of every part."""
+    """The weight of each stem of a command, and of its phrases. One is met if a sentence has a stem of every part."""
 
     command: Command
     weights: Mapping[str, float]
-    phrases: tuple[tuple[frozenset[str], ...], ...]
+    phrases: tuple[tuple[float, tuple[frozenset[str], ...]], ...]
 
 
 class CommandIndex:
@@ -111,7 +111,7 @@ class CommandIndex:
             *((_DETAIL, stem) for stem in _list_stems(details)),
         ]
         weights = {stem: weight for weight, stem in sorted(weighted)}  # the highest one stays
-        return _Page(command, weights, tuple(parts for _, parts in phrases if len(parts) > 1))
+        return _Page(command, weights, tuple((weight, parts) for weight, parts in phrases if len(parts) > 1))
 
     def _weigh_words(self, words: Sequence[str]) -> dict[str, float]:
         """Return the known stems of a sentence, with how much each says. A negated verb is not what is wanted."""
@@ -144,12 +144,12 @@ class CommandIndex:
 
     def _score_page(self, page: _Page, stems: Mapping[str, float], sentence: Sentence) -> float:
         shared = stems.keys() & page.weights.keys()
-        met = [phrase for phrase in page.phrases if not any(map(shared.isdisjoint, phrase))]
+        met = [(weight, parts) for weight, parts in page.phrases if not any(map(shared.isdisjoint, parts))]
         if not met and all(stems[stem] == _COMMON_WORD for stem in shared):
             return 0.0
         weights = {stem: page.weights[stem] * stems[stem] for stem in shared}
-        for stem in (stem for phrase in met for part in phrase for stem in part & shared):
-            weights[stem] = max(weights[stem], _KEYWORD * max(stems[stem], _SIMILAR_WORD))
+        for weight, stem in ((weight, stem) for weight, parts in met for part in parts for stem in part & shared):
+            weights[stem] = max(weights[stem], weight * max(stems[stem], _SIMILAR_WORD))
         score = sum(weight * self._rarities[stem] for stem, weight in weights.items())
         score += _VALUE * len(self._filler.match_values(page.command, sentence))
         if sentence.words[0] in QUESTION_WORDS and not isinstance(page.command, Query):
