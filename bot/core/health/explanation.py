@@ -39,7 +39,7 @@ def explain_owners(snapshot: ClusterSnapshot, owners: Sequence[PodOwner], now: d
     desired, ready = sum(desired for desired, _ in counts), sum(ready for _, ready in counts)
     readiness = f" {ready} of {pluralize(desired, 'pod')} {'is' if desired == 1 else 'are'} ready." if desired else ""
     unread = [resource for name, resource in _NEEDED_LISTS.items() if getattr(snapshot, name) is None]
-    notes = [describe_problem(problem) for problem in problems]
+    notes = [describe_problem(problem) for problem in problems if problem.sentence != readiness.strip()]
     if unread:
         notes.append(Note(f"{NOT_EVERYTHING} I could not list {join_names(unread)}.", Tone.WARN))
     pods = [pod for owner in owners for pod in owner.pods]
