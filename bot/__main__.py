@@ -269,7 +269,7 @@ def secret(kubeconfig: Path | None) -> None:
 
     It holds the Slack tokens, the audit's key and a PostgreSQL address, all from the settings (.env).
     """
-    from bot.cli.chart import render_secret
+    from bot.cli.secret import render_secret
     from bot.settings import read_settings
 
     if sys.stdout.isatty():

@@ -1,42 +1,9 @@
-"""`steersman chart` and `steersman secret`: the Helm chart, and the Secret that its pod mounts."""
+"""`steersman chart`: where the Helm chart is."""
 
-import base64
-import json
 from pathlib import Path
-
-from bot.cli.start_checks import read_slack_credentials
-from bot.core.errors import UsageError
-from bot.kube.bot_login import flatten_kubeconfig
-from bot.settings import PREFIX, Settings
-from bot.signing import load_signer
 
 
 def find_chart() -> Path:
     """Return the chart's folder: inside the installed package, or under `deploy` in a checkout."""
     package = Path(__file__).absolute().parents[1]
     return package / "chart" if (package / "chart").is_dir() else package.parent / "deploy" / "chart"
-
-
-def render_secret(settings: Settings, kubeconfig: Path | None) -> str:
-    """Return the Secret as JSON, with the keys that the chart mounts. Raises SteersmanError for a wrong credential.
-
-    The kubeconfig is never taken from the settings: there it may be an administrator's own.
-    """
-    slack = read_slack_credentials(settings)
-    if settings.checkpoint_key is None:
-        raise UsageError(
-            f"{PREFIX}CHECKPOINT_KEY is not set, and the chart needs that key.",
-            hint="Run this in the folder of `steersman init`, or make a key: `steersman audit key --new FILE`.",
-        )
-    load_signer(settings.checkpoint_key)
-    database = settings.database_url.get_secret_value()
-    texts = {
-        "slack-bot-token": slack.bot_token,
-        "slack-app-token": slack.app_token,
-        "slack-signing-secret": slack.signing_secret,
-        "checkpoint.pem": settings.checkpoint_key.read_text(),
-        "database-url": "" if database.startswith("sqlite") else database,
-        "kubeconfig": flatten_kubeconfig(str(kubeconfig)) if kubeconfig else "",
-    }
-    data = {key: base64.b64encode(text.encode()).decode() for key, text in texts.items() if text}
-    return json.dumps({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "steersman"}, "data": data})
