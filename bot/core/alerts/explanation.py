@@ -14,7 +14,6 @@ from bot.core.text.calendar import format_time, parse_zone
 from bot.core.text.durations import format_rounded_duration
 
 _UTC: Final = parse_zone("UTC")
-_IGNORE_NOTE: Final = Note("If a rule does not fit here, `help alerts ignore` tells how to ignore it for a while.")
 
 
 def explain_incident(incident: Incident, settings: Sequence[Setting], channel: str, now: datetime) -> Reply:
@@ -26,7 +25,6 @@ def explain_incident(incident: Incident, settings: Sequence[Setting], channel: s
         *(part for part in reply.parts if not isinstance(part, Buttons)),
         *(Fields(tuple(_describe_rule(finding, incident.since))) for finding in incident.findings),
         *_describe_routing(incident, routes),
-        *(() if incident.subject.is_cluster else (_IGNORE_NOTE,)),
         *_suggest_ignoring(incident),
         *((Buttons(buttons),) if buttons else ()),
     )
