@@ -69,7 +69,9 @@ class FormOffers:
         if command and answers is not None and not isinstance(command, Query):
             return reply.plus(*_offer_own_form(command, answers, line))
         if command and any(word.quoted or word.text.startswith("-") for word in rest) and not isinstance(error, Unsure):
-            return reply  # who types options knows the command
+            return reply  # a line with options is no sentence
+        if answers is not None and any("/" in answer for name, answer in answers.items() if name != PLACE):
+            return reply  # nor is one with `pod/web`
         names = await line.fetch_names()
         sentence = extract_entities([word for word in words if not word.quoted] or words, names)
         commands = self._choose_commands(sentence, names, line, command, has_failed=answers is not None)

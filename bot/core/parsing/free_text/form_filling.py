@@ -72,6 +72,7 @@ class FormFiller:
                 samples = " ".join((parameter.metavar, *(format_answer(parameter, value) for value in given)))
                 labelled = parameter.field.rstrip("_").removeprefix("to_")  # `min 2`, `revision 3`
                 own = {labelled} if parameter.number and parameter.spellings else set(map(find_shape, samples.split()))
+                own -= set() if parameter.required else {"name"}  # any word with a dash looks like one
                 shapes[parameter] = own | ({"number"} if parameter.number and parameter.positional else set())
         self._shapes[command.name] = dict(shapes)
         return shapes
