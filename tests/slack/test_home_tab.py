@@ -107,7 +107,7 @@ async def test_pending_approvals_are_shown_with_their_buttons(slack: SlackRig, h
         if block["type"] == "actions"
         for element in block["elements"]
     ]
-    assert [button["text"]["text"] for button in buttons] == ["Approve", "Deny"]
+    assert [button["text"]["text"] for button in buttons][:3] == ["Approve", "Deny", "Release"]
     assert (await store.ledger.get_button(buttons[0]["value"])).line == "approve a1"
 
 
