@@ -38,7 +38,8 @@ def require_imperative(parser: CommandParser, parsed: Parsed, typed: str, button
             choices.insert(0, Choice(unmarked, unmarked))
         raise Ambiguous("This is a question, so I changed nothing.", hint=hint, choices=choices)
     # Other commands have no room for further words: their line is refused while it is read.
-    words = [word for word in parser.split_words(typed) if word.text != "for"]  # `silence myapp for 2h`
+    # A quoted reason is text, but a condition may follow it. `for` is no time in `silence myapp for 2h`.
+    words = [word for word in parser.split_words(typed) if word.text != "for" and not word.quoted]
     if _takes_any_words(parsed) and (condition := find_condition(words, (str(getattr(parsed.args, "app", "")),))):
         raise Ambiguous(
             f"`{shorten(condition)}` may be a time or a condition, so I changed nothing.",
