@@ -103,3 +103,11 @@ async def test_most_loose_sentences_are_two_taps_from_their_command_and_none_mak
 
     assert Reach.WRONG_CHANGE not in reaches
     assert reaches.count(Reach.MISSED) <= 0.25 * len(reaches)
+
+
+async def test_nine_in_ten_lines_of_a_new_reader_are_two_taps_from_their_command(bot: Bot) -> None:
+    reaches = [(await measure_line(bot, typed, meant)).reach for typed, meant in read_rows("readme_lines.tsv")]
+
+    assert len(reaches) == 100
+    assert Reach.WRONG_CHANGE not in reaches
+    assert reaches.count(Reach.MISSED) <= 10
