@@ -261,7 +261,13 @@ async def test_a_crash_beside_an_old_warning_notifies_with_its_log_and_its_own_c
 async def test_a_crash_of_a_pod_of_any_owner_has_its_log_in_the_thread(watched_cluster: WatchedCluster) -> None:
     store = watched_cluster.world.clusters["dev"].store
     stand_in = admission.create(store, "configmaps", {"metadata": {"name": "db", "namespace": "shop"}})
-    owner = {"apiVersion": "v1", "kind": "ConfigMap", "name": "db", "uid": stand_in["metadata"]["uid"], "controller": True}
+    owner = {
+        "apiVersion": "v1",
+        "kind": "ConfigMap",
+        "name": "db",
+        "uid": stand_in["metadata"]["uid"],
+        "controller": True,
+    }
     metadata = {"name": "db-1", "namespace": "shop", "ownerReferences": [owner]}
     pod = {"metadata": metadata, "spec": {"containers": [{"name": "db", "image": "db:v-crash"}]}}
     admission.create(store, "pods", pod)

@@ -1,7 +1,7 @@
 """Bolt listeners, one per kind of interaction. Each parses a payload, passes it to the receiver, then acknowledges.
 
-Sockets and HTTP bring their payloads here. Bolt's own socket client and signature check are not used: docs/slack-internals.md
-says why.
+Sockets and HTTP bring their payloads here. Bolt's own socket client and signature check are not used:
+docs/slack-internals.md says why.
 """
 
 import json

@@ -120,7 +120,7 @@ def make_cloud_ingress(ingress_class, annotations, **spec):
         ({"alb.ingress.kubernetes.io/certificate-arn": "arn:aws:acm:x"}, {}, False),
         ({"alb.ingress.kubernetes.io/listen-ports": '[{"HTTPS": 443}]'}, {}, False),
         ({"networking.gke.io/managed-certificates": "shop"}, {}, False),
-        ({}, {"tls": [{"secretName": "default"}]}, False),
+        ({}, {"tls": [{"secretName": "default"}]}, False),  # pragma: allowlist secret
         ({"alb.ingress.kubernetes.io/listen-ports": '[{"HTTP": 80}]'}, {}, True),
         ({}, {"tls": [{"hosts": ["other.example.com"]}]}, True),
     ],
