@@ -82,6 +82,6 @@ async def test_dry_run_stays_in_the_buttons_of_a_question(demo, line) -> None:
 
     answer = await bot.says(f"{line} --dry-run")
 
-    changes = [button.line for button in answer.reply.buttons() if button.line.startswith(line.split()[0])]
+    changes = [button for button in answer.reply.buttons() if button.line.startswith(line.split()[0])]
     assert changes
-    assert all("--dry-run" in change for change in changes)
+    assert all("--dry-run" in change.line or ("dry_run", "yes") in change.answers for change in changes)

@@ -28,7 +28,7 @@ def read_variables(typed: str) -> tuple[str, ...]:
 
 
 def list_rows(heading: str) -> list[tuple[str, str]]:
-    section = DOCS.partition(f"## {heading}\n")[2].partition("\n## ")[0]
+    section = DOCS.partition(f"## {heading}\n")[2].partition("\n##")[0]
     return re.findall(r"^\| `(.+?)` \| `?(.+?)`? \|$", section, re.MULTILINE)
 
 
