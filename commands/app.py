@@ -32,7 +32,6 @@ from bot.core.rollouts.app_state import (
     find_main_container,
     format_app_version,
     format_ready_count,
-    list_app_versions,
 )
 from bot.core.rollouts.change_warnings import warn_of_held_rollout
 from bot.core.rollouts.status import compute_rollout_status
@@ -91,7 +90,9 @@ async def apps(ctx: Context, args: AppsArgs) -> Reply:
     )
     if stuck := _list_stuck_uids(await _take_snapshots(ctx, unhealthy, reads)):
         healths = [assess_app(app, stuck) for app in app_list]
-    edits = [find_last_change(app, ()) for app in app_list]
+    # The ledger has what managedFields lack: the person, and the time of a scale.
+    edits = [find_last_change(app, await _read_last_changes(ctx, app)) for app in app_list[:ROWS]]
+    edits += [find_last_change(app, ()) for app in app_list[ROWS:]]
     everywhere = ctx.namespace is None
     rows = [
         (
@@ -115,7 +116,7 @@ async def apps(ctx: Context, args: AppsArgs) -> Reply:
     buttons = tuple(
         Button(app.name, f"app {app.name} {_format_place_options(app.place)}") for app in unhealthy_apps[:_MAX_BUTTONS]
     )
-    newest = "" if unhealthy_apps else await _describe_newest_change(ctx, app_list, edits)
+    newest = "" if unhealthy_apps else _describe_newest_change(ctx, app_list, edits)
     return Reply(
         _build_headline(ctx, healths, unhealthy_apps, stuck, complete=not reads.notes) + newest,
         Tone.WARN if unhealthy_apps else Tone.PLAIN if reads.notes else Tone.GOOD,
@@ -254,15 +255,13 @@ def _build_headline(
     return f"{place_text}: {count}{up}."
 
 
-async def _describe_newest_change(ctx: Context, app_list: tuple[App, ...], edits: Sequence[LastChange | None]) -> str:
+def _describe_newest_change(ctx: Context, app_list: tuple[App, ...], edits: Sequence[LastChange | None]) -> str:
     """Return the sentence that follows the headline of a healthy place, or ""."""
     changed = [(edit, app) for app, edit in zip(app_list, edits, strict=True) if edit]
     if not changed:
         return ""
-    edit, newest = max(changed, key=lambda pair: pair[0].at)
-    change = find_last_change(newest, await _read_last_changes(ctx, newest)) or edit
-    # Of several versions the change brought one, and the table has them all.
-    description = f"{newest.name} {format_app_version(newest)}" if len(list_app_versions(newest)) == 1 else newest.name
+    change, newest = max(changed, key=lambda pair: pair[0].at)
+    description = change.summary or newest.name  # what another tool changed is not known: it may not be the version
     return f" Last change: {description}, {change.describe_origin(ctx.now)}."
 
 

@@ -99,7 +99,7 @@ async def bot_with_history() -> AsyncIterator[Bot]:
 @pytest.mark.parametrize(
     ("line", "told"),
     [
-        ("", r"Last change: myapp v1, 3 d ago by kubectl apply\."),
+        ("", r"Last change: myapp, 3 d ago by kubectl apply\."),
         ("logs myapp --tail 5", r"5 lines of pod myapp-"),
         ("events myapp", r"There are no recent events about myapp in dev/shop\."),
         ("show deploy/myapp", r"myapp, 3 d old\."),
