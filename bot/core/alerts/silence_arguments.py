@@ -20,7 +20,7 @@ class SilenceArgs(ChangeArgs, WidePlaceArgs):
 
     length: Annotated[
         tuple[Duration, ...],
-        Arg(help="for how long, 30d at most; then why, and `for myapp`", metavar="2h"),
+        Arg(help="for how long, 30d at most", metavar="2h"),
     ]
     app: Annotated[AppRef | None, ANY_OWNER, Opt("--for", help="an app, deploy/…, or an alert's id", metavar="app")] = (
         None

@@ -14,13 +14,13 @@ from bot.core.cluster import Clusters
 from bot.core.codec import dumps
 from bot.core.command import Action, CommandRegistry, Context, Decision, DecisionArgs
 from bot.core.digests.subscriptions import to_policy_place
-from bot.core.errors import NotFound, Refused, SteersmanError, UsageError
+from bot.core.errors import Forbidden, NotFound, Refused, RefusedBy, SteersmanError, UsageError
 from bot.core.inbox import Request
 from bot.core.parsing.command_parser import CommandParser, Parsed
 from bot.core.parsing.free_text.interpretation import FreeTextInterpreter
 from bot.core.parsing.free_text.kubectl_options import is_mistyped_option, normalize_dry_run
 from bot.core.parsing.free_text.question_marks import drop_quotation_marks
-from bot.core.parsing.free_text.results import Refuse, Run, Suggest, Unknown
+from bot.core.parsing.free_text.results import MissingApp, Refuse, Run, Suggest, Unknown
 from bot.core.parsing.free_text.word_classifier import KnownNames, is_change
 from bot.core.parsing.place_words import UnknownPlace
 from bot.core.people import Actor, Directory
@@ -102,10 +102,39 @@ class RequestInterpreter:
 
     async def parse_line(self, line: str, actor: Actor, request: Request, topic: ThreadTopic | None) -> Parsed:
         """Parse a line. Raises Ambiguous for a decision that is typed as a question or a quotation."""
-        parsed = await self._parse_with_fallbacks(drop_quotation_marks(self.parser, line), actor, request, topic)
+        unquoted = drop_quotation_marks(self.parser, line)
+        if not request.button and len(self._free_text.split_lines(self.parser.split_words(unquoted))) > 1:
+            await self._interpret_free_text(unquoted, actor, request, topic)  # raises, with a button for each
+        try:
+            parsed = await self._parse_with_fallbacks(unquoted, actor, request, topic)
+        except (UsageError, MissingApp):
+            await self._require_role(unquoted, actor, request, topic)
+            raise
         if isinstance(parsed.command, Decision) and not request.button:
             require_imperative(self.parser, parsed, line, parsed.line)
         return parsed
+
+    async def _require_role(self, line: str, actor: Actor, request: Request, topic: ThreadTopic | None) -> None:
+        """Raise Forbidden for an incomplete change that the person may not make, however they complete it."""
+        command, rest = self.parser.find_command(self.parser.split_words(line))
+        if not isinstance(command, Action) or (values := self.parser.read_values(command, rest)) is None:
+            return
+        where, thread = values[1], topic.place if topic else None
+        scope = RequestScope(self._policy(), self._clusters, self._directory, actor, command, request.channel, thread)
+        if scope.clusters and not where:
+            return
+        query = PlaceQuery(where, None, True, command.args.takes_namespace, lambda _cluster, _namespace: line)
+        try:
+            async with asyncio.timeout(self._timeout.total_seconds()):
+                await resolve_target(query, scope)
+        except Forbidden as error:
+            cluster, namespace = error.at
+            # Where only a cluster is named, the app may be in another namespace than the channel's.
+            is_named = namespace in (where.namespace, *(word.rpartition("/")[2] for word in where.words))
+            if error.refused_by is RefusedBy.POLICY and (cluster not in scope.clusters or is_named):
+                raise
+        except (SteersmanError, TimeoutError):
+            pass  # the line's own error is the answer
 
     async def _parse_with_fallbacks(
         self, line: str, actor: Actor, request: Request, topic: ThreadTopic | None

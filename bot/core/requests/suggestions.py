@@ -13,6 +13,7 @@ from bot.core.command import Action, Context, Decision, DecisionArgs, Query
 from bot.core.errors import Ambiguous, Choice, NotFound, Refused, SteersmanError, UsageError
 from bot.core.parsing.command_parser import CommandParser, Parsed
 from bot.core.parsing.free_text.results import Unsure
+from bot.core.parsing.free_text.word_classifier import is_change
 from bot.core.parsing.place_words import UnknownPlace
 from bot.core.plan import ClusterWrite, Json
 from bot.core.resolving.corrections import add_hinted_choice, add_name_corrections
@@ -33,14 +34,23 @@ class SuggestionCheck:
         """Return the error with only the choices that work; or, where the best guess fails, the reason why."""
         working, failures = await self._try_choices(error.choices)
         if not failures:
+            if isinstance(error, NotFound):  # it asks nothing, so a bare place would look like a link
+                error.choices = tuple(map(self._name_change, working))
             return error
         best = error.choices[0]
         if not working or (isinstance(error, Unsure) and best not in working):
             corrected, _ = await self._try_choices(failures[0].choices)  # `deplyo myap v2` has two mistakes
             working = (*corrected, *(choice for choice in working if not self._is_other_change(choice, best)))
             error = failures[0] if isinstance(error, Ambiguous) else error
-        error.choices = tuple(dict.fromkeys(working))
-        return Unsure(working) if isinstance(error, Unsure) else error
+        error.choices = tuple(dict.fromkeys(map(self._name_change, working)))
+        return Unsure(error.choices) if isinstance(error, Unsure) else error
+
+    def _name_change(self, choice: Choice) -> Choice:
+        """Add the change to a label that names only a place or the like: the command may be a guess."""
+        if choice.label == choice.line:
+            return choice
+        parsed = self.parser.parse(choice.line)
+        return Choice(f"{choice.label}: {parsed.line}", choice.line) if is_change(parsed) else choice
 
     def _is_other_change(self, choice: Choice, best: Choice) -> bool:
         command, best_command = (

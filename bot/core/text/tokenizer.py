@@ -5,7 +5,7 @@ A value is text in quotes, or a word of the form `NAME=value`. docs/typing.md ha
 
 import re
 import unicodedata
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Final
 
 from bot.core.errors import UsageError
@@ -59,6 +59,7 @@ _MARKS: Final = "[.,;:!?…)`\u200b-\u200f\u2066-\u2069\ufeff]*+"
 _WORD_END: Final = f"(?![^{_SPACE}])"
 _NAME: Final = f"(?:(?!=){_LETTER})++="
 _GAP: Final = re.compile(f"[{_SPACE}`]*")
+_LINE_BREAK: Final = re.compile("[\r\n\u2028\u2029]")
 _QUOTED_WORD: Final = re.compile(
     f"(?P<name>{_NAME}|{_IN_QUOTES}=)?(?P<value>{_IN_QUOTES})(?P<marks>{_MARKS}){_WORD_END}"
     f"|(?P<key>{_IN_QUOTES})(?P<bare>={_LETTER}*+){_WORD_END}"
@@ -88,6 +89,7 @@ class Token:
     text: str
     quoted: bool = False
     typed: str = field(default="", compare=False)
+    after_line_break: bool = field(default=False, compare=False)
 
     @property
     def is_value(self) -> bool:
@@ -123,7 +125,8 @@ def tokenize(text: str) -> tuple[Token, ...]:
             in_code &= "`" not in marks
         elif match := _BARE_WORD.match(line, gap.end()):
             typed = _CODE_END.sub("", match[0]) if in_code else match[0]
-            tokens.append(_read_bare(typed, in_code=in_code))
+            token = _read_bare(typed, in_code=in_code)
+            tokens.append(replace(token, after_line_break=True) if _LINE_BREAK.search(gap[0]) else token)
             in_code &= typed == match[0]
         else:
             raise _explain_quotes(line, gap.end())

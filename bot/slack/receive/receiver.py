@@ -295,7 +295,8 @@ class SlackReceiver:
             # A refused call may have used up the trigger, so the simpler form waits for the next press.
             if takes_file and isinstance(error, SlackRefusal) and error.code in _BAD_VIEW_CODES:
                 self._offers_file_input = False
-            reply_text = f"The form did not open: {error.message} Press the button again."
+            other_way = f" Or type the command: `help {button.line}` shows how." if button.form == COMMAND_FORM else ""
+            reply_text = f"The form did not open: {error.message.rstrip('.')}. Press the button again.{other_way}"
             await self._immediate_replies.post_ephemeral(route, escape_text(reply_text, _MAX_REPLY_LENGTH))
 
     def _refuse_outsider(self, incoming: Incoming) -> Acknowledgement:

@@ -7,14 +7,14 @@ If any word is not understood, the bot asks before it runs anything.
 import re
 from collections.abc import Container, Sequence
 from dataclasses import replace
-from itertools import pairwise
+from itertools import dropwhile, pairwise
 from typing import Final
 
-from bot.core.args import AppRef, TypedPlace
-from bot.core.command import Query
+from bot.core.args import KIND_WORDS, AppRef, TypedPlace
+from bot.core.command import Action, Query
 from bot.core.errors import Ambiguous, Choice, UsageError
 from bot.core.parsing.command_parser import CommandParser, Parsed
-from bot.core.parsing.free_text.filler_words import END_MARKS, split_commands
+from bot.core.parsing.free_text.filler_words import END_MARKS, remove_filler, split_commands
 from bot.core.parsing.free_text.keyword_matcher import find_keyword_matches, find_nearest_change, suggest_readings
 from bot.core.parsing.free_text.kubectl_options import translate_kubectl_options
 from bot.core.parsing.free_text.kubectl_words import find_unsupported_command, strip_kubectl, translate_kubectl
@@ -94,13 +94,48 @@ class FreeTextInterpreter:
         return Refuse(UsageError(message, hint=hint, choices=list(choices)), ReaderName.UNSUPPORTED)
 
     def _split_commands(self, words: Sequence[Token], names: KnownNames) -> Suggest | None:
-        """Offer each command of `a; b` as a button."""
-        if len(parts := split_commands(words)) <= 1:
+        """Offer each command of `a; b` as a button, also where only a line break or a space is between them."""
+        parts = [part for line in self.split_lines(words) for part in split_commands(line)]
+        if len(parts) <= 1 and not (parts := self._split_query_from_change(words, names)):
             return None
         choices = [
             _make_choice(reading.parsed) for part in parts for reading in read_line(self._lexicon, part, names)[:1]
         ]
         return Suggest(Ambiguous("I take one command at a time.", choices=choices), ReaderName.SEVERAL_COMMANDS)
+
+    def split_lines(self, words: Sequence[Token]) -> list[Sequence[Token]]:
+        """Split at each line break that has a command before it and one behind it. Other lines continue a command."""
+        starts = [0]
+        for at, word in enumerate(words):
+            if word.after_line_break and all(map(self._begins_command, (words[starts[-1] : at], words[at:]))):
+                starts.append(at)
+        return [self._drop_prefix(words[start:end]) for start, end in pairwise((*starts, len(words)))]
+
+    def _drop_prefix(self, words: Sequence[Token]) -> Sequence[Token]:
+        return words[1:] if words and words[0].text.lower() == self._parser.prefix else words
+
+    def _begins_command(self, words: Sequence[Token]) -> bool:
+        """Tell whether words begin with a command's name or synonym, after any politeness."""
+        words = strip_kubectl(remove_filler(self._drop_prefix(words)))
+        head = tuple("" if word.quoted else word.text.lower() for word in words)
+        if POLITE_WORDS.issuperset(head) or head[0].startswith("-"):
+            return False
+        is_app_first = isinstance(self._parser.find_command(words[1:])[0], Action)  # `myapp restart`
+        return is_app_first or any(head[:size] in self._lexicon.phrases for size in range(1, LONGEST_PHRASE + 1))
+
+    def _split_query_from_change(self, words: Sequence[Token], names: KnownNames) -> list[tuple[Token, ...]]:
+        """Split `pods restart myapp`: a query with only known names, then a whole change. Otherwise return nothing."""
+        words = remove_filler(words)
+        query, rest = self._parser.find_command(words)
+        if not isinstance(query, Query) or self._parser.takes_command(query) or query.name in QUESTION_WORDS:
+            return []
+        change = tuple(dropwhile(lambda word: is_name(word, names) or word.text.lower() in PREPOSITIONS, rest))
+        if not isinstance(self._parser.find_command(change)[0], Action) or change[0].text.lower() in KIND_WORDS:
+            return []  # `pods deploy myapp` names a Deployment
+        readings = read_line(self._lexicon, change, names, guess=False)
+        if not any(reading.sure and is_change(reading.parsed) and not reading.parsed.assumed for reading in readings):
+            return []
+        return [tuple(words[: -len(change)]), change]
 
     def _collect_readings(self, words: Sequence[Token], names: KnownNames, *, guess: bool) -> Sequence[Reading]:
         """Ask the readers. If none is sure, correct the first word, or else add what the keywords suggest."""
@@ -132,6 +167,10 @@ class FreeTextInterpreter:
             return None
         if not (name := correct_typo(first, self._parser.registry.names)):
             return None
+        corrected = self._parser.registry.find(name)
+        subject, rest = self._parser.find_command(words[1:])
+        if corrected and self._parser.takes_command(corrected) and rest and not subject:
+            return None  # `helm upgrade` is no `help upgrade`
         readings = read_line(self._lexicon, (*split_tokens(name), *words[1:]), names, guess=False)
         if guess and not readings:
             return None

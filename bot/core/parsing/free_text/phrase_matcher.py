@@ -77,10 +77,13 @@ class PhraseMatcher:
         """Return the readings of the first phrase that fits. Their rule is the phrase and its line: `revert → undo`."""
         for lines, before, after in self._find_phrases(words, names):
             phrase = " ".join(word.text.lower() for word in words[len(before) : len(words) - len(after)])
+            # A vague verb and an assumed app: nothing in `who is on call` speaks for `status myapp`.
+            is_vague = phrase in WEAK_VERBS and Token("it") not in words
             readings = {
                 reading.parsed.full_line: replace(reading, rule=f"{phrase} → {line}" if phrase else line)
                 for line in lines
                 for reading in self.read_as(line, before, after, names, lenient=lenient)
+                if reading.sure or not (is_vague and reading.parsed.assumed)
             }
             if readings:
                 return tuple(readings.values())
