@@ -375,7 +375,8 @@ def _describe_subscriptions(ctx: Context, settings: Sequence[Setting]) -> Iterat
     ]
     for route in routes:
         if route.paused:
-            yield Note(f"This channel gets {_describe_route(route)} no more: {route.paused}", Tone.WARN)
+            pause = f"This channel gets {_describe_route(route)} no more: {route.paused}"
+            yield Note(f"{pause} This may have changed since. `{build_route_line(route)}` restarts them.", Tone.WARN)
     if descriptions := [_describe_route(route) for route in routes if not route.paused]:
         yield Note(f"This channel gets {' and '.join(descriptions)}.")
     elif not routes:

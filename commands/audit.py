@@ -16,7 +16,7 @@ from bot.core.listing import ROWS, listing, pluralize
 from bot.core.objects.limited_roles import note_limited_clusters
 from bot.core.people import Actor
 from bot.core.plan import Place
-from bot.core.reply import Button, Buttons, Code, Note, Part, Reply
+from bot.core.reply import Button, Buttons, Code, Note, Part, Reply, Tone
 from bot.core.text.csv_export import format_csv
 from bot.core.text.time_range import TIME_RANGE_EXAMPLES, TimeRange, parse_time_range
 from bot.core.text.tokenizer import shorten
@@ -31,6 +31,7 @@ _PINNED: Final = "PINNED"
 _DENIED: Final = "DENIED"
 _DECISIONS: Final = {_APPROVED: "approved", _DENIED: "denied", "REVIEWED": "reviewed", "STOP": "stopped"}
 _TIME_LIKE: Final = re.compile(r"\d{4}-\d|.*\.\.")
+_MEMBER_ID: Final = re.compile(r"@[UW][A-Z0-9]+")
 _EXACT_TIME_FORMAT: Final = "%Y-%m-%dT%H:%M:%S.%fZ"
 _COLUMNS: Final = (
     *("when", "who", "id", "as", "what", "line", "cluster", "namespace"),
@@ -63,11 +64,11 @@ class _ActionTrail:
     def refused(self) -> bool:
         return _is_refusal(self.records[0])
 
-    def build_rows(self, person: str) -> Iterator[_Row]:
+    def build_rows(self, person_ids: set[str] | None) -> Iterator[_Row]:
         """Return the row of the request and its outcome. Filtered by person: their own request, or their decisions."""
         first = self.records[0]
         line = first.line.rpartition(" --cluster ")[0] or first.line
-        if not person or _is_person(self.requester, person):
+        if person_ids is None or self.requester.id in person_ids:
             yield (
                 first.at,
                 (
@@ -80,7 +81,7 @@ class _ActionTrail:
             )
             return
         for record in self.records:
-            if _is_decision(record) and _is_person(record.actor, person):
+            if _is_decision(record) and record.actor.id in person_ids:
                 description = f"{_DECISIONS[record.kind]} @{self.requester.name}'s {line}"
                 cells = (
                     _format_record_time(record),
@@ -166,15 +167,17 @@ async def audit(ctx: Context, args: AuditArgs) -> Reply:
     all_records = await ctx.ledger.list_records(audit_filter.to_query((ctx.place,) if args.where else ()))
     action_ids = await _find_actions(ctx, audit_filter, all_records)
     matching_records = [record for record in all_records if record.action in action_ids or audit_filter.covers(record)]
-    trails = [
-        (trail, tuple(trail.build_rows(audit_filter.person))) for trail in await _group_by_action(ctx, matching_records)
-    ]
+    person_ids = _find_person_ids(all_records, audit_filter.person) if audit_filter.person else None
+    trails = [(trail, tuple(trail.build_rows(person_ids))) for trail in await _group_by_action(ctx, matching_records)]
     trails = [(trail, rows) for trail, rows in trails if rows]
     more: tuple[Part, ...] = ()
     if len(all_records) >= _MAX_RECORDS:
         older = _build_older_button(ctx, args, audit_filter, min(record.at for record in all_records))
         more = (Note(f"Only the newest {_MAX_RECORDS:,} records were read."), Buttons((older,)))
     limits = note_limited_clusters(ctx, audit) if not args.where else ()
+    if not all_records and not await _is_person_known(ctx, audit_filter.person, args.words):
+        unknown = f"I know nobody called @{shorten(audit_filter.person)} in the policy or the records that you may see."
+        return Reply(unknown, Tone.WARN, (Note("Check the name, or type @ and pick the person from the list."),), place)
     if not trails:
         nothing = f"Nothing was changed or refused {filter_text}, as far as you may see."
         week = (
@@ -188,9 +191,7 @@ async def audit(ctx: Context, args: AuditArgs) -> Reply:
         )
         return Reply(nothing, parts=(*more, *(() if _has_time_range(ctx, args.words) else week)), place=place)
     refusals = sum(trail.refused for trail, _ in trails)
-    decisions = (
-        sum(not _is_person(trail.requester, audit_filter.person) for trail, _ in trails) if audit_filter.person else 0
-    )
+    decisions = sum(trail.requester.id not in person_ids for trail, _ in trails) if person_ids else 0
     pins = sum(trail.records[0].kind == _PINNED for trail, _ in trails)
     actions = len(trails) - refusals - decisions - pins
     counts = [(actions, "action"), (refusals, "refusal"), (decisions, "decision"), (pins, "e-mail pin")]
@@ -211,6 +212,18 @@ async def audit(ctx: Context, args: AuditArgs) -> Reply:
         f"`{ctx.prefix} audit 7d myapp` asks for one app alone.",
     )
     return Reply(headline, parts=(*table, *limits, *more), place=place)
+
+
+def _find_person_ids(records: Sequence[AuditRecord], person: str) -> set[str]:
+    """Return the ids of the person whose records were read. A record outside an action is theirs, under any name."""
+    return {record.actor.id for record in records if not record.action or _is_person(record.actor, person)}
+
+
+async def _is_person_known(ctx: Context, person: str, words: Sequence[str]) -> bool:
+    """Tell whether "nothing by them" would be about a real person. A member id needs no lookup to be searched for."""
+    if not person or ctx.permissions.knows_person(person) or any(map(_MEMBER_ID.fullmatch, words)):
+        return True
+    return bool(await ctx.ledger.list_records(AuditQuery(actor=person, limit=_MAX_RECORDS)))
 
 
 async def _find_actions(ctx: Context, audit_filter: _AuditFilter, records: Sequence[AuditRecord]) -> set[str]:

@@ -106,7 +106,9 @@ async def digest(ctx: Context, args: DigestArgs) -> Reply:
 )
 async def digests(ctx: Context, args: DigestsArgs) -> Reply:
     subscriptions = [
-        subscription for subscription in await ctx.subscriptions.list_active() if _can_run(ctx, "digest", subscription)
+        subscription
+        for subscription in await ctx.subscriptions.list_active()
+        if subscription.owner.id == ctx.actor.id or _can_run(ctx, "digest", subscription)
     ]
     channel_digests = list_channel_digests(subscriptions, ctx.channel)
     others = [
@@ -116,7 +118,7 @@ async def digests(ctx: Context, args: DigestsArgs) -> Reply:
     ]
     if not channel_digests and not others:
         hint = Note("`digest weekdays 9:00` posts one to this channel every working day.")
-        return Reply("This channel gets no digests.", parts=(hint,), place="digests")
+        return Reply("This channel gets no digests that you may see.", parts=(hint,), place="digests")
     rows = [
         (*_build_row(ctx, subscription), "here" if subscription in channel_digests else subscription.channel)
         for subscription in (*channel_digests, *others)

@@ -18,6 +18,7 @@ from bot.slack.directory import Organisation, SlackDirectory, fetch_user_groups
 from bot.store.engine import find_sqlite_path, open_store
 
 _MAX_PEOPLE: Final = 100  # Slack answers about so many people a minute
+_TRUST: Final = " Only full members are trusted to approve or skip approvals: no guests, bots or deactivated people."
 
 Finding: TypeAlias = tuple[bool, str]
 """Whether it is in order, and what was found."""
@@ -47,7 +48,7 @@ async def check_people(
         try:
             members = await fetch_user_groups(api) if has_user_groups else {}
         except Unavailable as error:
-            yield False, f"The user groups cannot be read: {error.message}"
+            yield False, error.message
             return
         for finding in _check_groups(with_pins(policy, ids), members):
             yield finding
@@ -78,7 +79,7 @@ async def _read_pins(policy: Policy, url: str, clock: Clock) -> Mapping[str, str
 
 def _check_groups(policy: Policy, members: Mapping[str, frozenset[str]]) -> Iterator[Finding]:
     for group in policy.user_groups:
-        trust = " They are trusted to approve or skip approvals." if group.id in policy.admission.trusted_groups else ""
+        trust = _TRUST if group.id in policy.admission.trusted_groups else ""
         if group.id == WORKSPACE:
             yield True, f"{group.name}: all full members of the workspace count.{trust}"
         elif group.id in members:

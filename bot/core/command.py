@@ -87,6 +87,10 @@ class Permissions(Protocol):
         """Return what the policy calls the chat's user group with this id, "" if it does not name it."""
         ...
 
+    def knows_person(self, name: str) -> bool:
+        """Whether the policy lists or has admitted a person with this name or id, in any case."""
+        ...
+
     def roles(self) -> tuple[tuple[str, str], ...]:
         """(role, where it holds) pairs."""
         ...

@@ -27,9 +27,12 @@ def build_lock_refusal(ctx: Context, locks: Sequence[ChangeLock], now: datetime)
 
 
 def describe_who_can_lift(ctx: Context, lock: ChangeLock) -> str:
-    """`@carol or @bob can lift it.`: the owner, and others with that right in the policy."""
+    """`@carol or @bob can lift it.`: those with that right in the policy, the owner first."""
     people, groups = _list_who_can_lift(ctx, lock)
-    names = tuple(dict.fromkeys((lock.owner.name, *(holder.name for holder in people if holder.listed))))
+    if not people and not groups:
+        return "Nobody in the policy can lift it."
+    owner = (holder.name for holder in people if holder.id == lock.owner.id)
+    names = tuple(dict.fromkeys((*owner, *(holder.name for holder in people if holder.listed))))
     more = [f"{len(names) - _MAX_NAMES} others"] if len(names) > _MAX_NAMES else []
     mentions = [*(f"@{name}" for name in names[:_MAX_NAMES]), *more, *(group.name for group in groups)]
     return f"{' or '.join([', '.join(mentions[:-1]), mentions[-1]] if len(mentions) > 1 else mentions)} can lift it."

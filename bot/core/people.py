@@ -7,7 +7,7 @@ from datetime import timedelta
 from types import MappingProxyType
 from typing import Protocol, TypeAlias, TypeVar
 
-from bot.core.errors import Unavailable
+from bot.core.errors import Forbidden, RefusedBy, Unavailable
 
 T = TypeVar("T")
 
@@ -50,11 +50,23 @@ class KubeconfigUser:
 Identity: TypeAlias = Impersonated | KubeconfigUser
 
 
+class NotAdmitted(Forbidden):
+    """A person may not use the bot at all. `actor` has their name, as far as it is known."""
+
+    def __init__(self, actor: Actor, message: str, *, hint: str) -> None:
+        super().__init__(message, refused_by=RefusedBy.POLICY, hint=hint)
+        self.actor = actor
+
+
 class Directory(Protocol):
     """Finds people. Every method raises `Forbidden` for an unknown person."""
 
     async def get_person(self, actor_id: str, *, fresh: bool = False) -> Actor:
-        """Look up a person. `fresh` bypasses the cache."""
+        """Look up a person. `fresh` bypasses the cache, but may share a read of the groups that was just made."""
+        ...
+
+    async def get_decider(self, actor_id: str) -> Actor:
+        """Look up a person who decides on an action. Only what is read after this call counts."""
         ...
 
     async def get_identity(self, actor: Actor, cluster: str) -> Identity: ...
@@ -73,6 +85,9 @@ class TimeoutDirectory:
 
     async def get_person(self, actor_id: str, *, fresh: bool = False) -> Actor:
         return await self._await_with_timeout(self._directory.get_person(actor_id, fresh=fresh))
+
+    async def get_decider(self, actor_id: str) -> Actor:
+        return await self._await_with_timeout(self._directory.get_decider(actor_id))
 
     async def get_identity(self, actor: Actor, cluster: str) -> Identity:
         return await self._await_with_timeout(self._directory.get_identity(actor, cluster))

@@ -2,6 +2,7 @@
 
 from bot.core.errors import Forbidden, RefusedBy, Unavailable
 from bot.core.json_values import Json, get_path
+from bot.core.people import Actor, NotAdmitted
 from bot.core.policy.engine import Policy
 from bot.slack.api_client import SlackApi, SlackRefusal
 
@@ -34,9 +35,9 @@ async def fetch_address_owner(api: SlackApi, address: str) -> Json:
     return user_info
 
 
-def build_address_error(member_id: str, reason: str, policy: Policy) -> Forbidden:
-    return Forbidden(
-        f"I cannot accept commands from @{member_id}, who {reason}.",
-        refused_by=RefusedBy.POLICY,
-        hint=f"{policy.owner_phrase} can replace that address in the policy by the member id {member_id}.",
+def build_address_error(actor: Actor, reason: str, policy: Policy) -> NotAdmitted:
+    return NotAdmitted(
+        actor,
+        f"I cannot accept commands from @{actor.name}, who {reason}.",
+        hint=f"{policy.owner_phrase} can replace that address in the policy by the member id {actor.id}.",
     )

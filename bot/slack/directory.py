@@ -13,12 +13,12 @@ from datetime import datetime, timedelta
 from typing import Final
 
 from bot.core.clock import Clock
-from bot.core.errors import Forbidden, RefusedBy, TooManyRequests, Unavailable
+from bot.core.errors import Forbidden, TimedOut, TooManyRequests, Unavailable
 from bot.core.json_values import Json, JsonValue, get_path
-from bot.core.people import Actor, Identity
+from bot.core.people import Actor, Identity, NotAdmitted
 from bot.core.policy.directory import PolicyDirectory
 from bot.core.policy.rules import WORKSPACE, Admission, Person
-from bot.core.policy.user_groups import build_unlisted_person
+from bot.core.policy.user_groups import build_unlisted_person, choose_name
 from bot.slack.addresses import build_address_error, fetch_address_owner, get_address, is_confirmed
 from bot.slack.api_client import SlackApi, SlackRefusal
 from bot.slack.render.escape import is_person
@@ -26,9 +26,7 @@ from bot.slack.ttl_cache import TtlCache
 
 _CACHE_TTL: Final = timedelta(seconds=60)
 _NO_CACHE: Final = timedelta(0)
-_FRESH_GROUPS_TTL: Final = timedelta(
-    seconds=2
-)  # a decision looks up several people; Slack allows 20 group calls a minute
+_FRESH_GROUPS_TTL: Final = timedelta(seconds=2)  # for lookups in a row; Slack allows 20 group calls a minute
 _ADMITTING_GROUPS_TTL: Final = timedelta(seconds=10)
 _NEWCOMER_READS: Final = 6  # a minute; each is a group call for a person who would be refused otherwise
 _APPROVER_TTL: Final = timedelta(minutes=10)  # for naming and notifying them; a click looks them up again
@@ -76,8 +74,9 @@ class SlackDirectory:
         self._people = people
         self._organisation = organisation
         self._users = TtlCache(self._fetch_user, clock, _CACHE_TTL)
-        self._groups = TtlCache(lambda _: fetch_user_groups(api), clock, _CACHE_TTL)
-        self._fresh_groups = TtlCache(self._fetch_fresh_groups, clock, _FRESH_GROUPS_TTL)
+        self._groups = TtlCache(self._fill_groups, clock, _CACHE_TTL)
+        self._group_reads = 0
+        self._applied_group_read = 0
         self._clock = clock
         self._newcomer_budget = _MinuteBudget(_NEWCOMER_READS)
         self._approver_budget = _MinuteBudget(_APPROVER_LOOKUPS)
@@ -85,23 +84,30 @@ class SlackDirectory:
         self._approvers_due: dict[str, datetime] = {}
 
     async def get_person(self, actor_id: str, *, fresh: bool = False) -> Actor:
-        """Look up a person by member id. `fresh` bypasses the caches of users and groups.
+        """Look up a person by member id. `fresh` reads the user again, and groups that are over two seconds old.
 
         Raises Forbidden, or Unavailable if Slack does not answer.
         """
+        return await self._admit_person(actor_id, _FRESH_GROUPS_TTL if fresh else None)
+
+    async def get_decider(self, actor_id: str) -> Actor:
+        return await self._admit_person(actor_id, _NO_CACHE)
+
+    async def _admit_person(self, actor_id: str, max_group_age: timedelta | None) -> Actor:
+        """Without `max_group_age`, the usual caches of users and groups apply."""
         policy = self._people.policy
         if policy.admission == Admission() and not policy.owner:  # the owner is named to members only
             await self._people.get_person(actor_id)
         if not is_person(actor_id):
             raise _build_forbidden_error(
-                actor_id, "has no valid Slack member id", "The policy must name people by it (U…)."
+                Actor(actor_id, actor_id), "has no valid Slack member id", "The policy must name people by it (U…)."
             )
         await self._people.read_pins()
-        user_info = await self._look_up_member(actor_id, _NO_CACHE if fresh else None)
+        user_info = await self._look_up_member(actor_id, None if max_group_age is None else _NO_CACHE)
         await self._check_address(actor_id, user_info)
         if policy.admission.unlisted:
             actor_id = self._find_listed_id(user_info) or actor_id
-        members = await self._read_groups(actor_id, fresh=fresh)
+        members = await self._read_groups(actor_id, max_group_age)
         await self._people.get_person(actor_id)
         await self._look_up_approvers(members)
         return await self._people.get_person(actor_id)
@@ -133,7 +139,9 @@ class SlackDirectory:
         user_info, person = await self._users.get(member_id, ttl), None
         try:
             if user_info is None:
-                raise _build_forbidden_error(member_id, "is unknown to Slack", "The policy may hold an old member id.")
+                raise _build_forbidden_error(
+                    self._name_account(member_id), "is unknown to Slack", "The policy may hold an old member id."
+                )
             self._check_membership(member_id, user_info)
             person = self._build_person(user_info)
             return user_info
@@ -146,8 +154,7 @@ class SlackDirectory:
         teams = get_path(user_info, "enterprise_user.teams")
         if self._organisation.workspace not in (user_info.get("team_id"), *(teams if isinstance(teams, list) else ())):
             return None
-        member_id = str(user_info.get("id"))
-        name = re.sub(r"[^-\w.]", "", str(user_info.get("name") or "").lower())[:40] or member_id
+        member_id, name = str(user_info.get("id")), _get_own_name(user_info)
         return build_unlisted_person(member_id, name, str(get_path(user_info, "enterprise_user.id") or ""))
 
     def _find_listed_id(self, user_info: Json) -> str:
@@ -160,45 +167,42 @@ class SlackDirectory:
         address, policy = get_address(user_info), self._people.policy
         if not address or not policy.admission.addresses:
             return
-        ids = (member_id, user_info.get("id"))
+        actor, ids = self._name_account(member_id, user_info), (member_id, user_info.get("id"))
         for pinned_address, pinned_id in self._people.pinned_ids.items():
             if pinned_id in ids and pinned_address != address:
-                raise build_address_error(member_id, f"no longer has the address {pinned_address}", policy)
+                raise build_address_error(actor, f"no longer has the address {pinned_address}", policy)
         if address not in policy.admission.addresses:
             return
         if address not in self._people.pinned_ids:
             if not is_confirmed(user_info):
                 self._users.forget(member_id)  # they may confirm it now, and try again
-                raise build_address_error(member_id, f"has not confirmed the address {address} in Slack", policy)
+                raise build_address_error(actor, f"has not confirmed the address {address} in Slack", policy)
             if (owner_id := await self.match_address(address)) not in ids:
-                raise build_address_error(member_id, f"shares the address {address} with another account", policy)
+                raise build_address_error(actor, f"shares the address {address} with another account", policy)
             await self._people.pin_address(address, owner_id)
         if self._people.pinned_ids.get(address) not in ids and not self._find_listed_id(user_info):
-            raise build_address_error(member_id, f"has the address {address}, which was another account's", policy)
+            raise build_address_error(actor, f"has the address {address}, which was another account's", policy)
 
-    async def _read_groups(self, actor_id: str, *, fresh: bool) -> Mapping[str, frozenset[str]]:
+    async def _read_groups(self, actor_id: str, max_age: timedelta | None) -> Mapping[str, frozenset[str]]:
         """Fill the policy's user groups. A person who is in none may have just joined one, so Slack is asked again."""
         policy = self._people.policy
         if all(group.id == WORKSPACE for group in policy.user_groups):
             return {}
-        ttl = _ADMITTING_GROUPS_TTL if policy.admission.unlisted else _CACHE_TTL
-        is_newcomer = policy.admission.unlisted and not fresh and policy.find_person(actor_id) is None
-        if is_newcomer and self._newcomer_budget.take_call(self._clock.now()):
-            ttl = _NO_CACHE
+        if max_age is not None or not policy.admission.unlisted:
+            return await self._groups.get(_ALL_GROUPS_KEY, max_age)
+        may_have_joined = policy.find_person(actor_id) is None and self._newcomer_budget.take_call(self._clock.now())
         try:
-            members = await (
-                self._fresh_groups.get(_ALL_GROUPS_KEY) if fresh else self._groups.get(_ALL_GROUPS_KEY, ttl)
-            )
+            return await self._groups.get(_ALL_GROUPS_KEY, _NO_CACHE if may_have_joined else _ADMITTING_GROUPS_TTL)
         except TooManyRequests:
-            if fresh or ttl == _CACHE_TTL:
-                raise
-            members = await self._groups.get(_ALL_GROUPS_KEY)
-        self._people.set_group_members(members)
-        return members
+            return await self._groups.get(_ALL_GROUPS_KEY)
 
-    async def _fetch_fresh_groups(self, key: str) -> Mapping[str, frozenset[str]]:
+    async def _fill_groups(self, _key: str) -> Mapping[str, frozenset[str]]:
+        """Read the groups into the policy. A slow answer never replaces a later one: it may hold a former member."""
+        self._group_reads = read_number = self._group_reads + 1
         members = await fetch_user_groups(self._api)
-        self._groups.set(key, members)  # or the next lookup would bring a former member back
+        if read_number > self._applied_group_read:
+            self._applied_group_read = read_number
+            self._people.set_group_members(members)
         return members
 
     async def _look_up_approvers(self, members: Mapping[str, frozenset[str]]) -> None:
@@ -239,26 +243,32 @@ class SlackDirectory:
         in_workspace = get_path(user_info, "team_id") == self._organisation.workspace
         enterprise = get_path(user_info, "enterprise_user.enterprise_id")
         if not in_workspace and not (self._organisation.enterprise and enterprise == self._organisation.enterprise):
-            raise _build_forbidden_error(actor_id, "belongs to another organisation", _ASK_MEMBER_HINT)
-        if user_info.get("deleted") is not False:
             raise _build_forbidden_error(
-                actor_id, "is deactivated in Slack", "An admin of the workspace can change that."
+                self._name_account(actor_id), "belongs to another organisation", _ASK_MEMBER_HINT
             )
+        actor = self._name_account(actor_id, user_info)
+        if user_info.get("deleted") is not False:
+            raise _build_forbidden_error(actor, "is deactivated in Slack", "An admin of the workspace can change that.")
         if user_info.get("is_bot") is not False:
-            raise _build_forbidden_error(actor_id, "is a bot", _ASK_MEMBER_HINT)
+            raise _build_forbidden_error(actor, "is a bot", _ASK_MEMBER_HINT)
         if user_info.get("is_restricted") is not False or user_info.get("is_ultra_restricted") is not False:
-            raise _build_forbidden_error(actor_id, "is a guest here, as far as Slack tells", _ASK_MEMBER_HINT)
+            raise _build_forbidden_error(actor, "is a guest here, as far as Slack tells", _ASK_MEMBER_HINT)
         if user_info.get("is_stranger", False) is not False:
-            raise _build_forbidden_error(actor_id, "is not a member of this workspace", _ASK_MEMBER_HINT)
+            raise _build_forbidden_error(actor, "is not a member of this workspace", _ASK_MEMBER_HINT)
+
+    def _name_account(self, member_id: str, user_info: Json | None = None) -> Actor:
+        """Pass `user_info` only for our own organisation: an outsider may have the name of any member."""
+        own_name = _get_own_name(user_info) if user_info else member_id
+        return Actor(member_id, choose_name(self._people.policy, member_id, own_name))
 
     async def _fetch_user(self, actor_id: str) -> Json | None:
         """None where Slack knows nobody of this id."""
         try:
             response = await self._api.call("users.info", user=actor_id)
-        except SlackRefusal as refusal:
-            if refusal.code in _UNKNOWN_USER_CODES:
+        except (SlackRefusal, Unavailable) as error:
+            if isinstance(error, SlackRefusal) and error.code in _UNKNOWN_USER_CODES:
                 return None
-            raise _build_unavailable_error(refusal) from refusal
+            raise _build_unavailable_error("find out who you are", error) from error
         user_info = response.get("user")
         if not isinstance(user_info, dict) or user_info.get("id") not in (
             actor_id,
@@ -275,10 +285,10 @@ async def fetch_user_groups(api: SlackApi) -> Mapping[str, frozenset[str]]:
     """
     try:
         response = await api.call("usergroups.list", include_users=True)
-    except SlackRefusal as refusal:
-        if refusal.code in _NO_GROUPS_CODES:
+    except (SlackRefusal, Unavailable) as error:
+        if isinstance(error, SlackRefusal) and error.code in _NO_GROUPS_CODES:
             return {}
-        raise _build_unavailable_error(refusal) from refusal
+        raise _build_unavailable_error("check the user groups", error) from error
     groups = response.get("usergroups")
     if not isinstance(groups, list):
         raise Unavailable(
@@ -291,13 +301,18 @@ def _parse_member_ids(users: JsonValue) -> frozenset[str]:
     return frozenset(map(str, users)) if isinstance(users, list) else frozenset()
 
 
-def _build_forbidden_error(actor_id: str, reason: str, hint: str) -> Forbidden:
-    return Forbidden(
-        f"I cannot accept commands from @{actor_id}, who {reason}.", refused_by=RefusedBy.POLICY, hint=hint
-    )
+def _get_own_name(user_info: Json) -> str:
+    return re.sub(r"[^-\w.]", "", str(user_info.get("name") or "").lower())[:40] or str(user_info.get("id"))
 
 
-def _build_unavailable_error(refusal: SlackRefusal) -> Unavailable:
-    return Unavailable(
-        f"I cannot find out now who you are: {refusal.message}", hint="Nothing was done. Try again in a moment."
-    )
+def _build_forbidden_error(actor: Actor, reason: str, hint: str) -> NotAdmitted:
+    return NotAdmitted(actor, f"I cannot accept commands from @{actor.name}, who {reason}.", hint=hint)
+
+
+def _build_unavailable_error(task: str, error: SlackRefusal | Unavailable) -> Unavailable:
+    """Say what cannot be done without Slack. A rate limit stays one."""
+    message = f"I cannot {task} now: {'Slack does not answer.' if isinstance(error, TimedOut) else error.message}"
+    hint = "Nothing was changed. Try again in a moment."
+    if isinstance(error, TooManyRequests):
+        return TooManyRequests(message, retry_after=error.retry_after, hint=hint)
+    return Unavailable(message, hint=hint)

@@ -35,11 +35,6 @@ class TtlCache(Generic[V]):
             lookup.add_done_callback(lambda task: self._on_lookup_done(key, task))
         return await asyncio.shield(lookup)  # a cancelled caller must not cancel the shared call
 
-    def set(self, key: str, value: V) -> None:
-        """Keep an answer that was fetched another way just now."""
-        self.forget(key)
-        self._entries[key] = (self._clock.now(), value)
-
     def forget(self, key: str) -> None:
         """Forget a key, because its answer has changed."""
         self._entries.pop(key, None)

@@ -20,6 +20,7 @@ from bot.store.tables import actions, audit, chain_head, escape_for_database, to
 
 _PAGE_SIZE: Final = 1000
 _UNKNOWN_TIME: Final = datetime.min.replace(tzinfo=UTC)
+_MAX_UNNAMED: Final = 200  # records in a row that are searched for a name
 
 
 async def append_record(transaction: AsyncConnection, record: AuditRecord) -> None:
@@ -102,8 +103,23 @@ async def _find_actor_ids(connection: AsyncConnection, person: str) -> list[str]
     people = first.union_all(select(following).where(first.c.id.is_not(None)))
     last = select(audit.c.content).where(audit.c.actor == people.c.id).order_by(audit.c.at.desc()).limit(1)
     rows = await connection.execute(select(people.c.id, last.scalar_subquery()).where(people.c.id.is_not(None)))
-    name_fragment = f'"name":{dumps(person)}}}'.lower()
-    return [id_ for id_, content in rows if id_.lower() == person.lower() or name_fragment in content.lower()]
+    ids = []
+    for actor_id, content in rows.all():
+        is_unnamed = _has_name(content, actor_id)
+        named_content = await _read_named_record(connection, actor_id) if is_unnamed else content
+        if actor_id.lower() == person.lower() or _has_name(named_content, person):
+            ids.append(actor_id)
+    return ids
+
+
+async def _read_named_record(connection: AsyncConnection, actor_id: str) -> str:
+    """Return the last record with a person's name, or "". One who is refused before a lookup has only their id."""
+    newest = select(audit.c.content).where(audit.c.actor == actor_id).order_by(audit.c.at.desc()).limit(_MAX_UNNAMED)
+    return next((content for content in await connection.scalars(newest) if not _has_name(content, actor_id)), "")
+
+
+def _has_name(content: str, name: str) -> bool:
+    return f'"name":{dumps(name)}}}'.lower() in content.lower()
 
 
 def _build_conditions(query: AuditQuery) -> list[ColumnElement[bool]]:

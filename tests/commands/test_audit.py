@@ -90,6 +90,22 @@ async def test_refusals_are_listed_too() -> None:
     )  # fmt: skip
 
 
+@pytest.mark.parametrize(
+    ("person", "said"),
+    [
+        ("nobody", "I know nobody called @nobody"),
+        ("Gone", "Nothing was changed or refused by @gone"),
+        ("U0NEWCOMER", "Nothing was changed or refused"),
+    ],
+)
+async def test_only_a_real_person_is_said_to_have_done_nothing(person: str, said: str) -> None:
+    old_record = make_started_record("a1", "deploy myapp v2", by=Actor("U9", "gone"), minutes=3000)
+
+    answer = await ask_with_records(f"audit @{person}", old_record)
+
+    assert answer.reply.headline.startswith(said)
+
+
 async def test_empty_audit_suggests_a_next_step() -> None:
     bot = await make_bot(make_started_record("a1", "deploy myapp v2", minutes=3000))
 

@@ -11,7 +11,7 @@ from rigs.fakes.clock import ShiftedClock
 from rigs.slack.channel import ChannelView
 from rigs.slack.rig import SlackRig
 from rigs.slack.running_bot import POLICY, BotInSlack, run_bot_in_slack
-from rigs.slack.workspace import ALICE, BOB, CAROL, SHOP
+from rigs.slack.workspace import ALICE, BOB, CAROL, DEVELOPERS, SHOP
 
 from bot.core.plan import Place
 from bot.demo import admission
@@ -160,6 +160,57 @@ async def test_owner_who_lost_read_rights_gets_the_reason_instead_of_the_digest(
     await room.sees("The digest of dev/shop comes again")
     clock.turn_to_digest()
     await room.slack.until(lambda: list_digests(room))
+
+
+BY_GROUP = f"""\
+version: 1
+name: acme
+identity: role
+members: slack
+groups: {{team: {DEVELOPERS.id}}}
+clusters: {{dev: {{environment: development}}}}
+channels: {{{SHOP.id}: {{cluster: dev, namespace: shop}}}}
+roles: {{member: {{commands: ["*"]}}}}
+grants:
+  - {{groups: [team], role: member, clusters: [dev], namespaces: [shop]}}
+"""
+
+
+async def test_digest_pauses_with_a_notice_when_its_unlisted_owner_leaves_the_group(
+    slack: SlackRig, world: DemoClusters, clock: DigestClock, tmp_path: Path
+) -> None:
+    async with run_bot_in_slack(slack, world, tmp_path, policy=BY_GROUP):
+        room = ChannelView(slack)
+        await room.types(f"digest daily {HOUR:02}:00 UTC")
+        await room.sees("The digest of dev/shop comes daily")
+        slack.installation.change(replace(DEVELOPERS, users=(CAROL.id,)))
+
+        clock.turn_to_digest()
+
+        notice = await room.sees("This channel no longer gets the digest", "@alice set this up and can no longer read")
+        assert not list_digests(room)
+        await room.types("digests", by=CAROL.id)
+        await room.sees_ephemeral(CAROL.id, "This channel gets 1 digest.", "paused")
+        await room.presses("Take over", CAROL.id, notice.ts)
+        await room.sees("The digest of dev/shop comes again")
+
+
+async def test_owner_without_read_rights_still_finds_their_digest(
+    room: ChannelView, bot: BotInSlack, tmp_path: Path
+) -> None:
+    await room.types(f"digest daily {HOUR:02}:00 UTC")
+    await room.sees("The digest of dev/shop comes daily")
+    policy = SOME_READ.replace("[U01ALICE, U02BOB]", "[U02BOB]").replace(
+        ONE_NAMESPACE, ONE_NAMESPACE.replace("[U", "[U01ALICE, U")
+    )
+    (tmp_path / "policy.yaml").write_text(policy)
+    await room.slack.until(lambda: not bot.bot.service.policy().list_grants(ALICE.id, Place("dev", "shop")))
+
+    await room.types("digests")
+    await room.types("digests", by=CAROL.id)
+
+    await room.sees_ephemeral(ALICE.id, "This channel gets 1 digest.")
+    await room.sees_ephemeral(CAROL.id, "This channel gets no digests that you may see.")
 
 
 async def test_externally_shared_channel_gets_no_digest(room: ChannelView, clock: DigestClock) -> None:

@@ -104,10 +104,85 @@ async def test_former_member_does_not_return_from_the_cache_after_a_decision(sla
     directory = start(BY_GROUP)
     await directory.get_person(ALICE.id)
     slack.installation.change(replace(DEVELOPERS, users=(CAROL.id,)))
-    await directory.get_person(CAROL.id, fresh=True)
+    await directory.get_decider(CAROL.id)
 
     with pytest.raises(Forbidden):
         await directory.get_person(ALICE.id)
+
+
+async def test_decider_is_judged_by_groups_that_were_read_after_the_click(slack: SlackRig, start: Start) -> None:
+    directory = start(BY_GROUP)
+    await directory.get_decider(ALICE.id)
+    slack.installation.change(replace(DEVELOPERS, users=(CAROL.id,)))
+
+    with pytest.raises(Forbidden, match="no Slack group"):
+        await directory.get_decider(ALICE.id)
+    await directory.get_person(CAROL.id, fresh=True)
+    assert len(slack.record.called("usergroups.list")) == 2, "the other people of a decision share its read"
+
+
+async def test_slow_answer_about_groups_brings_no_former_member_back(
+    api: SlackApi, hour: FakeClock, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    asked, answered = asyncio.Event(), asyncio.Event()
+
+    async def fetch_slowly_once(_: SlackApi) -> dict[str, frozenset[str]]:
+        if asked.is_set():
+            return {DEVELOPERS.id: frozenset({CAROL.id})}
+        asked.set()
+        await answered.wait()
+        return {DEVELOPERS.id: frozenset({ALICE.id, CAROL.id})}
+
+    monkeypatch.setattr("bot.slack.directory.fetch_user_groups", fetch_slowly_once)
+    directory = SlackDirectory(api, PolicyDirectory(load_text(BY_GROUP)), ORGANISATION, hour)
+    earlier = asyncio.create_task(directory.get_person(ALICE.id))
+    await asked.wait()
+
+    await directory.get_decider(CAROL.id)
+    answered.set()
+
+    with pytest.raises(Forbidden, match="no Slack group"):
+        await earlier
+
+
+@pytest.mark.parametrize(
+    ("method", "task"), [("usergroups.list", "check the user groups"), ("users.info", "find out who you are")]
+)
+async def test_failure_of_slack_is_told_with_its_effect(slack: SlackRig, start: Start, method: str, task: str) -> None:
+    slack.fault(method, Fault(status=500), times=9)
+
+    with pytest.raises(Unavailable, match=f"I cannot {task} now: Slack does not answer") as failure:
+        await start(BY_GROUP).get_person(ALICE.id)
+    assert failure.value.hint == "Nothing was changed. Try again in a moment."
+
+
+@pytest.mark.parametrize("cause", ["scope", "disabled"])
+async def test_member_of_an_unreadable_group_is_told_so(slack: SlackRig, start: Start, cause: str) -> None:
+    if cause == "scope":
+        slack.installation.scopes -= {"usergroups:read"}
+    else:
+        slack.installation.change(replace(DEVELOPERS, enabled=False))
+
+    with pytest.raises(Forbidden, match="I cannot see who is in the Slack group team, and @alice has no other role"):
+        await start(BY_GROUP).get_person(ALICE.id)
+
+
+async def test_refused_guest_is_named_but_never_like_a_listed_person(start: Start) -> None:
+    directory = start(BY_GROUP + "people: {U02BOB: {name: sam, user: bob}}")
+
+    for person, name in ((GUEST, GUEST.name), (SINGLE, f"sam.{SINGLE.id.lower()}"), (STRANGER, STRANGER.id)):
+        with pytest.raises(Forbidden, match=f"from @{name}, who"):
+            await directory.get_person(person.id)
+
+
+async def test_doctor_says_that_guests_of_a_trusted_group_do_not_count(
+    api: SlackApi, database: str, hour: FakeClock
+) -> None:
+    policy = load_text(BY_GROUP + "trusted-groups: [team]")
+
+    [(_, text)] = [finding async for finding in check_people(api, ORGANISATION, policy, database, hour)]
+
+    assert "Only full members are trusted" in text
 
 
 @pytest.mark.parametrize("policy", [BY_GROUP, BY_WORKSPACE, BY_ADDRESS], ids=["group", "workspace", "address"])

@@ -129,6 +129,74 @@ async def test_request_of_a_person_who_left_the_group_does_not_run(slack: SlackR
         assert get_image(world, "prod") == "myapp:v1"
 
 
+async def test_approver_who_left_the_group_just_after_another_click_is_refused(slack: SlackRig, tmp_path: Path) -> None:
+    async with run_small_world("myapp") as world, run_team_bot(slack, world, tmp_path, SMALL_TEAM):
+        room = ChannelView(slack)
+        await room.types("deploy myapp v2 to prod", ALICE.id)
+        card = await room.sees("Deploy myapp v2 needs approval")
+        await room.presses("Approve", ALICE.id, card.ts)
+        await room.sees_ephemeral(ALICE.id, "another person has to approve")
+        slack.installation.change(replace(SRE, users=(CAROL.id,)))
+
+        await room.presses("Approve", BOB.id, card.ts)
+
+        await room.sees_ephemeral(BOB.id, "@bob has no other role")
+        assert get_image(world, "prod") == "myapp:v1"
+        await room.types("audit @bob", CAROL.id)
+        await room.sees_ephemeral(CAROL.id, "1 refusal by @bob", "approve ")
+
+
+async def test_leaver_stays_in_the_audit_and_cannot_lift_their_lock(slack: SlackRig, tmp_path: Path) -> None:
+    async with run_small_world("myapp") as world, run_team_bot(slack, world, tmp_path, SMALL_TEAM) as bot:
+        room = ChannelView(slack)
+        await room.types("lock myapp in dev/shop --reason testing", ALICE.id)
+        await room.sees("myapp in dev/shop is yours")
+        slack.installation.change(replace(DEV_GROUP, id="S02DEV", users=(CAROL.id,)))
+        await bot.bot.service.directory.get_decider(BOB.id)
+
+        await room.types("scale myapp 5 in dev/shop", ALICE.id)
+        await room.sees_ephemeral(ALICE.id, "@alice has no other role")
+
+        await room.types("audit @alice", BOB.id)
+        await room.sees_ephemeral(BOB.id, "1 action and 1 refusal by @alice")
+        await room.types("locks in dev/shop", BOB.id)
+        await room.sees_ephemeral(BOB.id, "dev/shop: anyone in developers or anyone in sre can lift it.")
+
+
+async def test_card_notifies_no_group_that_is_not_trusted(slack: SlackRig, tmp_path: Path) -> None:
+    policy = (
+        SMALL_TEAM.replace("trusted-groups: [sre]", "people: {U03CAROL: {name: carol, user: carol}}")
+        .replace("groups: {", "groups: {leads: [U03CAROL], ")
+        .replace("ask: {groups: [sre]}", "ask: {groups: [sre, leads]}")
+    )
+    async with run_small_world("myapp") as world, run_team_bot(slack, world, tmp_path, policy):
+        room = ChannelView(slack)
+
+        await room.types("deploy myapp v2 to prod", ALICE.id)
+
+        card = await room.sees("Deploy myapp v2 needs approval")
+        assert card.text.endswith(f"<@{CAROL.id}> (leads) please decide.")
+
+
+async def test_audit_finds_a_person_by_name_whose_last_record_has_only_their_id(
+    slack: SlackRig, tmp_path: Path
+) -> None:
+    async with run_small_world("myapp") as world, run_team_bot(slack, world, tmp_path, SMALL_TEAM):
+        room = ChannelView(slack)
+        await room.types("lock myapp in dev/shop --reason testing", ALICE.id)
+        await room.sees("myapp in dev/shop is yours")
+    listed_only = SMALL_TEAM.replace("members: slack", "people: {U02BOB: {name: bob, user: bob}}").replace(
+        "trusted-groups: [sre]", ""
+    )
+    async with run_small_world("myapp") as world, run_team_bot(slack, world, tmp_path, listed_only):
+        await room.types("pods", ALICE.id)
+        await room.sees_ephemeral(ALICE.id, "is not in the policy yet")
+
+        await room.types("audit @alice", BOB.id)
+
+        await room.sees_ephemeral(BOB.id, "1 action and 1 refusal by @alice")
+
+
 ANY_TWO = (
     SMALL_TEAM.replace("groups: {", "groups: {everyone: workspace, ")
     .replace("trusted-groups: [sre]", "trusted-groups: [sre, everyone]")

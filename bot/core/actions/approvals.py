@@ -115,15 +115,24 @@ def build_approver_mention(
 ) -> Mention:
     """Return the approvers to notify, as user groups where the policy names those.
 
-    Each appears once, and the requester is left out. Of the whole workspace, only listed people are notified.
+    Each appears once, and the requester is left out. Of the whole workspace, or of a group that is not
+    trusted, only listed people are notified.
     """
     people = (
         policy.find_person(person_id)
         for person_id in requirement.people
         if not policy.is_same_person(person_id, requester.id)
     )
+    named_groups = [group for group in policy.user_groups if group.name in requirement.groups]
     groups = {
-        group.name: group for group in policy.user_groups if group.name in requirement.groups and group.id != WORKSPACE
+        group.name: group
+        for group in named_groups
+        if group.id != WORKSPACE and (group.id in policy.admission.trusted_groups or not policy.admission.unlisted)
+    }
+    without_approvers = {
+        group.name
+        for group in named_groups
+        if group.name not in groups and set(group.members).isdisjoint(requirement.people)
     }
     members = {member for group in groups.values() for member in group.members}
     approvers = [
@@ -131,7 +140,9 @@ def build_approver_mention(
     ]
     return Mention(
         people=tuple(approver for approver in approvers if approver.id not in members),
-        groups=tuple(groups[name].id if name in groups else name for name in requirement.groups),
+        groups=tuple(
+            groups[name].id if name in groups else name for name in requirement.groups if name not in without_approvers
+        ),
         text=text,
         members=tuple(approver for approver in approvers if approver.id in members),
     )

@@ -1,13 +1,12 @@
 """The people of a policy as a directory, and the policy that is in force."""
 
 from collections.abc import Mapping
-from types import MappingProxyType
 
 from bot.core.people import Actor, Identity
 from bot.core.policy.engine import Policy
 from bot.core.policy.pins import Pins
-from bot.core.policy.rules import Person
-from bot.core.policy.user_groups import with_members, with_pins
+from bot.core.policy.rules import WORKSPACE, Person
+from bot.core.policy.user_groups import choose_name, with_members, with_pins
 
 
 class PolicyDirectory:
@@ -16,7 +15,7 @@ class PolicyDirectory:
     def __init__(self, policy: Policy, pins: Pins | None = None) -> None:
         self._unexpanded_policy = policy
         self._pins = pins
-        self._members: Mapping[str, frozenset[str]] = MappingProxyType({})
+        self._members: Mapping[str, frozenset[str]] | None = None
         self._looked_up: dict[str, Person | None] = {}
         self._pinned_ids: dict[str, str] = {}
         self._read_addresses: set[str] = set()
@@ -68,8 +67,12 @@ class PolicyDirectory:
         person = self._policy.find_person(actor_id)
         if person is None:
             member = self._looked_up.get(actor_id)
-            raise self._policy.build_unknown_person_error(member.name if member else actor_id)
+            actor = Actor(actor_id, choose_name(self._policy, actor_id, member.name) if member else actor_id)
+            raise self._policy.build_unknown_person_error(actor, self._list_unread_groups() if member else ())
         return Actor(person.id, person.name)
+
+    async def get_decider(self, actor_id: str) -> Actor:
+        return await self.get_person(actor_id, fresh=True)
 
     async def get_identity(self, actor: Actor, cluster: str) -> Identity:
         return self._policy.get_identity(actor, cluster)
@@ -77,6 +80,13 @@ class PolicyDirectory:
     async def get_time_zone(self, actor: Actor) -> str:
         return ""
 
+    def _list_unread_groups(self) -> list[str]:
+        """Return the names of the user groups with a role that the front end left out of its answer."""
+        if self._members is None:
+            return []
+        unread = {key for grant in self._policy.grants for key in grant.people} - {WORKSPACE, *self._members}
+        return [group.name for group in self._policy.user_groups if group.id in unread]
+
     def _fill_policy(self) -> None:
         pinned_policy = with_pins(self._unexpanded_policy, self._pinned_ids)
-        self._policy = with_members(pinned_policy, self._members, self._looked_up)
+        self._policy = with_members(pinned_policy, self._members or {}, self._looked_up)

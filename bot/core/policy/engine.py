@@ -14,9 +14,8 @@ from typing import Final, TypeAlias, assert_never
 from bot.core.alerts.selection import HoldRule
 from bot.core.cluster import NamespaceScope
 from bot.core.command import Action, Command
-from bot.core.errors import Forbidden, RefusedBy
 from bot.core.json_values import compute_digest
-from bot.core.people import Actor, Impersonated
+from bot.core.people import Actor, Impersonated, NotAdmitted
 from bot.core.plan import EVERY_APP, Effect, Place, Risk
 from bot.core.policy.rules import (
     GROUP_PREFIX,
@@ -324,7 +323,7 @@ class Policy:
         """Return the identity of this person on a cluster, with the groups of their roles there."""
         person = self.find_person(actor.id)
         if person is None:
-            raise self.build_unknown_person_error(actor.name)
+            raise self.build_unknown_person_error(actor)
         granted_roles = {grant.role for grant in self.list_grants(actor.id, Place(cluster, ""))}
         role_names = [role.name for role in self.roles if role.name in granted_roles]
         groups = tuple(sorted(f"{GROUP_PREFIX}{name}" for name in role_names))
@@ -347,12 +346,17 @@ class Policy:
             grant for grant in self.grants if is_holder(actor_id, grant) and self._grant_allows(grant, place, command)
         )
 
-    def build_unknown_person_error(self, name: str) -> Forbidden:
-        if self.admission.unlisted:
-            text, cure = f"@{name} is in no Slack group that has a role in the policy.", "can give you access"
+    def build_unknown_person_error(self, actor: Actor, unread_groups: Sequence[str] = ()) -> NotAdmitted:
+        """`unread_groups` are the names of groups with a role whose members the front end does not show."""
+        if unread_groups:
+            groups = _join_with_or(unread_groups)
+            text = f"I cannot see who is in the Slack group {groups}, and @{actor.name} has no other role."
+            cure = "can find the cause with `steersman doctor`"
+        elif self.admission.unlisted:
+            text, cure = f"@{actor.name} is in no Slack group that has a role in the policy.", "can give you access"
         else:
-            text, cure = f"@{name} is not in the policy yet.", "can add you to it"
-        return Forbidden(text, refused_by=RefusedBy.POLICY, hint=f"{self.owner_phrase} {cure}.")
+            text, cure = f"@{actor.name} is not in the policy yet.", "can add you to it"
+        return NotAdmitted(actor, text, hint=f"{self.owner_phrase} {cure}.")
 
     def _find_first_grants(self, command: Command, place: Place, ids: Sequence[str]) -> Mapping[str, Grant]:
         allowing_grants = [grant for grant in self.grants if self._grant_allows(grant, place, command)]

@@ -116,17 +116,23 @@ def build_unlisted_person(member_id: str, name: str, global_id: str = "") -> Per
     return Person(member_id, name, f"unlisted {global_id or member_id}", accounts, listed=False)
 
 
+def choose_name(policy: Policy, member_id: str, own_name: str) -> str:
+    """Return what an account is called. People choose their own names, so that of a listed person gets the id added."""
+    if person := policy.find_person(member_id):
+        return person.name
+    is_taken = any(person.listed and person.name == own_name for person in policy.people)
+    return f"{own_name}.{member_id.lower().replace(' ', '-')}" if is_taken else own_name
+
+
 def map_people(policy: Policy, map_ids: Callable[[Ids], Ids]) -> Policy:
     """Return the policy with `map_ids` applied to every list of ids in its rules."""
     return _map_rules(policy, map_ids, map_ids, map_ids)
 
 
 def _list_unlisted_people(policy: Policy, looked_up: Mapping[str, Person | None]) -> list[Person]:
-    """People choose their own names in the front end, so the name of a listed person gets the id added."""
-    names = {person.name for person in policy.people}
     people = {person.id: person for person in looked_up.values() if person and policy.admission.unlisted}
     return [
-        replace(person, name=f"{person.name}.{person.id.lower().replace(' ', '-')}") if person.name in names else person
+        replace(person, name=choose_name(policy, person.id, person.name))
         for person in people.values()
         if not any(map(policy.find_person, (person.id, *person.accounts)))
     ]

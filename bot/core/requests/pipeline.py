@@ -41,7 +41,7 @@ from bot.core.masking import redact_line
 from bot.core.parsing.command_parser import Parsed
 from bot.core.parsing.free_text.ignored_options import describe_ignored_options
 from bot.core.parsing.help import build_command_help
-from bot.core.people import Actor, Directory, TimeoutDirectory
+from bot.core.people import Actor, Directory, NotAdmitted, TimeoutDirectory
 from bot.core.plan import Place
 from bot.core.policy.engine import Policy
 from bot.core.reply import SECRET_FORM, Button, Buttons, Reply
@@ -222,7 +222,7 @@ class Pipeline:
             parsed = await self._interpreter.parse_line(line, actor, request, topic)
             match parsed.command:
                 case Decision() as decision:
-                    actor = await self._directory.get_person(request.actor_id, fresh=True)
+                    actor = await self._directory.get_decider(request.actor_id)
                     if not isinstance(parsed.args, DecisionArgs):
                         raise TypeError(f"{decision.name} must take the id of an action")
                     args, value = parsed.args, request.text if button.form == SECRET_FORM else None
@@ -242,6 +242,10 @@ class Pipeline:
                 case other:
                     assert_never(other)
         except Forbidden as error:
+            if isinstance(error, NotAdmitted) and error.actor.id == actor.id:
+                actor = error.actor
+                with suppress(NotFound):
+                    line = redact_line((await self._ledger.get_button(request.button)).line) if request.button else line
             refused_place = Place(*error.at) if any(error.at) else place
             now, policy = self._clock.now(), self._policy().version
             reply = build_error_reply(error)

@@ -1,4 +1,4 @@
-"""Render mentions: people and groups with Slack ids are notified, and all others appear as plain names."""
+"""Render mentions: people and groups with Slack ids are notified, and other groups are named in parentheses."""
 
 from collections.abc import Sequence
 from typing import Final
@@ -37,7 +37,7 @@ def render_mention(part: Mention, size: int) -> FittedBlocks:
         for actor in part.people[:_MAX_MENTIONS]
     ]
     groups = [
-        [mention_group(group)] if is_group(group) else build_styled_text(shorten_line(group, _MAX_NAME))
+        [mention_group(group)] if is_group(group) else build_styled_text(f"({shorten_line(group, _MAX_NAME)})")
         for group in part.groups[:_MAX_MENTIONS]
     ]
     clipped, complete = clip_to_bytes(part.text, min(size, _MAX_TEXT))
@@ -53,7 +53,9 @@ def format_mention(part: Mention) -> Mrkdwn:
         format_person_mention(actor.id) or escape_text(f"@{actor.name}", _MAX_NAME)
         for actor in part.people[:_MAX_MENTIONS]
     ]
-    groups = [format_group_mention(group) or escape_text(group, _MAX_NAME) for group in part.groups[:_MAX_MENTIONS]]
+    groups = [
+        format_group_mention(group) or escape_text(f"({group})", _MAX_NAME) for group in part.groups[:_MAX_MENTIONS]
+    ]
     return join_mrkdwn([*people, *groups, escape_text(part.text, _MAX_TEXT)])
 
 

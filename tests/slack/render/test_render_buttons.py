@@ -122,7 +122,7 @@ def test_people_and_groups_with_slack_ids_are_notified_and_the_others_named() ->
                             {"type": "text", "text": " "},
                             {"type": "usergroup", "usergroup_id": "S0SRE1234"},
                             {"type": "text", "text": " "},
-                            {"type": "text", "text": "the SREs"},
+                            {"type": "text", "text": "(the SREs)"},
                             {"type": "text", "text": " "},
                             {"type": "text", "text": "please decide"},
                         ],
