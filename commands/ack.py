@@ -2,7 +2,8 @@
 
 from typing import Annotated, ClassVar
 
-from bot.core.alerts.incident import Incident
+from bot.core.alerts.incident import AlertSubject, Incident
+from bot.core.alerts.permissions import may_read_all
 from bot.core.alerts.settings import Acknowledgement, build_delete_write, build_put_write, find_acknowledgement
 from bot.core.args import ANY_OWNER, AppRef, Arg, ChangeArgs, Opt, PlaceArgs
 from bot.core.command import Context, action
@@ -86,17 +87,19 @@ async def ack(ctx: Context, args: AckArgs) -> Plan:
 
 
 async def find_open_incidents(ctx: Context) -> tuple[Incident, ...]:
-    """Return the incident that a line names, or those of its app. Raises NotFound where none of them is open."""
+    """Return the incident that a line names, or all that concern its app. Raises NotFound where none is open."""
     if ctx.incident is not None:
         if ctx.incident.resolved is not None:
             raise NotFound(f"{ctx.incident.subject.label} has recovered: this alert is over.")
         return (ctx.incident,)
     labels = ctx.subject_labels
-    incidents = tuple(
-        incident
-        for incident in (await ctx.alerts.get_state(ctx.place.cluster)).incidents
-        if incident.resolved is None and incident.subject.place == ctx.place and incident.subject.label in labels
-    )
+    subjects = {AlertSubject(ctx.place, label) for label in labels}
+    state = await ctx.alerts.get_state(ctx.place.cluster)
+    open_incidents = [incident for incident in state.incidents if incident.resolved is None]
+    own = [incident for incident in open_incidents if incident.subject in subjects]
+    shared = [incident for incident in open_incidents if not subjects.isdisjoint(incident.affects)]
+    # Who may not acknowledge a lost node can still acknowledge the app's own alert.
+    incidents = (*own, *(incident for incident in shared if not own or may_read_all(ctx, incident.subject.place)))
     if not incidents:
         name = ctx.target.name if ctx.target else labels[0]
         raise NotFound(f"{name} has no open alert in {ctx.place}.", hint="`alerts` lists those that are open.")

@@ -72,7 +72,9 @@ async def silence(ctx: Context, args: SilenceArgs) -> Plan:
         effects=_list_effects(new, risk),
         notes=(Note(f"This replaces the silence of {' and '.join(others)}."),) if others else (),
         done=f"No new alerts of {description} until {format_time(until, parse_zone(ctx.zone or 'UTC'), ctx.now)}",
-        undo=f"unsilence{f' {args.app}' if args.app else ''}{format_lock_place(ctx.place)}",
+        undo=build_unsilence_line(new[0])
+        if ctx.incident
+        else f"unsilence{f' {args.app}' if args.app else ''}{format_lock_place(ctx.place)}",
     )
 
 

@@ -115,6 +115,15 @@ class PodWatch:
         Survives resets, 410, silence, malformed data and outages. Raises Forbidden, NotFound and Invalid as
         `watch.watch_collection` does. One iteration at a time.
         """
+        try:
+            async with aclosing(self._follow_changes()) as updates:
+                async for update in updates:
+                    yield update
+        except SteersmanError as error:  # the list may have been allowed and the watch refused
+            self._error = error
+            raise
+
+    async def _follow_changes(self) -> AsyncGenerator[PodWatchEvent, None]:
         collection = Collection(ResourceAddress("v1", "pods", self._namespace), RawPod, streamed=True)
         missing: set[str] = set()
         async with aclosing(watch_collection(self._client, collection, self._timeouts)) as stream:

@@ -366,6 +366,7 @@ async def test_pods_out_of_reach_are_neither_requested_nor_kept(
     with pytest.raises(Forbidden, match="does not open the namespace vault"):
         await collect_events_until(elsewhere, lambda events: False)
     assert len(recording_server.received) == heard
+    assert isinstance(elsewhere.error, Forbidden)  # so that nobody takes its pods for current
 
 
 async def test_the_pods_of_a_whole_cluster_are_known_through_a_rollout(

@@ -9,7 +9,7 @@ from dataclasses import replace
 from datetime import datetime, timedelta
 from typing import Final
 
-from bot.core.alerts.incident import OUTAGE, AlertFinding, Episode, Incident
+from bot.core.alerts.incident import OUTAGE, AlertFinding, AlertSubject, Episode, Incident
 from bot.core.health.problem import Rule
 from bot.core.severity import Severity
 
@@ -44,6 +44,26 @@ def advance_episodes(
     return _add_findings(known, [finding for finding in findings if finding.is_due(now)], now)
 
 
+def advance_outages(
+    outages: Iterable[Episode], down: Iterable[AlertSubject], now: datetime, recovery_period: timedelta
+) -> tuple[Episode, ...]:
+    """Return the outages of what an incident affects, of which these subjects are down now."""
+    known = {
+        outage.name: outage
+        for outage in mark_absent(outages, now)
+        if now - (outage.absent_since or now) < recovery_period
+    }
+    for name in map(str, down):
+        known[name] = Episode(name, "", known[name].since if name in known else now)
+    return tuple(known.values())
+
+
+def is_new_fault(finding: AlertFinding, incident: Incident, now: datetime) -> bool:
+    """Tell whether an affected workload has a fault that the incident does not explain. A lost node explains all."""
+    is_explained = incident.main.rule in (finding.rule, Rule.NODE_NOT_READY) or finding.rule in _SYMPTOMS
+    return not is_explained and finding.is_due(now)
+
+
 def mark_absent(episodes: Iterable[Episode], now: datetime) -> tuple[Episode, ...]:
     """Return the episodes of an incident that has no findings now."""
     return tuple(replace(episode, absent_since=episode.absent_since or now) for episode in episodes)
@@ -67,18 +87,21 @@ def adopt_incident(incident: Incident, findings: Sequence[AlertFinding], now: da
         replace(episode, since=incident.opened) if episode.name == OUTAGE else episode
         for episode in start_episodes((*incident.findings, *older), incident.severity, now)
     )
+    outages = tuple(Episode(str(subject), "", incident.opened) for subject in incident.affects)
     posts = tuple(
         replace(
             post,
             notified=min(post.notified, incident.severity),
             told=tuple(
-                episode.key for episode in episodes if episode.name != OUTAGE or post.notified is Severity.CRITICAL
+                episode.key
+                for episode in (*episodes, *outages)
+                if episode.name != OUTAGE or post.notified is Severity.CRITICAL
             ),
             outage_told=now if post.summary else None,  # shared messages had no reminders
         )
         for post in incident.posts
     )
-    return replace(incident, episodes=episodes, posts=posts)
+    return replace(incident, episodes=episodes, outages=outages, posts=posts)
 
 
 def find_leading_episode(findings: Iterable[AlertFinding], episodes: Iterable[Episode]) -> Episode | None:

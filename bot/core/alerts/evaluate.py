@@ -11,8 +11,10 @@ from typing import Final
 from bot.core.alerts.episodes import (
     adopt_incident,
     advance_episodes,
+    advance_outages,
     drop_remarks,
     find_leading_episode,
+    is_new_fault,
     mark_absent,
     restart_absence,
     sort_cause_first,
@@ -56,7 +58,7 @@ def evaluate_incidents(state: AlertState, observation: Observation, now: datetim
     ]
     incidents_by_subject = {incident.subject: incident for incident in state.incidents if incident not in expired}
     troubles = (group for group in _iter_finding_groups(observation, now, timing) if group.severity > Severity.INFO)
-    groups = {group.subject: group for group in _merge_into_open_incidents(troubles, incidents_by_subject)}
+    groups = {group.subject: group for group in _merge_into_open_incidents(troubles, incidents_by_subject, now)}
     causes = {subject: group.subject for group in groups.values() for subject in group.affects}
     incidents = list(_iter_still_displayed(expired, incidents_by_subject.values()))
     ended: list[PastAlert] = []
@@ -123,7 +125,7 @@ def _iter_finding_groups(observation: Observation, now: datetime, timing: AlertT
 
 
 def _merge_into_open_incidents(
-    groups: Iterator[FindingGroup], incidents_by_subject: Mapping[AlertSubject, Incident]
+    groups: Iterator[FindingGroup], incidents_by_subject: Mapping[AlertSubject, Incident], now: datetime
 ) -> Iterator[FindingGroup]:
     """Yield the troubles, merging those that an open incident already explains into that incident.
 
@@ -138,12 +140,18 @@ def _merge_into_open_incidents(
         if cause is None or cause not in open_incidents or group.subject == cause:
             continue
         before = merged.get(cause) or FindingGroup(cause, group.severity, open_incidents[cause].findings)
-        affects = tuple(dict.fromkeys((*before.affects, group.subject)))
-        merged[cause] = replace(before, severity=max(before.severity, group.severity), affects=affects)
+        merged[cause] = replace(
+            before,
+            severity=max(before.severity, group.severity),
+            affects=tuple(sorted({*before.affects, group.subject})),
+            down=(*before.down, group.subject) if group.severity is Severity.CRITICAL else before.down,
+            evidence=(*before.evidence, (group.subject.place.namespace, group.findings[0].sentence)),
+        )
         del merged[group.subject]
-    affected = {subject for incident in open_incidents.values() for subject in incident.affects}
+    causes = {subject: incident for incident in open_incidents.values() for subject in incident.affects}
     for group in merged.values():
-        if group.subject in incidents_by_subject or group.subject not in affected:
+        former = causes.get(group.subject)
+        if group.subject in incidents_by_subject or former is None or is_new_fault(group.findings[0], former, now):
             yield group
 
 
@@ -179,7 +187,18 @@ def _open_incident(group: FindingGroup, now: datetime) -> Incident:
     name = next((name for name in names if not name.isalpha() and not name.isdecimal()), full_hash)
     episodes = start_episodes(group.findings, group.severity, now)
     since = _find_start(group, now)
-    return Incident(name, group.subject, group.severity, group.findings, since, now, group.affects, episodes=episodes)
+    return Incident(
+        name,
+        group.subject,
+        group.severity,
+        group.findings,
+        since,
+        now,
+        group.affects,
+        episodes=episodes,
+        outages=advance_outages((), group.down, now, timedelta()),
+        evidence=group.evidence,
+    )
 
 
 def _reopen_incident(incident: Incident, group: FindingGroup, now: datetime, timing: AlertTiming) -> Incident:
@@ -199,9 +218,8 @@ def _update_open_incident(incident: Incident, group: FindingGroup, now: datetime
 
     Its text is kept while the findings say the same, because the counters in it change constantly.
     """
-    episodes = advance_episodes(
-        incident, group.findings, group.severity, now, _get_recovery_period(incident, now, timing)
-    )
+    recovery_period = _get_recovery_period(incident, now, timing)
+    episodes = advance_episodes(incident, group.findings, group.severity, now, recovery_period)
     cause = find_leading_episode(group.findings, episodes)
     former_cause = find_leading_episode(incident.findings, incident.episodes)
     cause_changed = cause is not None and (former_cause is None or cause.key != former_cause.key)
@@ -217,6 +235,8 @@ def _update_open_incident(incident: Incident, group: FindingGroup, now: datetime
         caused_by="",
         episodes=episodes,
         reworded=incident.reworded if says_the_same else now,
+        outages=advance_outages(incident.outages, group.down, now, recovery_period),
+        evidence=incident.evidence if says_the_same and group.affects == incident.affects else group.evidence,
     )
 
 

@@ -68,7 +68,8 @@ class FindingGroup:
     """Everything that is wrong with one thing now: the finding that explains the others first.
 
     `affects` is in trouble because of it: the workloads on a lost node. `shared_cause` is what others may fail on too
-    (a registry, a missing Secret).
+    (a registry, a missing Secret). `down` are the affected ones that are critical. `evidence` has a namespace and what
+    an affected workload in it reports.
     """
 
     subject: AlertSubject
@@ -76,6 +77,8 @@ class FindingGroup:
     findings: tuple[AlertFinding, ...]
     affects: tuple[AlertSubject, ...] = ()
     shared_cause: AlertSubject | None = None
+    down: tuple[AlertSubject, ...] = ()
+    evidence: tuple[tuple[str, str], ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -172,7 +175,8 @@ class Incident:
     `opened` is when it was first reported, and `returned` when it reopened. `healthy_since` is since when it has had no
     findings, or None. `caused_by` names its current cause. `resolution` is how it was `resolved`; if its workload was
     stopped, `ended_by` names the person or tool. `episodes` are those that are not over, and `reworded` is when its
-    findings last changed.
+    findings last changed. `outages` are those of what it affects, each named after its subject. `evidence` has a
+    namespace and what an affected workload in it reports.
     """
 
     id: str
@@ -192,6 +196,8 @@ class Incident:
     ended_by: str = ""
     episodes: tuple[Episode, ...] = field(default=(), metadata=ADDED)
     reworded: datetime | None = field(default=None, metadata=ADDED)
+    outages: tuple[Episode, ...] = field(default=(), metadata=ADDED)
+    evidence: tuple[tuple[str, str], ...] = field(default=(), metadata=ADDED)
 
     @property
     def main(self) -> AlertFinding:

@@ -26,6 +26,7 @@ _SHARED_HEADLINES: Final = {
     ThreadEvent.RETURNED: "{count} problems are back.",
     ThreadEvent.WORSE: "{count} problems got worse.",
     ThreadEvent.NEW_CAUSE: "{count} problems have a new cause.",
+    ThreadEvent.SPREAD: "{count} problems took down more workloads.",
     ThreadEvent.REMINDER: "{count} problems are still critical, and no one has acknowledged them.",
 }
 _TONES: Final = {Severity.CRITICAL: Tone.BAD, Severity.WARNING: Tone.WARN, Severity.INFO: Tone.PLAIN}
@@ -70,7 +71,7 @@ def render_incident(view: IncidentView, channel: str, places: Collection[Place],
         detail_fields,
         *_link_to_change(incident, channel),
         *_build_notes(view, now),
-        *((_build_buttons(view),) if subject_visible else _build_why_buttons(others)),
+        _build_buttons(view) if subject_visible else Buttons((*_build_why_buttons(others), *_build_care_buttons(view))),
     )
     return Reply(f"{name}: {_get_title(incident)}.", _TONES[incident.severity], parts, place)
 
@@ -103,6 +104,11 @@ def _render_news(news: IncidentNews, places: Collection[Place], now: datetime) -
             headline = f"{name} got worse: {title}."
         case ThreadEvent.NEW_CAUSE:
             headline = f"{name} has a new problem: {' and '.join(news.causes)}."
+        case ThreadEvent.SPREAD:
+            names = _format_names(news.down, with_namespace=len({subject.place for subject in visible_subjects}) > 1)
+            headline = f"{names} {'is' if len(news.down) == 1 else 'are'} down too, because of {name}: {title}."
+            parts = (Buttons((*_build_why_buttons(news.down), _build_ack_button(incident))),)
+            place = str(news.down[0].place)
         case ThreadEvent.REMINDER:
             began = max(incident.began, incident.outage.since) if incident.outage else incident.began
             headline = f"{name}: {title}, for {format_rounded_duration(now - began)} now."
@@ -121,7 +127,7 @@ def _describe_news(news: IncidentNews, visible_subjects: Sequence[AlertSubject])
     incident = news.incident
     if incident.subject not in visible_subjects:
         yield Text(_describe_effect(incident, visible_subjects))
-        yield from _build_why_buttons(visible_subjects)
+        yield Buttons((*_build_why_buttons(visible_subjects), _build_ack_button(incident)))
         return
     findings = [finding for finding in incident.findings if finding.title in news.causes] or [incident.main]
     yield Text(" ".join(dict.fromkeys(finding.sentence for finding in findings)))
@@ -135,10 +141,8 @@ def _render_resolution(incident: Incident, now: datetime) -> Reply:
     name, by = incident.subject.label, f" by {incident.ended_by}" if incident.ended_by else ""
     match incident.resolution:
         case Resolution.RECOVERED:
-            return Reply(
-                f"{name}: resolved after {format_rounded_duration((incident.resolved or now) - incident.began)}.",
-                Tone.GOOD,
-            )
+            lasted = (incident.healthy_since or incident.resolved or now) - incident.since
+            return Reply(f"{name}: resolved after {format_rounded_duration(lasted)}.", Tone.GOOD)
         case Resolution.STOPPED | Resolution.DELETED:
             return Reply(f"{name} was {incident.resolution}{by}.")
         case Resolution.IGNORED:
@@ -210,15 +214,17 @@ def _describe_effect(incident: Incident, affected: Sequence[AlertSubject]) -> st
     names = _format_names(affected, with_namespace=len({subject.place for subject in affected}) > 1)
     if incident.main.rule == Rule.NODE_NOT_READY:
         return f"Pods of {names} ran on this node. They do not serve until it is back or they start on another node."
-    return f"Pods of {names} do not run because of it. The cause is outside this channel's namespaces."
+    namespaces = {subject.place.namespace for subject in affected}
+    reports = (sentence for namespace, sentence in incident.evidence if namespace in namespaces)
+    evidence = next(reports, "The cause is outside this channel's namespaces.")
+    return f"{names} {'is' if len(affected) == 1 else 'are'} in trouble because of it. {evidence}"
 
 
-def _build_why_buttons(affected: Sequence[AlertSubject]) -> tuple[Buttons, ...]:
-    buttons = tuple(
+def _build_why_buttons(affected: Sequence[AlertSubject]) -> tuple[Button, ...]:
+    return tuple(
         Button(f"Why {subject.label}", f"why {subject.label}{format_lock_place(subject.place)}")
         for subject in affected[:_MAX_BUTTONS]
     )
-    return (Buttons(buttons),) if buttons else ()
 
 
 def _describe_change(incident: Incident) -> str | None:
@@ -266,11 +272,14 @@ def _build_fix_buttons(incident: Incident) -> list[Button]:
 def _build_buttons(view: IncidentView) -> Buttons:
     """Return the button for the fix first, then those that manage the alert."""
     incident = view.incident
-    steps = _build_fix_buttons(incident)
-    cluster_option = f" --cluster {incident.subject.place.cluster}"
-    silence_button = Button("Silence 2 h", f"silence {incident.id} 2h{cluster_option}")
-    ack_buttons = () if view.acknowledged else (_build_ack_button(incident),)
-    return Buttons((*steps, *ack_buttons, silence_button, Button("Why", f"why {incident.id}{cluster_option}")))
+    why_button = Button("Why", f"why {incident.id} --cluster {incident.subject.place.cluster}")
+    return Buttons((*_build_fix_buttons(incident), *_build_care_buttons(view), why_button))
+
+
+def _build_care_buttons(view: IncidentView) -> tuple[Button, ...]:
+    incident = view.incident
+    silence_button = Button("Silence 2 h", f"silence {incident.id} 2h --cluster {incident.subject.place.cluster}")
+    return (silence_button,) if view.acknowledged else (_build_ack_button(incident), silence_button)
 
 
 def _build_ack_button(incident: Incident) -> Button:

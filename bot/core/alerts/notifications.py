@@ -11,7 +11,16 @@ from datetime import datetime
 from enum import StrEnum
 from typing import Final, TypeAlias
 
-from bot.core.alerts.incident import OUTAGE, AlertState, Incident, IncidentPost, Resolution, Storm
+from bot.core.alerts.incident import (
+    OUTAGE,
+    AlertState,
+    AlertSubject,
+    Episode,
+    Incident,
+    IncidentPost,
+    Resolution,
+    Storm,
+)
 from bot.core.alerts.settings import (
     Acknowledgement,
     AlertRoute,
@@ -19,6 +28,7 @@ from bot.core.alerts.settings import (
     Setting,
     Silence,
     find_acknowledgement,
+    find_silence,
     list_visible_subjects,
 )
 from bot.core.alerts.timing import AlertTiming
@@ -53,6 +63,8 @@ class ThreadEvent(StrEnum):
     RETURNED = "returned"
     WORSE = "worse"
     NEW_CAUSE = "cause"
+    SPREAD = "spread"
+    """It took down another workload."""
     REMINDER = "reminder"
     MILDER = "milder"
     RESOLVED = "resolved"
@@ -60,11 +72,15 @@ class ThreadEvent(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class IncidentNews:
-    """What a channel is told of one incident. `causes` are the titles of the causes that are new to it."""
+    """What a channel is told of one incident. `causes` are the titles of the causes that are new to it.
+
+    `down` are the affected workloads whose outage is new to it.
+    """
 
     event: ThreadEvent
     incident: Incident
     causes: tuple[str, ...] = ()
+    down: tuple[AlertSubject, ...] = ()
 
     @property
     def is_broadcast(self) -> bool:
@@ -219,12 +235,13 @@ class _ChannelPlanner:
         posts = [(incident, post) for incident in incidents.values() if (post := incident.find_post(self.channel))]
         reminded_keys = {post.key for incident, post in posts if self._is_reminder_due(incident, post, self.now)}
         news_by_line: defaultdict[tuple[str, ThreadEvent], list[IncidentNews]] = defaultdict(list)
+        known_down = {incident.subject for incident, post in posts if post.notified is Severity.CRITICAL}
         for incident, post in posts:
             if post.key == pausing_key and post.notified is Severity.INFO:
                 continue
             # One reminder under a shared message takes along those that would follow shortly.
             remind_until = self.now + self.timing.storm_window if post.key in reminded_keys else self.now
-            post, news = self._find_news(incident, post, remind_until)
+            post, news = self._find_news(incident, post, remind_until, known_down)
             incidents[incident.id] = _with_post(incident, post)
             if news:
                 news_by_line[post.key, news.event].append(news)
@@ -236,11 +253,11 @@ class _ChannelPlanner:
             yield ThreadUpdate(self.channel, key, tuple(all_news), self._places, mentions)
 
     def _find_news(
-        self, incident: Incident, post: IncidentPost, remind_until: datetime
+        self, incident: Incident, post: IncidentPost, remind_until: datetime, known_down: Collection[AlertSubject]
     ) -> tuple[IncidentPost, IncidentNews | None]:
         """Return the most important thing that the channel does not know yet, and the post once it does.
 
-        Bad news waits for the end of a silence.
+        Bad news waits for the end of a silence. The `known_down` have told of their outage in an alert of their own.
         """
         if incident.resolved:
             has_ended = post.notified > Severity.INFO and bool(post.told)
@@ -250,12 +267,30 @@ class _ChannelPlanner:
             return replace(post, notified=Severity.INFO, told=told), news
         if self._may_notify(incident) and (news := _find_bad_news(incident, post)):
             return self._mark_told(incident, post), news
+        if self._may_notify(incident) and (untold := self._list_untold_outages(incident, post)):
+            post = self._mark_told(incident, post)
+            if down := tuple(subject for subject in untold if subject not in known_down):
+                return post, IncidentNews(ThreadEvent.SPREAD, incident, down=down)
         if post.notified is Severity.CRITICAL and incident.severity < Severity.CRITICAL and not incident.outage:
             return replace(post, notified=incident.severity), self._tell_good_news(ThreadEvent.MILDER, incident, post)
         if self._is_reminder_due(incident, post, remind_until):
             reminded = replace(post, reminders=self._count_due_reminders(incident, post, remind_until))
             return reminded, IncidentNews(ThreadEvent.REMINDER, incident)
         return post, None
+
+    def _list_untold_outages(self, incident: Incident, post: IncidentPost) -> dict[AlertSubject, Episode]:
+        """Return the outages of affected workloads that this channel wants to hear of and does not know yet."""
+        untold = {
+            outage.name: outage
+            for outage in incident.outages
+            if not outage.absent_since and outage.key not in post.told
+        }
+        return {
+            subject: untold[str(subject)]
+            for route in (self.routes if untold else ())
+            for subject in route.list_subjects(incident)
+            if str(subject) in untold and not any(silence.covers(subject, self.now) for silence in self.silences)
+        }
 
     def _tell_good_news(self, event: ThreadEvent, incident: Incident, post: IncidentPost) -> IncidentNews | None:
         """A shared message shows good news by its edit alone."""
@@ -268,6 +303,8 @@ class _ChannelPlanner:
         told = tuple(
             episode.key for episode in incident.episodes if episode.absent_since is None or episode.key in post.told
         )
+        untold = self._list_untold_outages(incident, post).values()
+        told += tuple(outage.key for outage in incident.outages if outage.key in post.told or outage in untold)
         knows_outage = incident.outage is not None and incident.outage.key in told
         if post.notified is Severity.INFO or _has_untold_outage(incident, post):
             post = replace(post, reminders=0, outage_told=self.now)
@@ -310,12 +347,8 @@ class _ChannelPlanner:
         )
 
     def _find_silence(self, incident: Incident) -> Silence | None:
-        """Return the silence that covers everything this channel sees of an incident, if any."""
-        silences = [
-            next((silence for silence in self.silences if silence.covers(subject, self.now)), None)
-            for subject in list_visible_subjects(incident, self._places) or (incident.subject,)
-        ]
-        return silences[0] if all(silences) else None
+        followed = (subject for route in self.routes for subject in route.list_subjects(incident))
+        return find_silence(incident, followed, self.silences, self.now)
 
     def _list_mentions(self, incidents: Collection[Incident]) -> tuple[str, ...]:
         critical = [

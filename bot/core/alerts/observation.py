@@ -53,11 +53,14 @@ def _to_finding_group(group: ProblemGroup, tags: TagIndex) -> FindingGroup:
         return replace(_to_alert_subject(subject), tags=tags.list_tags(subject))
 
     shared = group.main.shared_cause
+    caused = sorted(group.caused, key=lambda effect: _to_alert_subject(effect.subject))
     return FindingGroup(
         subject=tag_subject(group.subject),
         severity=group.severity,
         findings=tuple(_to_finding(problem) for problem in group.problems),
-        affects=tuple(tag_subject(problem_group.subject) for problem_group in group.caused),
+        affects=tuple(tag_subject(effect.subject) for effect in caused),
+        down=tuple(_to_alert_subject(effect.subject) for effect in caused if effect.severity is Severity.CRITICAL),
+        evidence=tuple({effect.subject.place.namespace: effect.main.sentence for effect in reversed(caused)}.items()),
         shared_cause=_to_alert_subject(shared) if shared else None,
     )
 

@@ -7,9 +7,9 @@ from typing import Annotated, Final
 
 from pydantic import AfterValidator
 
-from bot.core.alerts.incident import AlertState, AlertSubject, Incident, PastAlert
+from bot.core.alerts.incident import AlertState, Incident, PastAlert, Resolution
 from bot.core.alerts.selection import Selection
-from bot.core.alerts.settings import list_selected_subjects
+from bot.core.alerts.settings import list_selected_subjects, name_alert
 from bot.core.errors import UsageError
 from bot.core.listing import listing, pluralize
 from bot.core.plan import Place
@@ -35,7 +35,14 @@ Period = Annotated[str, AfterValidator(_check_time_like)]
 
 
 def render_past_alerts(
-    state: AlertState, period: str, place: Place, places: Sequence[Place], selection: Selection, now: datetime
+    state: AlertState,
+    period: str,
+    place: Place,
+    places: Sequence[Place],
+    selection: Selection,
+    now: datetime,
+    *,
+    names_causes: bool = False,
 ) -> Reply:
     """List what was open at any moment of a period, newest first. `places` are the readable parts of `place`.
 
@@ -47,13 +54,14 @@ def render_past_alerts(
         raise UsageError(f"`{period}` does not fit: it {error}.", field="period") from error
     open_incidents = (incident for incident in state.incidents if incident.resolved is None)
     known_alerts: list[Incident | PastAlert] = [*state.past, *open_incidents]
+    known_alerts = [alert for alert in known_alerts if not _is_continued(alert, known_alerts)]
     alerts = [
-        (alert, subjects[0])
+        (alert, name_alert(alert, subjects, place, names_cause=names_causes))
         for alert in known_alerts
         if _overlaps(alert, time_range) and (subjects := list_selected_subjects(alert, places, selection))
     ]
     alerts.sort(key=lambda pair: pair[0].since, reverse=True)
-    rows = [_build_row(alert, subject, place, now) for alert, subject in alerts]
+    rows = [_build_row(alert, name, now) for alert, name in alerts]
     is_complete = bool(state.recorded_since and time_range.since and state.recorded_since <= time_range.since)
     critical = sum(alert.severity is Severity.CRITICAL for alert, _ in alerts)
     scope = f"{'for' if selection.app else 'in'} {selection.describe(place)} {time_range.describe()}"
@@ -68,19 +76,30 @@ def render_past_alerts(
     return Reply(headline, Tone.PLAIN, parts, str(place))
 
 
+def _is_continued(alert: Incident | PastAlert, alerts: Sequence[Incident | PastAlert]) -> bool:
+    """Tell whether an alert ended by being ignored, and a later one covers the same time again."""
+    if isinstance(alert, Incident) or alert.resolution is not Resolution.IGNORED:
+        return False
+    return any(
+        other.subject == alert.subject
+        and other.since <= alert.since
+        and (isinstance(other, Incident) or other.until > alert.until)
+        for other in alerts
+    )
+
+
 def _overlaps(alert: Incident | PastAlert, time_range: TimeRange) -> bool:
     ended_before = isinstance(alert, PastAlert) and time_range.since is not None and alert.until < time_range.since
     return not ended_before and (time_range.until is None or alert.since < time_range.until)
 
 
-def _build_row(alert: Incident | PastAlert, subject: AlertSubject, place: Place, now: datetime) -> tuple[str, ...]:
+def _build_row(alert: Incident | PastAlert, name: str, now: datetime) -> tuple[str, ...]:
     if isinstance(alert, Incident):
         title, until, ending = alert.main.title, now, "still open"
     else:
         title, until, ending = alert.title, alert.until, alert.resolution.value
-    namespace = "" if place.namespace else subject.place.namespace
     return (
-        f"{namespace} {subject.label}".strip(),
+        name,
         title,
         format_time(alert.since, _UTC, now),
         format_rounded_duration(until - alert.since),

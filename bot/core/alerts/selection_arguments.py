@@ -5,6 +5,7 @@ from typing import Annotated, ClassVar
 from pydantic import AfterValidator
 
 from bot.core.alerts.selection import Selection
+from bot.core.alerts.settings import list_selected_subjects
 from bot.core.args import ANY_OWNER, AppRef, Opt, WidePlaceArgs
 from bot.core.command import Context
 from bot.core.health.problem import Rule
@@ -73,6 +74,9 @@ class EndingArgs(SelectorArgs):
 async def note_unmatched_labels(ctx: Context, selection: Selection) -> tuple[Note, ...]:
     """Warn where no workload has the labels: a typo would otherwise go unnoticed until an alert is missed."""
     if not selection.selector or ctx.owners:
+        return ()
+    state = await ctx.alerts.get_state(ctx.place.cluster)
+    if any(list_selected_subjects(incident, [ctx.place], selection) for incident in state.incidents):
         return ()
     workloads = await PermittedReads().get(ctx.reader.workloads.list(ctx.namespace), None)
     if workloads is None or any(selection.matches(build_workload_tags(workload)) for workload in workloads):

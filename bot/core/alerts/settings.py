@@ -17,6 +17,7 @@ from bot.core.text.calendar import format_duration
 
 KIND: Final = "Alert"
 """The kind of all of them as the target of a step."""
+_MAX_NAMES: Final = 3
 
 
 @dataclass(frozen=True, slots=True)
@@ -164,6 +165,25 @@ def list_selected_subjects(
     return tuple(subject for subject in subjects if any(map(selection.matches, subject.tags)))
 
 
+def name_alert(
+    alert: Incident | PastAlert, subjects: Sequence[AlertSubject], place: Place, *, names_cause: bool
+) -> str:
+    """Name an alert in a list of a place by these of its subjects: `node/worker-1 (deploy/api, deploy/web)`.
+
+    A cause that is not among the subjects is named only with `names_cause`.
+    """
+
+    def format_label(subject: AlertSubject) -> str:
+        return f"{'' if place.namespace else subject.place.namespace} {subject.label}".strip()
+
+    affected = [format_label(subject) for subject in subjects if subject != alert.subject]
+    more = f" and {len(affected) - _MAX_NAMES} more" if affected[_MAX_NAMES:] else ""
+    names = f"{', '.join(affected[:_MAX_NAMES])}{more}"
+    if not names_cause and alert.subject not in subjects:
+        return names
+    return f"{format_label(alert.subject)} ({names})" if names else format_label(alert.subject)
+
+
 def get_expiry(setting: Setting) -> datetime | None:
     """Return when a setting is over by itself, None where a person has to end it."""
     return setting.until if isinstance(setting, Silence | IgnoredRule) else None
@@ -266,10 +286,23 @@ def find_acknowledgement(incident: Incident, settings: Iterable[Setting]) -> Ack
     return None
 
 
-def build_incident_view(incident: Incident, settings: Sequence[Setting], now: datetime) -> IncidentView:
-    """Return an incident with who takes care of it, and the silence that it is under."""
-    silence = next(
-        (setting for setting in settings if isinstance(setting, Silence) and setting.covers(incident.subject, now)),
-        None,
+def find_silence(
+    incident: Incident, subjects: Iterable[AlertSubject], settings: Iterable[Setting], now: datetime
+) -> Silence | None:
+    """Return the silence of an incident's subject, or else the first to end if each of these subjects has one."""
+    silences = [setting for setting in settings if isinstance(setting, Silence)]
+    own, *visible = (
+        next((silence for silence in silences if silence.covers(subject, now)), None)
+        for subject in (incident.subject, *subjects)
     )
+    if own or not all(visible):
+        return own
+    return min(filter(None, visible), key=lambda silence: silence.until, default=None)
+
+
+def build_incident_view(
+    incident: Incident, settings: Sequence[Setting], now: datetime, places: Collection[Place] = ()
+) -> IncidentView:
+    """Return an incident with who takes care of it, and the silence that it is under for these places."""
+    silence = find_silence(incident, list_visible_subjects(incident, places), settings, now)
     return IncidentView(incident, find_acknowledgement(incident, settings), silence)

@@ -163,7 +163,7 @@ async def gather_report(
         return score.namespace in visible and score.app == str(app or "") and not system
 
     def with_visible_subject(alert: IncidentView) -> Iterator[IncidentView]:
-        """Name an alert by a subject that the reader may see: for a lost node, perhaps a workload that ran on it."""
+        """Name an alert by a subject that the reader may see: without the nodes, by a workload that ran on one."""
         incident = alert.incident
         related = [
             alert_subject
@@ -171,7 +171,8 @@ async def gather_report(
             if is_visible(alert_subject.place.namespace, alert_subject.label)
         ]
         if related:
-            yield replace(alert, incident=replace(incident, subject=related[0]))
+            sees_cause = not incident.subject.place.namespace and snapshot.nodes is not None
+            yield alert if sees_cause else replace(alert, incident=replace(incident, subject=related[0]))
 
     return DigestReport(
         place=place,
@@ -192,7 +193,7 @@ async def gather_report(
         waiting=[action for action in waiting if is_in_scope(action.place, action.names)],
         alerts=[
             incident_view
-            for alert in await _list_open_alerts(sources.alerts, place.cluster, settings, now)
+            for alert in await _list_open_alerts(sources.alerts, place, settings, now)
             for incident_view in with_visible_subject(alert)
         ],
         alert_message_count=await sources.alerts.count_posted(sources.channel, since),
@@ -201,14 +202,14 @@ async def gather_report(
 
 
 async def _list_open_alerts(
-    alerts: AlertsReader, cluster: str, settings: Sequence[Setting], now: datetime
+    alerts: AlertsReader, place: Place, settings: Sequence[Setting], now: datetime
 ) -> Sequence[IncidentView]:
     """Return the open alerts of a cluster, the oldest first, with who takes care of them or silenced them."""
-    state = await alerts.get_state(cluster)
+    state = await alerts.get_state(place.cluster)
     open_incidents = sorted(
         (incident for incident in state.incidents if incident.resolved is None), key=lambda incident: incident.since
     )
-    return [build_incident_view(incident, settings, now) for incident in open_incidents]
+    return [build_incident_view(incident, settings, now, [place]) for incident in open_incidents]
 
 
 def compute_health(

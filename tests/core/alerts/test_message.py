@@ -100,10 +100,10 @@ def test_a_resolved_message_says_how_long_it_took_and_offers_nothing() -> None:
     observed.advance(10 * MINUTE)
 
     assert list_message_texts(observed) == [
-        "[good] lab/shop deploy/web: resolved after 13 min.\nIt was: image cannot be pulled\nSince: 10:00 UTC"
+        "[good] lab/shop deploy/web: resolved after 10 min.\nIt was: image cannot be pulled\nSince: 10:00 UTC"
     ]
     (line,) = observed.lines
-    assert render_thread_update(line, observed.cluster.now).headline == "deploy/web: resolved after 13 min."
+    assert render_thread_update(line, observed.cluster.now).headline == "deploy/web: resolved after 10 min."
 
 
 def test_a_broken_workload_that_is_scaled_to_zero_is_not_called_resolved() -> None:
