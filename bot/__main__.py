@@ -269,12 +269,15 @@ def secret(kubeconfig: Path | None) -> None:
 
     It holds the Slack tokens, the audit's key and a PostgreSQL address, all from the settings (.env).
     """
-    from bot.cli.secret import render_secret
+    from bot.cli.secret import describe_missing_settings, render_secret
     from bot.settings import read_settings
 
     if sys.stdout.isatty():
         raise click.UsageError("It holds tokens. Pipe it to `kubectl --namespace steersman apply --server-side -f -`.")
-    click.echo(render_secret(read_settings(), kubeconfig))
+    settings = read_settings()
+    click.echo(render_secret(settings, kubeconfig))
+    for note in describe_missing_settings(settings, Path("values.yaml")):
+        click.echo(note, err=True)
 
 
 @cli.command()

@@ -12,7 +12,7 @@ from enum import StrEnum
 from pathlib import Path
 from typing import Annotated, Final, TypeAlias
 
-from pydantic import AfterValidator, BeforeValidator, Field, SecretStr, StringConstraints, ValidationError
+from pydantic import AfterValidator, BeforeValidator, Field, SecretStr, StringConstraints, TypeAdapter, ValidationError
 from pydantic_settings import BaseSettings, EnvSettingsSource, PydanticBaseSettingsSource, SettingsConfigDict
 
 from bot import env_file
@@ -230,6 +230,14 @@ def read_settings() -> Settings:
             f"{name} is {first_error['input']!r} {_describe_source(name)}: {first_error['msg']}",
             hint=f"{Settings.model_fields[field_name].description} (.env.example has them all)",
         ) from error
+
+
+def parse_setting(name: str, text: str) -> object:
+    """Return the value that a setting would have with this text, None if the text is invalid."""
+    try:
+        return TypeAdapter(Settings.model_fields[name].rebuild_annotation()).validate_python(text)
+    except ValidationError:
+        return None
 
 
 def is_json_logging() -> bool:

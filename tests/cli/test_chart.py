@@ -2,6 +2,7 @@
 
 import base64
 import json
+import re
 from importlib import metadata
 from pathlib import Path
 
@@ -43,7 +44,7 @@ def _bot_folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 def print_secret(*options: str) -> dict[str, str]:
     result = CliRunner().invoke(cli, ["secret", *options])
     assert result.exit_code == 0, result.output
-    return {key: base64.b64decode(value).decode() for key, value in json.loads(result.output)["data"].items()}
+    return {key: base64.b64decode(value).decode() for key, value in json.loads(result.stdout)["data"].items()}
 
 
 def test_chart_has_the_version_of_the_package() -> None:
@@ -103,3 +104,24 @@ def test_pod_with_two_clusters_and_no_kubeconfig_is_told_which_value_to_set(monk
         find_clusters(read_settings(), build_demo_policy())
 
     assert "`kubeconfig: true`" in raised.value.hint
+
+
+@pytest.mark.parametrize(
+    ("values", "named"),
+    [
+        ("", ["COMMAND", "LEASE_SECONDS", "SLACK_MODE"]),
+        ("settings: [", ["COMMAND", "LEASE_SECONDS", "SLACK_MODE"]),
+        ("slackMode: http\nsettings: {STEERSMAN_COMMAND: /old, STEERSMAN_LEASE_SECONDS: 20}", ["COMMAND"]),
+        ("slackMode: http\nsettings: {STEERSMAN_COMMAND: /steer, STEERSMAN_LEASE_SECONDS: '20'}", []),
+    ],
+)
+def test_secret_names_the_settings_that_the_pod_would_lack(values: str, named: list[str]) -> None:
+    settings = ("COMMAND=steer", "LEASE_SECONDS=20", "SLACK_MODE=http", f"SLACK_SIGNING_SECRET={SIGNING_SECRET}")
+    with Path(".env").open("a") as file:
+        file.writelines(f"STEERSMAN_{setting}\n" for setting in (*settings, "HEALTH_PORT=9090"))
+    Path("values.yaml").write_text(values)
+
+    result = CliRunner().invoke(cli, ["secret"])
+
+    assert json.loads(result.stdout)["kind"] == "Secret"
+    assert re.findall(r"does not hold STEERSMAN_(\w+)", result.stderr) == named
