@@ -35,6 +35,7 @@ from bot.core.reply import (
 from bot.core.text.suggest import join_names
 from bot.runtime.wiring import load_registry, read_policy
 from bot.settings import read_settings
+from bot.slack.addresses import fetch_address_owner
 from bot.slack.api_client import SlackApi, SlackRefusal, open_slack_api
 from bot.slack.render.escape import is_person
 from bot.slack.render.level import Level
@@ -73,7 +74,7 @@ async def send_samples(policy_file: Path, channel: str, user: str, clock: Clock)
         limits = FormLimits(Level[settings.slack_message_form.name], Level[settings.slack_ephemeral_form.name])
         async with open_slack_api(token, time_limit=_SLACK_TIMEOUT, base_url=settings.slack_api_url) as api:
             channel_id, ts = await _post_introduction(api, channel)
-            person = user or await _choose_person(policy_file, ChannelMembers(api, clock), channel_id)
+            person = user or await _choose_person(policy_file, api, clock, channel_id)
             async for result in _SampleSender(api, clock, limits, channel_id, ts, person).try_surfaces():
                 yield result
     except SteersmanError as error:
@@ -94,11 +95,18 @@ async def _post_introduction(api: SlackApi, channel: str) -> tuple[str, str]:
     return str(posted["channel"]), str(posted["ts"])
 
 
-async def _choose_person(policy_file: Path, members: ChannelMembers, channel: str) -> str:
-    """Return the policy's first person who is in the channel, "" if there is none."""
+async def _choose_person(policy_file: Path, api: SlackApi, clock: Clock, channel: str) -> str:
+    """Return the member id of the policy's first person who is in the channel, "" if there is none."""
     with suppress(SteersmanError):  # `doctor` without `--send` explains a bad policy
-        people, member_ids = read_policy(policy_file, load_registry()).people, await members.get_member_ids(channel)
-        return next((person.id for person in people if person.id in member_ids), "")
+        policy = read_policy(policy_file, load_registry())
+        member_ids = await ChannelMembers(api, clock).get_member_ids(channel)
+        for person in policy.people:
+            member_id = person.id
+            if person.id in policy.admission.addresses:
+                with suppress(SteersmanError):  # it also explains an address that Slack does not find
+                    member_id = str((await fetch_address_owner(api, person.id)).get("id"))
+            if member_id in member_ids:
+                return member_id
     return ""
 
 

@@ -9,11 +9,14 @@ from rigs.fakes.clock import FakeClock
 from rigs.slack.faults import Fault, make_rate_limit_fault
 from rigs.slack.rig import SlackRig
 from rigs.slack.running_bot import POLICY, make_environment
+from rigs.slack.scopes import MANIFEST
 from rigs.slack.workspace import ALICE, BOB, SHOP, UNINVITED
 
 from bot.__main__ import cli
 from bot.cli.doctor import print_results
 from bot.cli.doctor_send import send_samples
+from bot.core.policy.rules import ClusterRule, Environment
+from bot.policyfile.first_policy import Member, Team, write_first_policy
 
 
 @pytest.fixture(autouse=True)
@@ -104,3 +107,16 @@ def test_command_line_checks_the_member_id_before_it_sends(slack: SlackRig) -> N
     assert result.exit_code == 2
     assert "`alice` is not a member id." in result.output
     assert not slack.record.calls
+
+
+async def test_person_who_is_listed_by_address_gets_the_private_samples(slack: SlackRig, tmp_path: Path) -> None:
+    slack.installation.scopes = MANIFEST
+    people = (Member("gone@acme.example", "gone", "admin"), Member(BOB.email, "bob", "admin"))
+    (tmp_path / "policy.yaml").write_text(
+        write_first_policy(Team((ClusterRule("dev", Environment.DEVELOPMENT),), people))
+    )
+
+    code, output = await send()
+
+    assert code == 0, output
+    assert f"Slack accepted a Home tab for {BOB.id}." in output
