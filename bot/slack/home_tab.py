@@ -1,19 +1,21 @@
 """The Home tab: what waits for this person's approval, what is under way, what they may do. Made at each opening."""
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from datetime import timedelta
+from itertools import chain, product
 from typing import Final
 
 from bot.core.actions.replies import build_error_reply
 from bot.core.clock import Clock
 from bot.core.command import Action, CommandRegistry
 from bot.core.errors import SteersmanError
-from bot.core.ledger import ActionState, AuditQuery, AuditRecord, Ledger
+from bot.core.ledger import ActionRecord, ActionState, AuditQuery, AuditRecord, Ledger
 from bot.core.parsing.help import build_first_page
 from bot.core.people import Actor, Directory
-from bot.core.plan import Place
-from bot.core.policy.engine import Policy
+from bot.core.plan import EVERY_APP, Effect, Place, Risk
+from bot.core.policy.engine import Allow, Confirm, Deny, Policy, PolicyDecision
+from bot.core.policy.usual_effects import ALWAYS_GATED_AS, SOMETIMES_GATED_AS
 from bot.core.reply import Buttons, Fields, Note, Reply, Text, Tone
 from bot.core.requests.permissions import PolicyPermissions
 from bot.core.requests.visible_ledger import VisibleLedger, restrict_ledger
@@ -25,6 +27,7 @@ from bot.slack.render.views import build_home_view
 
 _MAX_PENDING: Final = 200
 _MAX_CARDS: Final = 5
+_MAX_OWN: Final = 3
 _MAX_RUNNING: Final = 20
 _LONGEST_FOLLOW: Final = timedelta(days=1)  # the most that STEERSMAN_FOLLOW_LIMIT_SECONDS allows
 _MAX_RECORDS: Final = 1000
@@ -62,8 +65,13 @@ class HomeTab:
             actor = await self._directory.get_person(person)
             permissions = PolicyPermissions(self._policy(), actor, self._registry)
             ledger = restrict_ledger(self._ledger, permissions.policy, actor, self._registry)
-            waiting = await self._build_approval_cards(ledger, permissions)
-            return [*waiting, await self._describe_running_actions(ledger), *await self._build_help(permissions)]
+            pending = await ledger.list_pending(_MAX_PENDING)
+            cards = await self._build_approval_cards(pending, permissions)
+            own = _describe_own_requests([action for action in pending if action.actor.id == actor.id])
+            running = await self._describe_running_actions(ledger)
+            if own and not running.parts:  # "Nothing is under way" would contradict the request above it
+                return [*cards, *own, *await self._build_help(permissions)]
+            return [*cards, *own, running, *await self._build_help(permissions)]
         except SteersmanError as error:
             return [build_error_reply(error)]
 
@@ -81,18 +89,33 @@ class HomeTab:
 
     def _describe_terms(self, permissions: PolicyPermissions, cluster: str) -> str:
         """Say in a few words whether the person's changes to a cluster's objects meet a gate. `can` has the details."""
-        commands = (command for command in self._registry if isinstance(command, Action) and command.needs)
-        answers = (permissions.permission_for(command, Place(cluster, "")) for command in commands)
-        gated = {bool(answer.words) for answer in answers if answer.allowed}
-        if not gated:
+        decisions = list(self._decide_sample_changes(permissions.policy, permissions.actor, cluster))
+        if not decisions:
             return "read only"
-        if True not in gated:
+        gated = [decision for decision in decisions if not isinstance(decision, Allow)]
+        if not gated:
             return "changes run at once"
-        return f"{'some ' if False in gated else ''}changes need approval or confirmation"
+        needs = sorted({"confirmation" if isinstance(decision, Confirm) else "approval" for decision in gated})
+        return f"{'some ' if len(gated) < len(decisions) else ''}changes need {' or '.join(needs)}"
 
-    async def _build_approval_cards(self, ledger: VisibleLedger, permissions: PolicyPermissions) -> Sequence[Reply]:
+    def _decide_sample_changes(self, policy: Policy, actor: Actor, cluster: str) -> Iterator[PolicyDecision]:
+        """Decide the mildest and the riskiest plan of each command, in each namespace that the rules tell apart."""
+        granted = (grant.namespaces for grant in policy.list_grants(actor.id, Place(cluster, "")))
+        namespaces = set(chain(*granted, *(gate.namespaces for gate in policy.gates)))
+        commands = [command for command in self._registry if isinstance(command, Action) and command.needs]
+        for command, place in product(commands, (Place(cluster, namespace) for namespace in namespaces)):
+            if not policy.list_grants(actor.id, place, command):
+                continue
+            gated_as = (*ALWAYS_GATED_AS.get(command.name, ()), *SOMETIMES_GATED_AS.get(command.name, ()))
+            for effects in ((), (Effect(place, (EVERY_APP,), Risk.DANGER, gated_as),)):
+                decision = policy.decide(actor, command, place, command.risk, effects=effects)
+                if not isinstance(decision, Deny) or decision.lacks_approvers:
+                    yield decision
+
+    async def _build_approval_cards(
+        self, pending: Sequence[ActionRecord], permissions: PolicyPermissions
+    ) -> Sequence[Reply]:
         """Show the first pending approvals as cards with buttons, and list the rest by name."""
-        pending = await ledger.list_pending(_MAX_PENDING)
         waiting = [action_record for action_record in pending if permissions.may_approve(action_record)]
         if not waiting and len(pending) >= _MAX_PENDING:
             return [Reply(f"None of the oldest {_MAX_PENDING} requests waits for you. `approvals` reads more.")]
@@ -150,3 +173,12 @@ class HomeTab:
         ]
         rest = f"\nand {len(running) - len(newest)} more" if len(running) > len(newest) else ""
         return Reply("Under way now:", Tone.WAIT, (Text("\n".join(lines) + rest), *limit_notes))
+
+
+def _describe_own_requests(actions: Sequence[ActionRecord]) -> Sequence[Reply]:
+    if not actions:
+        return []
+    lines = [f"{action.summary} in {action.place}: `approvals {action.id}`" for action in actions[-_MAX_OWN:]]
+    rest = [f"and {len(actions) - len(lines)} more"] if len(actions) > len(lines) else []
+    headline = "Your request waits" if len(actions) == 1 else f"Your {len(actions)} requests wait"
+    return [Reply(f"{headline} for approval:", Tone.WAIT, (Text("\n".join([*lines, *rest])),))]

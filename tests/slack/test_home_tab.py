@@ -46,11 +46,16 @@ async def store(tmp_path: Path) -> AsyncIterator[Store]:
 
 
 @pytest.fixture
-async def home(slack: SlackRig, store: Store) -> AsyncIterator[HomeTab]:
+def policy() -> Policy:
+    return POLICY
+
+
+@pytest.fixture
+async def home(slack: SlackRig, store: Store, policy: Policy) -> AsyncIterator[HomeTab]:
     clock = SystemClock()
     async with open_slack_api(BOT_TOKEN, time_limit=timedelta(seconds=2), base_url=slack.api_url) as line:
-        directory = SlackDirectory(line, PolicyDirectory(POLICY), Organisation(TEAM), clock)
-        yield HomeTab(line, directory, store.ledger, lambda: POLICY, CommandRegistry.of(commands), clock, "/k8s")
+        directory = SlackDirectory(line, PolicyDirectory(policy), Organisation(TEAM), clock)
+        yield HomeTab(line, directory, store.ledger, lambda: policy, CommandRegistry.of(commands), clock, "/k8s")
 
 
 def make_deploy_action(action: str, state: ActionState) -> ActionRecord:
@@ -86,7 +91,7 @@ async def test_home_tab_lists_the_users_rights(slack: SlackRig, home: HomeTab) -
     words = await read_home(slack, home, ALICE.id)
 
     assert words.startswith("white_check_mark\n \nNothing waits for your approval.")
-    assert "prod\n  changes need approval or confirmation" in words
+    assert "prod\n  changes need approval" in words
     assert "deploy <app> <version>" in words
     assert "undo <app>" not in words
 
@@ -165,3 +170,41 @@ async def test_home_tab_without_waiting_work_fits_a_phone(slack: SlackRig, home:
     texts = [block for block in view["blocks"] if block["type"] == "rich_text"]
     assert len(texts) + sum(text.count("\n") for text in iter_texts(texts)) <= 20
     assert "Release" in iter_texts(view["blocks"])
+
+
+@pytest.mark.parametrize(
+    ("policy", "terms"),
+    [
+        (replace(POLICY, gates=gates, grants=(Grant((ALICE.id,), "deployer", namespaces=namespaces),)), terms)
+        for gates, namespaces, terms in [
+            ((), ("*",), "changes run at once"),
+            ((Gate(from_risk=Risk.DANGER),), ("*",), "some changes need confirmation"),
+            ((Gate(from_risk=Risk.DANGER),), ("team-*",), "some changes need confirmation"),
+            ((Gate(apps=("payments",)),), ("*",), "some changes need confirmation"),
+            ((Gate(namespaces=("payments",)),), ("*",), "some changes need confirmation"),
+            ((Gate(namespaces=("payments",)),), ("payments",), "changes need confirmation"),
+            ((Gate(namespaces=("payments",)),), ("shop",), "changes run at once"),
+            ((Gate(exempt=(ALICE.id,)),), ("*",), "changes run at once"),
+            ((Gate(), replace(POLICY.gates[0], commands=("scale",))), ("*",), "changes need approval or confirmation"),
+        ]
+    ],
+)
+async def test_terms_of_a_cluster_hold_for_every_change(slack: SlackRig, home: HomeTab, terms: str) -> None:
+    assert f"prod\n  {terms}" in await read_home(slack, home, ALICE.id)
+
+
+async def test_own_waiting_requests_are_shown_in_a_few_lines(slack: SlackRig, home: HomeTab, store: Store) -> None:
+    await store.ledger.add_action(make_deploy_action("a0", ActionState.PENDING))
+    words = await read_home(slack, home, ALICE.id)
+    assert "Your request waits for approval:" in words
+    assert "Deploy myapp v2 (a0) in prod/shop" in words
+    assert "Nothing is under way" not in words
+    assert "Your request" not in await read_home(slack, home, BOB.id)
+
+    for number in range(1, 9):
+        await store.ledger.add_action(make_deploy_action(f"a{number}", ActionState.PENDING))
+
+    words = await read_home(slack, home, ALICE.id)
+    assert "Your 9 requests wait" in words
+    assert "and 6 more" in words
+    assert words.count("Deploy myapp v2") == 3
