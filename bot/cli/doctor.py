@@ -21,7 +21,7 @@ from bot.core.errors import Forbidden, NotFound, SteersmanError, UsageError
 from bot.core.listing import pluralize
 from bot.core.people import KubeconfigUser
 from bot.core.policy.engine import Policy
-from bot.core.policy.explain import describe_long_names, describe_people
+from bot.core.policy.explain import describe_cluster_names, describe_people
 from bot.core.policy.rules import OBSERVER_IDENTITY
 from bot.core.rights import OPTIONAL_HEALTH_READS, list_required_rights
 from bot.core.text.suggest import join_names
@@ -95,7 +95,7 @@ async def run_checks(policy_file: Path, clock: Clock) -> AsyncIterator[CheckResu
         policy = read_policy(policy_file, registry)
         people, clusters = describe_people(policy), [rule.name for rule in policy.clusters]
         yield CheckResult(CheckStatus.OK, "policy", f"{policy_file} is valid: {people}, on {join_names(clusters)}.")
-        for advice in describe_long_names(policy):
+        for advice in describe_cluster_names(policy):
             yield CheckResult(CheckStatus.NOTE, "policy", advice)
     except BadPolicy as error:
         for problem in error.problems:

@@ -3,6 +3,7 @@
 import json
 import os
 from collections.abc import Iterable, Mapping
+from dataclasses import replace
 from pathlib import Path
 from typing import Final
 from urllib.parse import urlsplit
@@ -52,6 +53,9 @@ def run_init(settings: Settings, folder: Path, prompt: Prompt, print_line: Print
     interview = Interview(prompt, print_line)
     team = interview.ask_team(contexts)
     hosting = interview.ask_hosting(team.clusters)
+    team = interview.ask_cluster_names(team, contexts)
+    home = next(cluster for cluster in team.clusters if cluster.context_name == hosting.cluster.context_name)
+    hosting = replace(hosting, cluster=home)
     try:
         _write_files(settings, folder, team, hosting)
     except OSError as error:

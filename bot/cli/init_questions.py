@@ -3,6 +3,7 @@
 import re
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
+from functools import partial
 from typing import Final, TypeAlias, TypeVar
 
 from bot.core.errors import UsageError
@@ -35,6 +36,7 @@ _ENVIRONMENTS: Final = {
 }
 """What a cluster is for, by a part of its name."""
 _ADDRESS: Final = re.compile(r"[^@\s]+@[^@\s]+\.[^@\s]+")
+_CLUSTER_NAME: Final = re.compile(r"[a-z0-9][-a-z0-9]*")
 _CHANNEL: Final = re.compile(r"(?:https://\S+/)?([CG][A-Z0-9]{2,20})(?:[/?]\S*)?")
 _IMAGE: Final = re.compile(
     r"(?P<repository>(?:[\w.-]+:\d+/)?[a-z0-9][a-z0-9._/-]*(?<!/))(?::(?P<tag>\w[\w.-]*))?"
@@ -75,6 +77,18 @@ class Interview:
             by_name = {cluster.name: cluster for cluster in clusters}
             home = by_name[self._ask_choice("On which cluster shall the bot run", list(by_name), home.name)]
         return self._ask("The name of its image in your registry", EXAMPLE_IMAGE, lambda text: _parse_image(text, home))
+
+    def ask_cluster_names(self, team: Team, contexts: Sequence[KubeContext]) -> Team:
+        """Ask for another name for each cluster that is named like a namespace of the channel or the kubeconfig."""
+        served = {cluster.context_name for cluster in team.clusters}
+        namespaces = {context.namespace for context in contexts if context.name in served}
+        namespaces |= {team.place.namespace} if team.place else set()
+        for cluster in [cluster for cluster in team.clusters if cluster.name in namespaces]:
+            self.print_line(f"{cluster.name} names a cluster and a namespace, so `in {cluster.name}` could mean both.")
+            suffix = "prod" if cluster.environment is Environment.PRODUCTION else "cluster"
+            question = f"What shall people call the cluster {cluster.name}"
+            team = self._ask(question, f"{cluster.name}-{suffix}", partial(_rename_cluster, team, cluster))
+        return team
 
     def _ask(self, question: str, default: str, parse: Callable[[str], T]) -> T:
         while True:
@@ -123,36 +137,54 @@ class Interview:
 
     def _ask_members(self, nobody: Team) -> Team:
         self.print_line("Who may use it? Name people by their e-mail address in Slack, or by their member id.")
-        team = self._ask("Your e-mail address or member id", "", lambda answer: self._add_member(nobody, answer))
+        team = self._ask("Your e-mail address or member id", "", lambda answer: self._add_members(nobody, answer))
         self.print_line(
-            "Add the others one by one. You can also add a Slack user group by its id (in its menu: Copy group ID), "
+            "Add the others. You can also add a Slack user group by its id (in its menu: Copy group ID), "
             "or `everybody` for all full members of the workspace."
         )
 
         def parse(answer: str) -> Team | None:
-            return self._add_member(team, answer) if answer else None
+            return self._add_members(team, answer) if answer else None
 
         while larger := self._ask("Another person or group, or Enter", "", parse):
             team = larger
         return team
 
-    def _add_member(self, team: Team, answer: str) -> Team:
+    def _add_members(self, team: Team, answer: str) -> Team:
+        """Add each person or group of an answer. All of them are checked before the first is asked about."""
+        if not (ids := list(dict.fromkeys(map(_parse_member_id, answer.replace(",", " ").split())))):
+            raise UsageError("Type an e-mail address or a member id.")
+        if known := [member.id for member in team.members if member.id in ids]:
+            raise UsageError(f"{known[0]} was added already.")
+        for member_id in ids:
+            if len(ids) > 1:
+                self.print_line(f"{member_id}:")
+            team = self._add_member(team, member_id)
+        return team
+
+    def _add_member(self, team: Team, member_id: str) -> Team:
         """Ask for the name and the role of a person or group. The first member is an admin."""
-        member = Member(_parse_member_id(answer), "everybody", "admin")
+        member = Member(member_id, "everybody", "admin")
         if member.is_group and not team.members:
             raise UsageError("Name yourself first. Groups come next.")
-        if any(other.id == member.id for other in team.members):
-            raise UsageError(f"{answer} was added already.")
-        if member.id != EVERYBODY:
+
+        def parse_name(name: str) -> Member:
+            if not name:
+                raise UsageError("Type a name.")
+            if any(other.name == name for other in team.members):
+                raise UsageError(f"The name {name} is taken.")
+            return _check_team(replace(team, members=(*team.members, replace(member, name=name)))).members[-1]
+
+        if member.id == EVERYBODY:
+            member = parse_name(member.name)
+        else:
             question = "The group's name" if member.is_group else "Their name" if team.members else "Your name"
             mailbox = re.sub(r"[^a-z0-9]+", "-", member.id.partition("@")[0]).strip("-") if "@" in member.id else ""
-            member = replace(member, name=self._ask(f"{question}, in one word", mailbox, str))
+            member = self._ask(f"{question}, in one word", mailbox, parse_name)
         if team.members:
             role = self._ask_choice("Their role", list(ROLES), "viewer" if member.id == EVERYBODY else "deployer")
             member = replace(member, role=role)
-        if any(other.name == member.name for other in team.members):
-            raise UsageError(f"The name {member.name} is taken.", hint=f"Add {answer} again with another name.")
-        return _check_team(replace(team, members=(*team.members, member)))
+        return replace(team, members=(*team.members, member))
 
     def _ask_approvers(self, team: Team) -> Team:
         def parse(answer: str) -> Team:
@@ -163,11 +195,16 @@ class Interview:
                         names = join_names([member.name for member in team.members], "or")
                         raise UsageError(f"{word} was not added above.", hint=f"Name {names}, or an e-mail address.")
                     self.print_line(f"{word} is new.")
-                    larger = self._add_member(larger, word)
+                    larger = self._add_members(larger, word)
                 approvers.append(_find_member(larger, word))
             chosen = tuple(dict.fromkeys(filter(None, approvers)))
             for group in (approver for approver in chosen if approver.is_group):
-                question = f"Everyone who can join {group.name} in Slack can then approve. Is that what you want"
+                circle = (
+                    "Every full member of the workspace"
+                    if group.id == EVERYBODY
+                    else f"Everyone who can join {group.name} in Slack"
+                )
+                question = f"{circle} can then approve. Is that what you want"
                 if self._ask_choice(question, ["yes", "no"], "no") == "no":
                     raise UsageError("Name people instead.")
             return _check_team(replace(larger, approvers=chosen))
@@ -175,7 +212,10 @@ class Interview:
         # The widest roles that have two people: nobody approves their own request.
         circles = ([person for person in team.people if person.role in list(ROLES)[start:]] for start in (2, 1))
         default = " ".join(person.name for person in next((c for c in circles if len(c) > 1), list(team.people)))
-        return self._ask("Who approves changes to production (two or more, with spaces between)", default, parse)
+        if len(team.people) == 1:
+            self.print_line(f"If only {default} approves, {default} changes production without a second person.")
+        count = "two or more" if len(team.people) > 1 else "names or e-mail addresses"
+        return self._ask(f"Who approves changes to production ({count}, with spaces between)", default, parse)
 
     def _ask_channel(self, team: Team, contexts: Sequence[KubeContext]) -> Team:
         channel = self._ask("The team's Slack channel (right-click it, Copy link), or Enter", "", _parse_channel)
@@ -213,7 +253,7 @@ def _parse_member_id(answer: str) -> str:
     if is_person(answer) or is_group(answer):
         return answer
     raise UsageError(
-        f"{answer or 'Nothing'} is not a member id. They look like U0123ABCD.",
+        f"{answer} is not a member id. They look like U0123ABCD.",
         hint="An e-mail address works too, and so does the id of a user group (S0123ABCD).",
     )
 
@@ -232,6 +272,19 @@ def _parse_image(answer: str, cluster: ClusterRule) -> Hosting:
     if match := _IMAGE.fullmatch(answer):
         return Hosting(cluster, **match.groupdict(""))
     raise UsageError(f"{answer} is not the name of an image.", hint=f"It looks like {EXAMPLE_IMAGE}.")
+
+
+def _rename_cluster(team: Team, old: ClusterRule, name: str) -> Team:
+    if name == old.name:
+        return team
+    if any(cluster.name == name for cluster in team.clusters):
+        raise UsageError(f"The name {name} is taken.")
+    if not _CLUSTER_NAME.fullmatch(name):
+        raise UsageError("A name must be lower-case letters, digits and dashes.")
+    renamed = replace(old, name=name, context=old.context_name)
+    clusters = tuple(renamed if cluster == old else cluster for cluster in team.clusters)
+    place = replace(team.place, cluster=name) if team.place and team.place.cluster == old.name else team.place
+    return _check_team(replace(team, clusters=clusters, place=place))
 
 
 def _check_team(team: Team) -> Team:

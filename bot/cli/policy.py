@@ -8,7 +8,7 @@ from bot.core.listing import pluralize
 from bot.core.parsing.command_parser import CommandParser
 from bot.core.policy.explain import (
     ExplainInput,
-    describe_long_names,
+    describe_cluster_names,
     describe_people,
     describe_rules,
     describe_unlisted,
@@ -31,7 +31,7 @@ def check_policy_file(path: Path) -> str:
             text,
             *(
                 f"  {rule}"
-                for rule in (*describe_unlisted(policy), *describe_rules(policy), *describe_long_names(policy))
+                for rule in (*describe_unlisted(policy), *describe_rules(policy), *describe_cluster_names(policy))
             ),
         ]
     )

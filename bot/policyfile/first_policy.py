@@ -17,6 +17,10 @@ ROLES: Final[Mapping[str, str]] = {
     "admin": '[reads, "*"]',
 }
 """The commands of each role, from the narrowest to the widest."""
+_SECRET_COMMENT: Final = (
+    '# No role has the `secret` commands yet: neither `reads` nor "*" covers them. To give them, add "secret *" to a',
+    "# role's commands, then apply what `steersman rbac --cluster NAME` prints on each cluster (docs/secrets.md).",
+)
 EVERYBODY: Final = "workspace"
 """The policy's word for all full members of the workspace."""
 
@@ -65,7 +69,7 @@ def write_first_policy(team: Team) -> str:
         "groups: # user groups of Slack by their ids; `workspace` is all full members": [
             f"{_quote(member.name)}: {member.id}" for member in team.members if member.is_group
         ],
-        "roles:": [f"{role}: {{commands: {commands}}}" for role, commands in ROLES.items()],
+        "roles:": [*_SECRET_COMMENT, *(f"{role}: {{commands: {commands}}}" for role, commands in ROLES.items())],
         "grants:": [
             f'- {{{_format_members(holders)}, role: {role}, clusters: ["*"], namespaces: ["*"]}}'
             for role in ROLES

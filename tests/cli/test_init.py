@@ -76,14 +76,16 @@ contexts: [{name: eks/test-1, context: {cluster: a, user: me}}]
 
 def test_answers_that_cannot_be_right_are_asked_again(kubeconfig: Path, tmp_path: Path) -> None:
     result = run_init(
-        tmp_path / "bot", ["tets-1", "eks/test-1", "fun", "", "alice", "U01", "a b", "", "U01ALICE", "alice", ""]
+        tmp_path / "bot", ["tets-1", "eks/test-1", "fun", "", "alice", "", "U01ALICE", "a b", "", "alice", ""]
     )
 
     assert result.exit_code == 0, result.output
     assert "There is no context `tets-1`. Did you mean `eks/test-1`?" in result.output
     assert "It must be `production`, `staging` or `development`." in result.output
     assert "alice is not a member id. They look like U0123ABCD." in result.output
+    assert "Type an e-mail address or a member id." in result.output
     assert "A name must be lower-case letters" in result.output
+    assert result.output.count("Your name, in one word") == 3
     made = read_policy(tmp_path / "bot" / "policy.yaml", load_registry())
     assert [person.name for person in made.people] == ["alice"]
     login = (tmp_path / "bot" / "kubeconfig").read_text()
@@ -161,6 +163,8 @@ def test_default_approvers_are_the_admins_if_there_are_two(folder: Path) -> None
 def test_sole_approver_is_warned_and_approves_the_changes_of_others(folder: Path) -> None:
     printed = finish_init(folder, *CLUSTERS, *ANN, "everybody", "deployer")
 
+    assert "If only ann approves, ann changes production without a second person.\nWho approves" in printed
+    assert "two or more" not in printed
     assert "ann is the only approver, and so changes production without a second person" in printed
     assert "confirm" in explain(folder, "ann", PROD_DEPLOY)
     policy = read_yaml(folder / "policy.yaml")
@@ -205,10 +209,14 @@ def test_channel_means_a_cluster_that_is_not_production(folder: Path, answer: st
     [
         (["everybody", *ANN], "Name yourself first."),
         ([*ANN, "ann@example.com"], "ann@example.com was added already."),
-        ([*ANN, "ann@example.org", "", ""], "The name ann is taken."),
-        ([*ANN, "S01SRE", "On Call", ""], "A name "),
+        ([*ANN, "ann@example.org", "", "ann2"], "The name ann is taken."),
+        ([*ANN, "S01SRE", "On Call", "sre"], "A name "),
         ([*ANN, *BEN, "", "bne"], "bne was not added above. Name `ann` or `ben-o`, or an e-mail address."),
         ([*ANN, *BEN, "", "ann"], "nobody could approve their own request"),
+        ([*ANN, "everybody", "", "", "everybody"], "Every full member of the workspace can then approve."),
+        ([*ANN, "ben@example.com cy"], "cy is not a member id."),
+        ([*ANN, "", "", "C01SHOP", "", "shop-dev", "", "", "shop-prod"], "The name shop-prod is taken."),
+        ([*ANN, "", "", "C01SHOP", "", "shop-dev", "", "", "My Dev"], "A name must be lower-case"),
         ([*ANN, "", "", "#shop"], "#shop is not the link or the id of a channel."),
         ([*ANN, "", "", "C01SHOP", "shop"], "It must be `shop-prod` or `shop-dev`."),
         ([*ANN, "", "", "C01SHOP", "", "My Shop"], "A name "),
@@ -277,3 +285,33 @@ def test_init_overwrites_no_token_and_then_writes_nothing(folder: Path) -> None:
 
     assert result.exit_code == 2
     assert [path.name for path in folder.iterdir()] == ["shop-dev.token"]
+
+
+def test_several_people_on_one_line_are_all_added(folder: Path) -> None:
+    finish_init(folder, *CLUSTERS, *ANN, "ben@example.com, cy@example.com Ben@example.com", "", "viewer", "", "admin")
+
+    assert "approves: @cy" in explain(folder, "ann", PROD_DEPLOY)
+    assert list(read_yaml(folder / "policy.yaml")["people"]) == ["ann@example.com", "ben@example.com", "cy@example.com"]
+
+
+@pytest.mark.parametrize(("answer", "name"), [("", "shop-prod-prod"), ("live", "live"), ("shop-prod", "shop-prod")])
+def test_cluster_with_the_name_of_a_namespace_is_renamed_or_noted(folder: Path, answer: str, name: str) -> None:
+    printed = finish_init(folder, *CLUSTERS, *ANN, "", "", "C01SHOP", "shop-prod", "shop-prod", "", "", answer)
+
+    policy = read_policy(folder / "policy.yaml", load_registry())
+    assert (policy.get_context(name), policy.channels[0].place) == (EKS, Place(name, "shop-prod"))
+    assert f"Or run it on {name} with Helm" in printed
+    assert (folder / f"rights-{name}.yaml").exists()
+    checked = CliRunner().invoke(cli, ["policy", "check", str(folder / "policy.yaml")]).output
+    assert ("shop-prod names a cluster and a namespace" in checked) == (name == "shop-prod")
+
+
+def test_policy_says_how_to_give_the_secret_commands(folder: Path) -> None:
+    finish_init(folder, *CLUSTERS, *ANN)
+    path, line = folder / "policy.yaml", "secret keys db --cluster shop-dev -n shop"
+    assert 'add "secret *" to a' in path.read_text()
+    assert "may not" in explain(folder, "ann", line)
+
+    path.write_text(path.read_text().replace('[reads, "*"]', '[reads, "*", "secret *"]'))
+
+    assert "@ann may `secret keys`" in explain(folder, "ann", line)

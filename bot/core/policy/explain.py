@@ -96,14 +96,26 @@ def describe_unlisted(policy: Policy) -> tuple[str, ...]:
     )
 
 
-def describe_long_names(policy: Policy) -> tuple[str, ...]:
-    """Return advice for each cluster that has the long name of its context."""
+def describe_cluster_names(policy: Policy) -> tuple[str, ...]:
+    """Return advice for each cluster that has the long name of its context, or the name of a namespace."""
     short_names = shorten_contexts([rule.name for rule in policy.clusters])
-    return tuple(
+    namespaces = {
+        *(rule.place.namespace for rule in policy.channels),
+        *(rule.namespace for rule in policy.apps),
+        *(namespace for grant in policy.grants for namespace in grant.namespaces),
+    }
+    long_names = (
         f'Messages would be shorter with `{short_name}: {{context: "{name}"}}` under `clusters`; see docs/policy.md.'
         for name, short_name in short_names.items()
         if short_name != name
     )
+    shared_names = (
+        f"{name} names a cluster and a namespace, so `in {name}` could mean both. "
+        "Give the cluster another name; see docs/policy.md."
+        for name in short_names
+        if name in namespaces
+    )
+    return (*long_names, *shared_names)
 
 
 def describe_rules(policy: Policy) -> tuple[str, ...]:
