@@ -8,12 +8,11 @@ from typing import Annotated, Final, Literal
 from bot.core.alerts.incident import UNREACHABLE, AlertState, Incident, PastAlert
 from bot.core.alerts.mention_group import resolve_group
 from bot.core.alerts.past_alerts import Period, render_past_alerts
-from bot.core.alerts.permissions import check_all_readable
+from bot.core.alerts.permissions import check_all_readable, may_read_all
 from bot.core.alerts.route_line import build_off_line, build_route_line
 from bot.core.alerts.selection import Selection
 from bot.core.alerts.selection_arguments import EndingArgs, SelectionArgs, note_unmatched_labels
 from bot.core.alerts.settings import (
-    Acknowledgement,
     AlertRoute,
     IgnoredRule,
     Setting,
@@ -22,8 +21,9 @@ from bot.core.alerts.settings import (
     build_put_write,
     build_route_id,
     find_acknowledgement,
+    find_silence,
     list_selected_subjects,
-    list_visible_subjects,
+    name_alert,
 )
 from bot.core.args import Arg, ChangeArgs, Opt
 from bot.core.command import Context, action, list_, query
@@ -88,8 +88,11 @@ class AlertsOffArgs(ChangeArgs, EndingArgs):
 async def alerts(ctx: Context, args: AlertsArgs) -> Reply:
     state, settings = await ctx.alerts.get_state(ctx.place.cluster), await ctx.alerts.list_settings()
     places = await _list_readable_places(ctx, state, settings)
+    names_causes = may_read_all(ctx, Place(state.cluster, ""))
     if args.period:
-        reply = render_past_alerts(state, args.period, ctx.place, places, args.selection, ctx.now)
+        reply = render_past_alerts(
+            state, args.period, ctx.place, places, args.selection, ctx.now, names_causes=names_causes
+        )
         return reply if ctx.place in places else reply.plus(_ONLY_READABLE)
     incidents = [
         incident
@@ -99,8 +102,15 @@ async def alerts(ctx: Context, args: AlertsArgs) -> Reply:
     incidents.sort(key=lambda incident: (-incident.severity, incident.since, incident.id))
     acknowledgements = {incident.id: find_acknowledgement(incident, settings) for incident in incidents}
     silences = [setting for setting in settings if isinstance(setting, Silence)]
-    rows = [_build_row(ctx, incident, places, acknowledgements[incident.id], silences) for incident in incidents]
-    visible_silences = [silence for silence in silences if _is_inside(silence.place, places)]
+    rows = [
+        _build_row(ctx, incident, places, args.selection, settings, names_cause=names_causes) for incident in incidents
+    ]
+    app_labels = {"", *ctx.subject_labels, *(incident.subject.label for incident in incidents)}
+    visible_silences = [
+        silence
+        for silence in silences
+        if _is_inside(silence.place, places) and (not args.app or silence.label in app_labels)
+    ]
     ignored_rules = [
         setting for setting in settings if isinstance(setting, IgnoredRule) and _applies_to(setting.place, places)
     ]
@@ -109,7 +119,7 @@ async def alerts(ctx: Context, args: AlertsArgs) -> Reply:
     unacknowledged = [
         incident
         for incident in incidents
-        if not acknowledgements[incident.id] and _is_inside(incident.subject.place, places)
+        if not acknowledgements[incident.id] and (names_causes or _is_inside(incident.subject.place, places))
     ][:_MAX_BUTTONS]
     buttons = (
         *(
@@ -309,14 +319,16 @@ def _build_row(
     ctx: Context,
     incident: Incident,
     places: Sequence[Place],
-    acknowledgement: Acknowledgement | None,
-    silences: Sequence[Silence],
+    selection: Selection,
+    settings: Sequence[Setting],
+    *,
+    names_cause: bool,
 ) -> tuple[str, ...]:
-    subject = list_visible_subjects(incident, places)[0]
-    label = _format_label(ctx, subject.place, subject.label)
-    silence = next((silence for silence in silences if silence.covers(incident.subject, ctx.now)), None)
+    subjects = list_selected_subjects(incident, places, selection)
+    label = name_alert(incident, subjects, ctx.place, names_cause=names_cause)
+    silence = find_silence(incident, subjects, settings, ctx.now)
     states = [incident.severity.name.lower(), *(("recovering",) if incident.healthy_since else ())]
-    if acknowledgement:
+    if acknowledgement := find_acknowledgement(incident, settings):
         states.append(f"acknowledged by @{acknowledgement.owner.name}")
     if silence:
         states.append(f"silent until {format_time(silence.until, parse_zone(ctx.zone or _UTC), ctx.now)}")

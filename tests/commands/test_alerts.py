@@ -30,8 +30,8 @@ async def test_alerts_lists_problems_of_this_place_only(chat: LockRig) -> None:
     reply_text = await chat.says("alerts")
 
     assert "2 open alerts in dev/shop, 2 critical." in reply_text
-    assert f"{CRASHES}  deploy/myapp  crashes on start  12 min  critical" in reply_text
-    assert f"{NODE}  deploy/cart-web" in reply_text
+    assert f"{CRASHES} deploy/myapp crashes on start 12 min critical" in " ".join(reply_text.split())
+    assert f"{NODE}  node/worker-1 (deploy/cart-web)" in reply_text
     assert "salaries" not in reply_text
 
 
@@ -213,3 +213,38 @@ async def test_in_the_thread_of_a_nodes_alert_the_alert_is_meant(chat: LockRig) 
     )
 
     assert "You take care of node/worker-1" in (await chat.bot.says("ack", thread_key=post.key)).all_text
+
+
+async def test_ack_of_an_app_finds_the_alert_that_it_shares(chat: LockRig) -> None:
+    assert "You take care of node/worker-1" in await chat.says("ack cart-web")
+
+
+async def test_ack_of_an_app_needs_the_whole_cluster_for_the_alert_of_a_node(chat: LockRig) -> None:
+    assert "You may not" in await chat.says("ack cart-web", by="dave")
+    assert await chat.alerts.list_settings() == ()
+
+
+@pytest.mark.parametrize(
+    ("line", "answer"),
+    [
+        ("ack old", "You take care of ingress/old"),
+        ("silence 1h for ingress/old", "No new alerts of ingress/old until"),
+        ("why old", "ingress/old crashes"),
+        ("ack node/worker-1", "You take care of node/worker-1"),
+        ("ack other", "There is no app `other`"),
+    ],
+)
+async def test_alert_of_what_is_no_app_goes_by_its_name(line: str, answer: str) -> None:
+    chat = LockRig()
+    elsewhere = make_incident("4fa91d", "ingress/other", Place("dev", "payroll"))
+    incidents = make_incident(label="ingress/old"), make_incident(NODE, "node/worker-1", DEV), elsewhere
+    await chat.alerts.save_state(make_alert_state(*incidents), [])
+
+    assert answer in await chat.says(line)
+
+
+async def test_alerts_calls_a_shared_alert_silent_once_all_its_apps_are(chat: LockRig) -> None:
+    await chat.says("silence 1h for cart-web")
+
+    assert "critical, silent until 10:00 UTC" in await chat.says("alerts")
+    assert "silent" not in await chat.says("alerts for myapp")

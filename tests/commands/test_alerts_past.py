@@ -8,7 +8,7 @@ from rigs.bots.lock_rig import LockRig
 from rigs.fakes.planning import NOW
 from rigs.samples.incidents import DEV, SHOP, make_alert_state, make_incident
 
-from bot.core.alerts.incident import AlertSubject, PastAlert
+from bot.core.alerts.incident import AlertSubject, PastAlert, Resolution
 from bot.core.alerts.selection import Tags
 from bot.core.plan import Place
 from bot.core.severity import Severity
@@ -45,7 +45,7 @@ async def test_past_alerts_are_listed_with_the_open_ones_newest_first(chat: Lock
     assert [" ".join(row.split()) for row in rows] == [
         "deploy/myapp crashes on start 08:48 UTC 12 min critical, still open",
         "deploy/cart-web image cannot be pulled Sun 2026-11-22 09:00 UTC 20 min warning, resolved",
-        "deploy/cart-web node is not ready Wed 2026-11-18 09:00 UTC 20 min warning, resolved",
+        "node/worker-1 (deploy/cart-web) node is not ready Wed 2026-11-18 09:00 UTC 20 min warning, resolved",
     ]
     assert note.endswith("My records of dev reach back to Fri 2026-11-13 09:00 UTC.")
 
@@ -77,3 +77,14 @@ async def test_past_alerts_of_other_namespaces_and_of_nodes_are_hidden_from_a_na
     assert "3 alerts in dev" in reply_text
     assert "the namespaces that you may read" in reply_text
     assert not [word for word in ("salaries", "payroll", "out of memory", "worker-1") if word in reply_text]
+
+
+async def test_past_alerts_list_an_outage_once_that_was_ignored_for_a_while() -> None:
+    chat, incident = LockRig(), make_incident()
+    until = incident.since + timedelta(minutes=3)
+    ignored = PastAlert(
+        incident.id, incident.subject, incident.severity, "crashes", incident.since, until, Resolution.IGNORED
+    )
+    await chat.alerts.save_state(replace(make_alert_state(incident), past=(ignored,)), [])
+
+    assert "1 alert in dev/shop" in await chat.says("alerts 7d")

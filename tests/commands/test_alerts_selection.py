@@ -143,3 +143,14 @@ async def test_alerts_and_digest_agree_on_a_problem_that_is_no_alert_yet(whole_b
     await whole_bot.bot.says('alerts ignore image-pull 2h "the image comes later" for cart')
     assert "No problem except 1 that is ignored." in (await whole_bot.bot.says("digest")).text
     assert "image cannot be pulled" not in (await whole_bot.bot.says("alerts")).text
+
+
+async def test_route_does_not_warn_of_labels_that_an_alert_has() -> None:
+    chat = LockRig()
+    backup = AlertSubject(SHOP, "cronjob/backup", (Tags(("backup",), {"team": "data"}),))
+    await chat.alerts.save_state(make_alert_state(replace(make_incident(), subject=backup)), [])
+
+    text = await chat.says("alerts here -l team=data")
+
+    assert "1 alert of it is open now." in text
+    assert "there matches" not in text

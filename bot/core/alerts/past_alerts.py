@@ -42,7 +42,7 @@ def render_past_alerts(
     selection: Selection,
     now: datetime,
     *,
-    names_causes: bool = False,
+    names_causes: bool,
 ) -> Reply:
     """List what was open at any moment of a period, newest first. `places` are the readable parts of `place`.
 

@@ -362,6 +362,9 @@ class RequestInterpreter:
         except UnknownApp as error:
             if parsed.guessed:
                 raise self._build_unknown_word_error(error) from error
+            if args.names_incident and (incident := await self._find_incident_by_name(query, scope)):
+                scope.require_permission(to_policy_place(incident.subject.place))
+                return ResolvedTarget(incident.subject.place, incident=incident)
             if may_be_incident:
                 hint = "It may have ended long ago. `alerts` lists those that are open."
                 raise NotFound(f"There is no alert `{app}`, and no app of that name.", hint=hint) from error
@@ -380,6 +383,21 @@ class RequestInterpreter:
     async def _find_incident(self, incident_id: str, scope: RequestScope) -> Incident | None:
         states = await asyncio.gather(*(self._alerts.get_state(cluster) for cluster in scope.clusters))
         return next((incident for state in states for incident in state.incidents if incident.id == incident_id), None)
+
+    async def _find_incident_by_name(self, query: PlaceQuery, scope: RequestScope) -> Incident | None:
+        """Return the one alert of what is no app: `ingress/old`, `old`, `node/worker-1`."""
+        states = await asyncio.gather(*(self._alerts.get_state(cluster) for cluster in scope.clusters))
+        named = [
+            incident
+            for state in states
+            for incident in state.incidents
+            if str(query.app) in (incident.subject.label, incident.subject.label.partition("/")[2])
+        ]
+        if not named:
+            return None
+        place = (await resolve_target(replace(query, app=None), scope)).place
+        found = [incident for incident in named if incident.subject.place in (place, Place(place.cluster, ""))]
+        return found[0] if len(found) == 1 else None
 
     def _build_unknown_word_error(self, error: UnknownApp) -> UsageError:
         """Return the answer to a word that is neither a command nor an app."""
