@@ -70,3 +70,7 @@ async def test_last_change_of_a_place_is_what_its_author_did(bot: Bot) -> None:
 
     assert "Last change: Scale search from 2 to 4, " in headline
     assert headline.endswith(" by @bob.")
+
+
+async def test_help_names_no_cluster_where_the_channel_has_no_place(bot: Bot) -> None:
+    assert (await bot.says("help", channel="D0DIRECT")).reply.place == ""

@@ -314,7 +314,9 @@ class Pipeline:
                             context.actor, context.place.cluster, command
                         )
                         reply = await run_query(command, context, parsed.args, visible_namespaces)
-                    placed_reply = replace(reply, place=reply.place or str(context.place))
+                    # Without a default place, a command that takes none (`help`) got just any cluster.
+                    has_place = isinstance(parsed.args, ClusterArgs) or context.place.namespace
+                    placed_reply = replace(reply, place=reply.place or (str(context.place) if has_place else ""))
                     if is_public:
                         await responder(placed_reply)
                         return
