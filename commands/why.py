@@ -156,10 +156,16 @@ async def why(ctx: Context, args: WhyArgs) -> Reply:
         key=_is_stuck,
         reverse=True,
     )
-    problems = () if examined else await reads.get(_find_other_problems(ctx), ())
+    has_cause = any(snapshot.cause for snapshot in unhealthy)
+    problems = () if has_cause else await reads.get(_find_other_problems(ctx, examined), ())
+    explained = {problem.subject.label for problem in problems}
     diff = await _read_diffs(ctx, last.action) if isinstance(last, _BotChange) else ()
     parts = (
-        *(_describe_cause(snapshot, unhealthy[:index]) for index, snapshot in enumerate(unhealthy)),
+        *(
+            _describe_cause(snapshot, unhealthy[:index])
+            for index, snapshot in enumerate(unhealthy)
+            if snapshot.workload.label not in explained
+        ),
         *map(describe_problem, problems),
         *await _describe_node_groups(ctx, unhealthy),
         *reads.notes,
@@ -169,15 +175,20 @@ async def why(ctx: Context, args: WhyArgs) -> Reply:
         *(note for workload in workloads for note in change_warnings.warn_if_managed(workload)),
         _build_buttons(ctx, args, last, unhealthy=bool(unhealthy)),
     )
-    trouble = f"{problems[0].subject.label}: {problems[0].title}." if problems else _describe_first_problem(unhealthy)
+    trouble = _describe_first_problem(unhealthy, problems)
     headline = " ".join(filter(None, (trouble, _describe_last_change(ctx, args, last))))
     return Reply(headline, Tone.BAD if unhealthy else Tone.WARN if problems else Tone.PLAIN, parts, str(ctx.place))
 
 
-async def _find_other_problems(ctx: Context) -> Sequence[Problem]:
-    """Return what is wrong with an app whose pods are all ready: it crashes at times, or gets no traffic."""
+async def _find_other_problems(ctx: Context, examined: Sequence[RolloutSnapshot]) -> Sequence[Problem]:
+    """Return what the health rules find. What has only just begun is no problem of a rollout that is under way."""
+    rolling = {item.workload.label for item in examined if assess_workload(item.workload).is_ok}
     problems = list_problems(await read_snapshot(ctx.reader, ctx.namespace), ctx.subject_labels, ctx.now)
-    return [problem for problem in problems if problem.severity > Severity.INFO]
+    return [
+        problem
+        for problem in problems
+        if problem.severity > Severity.INFO and (problem.is_due(ctx.now) or problem.subject.label not in rolling)
+    ]
 
 
 async def _list_changes(
@@ -240,11 +251,12 @@ def _is_stuck(snapshot: RolloutSnapshot) -> bool:
     return snapshot.cause is not None and snapshot.cause.certain
 
 
-def _describe_first_problem(snapshots: Sequence[RolloutSnapshot]) -> str:
+def _describe_first_problem(snapshots: Sequence[RolloutSnapshot], problems: Sequence[Problem]) -> str:
     if not snapshots:
-        return ""
+        return f"{problems[0].subject.label}: {problems[0].title}." if problems else ""
     snapshot = snapshots[0]
-    title = f": {snapshot.cause.fault.title}" if snapshot.cause else ""
+    titles = (f": {problem.title}" for problem in problems if problem.subject.label == snapshot.workload.label)
+    title = f": {snapshot.cause.fault.title}" if snapshot.cause else next(titles, "")
     state = "stuck" if _is_stuck(snapshot) else assess_workload(snapshot.workload).label
     return f"{snapshot.workload.label} is {state}{title}."
 

@@ -64,7 +64,8 @@ class ContainerState:
     `last_termination` is the termination before the current state; `image_id` names what was pulled, "" before that.
     `running_since` is since when it runs. A `sidecar` is an init container that runs as long as its pod; `started`
     tells that it lets the others start. `volumes` are the images that it mounts as volumes: the kubelet reports their
-    troubles as its own. `memory_limit` is "" where it has none.
+    troubles as its own. `memory_limit` is "" where it has none. `startup_seconds` is how long its startup probe may
+    fail.
     """
 
     name: str
@@ -81,6 +82,7 @@ class ContainerState:
     started: bool = False
     volumes: tuple[str, ...] = ()
     memory_limit: str = ""
+    startup_seconds: int = 0
 
     @property
     def initialised(self) -> bool:

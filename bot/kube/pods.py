@@ -84,12 +84,23 @@ class _Resources(msgspec.Struct, gc=False):
     requests: _Amounts | None = None
 
 
+class _Probe(msgspec.Struct, rename="camel", gc=False):
+    initial_delay_seconds: int = 0
+    period_seconds: int = 10
+    failure_threshold: int = 3
+
+    @property
+    def allowed_seconds(self) -> int:
+        return self.initial_delay_seconds + self.period_seconds * self.failure_threshold
+
+
 class _Container(msgspec.Struct, rename="camel", gc=False):
     name: str = ""
     image: str = ""
     restart_policy: str = ""
     volume_mounts: list[_Named] | None = None
     resources: _Resources | None = None
+    startup_probe: _Probe | None = None
 
 
 class _ImageSource(msgspec.Struct, gc=False):
@@ -338,6 +349,7 @@ def _build_container_states(
                 started=status.started is True,
                 volumes=tuple(images[mount.name] for mount in container.volume_mounts or [] if mount.name in images),
                 memory_limit=intern(str(limits.memory)) if limits else "",
+                startup_seconds=container.startup_probe.allowed_seconds if container.startup_probe else 0,
             )
         )
     return tuple(states)

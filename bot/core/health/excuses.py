@@ -2,12 +2,14 @@
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
+from datetime import timedelta
 from typing import Final
 
 from bot.core.health.problem import Problem, Rule, Severity
 from bot.core.health.rules import workload_context
-from bot.core.health.rules.pod_problems import find_start_allowance
+from bot.core.health.rules.pod_problems import find_start_allowance, find_startup_deadline
 from bot.core.health.snapshots.cluster import ClusterIndex
+from bot.core.pod import Pod
 
 SYMPTOM_RULES: Final = frozenset({Rule.ROLLOUT_STUCK, Rule.UNAVAILABLE, Rule.NO_ENDPOINTS, Rule.BUDGET_UNHEALTHY})
 """The rules that find what follows from the trouble of pods."""
@@ -33,9 +35,15 @@ def excuse_symptoms(index: ClusterIndex, problems: Iterable[Problem]) -> Iterato
         if not unready or ready + len(unready) < desired:  # no pod explains it, or some do not even exist
             yield problem
         elif expected:
-            allowance = min(find_start_allowance(index, pod) for pod in expected)
-            delayed = problem.rule is not Rule.ROLLOUT_STUCK and allowance > problem.pending_for
-            yield replace(problem, pending_for=allowance) if delayed else problem
+            allowance = min(_find_allowance(index, problem, pod) for pod in expected)
+            yield replace(problem, pending_for=max(allowance, problem.pending_for))
+
+
+def _find_allowance(index: ClusterIndex, problem: Problem, pod: Pod) -> timedelta:
+    """Return how long a starting pod excuses a symptom. Nothing excuses a progress deadline that has passed."""
+    deadline = find_startup_deadline(index, pod)
+    startup = deadline - problem.since if deadline and problem.since and problem.pending_for else timedelta()
+    return startup if problem.rule is Rule.ROLLOUT_STUCK else max(startup, find_start_allowance(index, pod))
 
 
 def _is_cause(problem: Problem) -> bool:

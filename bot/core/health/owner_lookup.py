@@ -37,7 +37,7 @@ async def find_pod_owners(
         cluster=reader.cluster,
         pods=pods,
         workloads=[build_workload_snapshot(workload) for workload in workloads if workload.owner],
-        owners=await read_owners(reader, namespace, pods, jobs),
+        owners=await read_owners(reader, namespace, pods, jobs, [namespace] if namespace else ()),
         jobs=jobs,
         cron_jobs=cron_jobs,
     )

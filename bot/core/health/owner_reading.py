@@ -2,7 +2,7 @@
 
 import asyncio
 from collections import defaultdict
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from contextlib import suppress
 from datetime import timedelta
 from functools import partial
@@ -17,13 +17,20 @@ from bot.core.pod import OwnerReference, Pod
 from bot.core.unread import collect_unread
 
 _REPLICA_SETS: Final = ServedKind("apps/v1", "ReplicaSet", "replicasets", "replicaset", (), True, ("list",))
+_ROLLOUT_KIND: Final = "Rollout"  # stands in for a Deployment, so it is looked for even where no pod leads to it
 _CUSTOM_TIMEOUT: Final = timedelta(seconds=3)  # a custom kind may hang on its conversion webhook
 
 
 async def read_owners(
-    reader: Reader, namespace: str | None, pods: Sequence[Pod], jobs: Sequence[JobSnapshot]
+    reader: Reader,
+    namespace: str | None,
+    pods: Sequence[Pod],
+    jobs: Sequence[JobSnapshot],
+    suspect_namespaces: Collection[str] = (),
 ) -> tuple[OwnerSnapshot, ...]:
     """Return the ReplicaSets that belong to no Deployment, and the custom objects of the kinds that own something.
+
+    In `suspect_namespaces` a workload may have no pod at all.
 
     Raises Unavailable where pods need their ReplicaSets and these cannot be read now: they would change their owner.
     """
@@ -38,10 +45,15 @@ async def read_owners(
         asked: set[tuple[str, str]] = set()
         with suppress(SteersmanError, TimeoutError):
             async with asyncio.timeout(_CUSTOM_TIMEOUT.total_seconds()):
-                while wanted := {key: names for key, names in _list_custom_kinds(owned).items() if key not in asked}:
+                kinds = _list_custom_kinds(owned)
+                for kind in await reader.objects.list_kinds() if suspect_namespaces else ():
+                    if kind.kind == _ROLLOUT_KIND:
+                        kinds[kind.api_version.rpartition("/")[0], kind.kind].update(suspect_namespaces)
+                while wanted := {key: names for key, names in kinds.items() if key not in asked}:
                     asked |= wanted.keys()
                     owned = await _read_custom_objects(reader, wanted)
                     owners += owned
+                    kinds = _list_custom_kinds(owned)
     return tuple(owners)
 
 
@@ -54,7 +66,7 @@ async def _read_replica_sets(reader: Reader, namespace: str | None) -> Sequence[
     return [item for item in replica_sets if item.owner is None or item.owner.unique_kind != "Deployment"]
 
 
-def _list_custom_kinds(owned: Iterable[Pod | JobSnapshot | OwnerSnapshot]) -> Mapping[tuple[str, str], set[str]]:
+def _list_custom_kinds(owned: Iterable[Pod | JobSnapshot | OwnerSnapshot]) -> defaultdict[tuple[str, str], set[str]]:
     """Return the API group and the kind of each custom owner, with the namespaces that have one."""
     namespaces: defaultdict[tuple[str, str], set[str]] = defaultdict(set)
     for item in owned:
@@ -77,6 +89,8 @@ async def _read_kind(reader: Reader, kind: ServedKind, namespaces: set[str]) -> 
     convert = partial(parse_owner_snapshot, OwnerReference(kind.api_version, kind.kind, "").unique_kind)
     try:
         owners = await reader.objects.map_objects(kind, min(namespaces), convert) if kind.namespaced else ()
-        return await reader.objects.map_objects(kind, None, convert) if owners and len(namespaces) > 1 else owners
+        return (
+            await reader.objects.map_objects(kind, None, convert) if kind.namespaced and len(namespaces) > 1 else owners
+        )
     except SteersmanError:
         return ()

@@ -50,6 +50,7 @@ class Rule(StrEnum):
     QUOTA_EXCEEDED = "quota-exceeded"
     BUDGET_UNHEALTHY = "budget-unhealthy"
     STUCK_DELETING = "stuck-deleting"
+    FINALIZER_STUCK = "finalizer-stuck"
     QUOTA_NEARLY_FULL = "quota-nearly-full"
     BUDGET_BLOCKS_DRAINS = "budget-blocks-drains"
     JOB_RUNS_LONG = "job-runs-long"

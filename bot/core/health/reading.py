@@ -9,6 +9,7 @@ from bot.core.cluster import Reader, Right, ServedKind
 from bot.core.command import list_
 from bot.core.errors import Forbidden, NotFound, RefusedBy, TimedOut, Unavailable
 from bot.core.health.owner_reading import read_owners
+from bot.core.health.rules.daemon_sets import POD_DELETED_REASON, may_be_emptied
 from bot.core.health.snapshots.api_services import parse_api_service_snapshot
 from bot.core.health.snapshots.autoscalers import parse_autoscaler_snapshot
 from bot.core.health.snapshots.cluster import ClusterSnapshot
@@ -51,7 +52,7 @@ _ROUTINE_EVENT_REASONS: Final = (
     *("Scheduled", "Pulling", "Pulled", "Created", "Started"),
     *("SuccessfulCreate", "SuccessfulDelete", "ScalingReplicaSet"),
 )
-"""Reasons of events that no rule reads, and that most events have."""
+"""Reasons of events that rules hardly read, and that most events have."""
 
 
 def _build_list_right(resource: str) -> Right:
@@ -130,11 +131,26 @@ async def _read_all_lists(reader: Reader, namespace: str | None, watched_pods: S
     workload_list, pods = workloads.result(), pod_task.result() if pod_task else watched_pods
     if workload_list is None or pods is None:
         raise failed[0] if failed else _build_denied_error(reader.cluster, namespace)
+    workload_snapshots = [build_workload_snapshot(item) for item in workload_list]
+    event_list = events.result()
+    if event_list is not None:
+        for emptied in {item.workload.place.namespace for item in workload_snapshots if may_be_emptied(item)}:
+            skipped = tuple(reason for reason in _ROUTINE_EVENT_REASONS if reason != POD_DELETED_REASON)
+            more = await read_or_none(reader.events.list(emptied, skip_reasons=skipped)) or ()
+            event_list = (*event_list, *(event for event in more if event.reason == POD_DELETED_REASON))
+    served = {(item.namespace, item.service) for item in endpoints.result() or () if item.ready}
+    unserved = {
+        service.namespace
+        for service in services.result() or ()
+        if service.selector and (service.namespace, service.name) not in served
+    }
     return ClusterSnapshot(
         cluster=reader.cluster,
         pods=pods,
-        workloads=[build_workload_snapshot(item) for item in workload_list],
-        owners=await read_owners(reader, namespace, pods, jobs.result() or ()),
+        workloads=workload_snapshots,
+        owners=await read_owners(
+            reader, namespace, pods, jobs.result() or (), {namespace} if namespace and not pods else unserved
+        ),
         jobs=jobs.result(),
         cron_jobs=cron_jobs.result(),
         nodes=nodes.result(),
@@ -149,7 +165,7 @@ async def _read_all_lists(reader: Reader, namespace: str | None, watched_pods: S
         endpoints=endpoints.result(),
         ingresses=ingresses.result(),
         certificates=certificates.result(),
-        events=events.result(),
+        events=event_list,
     )
 
 

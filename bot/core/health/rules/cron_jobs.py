@@ -55,7 +55,7 @@ def find_cron_job_problems(index: ClusterIndex) -> Iterator[Problem]:
     for cron_job in index.cron_jobs:
         history = _History(cron_job, jobs[cron_job.namespace, cron_job.name])
         if cron_job.suspended:
-            problems = [_find_failed_manual_run(index, history), _describe_suspension(index, cron_job)]
+            problems = [_find_failed_manual_run(index, history), _describe_suspension(index, history)]
         else:
             problems = [
                 _find_failed_run(index, history) or _find_removed_failure(index, history),
@@ -191,16 +191,19 @@ def _find_missed_run(index: ClusterIndex, history: _History) -> Problem | None:
     return replace(problem, pending_for=max(_MISSED_AFTER, min(cron_job.deadline or _MISSED_AFTER, _STUCK_AFTER)))
 
 
-def _describe_suspension(index: ClusterIndex, cron_job: CronJobSnapshot) -> Problem:
+def _describe_suspension(index: ClusterIndex, history: _History) -> Problem:
+    cron_job = history.cron_job
+    failed = any(not job.manual for job in _list_failed_jobs(history))
+    failure = f" Its last run failed. {_describe_last_success(index, history)}" if failed else ""
     return Problem(
         rule=Rule.CRON_JOB_SUSPENDED,
         severity=Severity.INFO,
         subject=index.get_subject(cron_job),
-        title="is suspended",
-        sentence=f"CronJob {cron_job.name} is suspended and does not run.",
+        title="is suspended after a failed run" if failed else "is suspended",
+        sentence=f"CronJob {cron_job.name} is suspended and does not run.{failure}",
         command=f"show cronjob/{cron_job.name}",
         since=cron_job.last_run or cron_job.created,
-        pending_for=_DAY,
+        pending_for=timedelta() if failed else _DAY,
     )
 
 

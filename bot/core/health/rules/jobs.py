@@ -74,12 +74,18 @@ def build_job_problem(index: ClusterIndex, subject: Subject, job: JobSnapshot) -
     failure = job.failed
     pods = sorted((pod for pod in index.list_pods(subject) if pod.app == job.name), key=lambda pod: pod.created)
     message = failure.message.rstrip(".") if failure else ""
+    kills = (
+        f" Container {container.name} ran out of memory."
+        for pod in pods[-1:]
+        for container in pod.containers
+        if container.terminated and container.terminated.reason == "OOMKilled"
+    )
     return Problem(
         rule=Rule.JOB_FAILED,
         severity=Severity.INFO if index.now - job.ended >= _DAY else Severity.WARNING,
         subject=subject,
         title="job failed",
-        sentence=f"Job {job.name} failed{f': {message}' if message else ''}.",
+        sentence=f"Job {job.name} failed{f': {message}' if message else ''}.{next(kills, '')}",
         command=f"logs pod/{pods[-1].name}" if pods else f"show job/{job.name}",
         since=failure.since if failure else None,
         values=(("reason", failure.reason if failure else ""),),

@@ -29,6 +29,7 @@ _SCALE_UP_PENDING_FOR: Final = timedelta(minutes=10)
 _HALF_DOWN_PENDING_FOR: Final = timedelta(minutes=5)
 _RUN_QUEUE_PENDING_FOR: Final = timedelta(minutes=15)  # runs commonly queue for room
 _FIRST_REPORT: Final = timedelta(seconds=10) + CLOCK_SKEW  # a kubelet marks a new pod as not ready within this time
+_MAX_STARTUP: Final = timedelta(hours=2)  # some startup probes allow days
 _RECOVERED_AFTER: Final = timedelta(minutes=15)
 _STARTUP_GRACE: Final = timedelta(minutes=2)  # a new pod may fail briefly while it gets its image, volumes and network
 
@@ -88,6 +89,18 @@ def find_start_allowance(index: ClusterIndex, pod: Pod) -> timedelta:
         container.started for container in pod.containers if not container.init
     )
     return _PENDING_FOR[Rule.STUCK_STARTING] if starting else _HALF_DOWN_PENDING_FOR
+
+
+def find_startup_deadline(index: ClusterIndex, pod: Pod) -> datetime | None:
+    """Return until when the startup probes of a pod let it work on its first start, None if it is not doing so."""
+    if pod.restarts or index.find_down_node(pod.node):
+        return None
+    deadlines = (
+        container.running_since + min(timedelta(seconds=container.startup_seconds), _MAX_STARTUP)
+        for container in pod.containers
+        if container.startup_seconds and container.running_since and not container.started
+    )
+    return max(deadlines, default=None)
 
 
 def _is_node_coming(index: ClusterIndex, pod: Pod) -> bool:
@@ -159,14 +172,16 @@ def _find_pod_level_problem(index: ClusterIndex, pod: Pod) -> PodProblem | None:
     fault = next(find_pod_faults(pod, tuple(events), index.now), None)
     if index.find_down_node(pod.node):
         fault, title, state = None, "its node is not ready", f"is on node {pod.node}, which is not ready"
+    since = since or pod.created
+    startup = (find_startup_deadline(index, pod) or since) - since
     refused = next((event.message for event in reversed(events) if event.reason == NO_SCALE_UP_REASON), "")
     return PodProblem(
         rule=rule,
         pod=pod,
         title=fault.title if fault else title,
         sentence=fault.explanation if fault else f"Pod {pod.name} {state}.",
-        since=since or pod.created,
-        pending_for=pending_for or _PENDING_FOR[rule],
+        since=since,
+        pending_for=max(pending_for or _PENDING_FOR[rule], startup),
         values=(("cluster autoscaler", refused),) if refused and rule is Rule.UNSCHEDULABLE else (),
     )
 

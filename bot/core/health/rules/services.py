@@ -11,6 +11,7 @@ from typing import Final
 from bot.core.health.problem import Problem, Rule, Severity, Subject, is_rule_listed
 from bot.core.health.snapshots.cluster import ClusterIndex
 from bot.core.health.snapshots.network import EndpointsSnapshot, ServiceSnapshot
+from bot.core.health.snapshots.workloads import WorkloadSnapshot
 from bot.core.pod import Pod
 
 _PENDING_FOR: Final = timedelta(minutes=3)
@@ -36,11 +37,12 @@ class _Outage:
 
 @dataclass(frozen=True, slots=True)
 class _Route:
-    """A Service with its EndpointSlices, and the ports that Ingresses name."""
+    """A Service with its EndpointSlices, and the ports that Ingresses name. A `canary` has only such Ingresses."""
 
     service: ServiceSnapshot
     slices: Sequence[EndpointsSnapshot]
     ingress_ports: frozenset[str]
+    canary: bool
 
     @property
     def is_public(self) -> bool:
@@ -85,7 +87,7 @@ def find_services_without_endpoints(index: ClusterIndex) -> Iterator[Problem]:
             continue
         yield Problem(
             rule=Rule.NO_ENDPOINTS,
-            severity=Severity.INFO if outage.minor else Severity.CRITICAL if route.is_public else Severity.WARNING,
+            severity=_rate_outage(index, route, outage),
             subject=outage.subject or index.get_subject(service),
             title=outage.title,
             sentence=f"Service {service.name} {outage.reason}.",
@@ -96,18 +98,45 @@ def find_services_without_endpoints(index: ClusterIndex) -> Iterator[Problem]:
         )
 
 
+def _rate_outage(index: ClusterIndex, route: _Route, outage: _Outage) -> Severity:
+    """Return CRITICAL where the main traffic is lost, however many replicas, canaries or previews are ready."""
+    if outage.minor:
+        return Severity.INFO
+    service = route.service
+    owners = index.list_owner_objects(outage.subject) if outage.subject else ()
+    versions = sorted(
+        (item for item in owners if item.kind == "ReplicaSet" and item.replicas), key=lambda item: item.created
+    )
+    is_main = route.is_public and not route.canary
+    if not any(endpoint_slice.ready for endpoint_slice in route.slices):
+        is_main |= outage.subject is not None and not _PRIMARY_ROLES.isdisjoint(service.selector.values())
+        if len(versions) > 1:
+            stable, newest = versions[0].pod_labels, versions[-1].pod_labels
+            pinned = {
+                other.name
+                for other in index.services
+                if other.namespace == service.namespace and _selects(other, stable) and not _selects(other, newest)
+            }
+            if pinned and _selects(service, stable) != _selects(service, newest):
+                is_main = service.name in pinned
+    return Severity.CRITICAL if is_main else Severity.WARNING
+
+
 def _list_routes(index: ClusterIndex) -> Iterator[_Route]:
     slices: defaultdict[tuple[str, str], list[EndpointsSnapshot]] = defaultdict(list)
     for endpoint_slice in index.endpoints:
         slices[endpoint_slice.namespace, endpoint_slice.service].append(endpoint_slice)
     ports: defaultdict[tuple[str, str], set[str]] = defaultdict(set)
+    main_backends: set[tuple[str, str]] = set()
     for ingress in index.ingresses:
         for backend in ingress.backends:
             ports[ingress.namespace, backend.service].add(backend.port)
+            if not ingress.canary:
+                main_backends.add((ingress.namespace, backend.service))
     for service in index.services:
         if service.selector and service.type != "ExternalName" and not service.deleting:
             key = (service.namespace, service.name)
-            yield _Route(service, slices[key], frozenset(ports[key]))
+            yield _Route(service, slices[key], frozenset(ports[key]), bool(ports[key]) and key not in main_backends)
 
 
 def _diagnose_route(index: ClusterIndex, targets: ServiceTargets, route: _Route) -> _Outage | None:
@@ -121,10 +150,40 @@ def _diagnose_route(index: ClusterIndex, targets: ServiceTargets, route: _Route)
         since = max(route.changed, running[0].edited)
         subject = index.get_workload_subject(running[0])
         return _Outage("service has no endpoints", "does not answer: it has no pod", subject, since)
+    if selected and (outage := _diagnose_missed_switch(index, route, selected[0])):
+        return outage
     templates = (owner.pod_labels for owner in index.owners if owner.namespace == service.namespace)
     if selected or any(_selects(service, labels) for labels in templates) or _is_scaled_away(index, service):
         return None
     return _diagnose_selector(index, targets, route)
+
+
+def _diagnose_missed_switch(index: ClusterIndex, route: _Route, stopped: WorkloadSnapshot) -> _Outage | None:
+    """Return the outage of a Service that stayed with a stopped workload, while its twin runs and gets no traffic."""
+    service, name = route.service, stopped.workload.name
+    if service.managed or service.headless or route.canary or stopped.workload.kind.kind == "DaemonSet":
+        return None
+    twins = [
+        item
+        for item in index.select_workloads(service.namespace, {})
+        if item.workload.status.ready
+        and item.program == stopped.program
+        and not _list_stems(name).isdisjoint(_list_stems(item.workload.name))
+    ]
+    if not twins or any(
+        other.service.namespace == service.namespace
+        and (other.is_public or not route.is_public)
+        and any(_selects(other.service, twin.pod_labels) for twin in twins)
+        for other in _list_routes(index)
+    ):
+        return None
+    reason = f"does not answer: it selects {stopped.workload.label}, which is scaled to 0, while {twins[0].workload.label} runs"
+    return _Outage("service selects a stopped workload", reason, index.get_workload_subject(stopped), route.changed)
+
+
+def _list_stems(name: str) -> frozenset[str]:
+    """Return a name, and what is left of it without its first or its last word."""
+    return frozenset(filter(None, (name, name.rpartition("-")[0], name.partition("-")[2] if "-" in name else "")))
 
 
 def _is_scaled_away(index: ClusterIndex, service: ServiceSnapshot) -> bool:

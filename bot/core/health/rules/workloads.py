@@ -37,7 +37,8 @@ def find_stuck_rollouts(index: ClusterIndex) -> Iterator[Problem]:
                 workload_context.find_last_activity(index, item),
                 workload_context.get_stuck_after(item),
             )
-            reason = "has stopped moving"
+            is_observed = workload.status.observed_generation >= workload.generation
+            reason = "has stopped moving" if is_observed else "has not begun: its controller has not seen the last edit"
         else:
             continue
         yield Problem(
@@ -50,6 +51,30 @@ def find_stuck_rollouts(index: ClusterIndex) -> Iterator[Problem]:
             since=since,
             pending_for=pending_for,
             values=(*workload_context.describe_ready_count(index, subject), ("updated", str(workload.status.updated))),
+            nodes=_list_unready_pod_nodes(index, subject),
+        )
+
+
+def find_degraded_owners(index: ClusterIndex) -> Iterator[Problem]:
+    """Yield the custom objects that report a fault of their own: a remark as long as all their pods are ready."""
+    for owner in index.owners:
+        subject = index.get_subject(owner)
+        if owner.fault is None or index.find_top_owner(subject) != subject:
+            continue
+        desired, ready = index.count_replicas(subject)
+        if not desired:
+            continue
+        message = owner.fault.message.rstrip(".")
+        yield Problem(
+            rule=Rule.ROLLOUT_STUCK,
+            severity=Severity.INFO if ready >= desired else workload_context.rate_severity(index, subject),
+            subject=subject,
+            title=f"reports {owner.fault.type}",
+            sentence=f"{subject.label} reports {owner.fault.type}{f': {message}' if message else ''}.",
+            command=f"show {subject.label}",
+            since=(owner.fault.since or owner.edited) if ready >= desired else _estimate_missing_since(index, subject),
+            pending_for=_ORDERED_PENDING_FOR if 0 < ready < desired else _DOWN_PENDING_FOR,
+            values=workload_context.describe_ready_count(index, subject),
             nodes=_list_unready_pod_nodes(index, subject),
         )
 

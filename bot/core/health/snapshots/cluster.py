@@ -66,6 +66,7 @@ class ClusterIndex:
         self.jobs = snapshot.jobs or ()
         self.cron_jobs = snapshot.cron_jobs or ()
         self.nodes = snapshot.nodes or ()
+        self.namespaces = snapshot.namespaces or ()
         self.claims = snapshot.claims or ()
         self.volumes = snapshot.volumes or ()
         self.api_services = snapshot.api_services or ()
@@ -103,7 +104,7 @@ class ClusterIndex:
         for pod in self.pods:
             self._pods[self.get_owner(pod)].append(pod)
         objects: Iterable[ObjectSnapshot] = chain(
-            snapshot.namespaces or (),
+            self.namespaces,
             *(
                 self.jobs,
                 self.cron_jobs,
@@ -192,10 +193,18 @@ class ClusterIndex:
         ready = sum(pod.ready for pod in pods)
         if counts := [owner.replicas for owner in self.list_owner_objects(subject) if owner.kind == "ReplicaSet"]:
             return sum(counts), ready
+        if not pods and (wanted := sum(map(self._count_unmade_pods, self.list_owner_objects(subject)))):
+            return wanted, 0
         failed = (pod.ready_changed_at or pod.created for pod in pods if pod.phase == "Failed" and pod.reason)
         return sum(not pod.has_ended for pod in pods) or int(
             any(self.now - at < _LEFTOVER_AFTER for at in failed)
         ), ready
+
+    def _count_unmade_pods(self, owner: OwnerSnapshot) -> int:
+        """Return how many pods a custom object wants if it has none, also under owners that could not be read."""
+        labels = (pod.labels for pod in self.pods if pod.namespace == owner.namespace)
+        is_idle = not owner.replicas or owner.deletion is not None
+        return 0 if is_idle or any(owner.pod_labels.items() <= own.items() for own in labels) else owner.replicas
 
     def find_down_node(self, name: str) -> NodeSnapshot | None:
         """Return the node of this name if it is not ready."""

@@ -14,7 +14,7 @@ from bot.core.workload import Condition
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class NamespaceSnapshot(ObjectSnapshot):
-    """A namespace: nothing but its annotation is read."""
+    """A namespace: nothing but its annotation and its deletion is read."""
 
     kind: ClassVar[str] = "Namespace"
 

@@ -91,12 +91,16 @@ class Backend:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class IngressSnapshot(ObjectSnapshot):
-    """An Ingress. `controller` is its class; `edited` is when its paths were written."""
+    """An Ingress. `controller` is its class; `edited` is when its paths were written.
+
+    A `canary` takes at most a part of the requests of another Ingress.
+    """
 
     kind: ClassVar[str] = "Ingress"
 
     backends: tuple[Backend, ...]
     controller: str
+    canary: bool
     deleting: bool
     edited: datetime
     has_address: bool
@@ -153,6 +157,7 @@ def parse_ingress_snapshot(manifest: Json) -> IngressSnapshot:
         backends=tuple(_iter_backends(manifest)),
         deleting=bool(get_text(manifest, "metadata.deletionTimestamp")),
         edited=find_last_edit(manifest, "rules", "defaultBackend"),
+        canary=_is_canary(manifest),
         controller=get_text(manifest, "spec.ingressClassName") or get_text(manifest, _INGRESS_CLASS_PATH),
         has_address=bool(get_items(manifest, "status.loadBalancer.ingress")),
     )
@@ -168,6 +173,11 @@ def parse_certificate_snapshot(manifest: Json) -> CertificateSnapshot:
         renews=get_time(manifest, "status.renewalTime"),
         conditions=parse_conditions(manifest),
     )
+
+
+def _is_canary(manifest: Json) -> bool:
+    settings = {key.rpartition("/")[2]: text for key, text in get_mapping(manifest, "metadata.annotations").items()}
+    return settings.get("canary") == "true" and settings.get("canary-weight") != "100"
 
 
 def _parse_service_port(port: Json) -> ServicePort:

@@ -6,7 +6,7 @@ from datetime import UTC, datetime
 from typing import ClassVar, Final, TypedDict
 
 from bot.core.diagnosis.faults import trim_message
-from bot.core.json_values import Json, JsonValue, get_items, get_mapping, get_path, get_text, get_time
+from bot.core.json_values import Json, JsonValue, get_items, get_mapping, get_path, get_strings, get_text, get_time
 from bot.core.masking import redact
 from bot.core.objects.managed_fields import OWN_FIELD_MANAGER, name_tool
 from bot.core.pod import IGNORE_ANNOTATION, OwnerReference, share_labels
@@ -14,6 +14,15 @@ from bot.core.workload import Condition
 
 LONG_AGO: Final = datetime.min.replace(tzinfo=UTC)
 """Stands where an object carries no time."""
+
+
+@dataclass(frozen=True, slots=True)
+class Deletion:
+    """A deletion that has not finished. `message` is what a namespace says of its remaining content."""
+
+    at: datetime
+    finalizers: tuple[str, ...]
+    message: str
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -32,6 +41,7 @@ class ObjectSnapshot:
     labels: Mapping[str, str] = field(default_factory=dict, compare=False)
     owner: OwnerReference | None = None
     deprecated_api: tuple[str, str] | None = None
+    deletion: Deletion | None = None
 
 
 class CommonFields(TypedDict):
@@ -43,6 +53,7 @@ class CommonFields(TypedDict):
     ignores: str
     labels: Mapping[str, str]
     owner: OwnerReference | None
+    deletion: Deletion | None
 
 
 def parse_common_fields(manifest: Json) -> CommonFields:
@@ -54,7 +65,17 @@ def parse_common_fields(manifest: Json) -> CommonFields:
         "ignores": get_text(manifest, f'metadata.annotations."{IGNORE_ANNOTATION}"'),
         "labels": share_labels({key: get_text(text) for key, text in get_mapping(manifest, "metadata.labels").items()}),
         "owner": _find_owner(manifest),
+        "deletion": _find_deletion(manifest),
     }
+
+
+def _find_deletion(manifest: Json) -> Deletion | None:
+    deleted_at = get_time(manifest, "metadata.deletionTimestamp")
+    if deleted_at is None:
+        return None
+    conditions = parse_conditions(manifest)
+    obstacles = (item.message for item in conditions if item.type.startswith("Namespace") and item.status == "True")
+    return Deletion(deleted_at, get_strings(manifest, "metadata.finalizers"), next(obstacles, ""))
 
 
 def _find_owner(manifest: Json) -> OwnerReference | None:

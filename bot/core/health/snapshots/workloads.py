@@ -5,7 +5,7 @@ from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 from typing import Final
 
-from bot.core.json_values import get_int, get_mapping, get_text
+from bot.core.json_values import Json, get_int, get_items, get_mapping, get_path, get_text
 from bot.core.objects.managed_fields import CONTROLLERS, OWN_FIELD_MANAGER, list_edits
 from bot.core.pod import IGNORE_ANNOTATION, share_labels
 from bot.core.rollouts.app_state import WorkloadHealth, assess_workload
@@ -24,7 +24,8 @@ class WorkloadSnapshot:
     written to. `undo` is the command that takes back this very rollout: "" if it is complete, or if there was no other
     version before. `stopped_by` is the tool that scaled it to 0: "" where it should run, or where this is not known.
     `min_ready` is how long a new pod must be ready before the rollout goes on. `misscheduled` pods of a
-    DaemonSet run on nodes where they should not.
+    DaemonSet run on nodes where they should not. Workloads with the same `program` differ at most in version and
+    settings.
     """
 
     workload: Workload
@@ -35,6 +36,7 @@ class WorkloadSnapshot:
     stopped_by: str = ""
     min_ready: timedelta = timedelta()
     misscheduled: int = 0
+    program: int = 0
 
 
 def build_workload_snapshot(workload: Workload) -> WorkloadSnapshot:
@@ -55,7 +57,13 @@ def build_workload_snapshot(workload: Workload) -> WorkloadSnapshot:
         stopped_by="" if workload.replicas else _find_replicas_editor(workload),
         min_ready=timedelta(seconds=get_int(workload.manifest, "spec.minReadySeconds")),
         misscheduled=get_int(workload.manifest, "status.numberMisscheduled"),
+        program=hash(tuple(map(_describe_program, get_items(template, "spec.containers")))),
     )
+
+
+def _describe_program(container: Json) -> str:
+    image_name = get_text(container, "image").partition("@")[0].rpartition("/")[2].partition(":")[0]
+    return repr((image_name, *(get_path(container, key) for key in ("command", "args", "ports"))))
 
 
 def _find_replicas_editor(workload: Workload) -> str:
