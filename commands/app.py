@@ -14,13 +14,14 @@ from bot.core.command import Context, list_, query
 from bot.core.command_words import Keywords
 from bot.core.diagnosis.rollout_snapshot import RolloutSnapshot, take_snapshot
 from bot.core.following.messages import describe_cause
+from bot.core.health.owner_lookup import list_other_owners
 from bot.core.ledger import ActionRecord
 from bot.core.listing import ROWS, listing, pluralize
 from bot.core.lock_notes import describe_locks, list_active_locks
 from bot.core.objects.events import list_workload_events
 from bot.core.objects.lookup import PermittedReads
 from bot.core.plan import Place
-from bot.core.pod import Event
+from bot.core.pod import Event, PodOwner
 from bot.core.reply import Button, Buttons, Note, Part, Reply, Table, Text, Tone, fields
 from bot.core.rights import FIND, PODS, REVISIONS, explain_unlisted
 from bot.core.rollouts.app_state import (
@@ -79,6 +80,9 @@ async def apps(ctx: Context, args: AppsArgs) -> Reply:
     reads = PermittedReads()
     if refusal := await explain_unlisted(ctx.reader, workloads, ctx.namespace or "", unread, kinds):
         reads.add(refusal)
+    others = await list_other_owners(ctx.reader, ctx.namespace) if ctx.namespace else ()
+    if others and not app_list:
+        return _add_other_owners(ctx, Reply("", parts=reads.notes, place=str(ctx.place)), others)
     if not app_list:
         return await _reply_no_apps(ctx, reads)
     healths = [assess_app(app) for app in app_list]
@@ -117,12 +121,35 @@ async def apps(ctx: Context, args: AppsArgs) -> Reply:
         Button(app.name, f"app {app.name} {_format_place_options(app.place)}") for app in unhealthy_apps[:_MAX_BUTTONS]
     )
     newest = "" if unhealthy_apps else _describe_newest_change(ctx, app_list, edits)
-    return Reply(
-        _build_headline(ctx, healths, unhealthy_apps, stuck, complete=not reads.notes) + newest,
+    reply = Reply(
+        _build_headline(ctx, healths, unhealthy_apps, stuck, complete=not (reads.notes or _list_unready(others)))
+        + newest,
         Tone.WARN if unhealthy_apps else Tone.PLAIN if reads.notes else Tone.GOOD,
         (*parts, *reads.notes, *((Buttons(buttons),) if buttons else ())),
         str(ctx.place),
     )
+    return _add_other_owners(ctx, reply, others) if others else reply
+
+
+def _list_unready(owners: Sequence[PodOwner]) -> list[PodOwner]:
+    return [owner for owner in owners if not all(pod.ready for pod in owner.pods)]
+
+
+def _add_other_owners(ctx: Context, reply: Reply, owners: Sequence[PodOwner]) -> Reply:
+    """Add what runs at the place besides apps, those with pods that are not ready first."""
+    unready = _list_unready(owners)
+    ordered = [*unready, *(owner for owner in owners if owner not in unready)]
+    rows = [(owner.label, f"{sum(pod.ready for pod in owner.pods)}/{len(owner.pods)}") for owner in ordered[:ROWS]]
+    trouble = f", {len(unready)} with pods that are not ready" if unready else ""
+    count = pluralize(len(owners), "workload")
+    lead = f"{reply.headline} Also here: {count}" if reply.headline else f"{ctx.place.namespace}: {count}"
+    parts = (
+        *(part for part in reply.parts if not isinstance(part, Buttons)),
+        *listing(("Other workload", "Ready"), rows, "`pods` lists their pods.", total=len(owners)),
+        Note(f"`{ctx.prefix} why {ordered[0].label}` tells how it is doing."),
+        *(part for part in reply.parts if isinstance(part, Buttons)),
+    )
+    return Reply(f"{lead} of another kind{trouble}.", Tone.WARN if unready else reply.tone, parts, reply.place)
 
 
 class AppCardArgs(AppArgs):

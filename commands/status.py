@@ -2,7 +2,7 @@
 
 import asyncio
 from collections.abc import Sequence
-from typing import Final
+from typing import ClassVar, Final
 
 from bot.core.args import AppArgs
 from bot.core.command import Context, query
@@ -12,10 +12,11 @@ from bot.core.diagnosis.stuck_rollout import Cause
 from bot.core.following.messages import describe_cause
 from bot.core.objects.lookup import PermittedReads
 from bot.core.reply import Button, Buttons, Note, Part, Progress, Reply, Text, Tone
-from bot.core.rights import FIND, PODS, REVISIONS
+from bot.core.rights import FIND, FIND_OWNERS, PODS, REVISIONS
 from bot.core.rollouts import change_warnings
 from bot.core.rollouts.app_state import format_app_version
 from bot.core.rollouts.status import compute_rollout_status
+from bot.core.text.suggest import join_names
 from bot.core.undo.exact_option import write_serving_line
 
 _TONES_BY_SEVERITY: Final = (Tone.GOOD, Tone.WAIT, Tone.WARN, Tone.BAD)
@@ -24,10 +25,13 @@ _TONES_BY_SEVERITY: Final = (Tone.GOOD, Tone.WAIT, Tone.WARN, Tone.BAD)
 class StatusArgs(AppArgs):
     """Show the state of an app's rollout, and why it is stuck."""
 
+    names_owner: ClassVar[bool] = True
+
 
 @query(
     "rollout status",
     needs=(*FIND, *REVISIONS, *PODS),
+    optional=FIND_OWNERS,
     examples=("status myapp", "rollout status sts/db -n data", "status myapp on prod"),
     aliases=("status",),
     group="Release",
@@ -51,6 +55,8 @@ class StatusArgs(AppArgs):
     ),
 )
 async def rollout_status(ctx: Context, args: StatusArgs) -> Reply:
+    if ctx.owners:
+        return _point_to_why(ctx)
     workloads = ctx.app.workloads
     reads = PermittedReads()
     snapshots = await asyncio.gather(
@@ -77,6 +83,21 @@ async def rollout_status(ctx: Context, args: StatusArgs) -> Reply:
         headline,
         max(map(_choose_tone, snapshots), key=_TONES_BY_SEVERITY.index),
         (*parts, *reads.notes, _build_buttons(ctx, args, snapshots)),
+        str(ctx.place),
+    )
+
+
+def _point_to_why(ctx: Context) -> Reply:
+    """Answer for an owner of pods whose rollouts the bot cannot follow, such as an operator's object."""
+    labels = [owner.label for owner in ctx.owners]
+    pods = [pod for owner in ctx.owners for pod in owner.pods if not (pod.is_run or pod.has_ended or pod.deleting)]
+    ready = sum(pod.ready for pod in pods)
+    readiness = f" Ready pods: {ready} of {len(pods)}." if pods else ""
+    buttons = tuple(Button(word.capitalize(), f"{word} {labels[0]} {ctx.at()}") for word in ("why", "pods"))
+    return Reply(
+        f"I cannot follow rollouts of {join_names(labels)}.{readiness} `why {labels[0]}` tells how it is doing.",
+        Tone.WARN if ready < len(pods) else Tone.PLAIN,
+        (Buttons(buttons),),
         str(ctx.place),
     )
 

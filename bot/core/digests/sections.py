@@ -202,7 +202,7 @@ def _describe_state(
     """Describe the overall state. What could not be checked is never reported as healthy."""
     critical = sum(group.severity is Severity.CRITICAL for group in broken)
     readiness = (
-        f" {health.ready} of {pluralize(health.workloads, 'workload')} {_conjugate_have(health.ready)} all replicas."
+        f" {health.ready} of {pluralize(health.workloads, 'workload')} {_conjugate_have(health)} all replicas."
         if health.workloads
         else ""
     )
@@ -239,8 +239,8 @@ def _describe_state(
     return Tone.GOOD, f"All is well: {_phrase_all_workloads(health.workloads)} all replicas."
 
 
-def _conjugate_have(count: int) -> str:
-    return "has" if count == 1 else "have"
+def _conjugate_have(health: PlaceHealth) -> str:
+    return "has" if 1 in (health.ready, health.workloads) else "have"
 
 
 def _phrase_all_workloads(workloads: int) -> str:

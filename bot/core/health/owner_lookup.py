@@ -6,6 +6,7 @@ from typing import Final
 
 from bot.core.args import AppRef
 from bot.core.cluster import Reader, ServedKind
+from bot.core.errors import SteersmanError
 from bot.core.health.app_subjects import match_owners
 from bot.core.health.owner_reading import read_owners
 from bot.core.health.problem import Subject
@@ -16,6 +17,7 @@ from bot.core.health.snapshots.workloads import build_workload_snapshot
 from bot.core.objects.lookup import PermittedReads
 from bot.core.plan import Place
 from bot.core.pod import PodOwner
+from bot.core.unread import collect_unread
 from bot.core.workload import WORKLOAD_KINDS, Workload
 
 _JOBS: Final = ServedKind("batch/v1", "Job", "jobs", "job", (), True, ("list",))
@@ -48,6 +50,24 @@ async def find_pod_owners(
             continue  # it may not be listed, which the resolver explains
         found[subject.place] = (*found.get(subject.place, ()), _build_pod_owner(index, subject))
     return found
+
+
+async def list_other_owners(reader: Reader, namespace: str) -> Sequence[PodOwner]:
+    """Return the custom objects and ReplicaSets that keep pods running in a namespace, as far as they may be read."""
+    with collect_unread():
+        try:
+            pods = [
+                pod
+                for pod in await reader.pods.list_compact(namespace)
+                if pod.app_kind
+                and pod.app_kind not in WORKLOAD_KINDS
+                and not (pod.is_run or pod.has_ended or pod.deleting)
+            ]
+            owners = await read_owners(reader, namespace, pods, ()) if pods else ()
+        except SteersmanError:
+            return ()
+    index = ClusterIndex(ClusterSnapshot(cluster=reader.cluster, pods=pods, owners=owners), LONG_AGO)
+    return [_build_pod_owner(index, subject) for subject in sorted(set(map(index.get_owner, pods)))]
 
 
 def _build_pod_owner(index: ClusterIndex, subject: Subject) -> PodOwner:

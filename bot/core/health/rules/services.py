@@ -177,7 +177,8 @@ def _diagnose_missed_switch(index: ClusterIndex, route: _Route, stopped: Workloa
         for other in _list_routes(index)
     ):
         return None
-    reason = f"does not answer: it selects {stopped.workload.label}, which is scaled to 0, while {twins[0].workload.label} runs"
+    selected, twin = stopped.workload.label, twins[0].workload.label
+    reason = f"does not answer: it selects {selected}, which is scaled to 0, while {twin} runs"
     return _Outage("service selects a stopped workload", reason, index.get_workload_subject(stopped), route.changed)
 
 

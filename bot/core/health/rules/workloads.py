@@ -64,6 +64,7 @@ def find_degraded_owners(index: ClusterIndex) -> Iterator[Problem]:
         desired, ready = index.count_replicas(subject)
         if not desired:
             continue
+        missing_since = _estimate_missing_since(index, subject) if ready < desired else None
         message = owner.fault.message.rstrip(".")
         yield Problem(
             rule=Rule.ROLLOUT_STUCK,
@@ -72,7 +73,7 @@ def find_degraded_owners(index: ClusterIndex) -> Iterator[Problem]:
             title=f"reports {owner.fault.type}",
             sentence=f"{subject.label} reports {owner.fault.type}{f': {message}' if message else ''}.",
             command=f"show {subject.label}",
-            since=(owner.fault.since or owner.edited) if ready >= desired else _estimate_missing_since(index, subject),
+            since=max(filter(None, (owner.fault.since, missing_since)), default=owner.edited),
             pending_for=_ORDERED_PENDING_FOR if 0 < ready < desired else _DOWN_PENDING_FOR,
             values=workload_context.describe_ready_count(index, subject),
             nodes=_list_unready_pod_nodes(index, subject),

@@ -99,6 +99,10 @@ def test_a_suspended_cron_job_neither_fails_nor_misses_its_runs_and_is_a_remark_
     objects["jobs"] = [make_job("backup-1", NIGHT, make_failed_condition(NIGHT + MINUTE), owner="backup")]
     objects["cronjobs"] = [make_cron_job(NIGHT, NIGHT - DAY, spec={"suspend": True})]
 
+    assert [problem.title for problem in find_problems(objects, NIGHT + 2 * MINUTE).values()] == [
+        "is suspended after a failed run"
+    ]
+    objects["jobs"] = []
     assert not find_problems(objects, NIGHT + DAY - SECOND)
     assert find_problems(objects, NIGHT + DAY).keys() == {Rule.CRON_JOB_SUSPENDED}
 
