@@ -111,3 +111,11 @@ async def test_an_owner_known_only_by_reference_can_be_acknowledged_and_silenced
 async def test_a_name_that_owns_nothing_silences_nothing(chat: LockRig) -> None:
     assert "I see no pod of `cluster/other`" in await chat.says("silence 2h for cluster/other")
     assert not await chat.alerts.list_settings()
+
+
+async def test_apps_and_status_name_other_owners_and_point_to_why(operated) -> None:
+    overview, status = await operated.says("apps"), await operated.says("status ledger")
+
+    assert "Also here: 1 workload of another kind, 1 with pods that are not ready." in overview.text
+    assert "is fine" not in overview.text
+    assert f"Ready pods: 0 of 2. `why {LEDGER}` tells how it is doing." in status.text

@@ -45,5 +45,5 @@ def _describe_obstacle(index: ClusterIndex, item: ObjectSnapshot) -> str:
                 return f" Pod {pod.name} still mounts it. When no pod does, it is removed, and its data may be too."
     if item.deletion and item.deletion.message:
         return f" {item.deletion.message.rstrip('.')}."
-    finalizers = [f"`{name}`" for name in item.deletion.finalizers] if item.deletion else []
+    finalizers = item.deletion.finalizers if item.deletion else ()
     return f" It waits for {join_names(finalizers)}." if finalizers else ""
