@@ -114,7 +114,7 @@ def test_an_ingress_that_redirects_is_ignored_or_is_deleted_needs_no_service(
     objects = copy_objects(lab.store) | {"ingresses": [make_ingress()], "services": []}
     objects["ingresses"][0]["metadata"] |= metadata
 
-    assert not find_problems(objects, lab.now)
+    assert find_problems(objects, lab.now).keys() <= {Rule.FINALIZER_STUCK}
 
 
 def test_a_load_balancer_without_an_address_counts_after_ten_minutes(lab: VirtualCluster) -> None:
