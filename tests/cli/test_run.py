@@ -42,7 +42,7 @@ async def test_a_deploy_typed_in_slack_is_followed_to_its_verdict_in_the_channel
 
     assert len(slack_message.versions) > 1
     assert home_view.acked
-    assert "What you may change" in str(home["blocks"])
+    assert "some changes need approval" in str(home["blocks"])
 
 
 async def test_a_mention_in_the_thread_of_a_deploy_means_its_app(

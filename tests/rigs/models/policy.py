@@ -61,7 +61,8 @@ def make_random_policy(rng: Random, suffix: str, cluster: str, registry: Command
 
 
 def is_granted(policy: Policy, person: str, command: Command, place: Place) -> bool:
-    if command.name == "autoscale" and not is_granted(policy, person, replace(command, name="scale"), place):
+    also = {"autoscale": "scale", "alerts ignore": "silence", "alerts unignore": "unsilence"}.get(command.name)
+    if also and not is_granted(policy, person, replace(command, name=also), place):
         return False
     for grant in policy.grants:
         role = next(role for role in policy.roles if role.name == grant.role)
