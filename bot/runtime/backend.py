@@ -20,6 +20,7 @@ from bot.core.inbox import Inbox, Request
 from bot.core.ledger import Ledger
 from bot.core.masking import redact_line
 from bot.core.outbox import ChannelCheck, Outbox
+from bot.core.parsing.forms import Suggestions
 from bot.core.people import Directory
 from bot.core.policy.directory import PolicyDirectory
 from bot.core.policy.engine import Policy
@@ -99,9 +100,9 @@ class Service:
         """Return the button stored under an id. Raises NotFound, StoreUnavailable."""
         return await self.ledger.get_button(button_id)
 
-    async def list_apps(self, actor_id: str, channel: str) -> tuple[str, ...]:
-        """Return the apps that a person may see in a channel's default place; none if that takes over a second."""
-        return await self.pipeline.complete(actor_id, channel, "why ")
+    async def suggest_why_lines(self, actor_id: str, channel: str, message: str) -> Suggestions:
+        """Return a `why` line for each of the person's apps that a message names. Slow clusters are left out."""
+        return await self.pipeline.forms.suggest_why_lines(actor_id, channel, message)
 
     async def find_thread_key(self, channel: str, thread: str) -> str:
         """Return the key of our message that a thread belongs to, "" for other messages. Raises StoreUnavailable."""

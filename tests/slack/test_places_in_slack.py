@@ -41,6 +41,29 @@ async def test_private_answer_about_a_message_with_replies_is_shown_in_the_chann
     assert (await room.sees_ephemeral(BOB.id)).thread_ts == ""
 
 
+async def test_shortcut_on_a_card_answers_for_the_place_of_the_card(room: ChannelView) -> None:
+    await room.types("deploy myapp v2 to prod")
+    card = await room.sees("Deploy myapp v2 needs approval")
+
+    await room.slack.users.shortcut(INVESTIGATE, BOB.id, SHOP.id, card.ts)
+
+    assert "prod/shop" in (await room.sees_ephemeral(BOB.id)).words
+
+
+async def test_shortcut_answers_for_each_place_that_a_message_names(room: ChannelView) -> None:
+    slack = room.slack
+    message = await slack.users.say("myapp works in dev, but is down in prod!", CAROL.id, SHOP.id)
+
+    await slack.users.shortcut(INVESTIGATE, BOB.id, SHOP.id, message.ts)
+
+    await slack.until(lambda: slack.record.ephemerals(BOB.id)[1:] or None)
+    answers = slack.record.ephemerals(BOB.id)
+    assert sorted(("dev/shop" in answer.words, "prod/shop" in answer.words) for answer in answers) == [
+        (False, True),
+        (True, False),
+    ]
+
+
 @pytest.mark.parametrize(
     ("message", "thread", "answered_below"),
     [

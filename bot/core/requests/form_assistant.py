@@ -32,9 +32,12 @@ from bot.core.people import Directory
 from bot.core.plan import Place
 from bot.core.policy.engine import Policy
 from bot.core.reply import Button
+from bot.core.requests.known_names import map_cluster_aliases
+from bot.core.requests.message_subjects import find_subjects
 from bot.core.requests.scope import RequestScope
 from bot.core.requests.typed_secrets import refuse_secret, refuse_typed_secret
 from bot.core.rollouts.deploy_targets import find_default_container
+from bot.core.text.tokenizer import quote
 from bot.core.workload import Workload
 
 _CLUSTER_SECONDS: Final = 1.2
@@ -138,6 +141,31 @@ class FormAssistant:
             islice(matching, _MOST_SUGGESTIONS), key=lambda suggestion: not suggestion.value.lower().startswith(wanted)
         )
         return Suggestions(tuple(ordered), tuple(cluster for cluster in scope.clusters if cluster not in names))
+
+    async def suggest_why_lines(self, actor_id: str, channel: str, message: str) -> Suggestions:
+        """Return a `why` line for each of the person's apps that a message names, at the place that it names."""
+        command, policy = self._parser.registry.find("why"), self._policy()
+        actor = await self._directory.get_person(actor_id)
+        if command is None or not policy.list_clusters(actor, command):
+            return Suggestions((Suggestion("why"),))  # its refusal gives the reason
+        scope = RequestScope(policy, self._clusters, self._directory, actor, command, channel)
+        names = await self._read_clusters(scope)
+        homes: dict[str, set[Place]] = {}
+        for cluster_names in names.values():
+            for workload in cluster_names.workloads:
+                homes.setdefault(get_app_name(workload), set()).add(workload.place)
+        # A cluster out of reach stays as it was written: the line is refused, and not answered for another cluster.
+        as_written = {word: (word,) for word in map_cluster_aliases(policy, self._clusters.names)}
+        clusters = {
+            word: meant
+            for word, meant in (as_written | map_cluster_aliases(policy, scope.clusters)).items()
+            if word not in homes
+        }
+        lines = (
+            f"why {quote(app)} in {quote(place)}" if place else f"why {quote(app)}"
+            for app, place in find_subjects(message, clusters, homes)
+        )
+        return Suggestions(tuple(map(Suggestion, lines)), tuple(name for name in scope.clusters if name not in names))
 
     async def close(self) -> None:
         tasks = [read.task for read in self._reads.values()]

@@ -13,12 +13,11 @@ from typing import Final, Protocol, TypeAlias, assert_never
 from bot.core.errors import NotFound, SteersmanError, StoreUnavailable, UsageError
 from bot.core.inbox import Request
 from bot.core.json_values import Json
+from bot.core.parsing.forms import Suggestions
 from bot.core.reply import COMMAND_FORM, MANIFESTS_FORM, SECRET_FORM, Button
 from bot.core.requests.form_answers import check_form_answer, takes_attachment
-from bot.core.text.tokenizer import quote
 from bot.slack.api_client import SlackRefusal
 from bot.slack.metrics import SlackMetrics
-from bot.slack.receive.app_name import find_mentioned_app
 from bot.slack.receive.command_forms import CommandModals
 from bot.slack.receive.payloads import (
     ButtonPressed,
@@ -45,6 +44,7 @@ from bot.slack.send.destination import is_direct
 _ACK_TIMEOUT: Final = 2.5  # seconds: Slack shows a failure of its own after three
 _DRAIN_TIMEOUT: Final = 2.5
 _MAX_IN_FLIGHT: Final = 5_000
+_MAX_SHORTCUT_ANSWERS: Final = 3
 _MAX_REPLY_LENGTH: Final = 1_000  # characters
 _DRAFT: Final = re.compile(r"(?:--|[\u2013\u2014])draft[ =]([^\s`]+)")  # phones make a dash of two hyphens
 """The button whose text comes back as a file, as `render/long_drafts.py` wrote it."""
@@ -68,8 +68,8 @@ class ReceiverBackend(Protocol):
         """What was stored. Raises NotFound, StoreUnavailable."""
         ...
 
-    async def list_apps(self, actor_id: str, channel: str) -> Sequence[str]:
-        """Return the apps that a person may see in a channel's default place; none if the lookup is slow."""
+    async def suggest_why_lines(self, actor_id: str, channel: str, message: str) -> Suggestions:
+        """Return a `why` line for each of the person's apps that a message names. Slow clusters are left out."""
         ...
 
 
@@ -201,11 +201,7 @@ class SlackReceiver:
             case CommandFormSubmitted():
                 return await self._accept_command_form(incoming, event)
             case ShortcutUsed(text):
-                app = find_mentioned_app(text, await self._backend.list_apps(route.user, route.channel))
-                if not app:
-                    reply_text = f"I find no app of yours in that message. `{self._prefix} why` asks about one by name."
-                    return self._reply_privately(incoming, reply_text)
-                await self._store_request(incoming, text=f"why {quote(app)}")
+                return await self._accept_shortcut(incoming, text)
             case other_event:
                 assert_never(other_event)
         return None
@@ -217,6 +213,21 @@ class SlackReceiver:
             await self._store_request(incoming, button=draft[1], file=file)
         else:
             await self._store_request(incoming, text=text)
+
+    async def _accept_shortcut(self, incoming: Incoming, message: str) -> Acknowledgement:
+        """Ask `why` of each app and place that a message names. Beyond the first few, say what to type."""
+        found = await self._backend.suggest_why_lines(incoming.route.user, incoming.route.channel, message)
+        lines = [suggestion.value for suggestion in found.values]
+        if not lines:
+            unread = f" I got no answer from {', '.join(found.unread)}." if found.unread else ""
+            hint = f"`{self._prefix} why` asks about one by name."
+            return self._reply_privately(incoming, f"I find no app of yours in that message.{unread} {hint}")
+        for number, line in enumerate(lines[:_MAX_SHORTCUT_ANSWERS]):
+            key = f"{incoming.key}.{number}" if number else incoming.key
+            await self._store_request(replace(incoming, key=key), text=line)
+        if others := ", ".join(f"`{self._prefix} {line}`" for line in lines[_MAX_SHORTCUT_ANSWERS:]):
+            return self._reply_privately(incoming, f"That message names more than I answer at once. Type {others}.")
+        return None
 
     async def _accept_form(self, incoming: Incoming, submission: FormSubmitted) -> Acknowledgement:
         answer = submission.answer

@@ -16,6 +16,7 @@ from rigs.slack.workspace import ALICE, APP, APP_TOKEN, BOT_TOKEN, BOT_USER, SHO
 
 from bot.core.errors import NotFound, SteersmanError, StoreUnavailable
 from bot.core.inbox import Request
+from bot.core.parsing.forms import Suggestion, Suggestions
 from bot.core.reply import Button
 from bot.runtime.wiring import SystemClock
 from bot.slack.api_client import open_slack_api
@@ -41,7 +42,7 @@ class RecordingBackend:
     requests: dict[str, Request] = field(default_factory=dict)
     buttons: dict[str, Button] = field(default_factory=dict)
     threads: dict[tuple[str, str], str] = field(default_factory=dict)
-    visible: tuple[str, ...] = ()
+    why_lines: tuple[str, ...] = ()
     store_error: StoreUnavailable | None = None
     waits: asyncio.Event | None = None
     homes: list[str] = field(default_factory=list)
@@ -76,8 +77,8 @@ class RecordingBackend:
         except KeyError:
             raise NotFound("This button is no longer known.") from None
 
-    async def list_apps(self, actor_id: str, channel: str) -> Sequence[str]:
-        return self.visible
+    async def suggest_why_lines(self, actor_id: str, channel: str, message: str) -> Suggestions:
+        return Suggestions(tuple(map(Suggestion, self.why_lines)))
 
     async def show_home(self, user: str) -> None:
         self.homes.append(user)

@@ -157,7 +157,7 @@ async def test_home_tab_is_published_when_opened(slack: SlackRig) -> None:
 
 
 async def test_a_shortcut_on_a_message_asks_why_of_the_app_that_it_names(slack: SlackRig) -> None:
-    back = RecordingBackend(visible=("shop", "shop-api"))
+    back = RecordingBackend(why_lines=("why shop-api",))
     async with receive_by_sockets(slack, back):
         alert = await slack.users.say("Pod shop-api-6d4b75-hbk9x is crash looping", BOB.id, OPS.id)
         await slack.users.shortcut("steersman:investigate", ALICE.id, OPS.id, alert.ts)
@@ -167,8 +167,19 @@ async def test_a_shortcut_on_a_message_asks_why_of_the_app_that_it_names(slack: 
     assert (route.message, route.thread) == (alert.ts, ""), "Slack shows nobody an answer in a thread that is none yet"
 
 
+async def test_a_shortcut_on_a_message_with_many_apps_asks_about_three_and_names_the_rest(slack: SlackRig) -> None:
+    backend = RecordingBackend(why_lines=("why a", "why b", "why c", "why d"))
+    async with receive_by_sockets(slack, backend):
+        alert = await slack.users.say("a, b, c and d are down", BOB.id, OPS.id)
+        await slack.users.shortcut("steersman:investigate", ALICE.id, OPS.id, alert.ts)
+        ephemerals = await slack.until(lambda: slack.record.ephemerals(ALICE.id) or None)
+
+    assert [request.text for request in backend.accepted] == ["why a", "why b", "why c"]
+    assert "/k8s why d" in ephemerals[-1].text
+
+
 async def test_a_shortcut_on_a_message_that_names_no_app_says_so(slack: SlackRig) -> None:
-    async with receive_by_sockets(slack, RecordingBackend(visible=("shop",))) as receiver_rig:
+    async with receive_by_sockets(slack, RecordingBackend()) as receiver_rig:
         alert = await slack.users.say("Lunch?", BOB.id, OPS.id)
         await slack.users.shortcut("steersman:investigate", ALICE.id, OPS.id, alert.ts)
         ephemerals = await slack.until(lambda: slack.record.ephemerals(ALICE.id) or None)
