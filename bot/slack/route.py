@@ -26,7 +26,7 @@ class Route:
 
     `channel` is where it was said ("" where there is none, as in App Home), `thread` the `ts` of the thread that it was
     said in, `message` that of the message whose button was pressed; `reply_url` is Slack's `response_url`, which serves
-    five times within half an hour. `group`: it was said in a group direct message, where apps cannot write. `file` is
+    five times within half an hour. `group`: it was said in a group direct message. `file` is
     the address of a file that came with the request.
     """
 

@@ -23,7 +23,7 @@ PlacedCopy: TypeAlias = tuple[MessageCopy, OverflowFile | None]
 """A copy, and what did not fit into it."""
 
 _NOT_MEMBER_CODES: Final = frozenset({"channel_not_found", "not_in_channel"})
-_GROUP_DM_NOTE: Final = Note("Apps cannot write in group direct messages. Use a channel, or write to me directly.")
+_GROUP_DM_NOTE: Final = Note("I am not in this group message, so I cannot post in it.")
 _FOR_EVER: Final = timedelta(days=36_500)
 
 

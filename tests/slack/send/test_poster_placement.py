@@ -201,7 +201,7 @@ async def test_group_direct_message_is_answered_privately_with_the_reason(
 
     message = await wait_for_message(slack, "Two pods.")
     assert message.seen_by == ALICE.id
-    assert "cannot write in group direct messages" in message.words
+    assert "I am not in this group message" in message.words
 
 
 @pytest.mark.usefixtures("plain_app")
