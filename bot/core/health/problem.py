@@ -38,6 +38,7 @@ class Rule(StrEnum):
     NO_ENDPOINTS = "no-endpoints"
     INGRESS_BROKEN = "ingress-broken"
     NO_ADDRESS = "no-address"
+    LOAD_BALANCER_FAILING = "load-balancer-failing"
     CERTIFICATE_EXPIRES = "certificate-expires"
     CERTIFICATE_NOT_ISSUED = "certificate-not-issued"
     API_UNAVAILABLE = "api-unavailable"

@@ -5,7 +5,17 @@ from dataclasses import replace
 
 import pytest
 from rigs.clusters.health import build_snapshot, make_condition
-from rigs.samples.owned_pods import CRASHING, DAY, NOW, ago, make_object, make_pod, make_running, make_workload
+from rigs.samples.owned_pods import (
+    CRASHING,
+    DAY,
+    NOW,
+    ago,
+    make_node,
+    make_object,
+    make_pod,
+    make_running,
+    make_workload,
+)
 
 from bot.core.health.assess import assess_cluster
 from bot.core.health.grouping import group_problems
@@ -115,3 +125,75 @@ def test_a_deletion_that_does_not_finish_is_named(kind: str, label: str, minutes
         del deleted["metadata"]["namespace"]
 
     assert list_findings(deleted) == [f"{severity} {label}: deletion does not finish" for severity in severities]
+
+
+GATE: Json = {"schedulingGates": [{"name": "example.com/quota"}]}
+GATED = "critical deploy/web: held back by a scheduling gate"
+
+
+def make_waiting_web(spec: Json, age: float = 120, *, overdue: bool = False) -> list[Json]:
+    deadline = [make_condition("Progressing", "False", ago(age - 10), "ProgressDeadlineExceeded")]
+    web = make_workload("Deployment", "web", 1, 0, since=age, status={"conditions": deadline} if overdue else None)
+    meta = {"labels": {"app": "web", "pod-template-hash": "5d9"}}
+    pod = make_pod("web-1", "Deployment/web", node="", age=age, meta=meta, spec=spec)
+    if "schedulingGates" in spec:
+        pod["status"]["conditions"] = [make_condition("PodScheduled", "False", ago(age), "SchedulingGated")]
+    return [web, pod]
+
+
+def test_a_waiting_pod_counts_once_a_service_or_a_deadline_misses_it() -> None:
+    service = make_service("web", {"app": "web"})
+
+    assert list_findings(*make_waiting_web(GATE), *service) == [GATED]
+    assert list_findings(*make_waiting_web(GATE, overdue=True)) == [GATED]
+    assert list_findings(*make_waiting_web({"priority": -1}), *service)[0].startswith("critical deploy/web")
+
+
+def test_a_waiting_pod_that_nothing_misses_stays_quiet() -> None:
+    service, headless = make_service("web", {"app": "web"}), make_service("web", {"app": "web"})
+    headless[0]["spec"]["clusterIP"] = "None"
+    run = make_pod("run", "Job/run", node="", meta={"labels": {"app": "web"}}, spec=GATE | {"restartPolicy": "Never"})
+
+    assert list_findings(*make_waiting_web(GATE)) == []
+    assert list_findings(*make_waiting_web(GATE, age=8), *service) == []
+    assert list_findings(*make_waiting_web(GATE), *headless) == []
+    assert list_findings(*make_waiting_web({"priority": -1}, overdue=True)) == []
+    assert list_findings(run, *service) == []
+
+
+@pytest.mark.parametrize(("expired", "renewal", "count"), [(30, 50, 1), (1, -60, 1), (-10, 10, 0)])
+def test_a_certificate_that_has_expired_does_not_wait_for_its_renewal(expired: int, renewal: int, count: int) -> None:
+    certificate = make_object("Certificate", "mtls", status={"notAfter": ago(expired), "renewalTime": ago(renewal)})
+
+    assert list_findings(certificate) == ["critical certificate/mtls: certificate has expired"] * count
+
+
+@pytest.mark.parametrize(
+    ("first", "last", "synced", "count"),
+    [(180, 2, 600, 1), (180, 2, 1, 0), (180, 2, 4, 0), (180, 45, 600, 0), (15, 15, 600, 0), (8, 1, 600, 0)],
+)
+def test_a_load_balancer_counts_while_its_updates_keep_failing(first: int, last: int, synced: int, count: int) -> None:
+    status = {"loadBalancer": {"ingress": [{"ip": "192.0.2.1"}]}}
+    service = make_object("Service", "gw", spec={"type": "LoadBalancer"}, status=status)
+    about = {"involvedObject": {"kind": "Service", "name": "gw", "namespace": "shop"}, "message": "no subnet"}
+    times = {"firstTimestamp": ago(first), "lastTimestamp": ago(last)}
+    failure = make_object("Event", "a", type="Warning", reason="SyncLoadBalancerFailed", **times, **about)
+    success = make_object("Event", "b", type="Normal", reason="EnsuredLoadBalancer", lastTimestamp=ago(synced), **about)
+
+    assert list_findings(service, failure, success) == ["warning service/gw: load balancer cannot be updated"] * count
+
+
+def test_a_budget_that_cannot_count_belongs_to_the_owner_of_its_pods() -> None:
+    labels = {"app": "kafka"}
+    status = {"conditions": [make_condition("DisruptionAllowed", "False", ago(60), "SyncFailed", "no scale")]}
+    budget = make_object("PodDisruptionBudget", "kafka", spec={"selector": {"matchLabels": labels}}, status=status)
+    pod = make_pod("kafka-0", "StrimziPodSet/kafka", meta={"labels": labels})
+
+    assert list_findings(budget, pod) == ["warning strimzipodset/kafka: disruption budget cannot count its pods"]
+
+
+def test_a_node_without_a_network_says_so() -> None:
+    node = make_node("n1")
+    node["status"]["conditions"].append(make_condition("NetworkUnavailable", "True", ago(30)))
+
+    assert list_findings(node) == ["warning node/n1: node has no network"]

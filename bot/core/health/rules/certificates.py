@@ -18,13 +18,14 @@ _PENDING_FOR: Final = timedelta(hours=1)
 def find_expiring_certificates(index: ClusterIndex) -> Iterator[Problem]:
     """Yield the certificates that run out within a month and should have been renewed: some last for days only."""
     for certificate in index.certificates:
-        if certificate.expires is None or (certificate.renews and index.now < certificate.renews + _RENEWAL_GRACE):
+        if certificate.expires is None:
             continue
         remaining = certificate.expires - index.now
-        if remaining >= _FIRST_NOTICE:
+        expired = remaining <= timedelta()
+        may_be_renewed = certificate.renews is not None and index.now < certificate.renews + _RENEWAL_GRACE
+        if remaining >= _FIRST_NOTICE or (may_be_renewed and not expired):
             continue
         hosts = ", ".join(certificate.hosts) or certificate.name
-        expired = remaining <= timedelta()
         yield Problem(
             rule=Rule.CERTIFICATE_EXPIRES,
             severity=next((severity for notice, severity in _NOTICE if remaining < notice), Severity.INFO),
@@ -35,7 +36,7 @@ def find_expiring_certificates(index: ClusterIndex) -> Iterator[Problem]:
             sentence=f"The certificate for {hosts} "
             f"{'has expired' if expired else f'expires in {format_rounded_duration(remaining)}'}.",
             command=f"show certificate/{certificate.name}",
-            since=certificate.renews,
+            since=min(certificate.renews, certificate.expires) if certificate.renews else None,
             values=(("expires", f"{certificate.expires:%Y-%m-%d %H:%M} UTC"),),
         )
 

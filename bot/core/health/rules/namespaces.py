@@ -61,9 +61,10 @@ def find_unhealthy_budgets(index: ClusterIndex) -> Iterator[Problem]:
             rule=Rule.BUDGET_UNHEALTHY,
             severity=Severity.WARNING,
             subject=_find_protected_workload(index, budget),
-            title="disruption budget is not met",
+            title=f"disruption budget {'cannot count its pods' if sync_failed else 'is not met'}",
             sentence=(
-                f"Disruption budget {budget.name} cannot be computed: {allowed.message.rstrip('.')}."
+                f"Disruption budget {budget.name} cannot count its pods, and so blocks drains: "
+                f"{allowed.message.rstrip('.')}."
                 if sync_failed and allowed
                 else f"Disruption budget {budget.name} wants {budget.desired_healthy} healthy pods and has "
                 f"{budget.healthy}."
@@ -128,4 +129,6 @@ def _find_protected_workload(index: ClusterIndex, budget: BudgetSnapshot) -> Sub
         for item in index.workloads
         if item.workload.place.namespace == budget.namespace and budget.selects(item.pod_labels)
     ]
+    pods = (pod for pod in index.pods if pod.namespace == budget.namespace and budget.selects(pod.labels))
+    subjects = subjects or list({index.get_owner(pod) for pod in pods if pod.app_kind and not pod.is_run})
     return subjects[0] if len(subjects) == 1 else index.get_subject(budget)

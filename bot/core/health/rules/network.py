@@ -1,4 +1,4 @@
-"""Ingresses that lead nowhere, and load balancers without an address."""
+"""Ingresses that lead nowhere, and load balancers that have no address or cannot be updated."""
 
 from collections import defaultdict
 from collections.abc import Iterator
@@ -8,10 +8,18 @@ from typing import Final
 from bot.core.health.problem import Problem, Rule, Severity, Subject, is_rule_listed
 from bot.core.health.rules.services import ServiceTargets
 from bot.core.health.snapshots.cluster import ClusterIndex
-from bot.core.health.snapshots.network import Backend, ServiceSnapshot
+from bot.core.health.snapshots.network import Backend, IngressSnapshot, ServiceSnapshot
 
 _BROKEN_PENDING_FOR: Final = timedelta(minutes=2)
 _ADDRESS_PENDING_FOR: Final = timedelta(minutes=10)
+_SYNC_PENDING_FOR: Final = timedelta(minutes=10)
+_SYNC_RETRIED_FOR: Final = timedelta(minutes=5)
+_SYNC_RETRY_WITHIN: Final = timedelta(minutes=30)  # controllers back off for up to 17 min, and events are throttled
+_SYNC_FAILURES: Final = frozenset(
+    {"SyncLoadBalancerFailed", "UpdateLoadBalancerFailed", "FailedBuildModel", "FailedDeployModel"}
+)
+_SYNC_SUCCESSES: Final = frozenset({"EnsuredLoadBalancer", "UpdatedLoadBalancer", "SuccessfullyReconciled"})
+"""Reasons of the events of Kubernetes' service controller, and of the AWS load balancer controller."""
 
 
 def find_broken_ingresses(index: ClusterIndex) -> Iterator[Problem]:
@@ -70,6 +78,33 @@ def find_missing_addresses(index: ClusterIndex) -> Iterator[Problem]:
             command=f"show {item.kind.lower()}/{item.name}",
             since=item.created,
             pending_for=_ADDRESS_PENDING_FOR,
+        )
+
+
+def find_failing_load_balancers(index: ClusterIndex) -> Iterator[Problem]:
+    """Yield the Services and ingresses whose controller fails again and again to set up their load balancer."""
+    items: list[ServiceSnapshot | IngressSnapshot] = [*index.ingresses]
+    items += (service for service in index.services if service.type == "LoadBalancer")
+    for item in items:
+        events = index.list_events(item.kind, item.namespace, item.name)
+        synced = max((item.created, *(event.last for event in events if event.reason in _SYNC_SUCCESSES)))
+        failures = [event for event in events if event.reason in _SYNC_FAILURES and event.last > synced]
+        if item.deleting or not failures:
+            continue
+        newest = max(failures, key=lambda event: event.last)
+        since = max(synced, min(event.first or event.last for event in failures))
+        if newest.last - since < _SYNC_RETRIED_FOR or index.now - newest.last > _SYNC_RETRY_WITHIN:
+            continue
+        yield Problem(
+            rule=Rule.LOAD_BALANCER_FAILING,
+            severity=Severity.WARNING,
+            subject=index.get_subject(item),
+            title="load balancer cannot be updated",
+            sentence=f"The load balancer of {item.kind} {item.name} cannot be updated: {newest.message.rstrip('.')}.",
+            command=f"show {item.kind.lower()}/{item.name}",
+            since=since,
+            pending_for=_SYNC_PENDING_FOR,
+            values=(("reason", newest.reason),),
         )
 
 

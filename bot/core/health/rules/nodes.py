@@ -21,8 +21,8 @@ _PRESSURES: Final = {
     "MemoryPressure": "memory",
     "DiskPressure": "disk space",
     "PIDPressure": "process ids",
-    "NetworkUnavailable": "a network",
 }
+_NO_NETWORK: Final = "NetworkUnavailable"
 _FAULT: Final = re.compile(r"(Frequent|Corrupt|Read[Oo]nly)\w+|\w+(Deadlock|Problem|Unhealthy)")
 """Conditions of node-problem-detector that are bad when true. Others, such as `SysctlChanged`, are only news."""
 _PARTS_READY: Final = frozenset(
@@ -64,17 +64,22 @@ def find_nodes_under_pressure(index: ClusterIndex) -> Iterator[Problem]:
     """Yield the nodes that are short of memory, disk space or process ids, or have no network."""
     for node in index.nodes:
         pressures = [
-            condition for condition in node.conditions if condition.type in _PRESSURES and condition.status == "True"
+            condition
+            for condition in node.conditions
+            if condition.type in (*_PRESSURES, _NO_NETWORK) and condition.status == "True"
         ]
         if not pressures or _is_out_of_service(node):
             continue
-        shortages = " and ".join(_PRESSURES[pressure.type] for pressure in pressures)
+        shortages = " and ".join(_PRESSURES[pressure.type] for pressure in pressures if pressure.type != _NO_NETWORK)
+        states = [f"is short of {shortages}"] if shortages else []
+        states += ["has no network" for pressure in pressures if pressure.type == _NO_NETWORK]
+        state = " and ".join(states)
         yield Problem(
             rule=Rule.NODE_PRESSURE,
             severity=Severity.WARNING,
             subject=index.get_subject(node),
-            title=f"node is short of {shortages}",
-            sentence=f"Node {node.name} is short of {shortages}; it evicts pods or takes no new ones.",
+            title=f"node {state}",
+            sentence=f"Node {node.name} {state}; it evicts pods or takes no new ones.",
             command=f"show node/{node.name}",
             since=min((pressure.since for pressure in pressures if pressure.since), default=None),
             pending_for=_PRESSURE_PENDING_FOR,

@@ -26,6 +26,7 @@ _PENDING_FOR: Final = {
     Rule.NOT_READY: timedelta(minutes=15),
 }
 _SCALE_UP_PENDING_FOR: Final = timedelta(minutes=10)
+_GATE_PENDING_FOR: Final = timedelta(minutes=10)
 _HALF_DOWN_PENDING_FOR: Final = timedelta(minutes=5)
 _RUN_QUEUE_PENDING_FOR: Final = timedelta(minutes=15)  # runs commonly queue for room
 _FIRST_REPORT: Final = timedelta(seconds=10) + CLOCK_SKEW  # a kubelet marks a new pod as not ready within this time
@@ -159,7 +160,7 @@ def _find_pod_level_problem(index: ClusterIndex, pod: Pod) -> PodProblem | None:
     elif not pod.node and index.now - pod.created >= _STARTUP_GRACE:
         rule, since, title = Rule.UNSCHEDULABLE, pod.created, "no scheduler takes the pod"
         state = "has not been looked at by a scheduler. Check its `schedulerName`, and that the scheduler runs"
-        pending_for = _RUN_QUEUE_PENDING_FOR if pod.is_run else None
+        pending_for = _RUN_QUEUE_PENDING_FOR if pod.is_run else _GATE_PENDING_FOR if pod.scheduling_gates else None
     elif _is_run_at_work(pod):
         return None
     elif pod.node and pod.phase == "Pending":

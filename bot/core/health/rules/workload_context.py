@@ -1,11 +1,12 @@
 """What the rules ask about the workload behind a problem: is it rolling out, does it still serve, what can one do."""
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from datetime import datetime, timedelta
 from typing import Final
 
 from bot.core.health.problem import Severity, Subject
 from bot.core.health.snapshots.cluster import ClusterIndex
+from bot.core.health.snapshots.network import ServiceSnapshot
 from bot.core.health.snapshots.workloads import WorkloadSnapshot
 from bot.core.pod import Pod
 from bot.core.rollouts.app_state import WorkloadHealth, assess_workload
@@ -58,7 +59,21 @@ def is_excused(index: ClusterIndex, pod: Pod) -> bool:
     """Tell whether a pod is not expected to run: it waits on purpose, or is the agent of a node that was retired."""
     node = index.find_down_node(pod.node)
     retired = node is not None and (node.cordoned or node.being_removed)
-    return pod.waits_on_purpose or (retired and (pod.app_kind.startswith("DaemonSet") or _is_static(pod)))
+    is_agent = pod.app_kind.startswith("DaemonSet") or _is_static(pod)
+    return (pod.waits_on_purpose and not _is_awaited(index, pod)) or (retired and is_agent)
+
+
+def _is_awaited(index: ClusterIndex, pod: Pod) -> bool:
+    """Tell whether a Service misses a waiting pod, or a rollout past its deadline does and it is no placeholder.
+
+    A headless Service does not count: queued groups of workers have one to find each other.
+    """
+    if pod.is_run:
+        return False
+    item = index.find_workload(index.get_owner(pod))
+    if item and pod.priority >= 0 and assess_workload(item.workload) is WorkloadHealth.STUCK:
+        return True
+    return _has_unserved_service(index, pod, (service for service in index.services if not service.headless))
 
 
 def rate_severity(index: ClusterIndex, subject: Subject) -> Severity:
@@ -77,12 +92,17 @@ def _is_relied_on(index: ClusterIndex, pod: Pod) -> bool:
     if _is_static(pod):  # the kubelet appends the name of the node
         stem = pod.name.removesuffix(pod.node)
         return not any(peer.ready and peer.name == stem + peer.node for peer in index.pods)
+    return _has_unserved_service(index, pod, index.services)
+
+
+def _has_unserved_service(index: ClusterIndex, pod: Pod, services: Iterable[ServiceSnapshot]) -> bool:
+    """Tell whether one of these Services selects the pod, and no pod that is ready."""
     return any(
         not any(
             peer.ready and peer.namespace == pod.namespace and service.selector.items() <= peer.labels.items()
             for peer in index.pods
         )
-        for service in index.services
+        for service in services
         if service.namespace == pod.namespace and service.selector and service.selector.items() <= pod.labels.items()
     )
 
