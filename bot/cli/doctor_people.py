@@ -37,6 +37,8 @@ async def check_people(
                 ids[person.id] = await _match_address(directory, person.id, pins.get(person.id, ""))
             else:
                 ids[person.id] = (await directory.get_person(person.id)).id
+            for account in person.accounts:
+                await directory.get_person(account)
         except TooManyRequests:
             break
         except SteersmanError as error:

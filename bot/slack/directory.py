@@ -99,14 +99,23 @@ class SlackDirectory:
         if policy.admission == Admission() and not policy.owner:  # the owner is named to members only
             await self._people.get_person(actor_id)
         if not is_person(actor_id):
-            raise _build_forbidden_error(
+            raise self._build_forbidden_error(
                 Actor(actor_id, actor_id), "has no valid Slack member id", "The policy must name people by it (U…)."
             )
         await self._people.read_pins()
-        user_info = await self._look_up_member(actor_id, None if max_group_age is None else _NO_CACHE)
+        user_ttl = None if max_group_age is None else _NO_CACHE
+        user_info = await self._look_up_member(actor_id, user_ttl)
         await self._check_address(actor_id, user_info)
         if policy.admission.unlisted:
-            actor_id = self._find_listed_id(user_info) or actor_id
+            listed_id = self._find_listed_id(user_info)
+            if not listed_id and self._build_person(user_info) is None:
+                raise self._build_forbidden_error(
+                    self._name_account(actor_id, user_info),
+                    "belongs to another workspace of this organisation",
+                    f"Members of other workspaces must be listed. {policy.owner_phrase} can add you under `people`.",
+                )
+            actor_id = listed_id or actor_id
+        await self._look_up_other_accounts(actor_id, str(user_info.get("id")), user_ttl)
         members = await self._read_groups(actor_id, max_group_age)
         await self._people.get_person(actor_id)
         await self._look_up_approvers(members)
@@ -136,18 +145,29 @@ class SlackDirectory:
 
     async def _look_up_member(self, member_id: str, ttl: timedelta | None) -> Json:
         """Return what Slack says of a full member, and tell the policy. Raises Forbidden for all others."""
-        user_info, person = await self._users.get(member_id, ttl), None
+        user_info, person, is_refused = await self._users.get(member_id, ttl), None, True
         try:
             if user_info is None:
-                raise _build_forbidden_error(
+                raise self._build_forbidden_error(
                     self._name_account(member_id), "is unknown to Slack", "The policy may hold an old member id."
                 )
             self._check_membership(member_id, user_info)
-            person = self._build_person(user_info)
+            person, is_refused = self._build_person(user_info), False
             return user_info
         finally:
+            self._people.set_refused(member_id, is_refused)
             if self._people.policy.admission.unlisted:
                 self._people.set_member(member_id, person)
+
+    async def _look_up_other_accounts(self, actor_id: str, known_id: str, ttl: timedelta | None) -> None:
+        """A person has the user groups of all their accounts, but only of those that are full members."""
+        policy = self._people.policy
+        person = policy.find_person(actor_id)
+        if person and person.listed and person.accounts and any(group.id != WORKSPACE for group in policy.user_groups):
+            for account in filter(is_person, (person.id, *person.accounts)):
+                if account != known_id:
+                    with suppress(Forbidden):
+                        await self._look_up_member(account, ttl)
 
     def _build_person(self, user_info: Json) -> Person | None:
         """None for a member of another workspace of the enterprise, who counts only if listed."""
@@ -243,18 +263,26 @@ class SlackDirectory:
         in_workspace = get_path(user_info, "team_id") == self._organisation.workspace
         enterprise = get_path(user_info, "enterprise_user.enterprise_id")
         if not in_workspace and not (self._organisation.enterprise and enterprise == self._organisation.enterprise):
-            raise _build_forbidden_error(
+            raise self._build_forbidden_error(
                 self._name_account(actor_id), "belongs to another organisation", _ASK_MEMBER_HINT
             )
         actor = self._name_account(actor_id, user_info)
         if user_info.get("deleted") is not False:
-            raise _build_forbidden_error(actor, "is deactivated in Slack", "An admin of the workspace can change that.")
+            raise self._build_forbidden_error(
+                actor, "is deactivated in Slack", "An admin of the workspace can change that."
+            )
         if user_info.get("is_bot") is not False:
-            raise _build_forbidden_error(actor, "is a bot", _ASK_MEMBER_HINT)
+            raise self._build_forbidden_error(actor, "is a bot", _ASK_MEMBER_HINT)
         if user_info.get("is_restricted") is not False or user_info.get("is_ultra_restricted") is not False:
-            raise _build_forbidden_error(actor, "is a guest here, as far as Slack tells", _ASK_MEMBER_HINT)
+            raise self._build_forbidden_error(actor, "is a guest here, as far as Slack tells", _ASK_MEMBER_HINT)
         if user_info.get("is_stranger", False) is not False:
-            raise _build_forbidden_error(actor, "is not a member of this workspace", _ASK_MEMBER_HINT)
+            raise self._build_forbidden_error(actor, "is not a member of this workspace", _ASK_MEMBER_HINT)
+
+    def _build_forbidden_error(self, actor: Actor, reason: str, hint: str) -> NotAdmitted:
+        person = self._people.policy.find_person(actor.id)
+        has_others = person is not None and person.listed and person.accounts
+        subject = f"the account {actor.id} of @{actor.name}, which" if has_others else f"@{actor.name}, who"
+        return NotAdmitted(actor, f"I cannot accept commands from {subject} {reason}.", hint=hint)
 
     def _name_account(self, member_id: str, user_info: Json | None = None) -> Actor:
         """Pass `user_info` only for our own organisation: an outsider may have the name of any member."""
@@ -303,10 +331,6 @@ def _parse_member_ids(users: JsonValue) -> frozenset[str]:
 
 def _get_own_name(user_info: Json) -> str:
     return re.sub(r"[^-\w.]", "", str(user_info.get("name") or "").lower())[:40] or str(user_info.get("id"))
-
-
-def _build_forbidden_error(actor: Actor, reason: str, hint: str) -> NotAdmitted:
-    return NotAdmitted(actor, f"I cannot accept commands from @{actor.name}, who {reason}.", hint=hint)
 
 
 def _build_unavailable_error(task: str, error: SlackRefusal | Unavailable) -> Unavailable:

@@ -374,3 +374,48 @@ async def test_doctor_names_missing_groups_and_gates_without_approvers(
     missing, gate = (text for is_right, text in findings if not is_right)
     assert "no user group S77GONE" in missing
     assert "too few approvers" in gate
+
+
+@pytest.mark.parametrize("members", ["members: slack", ""])
+@pytest.mark.parametrize("other", [GONE, GUEST, ROBOT, STRANGER], ids=lambda person: person.name)
+@pytest.mark.parametrize("is_first", [True, False])
+async def test_refused_account_lends_no_group_to_the_other_one(
+    slack: SlackRig, start: Start, members: str, other: Person, is_first: bool
+) -> None:
+    slack.installation.change(replace(DEVELOPERS, users=(other.id,)))
+    first, second = (other, EVE) if is_first else (EVE, other)
+    people = f"people: {{{first.id}: {{name: kim, user: kim, accounts: [{second.id}]}}}}"
+    directory = start(BY_GROUP.replace("members: slack", members) + people)
+
+    identity = await directory.get_identity(await directory.get_person(EVE.id), "dev")
+
+    assert "viewer" not in str(identity)
+    with pytest.raises(Forbidden, match=f"the account {other.id} of @kim, which"):
+        await directory.get_person(other.id)
+
+
+async def test_second_account_lends_its_groups_only_while_it_is_active(slack: SlackRig, start: Start) -> None:
+    directory = start(BY_GROUP + f"people: {{{EVE.id}: {{name: kim, user: kim, accounts: [{ALICE.id}]}}}}")
+
+    for deactivated in (False, True, False):
+        slack.installation.change(replace(ALICE, deactivated=deactivated))
+        identity = await directory.get_identity(await directory.get_decider(EVE.id), "dev")
+        assert ("viewer" in str(identity)) is not deactivated
+
+
+async def test_doctor_names_a_deactivated_second_account(api: SlackApi, database: str, hour: FakeClock) -> None:
+    policy = load_text(BY_GROUP + f"people: {{{EVE.id}: {{name: kim, user: kim, accounts: [{GONE.id}]}}}}")
+
+    [fault] = [text async for is_right, text in check_people(api, ORGANISATION, policy, database, hour) if not is_right]
+
+    assert f"the account {GONE.id} of @kim, which is deactivated" in fault
+
+
+async def test_group_member_of_a_sibling_workspace_is_told_to_get_listed(slack: SlackRig, start: Start) -> None:
+    slack.installation.change(replace(ALICE, team="T02SISTER", enterprise="E01ACME"))
+
+    with pytest.raises(Forbidden, match="@alice, who belongs to another workspace") as refusal:
+        await start(BY_GROUP).get_person(ALICE.id)
+    assert "must be listed" in refusal.value.hint
+    listed = start(BY_GROUP + f"people: {{{ALICE.id}: {{name: ali, user: ali}}}}")
+    assert (await listed.get_person(ALICE.id)).name == "ali"

@@ -17,6 +17,7 @@ class PolicyDirectory:
         self._pins = pins
         self._members: Mapping[str, frozenset[str]] | None = None
         self._looked_up: dict[str, Person | None] = {}
+        self._refused_accounts: set[str] = set()
         self._pinned_ids: dict[str, str] = {}
         self._read_addresses: set[str] = set()
         self._policy = policy
@@ -46,6 +47,12 @@ class PolicyDirectory:
         """Set what the front end says of an account: a full member, or None for one that never counts unlisted."""
         if member_id not in self._looked_up or self._looked_up[member_id] != person:
             self._looked_up[member_id] = person
+            self._fill_policy()
+
+    def set_refused(self, account: str, is_refused: bool) -> None:
+        """Set whether the front end refuses an account. Such a one is in no user group, and so lends none."""
+        if is_refused != (account in self._refused_accounts):
+            self._refused_accounts ^= {account}
             self._fill_policy()
 
     async def read_pins(self) -> None:
@@ -89,4 +96,5 @@ class PolicyDirectory:
 
     def _fill_policy(self) -> None:
         pinned_policy = with_pins(self._unexpanded_policy, self._pinned_ids)
-        self._policy = with_members(pinned_policy, self._members or {}, self._looked_up)
+        members = {group: ids - self._refused_accounts for group, ids in (self._members or {}).items()}
+        self._policy = with_members(pinned_policy, members, self._looked_up)
