@@ -136,7 +136,7 @@ async def test_refusal_names_the_policy_when_only_the_cluster_grants() -> None:
         tried = await bot.says("deploy db 17 -n data --cluster prod", by="ann")
 
     assert "No: the policy does not let you `deploy` in prod/data." in explained.text
-    assert "The role shipper or sre may: ask @ben." in explained.text
+    assert "The role sre may: ask @ben." in explained.text
     assert "The cluster itself would let you." in explained.text
     assert "You may not `deploy` in prod/data." in tried.text
     assert "ask @ben" in tried.text

@@ -254,3 +254,23 @@ async def test_people_listed_by_address_request_and_approve(slack: SlackRig, tmp
         await room.sees_ephemeral(BOB.id, "1 action and 2 e-mail pins", f"pinned to {ALICE.id}")
         await room.types("audit @alice", ALICE.id)
         await room.sees_ephemeral(ALICE.id, "1 action and 1 e-mail pin")
+
+
+async def test_vote_of_a_second_account_is_refused_at_once_if_it_would_be_dropped(
+    slack: SlackRig, tmp_path: Path
+) -> None:
+    room = ChannelView(slack)
+    policy = ANY_TWO.replace("ask: {groups: [everyone]", "ask: {groups: [sre]")
+    policy += f"people: {{{CAROL.id}: {{name: kim, user: kim, accounts: [{EVE.id}]}}}}\n"
+    slack.installation.change(replace(SRE, users=(BOB.id, EVE.id)), replace(CAROL, deactivated=True))
+    async with run_small_world("myapp") as world, run_team_bot(slack, world, tmp_path, policy):
+        await room.types("deploy myapp v2 to prod", ALICE.id)
+        card = await room.sees("Deploy myapp v2 needs approval")
+        [approve] = [
+            button for block in card.blocks for button in block.get("elements", ()) if "Approve:" in str(button)
+        ]
+        assert EVE.id in approve["visible_to_user_ids"]
+
+        await room.presses("Approve", EVE.id, card.ts)
+
+        await room.sees_ephemeral(EVE.id, "Your approval was not counted", f"the account {CAROL.id} of @kim")

@@ -34,6 +34,8 @@ def build_approval_card(record: ActionRecord, requirement: NeedsApproval | None 
     approvers = tuple(actor.id for part in mentions for actor in (*part.people, *part.members))
     if requirement is not None and not set(requirement.people) <= {*approvers, record.actor.id}:
         approvers = ()  # not all of them are known by name, so all see the buttons
+    elif requirement is not None and approvers:
+        approvers += requirement.accounts
     buttons = Buttons(
         (
             Button("Approve", f"approve {record.id}", Style.PRIMARY, ask=f"Approve: {subject}?", shown_to=approvers),

@@ -156,6 +156,17 @@ def count_missing_votes(record: ActionRecord, requirement: NeedsApproval, policy
     )
 
 
+def describe_missing_approvers(record: ActionRecord, requirement: NeedsApproval, policy: Policy) -> str:
+    """Return whom an action still waits for: without those who voted, and without the rules that are met."""
+    voters = {vote.actor.id for vote in record.votes}
+    open_rules = (
+        replace(rule, quorum=missing, approvers=tuple(key for key in rule.approvers if key not in voters))
+        for rule in requirement.approval_rules
+        if (missing := rule.quorum - _count_approvals(record, rule, policy)) > 0
+    )
+    return " and ".join(dict.fromkeys(policy.describe_approvers(rule, record.actor) for rule in open_rules))
+
+
 def with_valid_votes(record: ActionRecord, requirement: NeedsApproval, policy: Policy) -> ActionRecord:
     """Return the action without the votes of people who are no longer approvers."""
     votes = (

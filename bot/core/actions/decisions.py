@@ -21,6 +21,7 @@ from bot.core.actions.approvals import (
     check_may_approve,
     check_pending,
     count_missing_votes,
+    describe_missing_approvers,
     evaluate_policy,
     with_valid_votes,
 )
@@ -129,7 +130,7 @@ class DecisionHandler:
             case DecisionKind.DENY:
                 await self._deny(record, actor, reason, responder)
             case DecisionKind.APPROVE:
-                await self._approve(await self._recheck_people(record), actor, reason, responder)
+                await self._approve(record, actor, reason, responder)
 
     async def _recheck_people(self, record: ActionRecord) -> ActionRecord:
         """Look up the requester and the earlier approvers, and drop the votes of those who no longer count.
@@ -184,6 +185,8 @@ class DecisionHandler:
 
     async def _approve(self, record: ActionRecord, actor: Actor, comment: str, responder: Responder) -> None:
         """Record one vote, and start the action if it was the last one needed."""
+        earlier_votes = record.votes
+        record = await self._recheck_people(record)
         check_pending(record)
         await self._check_not_expired(record, responder)
         requirement = self._find_required_approval(record)
@@ -191,12 +194,32 @@ class DecisionHandler:
             await self._close_action(record, requirement, responder)
             return
         voted = add_vote(record, actor, requirement, self._policy(), self._clock.now())
+        voted = with_valid_votes(voted, requirement, self._policy())
         vote_record = self._build_audit_record(voted, "APPROVED", actor, comment)
         if missing_votes := count_missing_votes(voted, requirement, self._policy()):
-            await self._record_vote(voted, requirement, missing_votes, vote_record, responder)
+            await self._check_vote_lasts(actor)
+            notes = [
+                Note(f"The approval of @{vote.actor.name} no longer counts: they may not approve this now.", Tone.WARN)
+                for vote in earlier_votes
+                if vote not in voted.votes
+            ]
+            await self._record_vote(voted, requirement, missing_votes, vote_record, responder, notes)
         else:
-            approved = with_valid_votes(voted, requirement, self._policy())
-            await self._start_action(record, approved, actor, responder, approved.approved_by, vote_record)
+            await self._start_action(record, voted, actor, responder, voted.approved_by, vote_record)
+
+    async def _check_vote_lasts(self, voter: Actor) -> None:
+        """Raise Forbidden for a vote that the next one would drop: it is kept under the person's first account."""
+        person = self._policy().find_person(voter.id)
+        if self._directory is None or person is None or not person.listed or not person.accounts:
+            return
+        try:
+            await self._directory.get_person(voter.id, fresh=True)
+        except Forbidden as error:
+            raise Forbidden(
+                f"Your approval was not counted: it would be kept under your first account. {error.message}",
+                refused_by=RefusedBy.POLICY,
+                hint=f"{self._policy().owner_phrase} can list you by the account that you use now.",
+            ) from error
 
     async def _record_vote(
         self,
@@ -205,12 +228,14 @@ class DecisionHandler:
         missing_votes: int,
         vote_record: AuditRecord,
         responder: Responder,
+        notes: Sequence[Note],
     ) -> None:
+        voted = replace(voted, approvers=describe_missing_approvers(voted, requirement, self._policy()))
         card = approval_card.build_approval_card(
-            voted, requirement, build_approver_mention(requirement, voted.actor, self._policy())
+            voted, requirement, *notes, build_approver_mention(requirement, voted.actor, self._policy())
         )
-        text = Text(f"It waits for {requirement.approvers}.")
-        reply = Reply(f"Counted. {voted.summary} needs {missing_votes} more.", Tone.WAIT, (text,), str(voted.place))
+        parts = (*notes, Text(f"It waits for {voted.approvers}."))
+        reply = Reply(f"Counted. {voted.summary} needs {missing_votes} more.", Tone.WAIT, parts, str(voted.place))
         messages = (await self._build_card_message(voted, card, responder), await responder.build_message(reply))
         with _detect_concurrent_decision():
             await self._ledger.advance_action(voted, ActionState.PENDING, vote_record, messages)

@@ -74,6 +74,7 @@ class NeedsApproval:
     reason: str
     approval_rules: tuple[ApprovalRule, ...]
     gate: Gate | None = field(default=None, compare=False)
+    accounts: tuple[str, ...] = field(default=(), compare=False)  # the further ids of the listed approvers
 
     @property
     def timeout(self) -> timedelta:
@@ -197,7 +198,7 @@ class Policy:
         approval_gates = [(gate, gate.approval_rule) for gate in gates if gate.approval_rule is not None]
         if not approval_gates:
             return Confirm(gates[0].reason, gates[0])
-        approver_texts = [self._describe_approvers(approval_rule, actor) for _, approval_rule in approval_gates]
+        approver_texts = [self.describe_approvers(approval_rule, actor) for _, approval_rule in approval_gates]
         reason = " ".join(dict.fromkeys(gate.reason for gate, _ in approval_gates if gate.reason))
         if unmet_rule := next(
             (approval_rule for _, approval_rule in approval_gates if self._has_too_few_approvers(approval_rule, actor)),
@@ -209,11 +210,13 @@ class Policy:
                 f"{self.owner_phrase} can name more approvers.",
                 lacks_approvers=True,
             )
+        approvers = {key for _, rule in approval_gates for key in self._list_other_approvers(rule, actor)}
         return NeedsApproval(
             " and ".join(dict.fromkeys(approver_texts)),
             reason,
             tuple(approval_rule for _, approval_rule in approval_gates),
             approval_gates[0][0],
+            tuple(key for person in self.people if person.listed and person.id in approvers for key in person.accounts),
         )
 
     def check_grant(self, actor: Actor, command: Command, place: Place) -> Deny | None:
@@ -414,7 +417,7 @@ class Policy:
         unknown = any(group.id in others for group in self.user_groups)
         return not unknown and len(self.format_names(others)) < approval_rule.quorum
 
-    def _describe_approvers(self, approval_rule: ApprovalRule, actor: Actor) -> str:
+    def describe_approvers(self, approval_rule: ApprovalRule, actor: Actor) -> str:
         """`@bob or @dave`, `two of @bob, @dave or @erin`."""
         approvers_text = (
             join_first_names(self.format_names(self._list_other_approvers(approval_rule, actor))) or "nobody else"
@@ -422,7 +425,6 @@ class Policy:
         return f"{approval_rule.quorum} of {approvers_text}" if approval_rule.quorum > 1 else approvers_text
 
     def _build_denial(self, actor: Actor, command: Command, place: Place) -> Deny:
-        covering_roles = [role.name for role in self.roles if role.covers(command)]
         permitted_names = self.format_permitted(command, place, actor.id)
         may_see = isinstance(command, Action) or self.list_grants(actor.id, place)
         reason = f"You may not {f'`{command.name}`' if may_see else 'see anything'} in {place}."
@@ -440,6 +442,12 @@ class Policy:
         if not permitted_names:
             owner = f"its owner ({self.owner})" if self.owner else "its owner"
             return Deny(reason, f"Nobody in the policy may; {owner} can change that.")
+        # A role that they have elsewhere, and that nobody has here, is not what they lack.
+        roles_here = {grant.role for grant in self.grants if grant.covers_place(place)}
+        misleading_roles = {grant.role for grant in self.grants if is_holder(actor.id, grant)} - roles_here
+        covering_roles = [
+            role.name for role in self.roles if role.covers(command) and role.name not in misleading_roles
+        ]
         return Deny(reason, f"The role {_join_with_or(covering_roles)} may: ask {join_first_names(permitted_names)}.")
 
 

@@ -93,6 +93,7 @@ async def test_quorum_counts_each_approver_once_and_the_last_vote_runs_the_actio
     assert "Approved by: @bob" in room.card()
     assert again.reply.headline == "You approved this already."
     assert "It still needs 1 more." in again.text
+    assert "It waits for @dave or @erin." in first.text
     assert room.fake_object.writes == []
 
     await room.clicks("Approve", by="erin")

@@ -76,6 +76,9 @@ async def test_vote_is_dropped_when_its_approver_leaves_the_group() -> None:
     answer = await room.clicks("Approve", by="dave")
 
     assert answer.reply.headline == "Counted. Change myapp to v2 needs 1 more."
+    assert "The approval of @bob no longer counts" in answer.text
+    assert "Approved by: @dave\n" in room.card()
+    assert "Waits for: @erin\n" in room.card()
     assert room.fake_object.writes == []
 
 

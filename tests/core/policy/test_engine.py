@@ -56,7 +56,7 @@ def test_a_viewer_reads_but_does_not_change() -> None:
 
     denial = make_policy().decide(ALICE, deploy, PROD, Risk.CHANGE)
 
-    assert denial == Deny("You may not `deploy` in prod/shop.", "The role deployer or sre may: ask @bob.")
+    assert denial == Deny("You may not `deploy` in prod/shop.", "The role sre may: ask @bob.")
 
 
 def test_user_without_a_grant_cannot_read() -> None:
