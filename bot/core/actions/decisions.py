@@ -234,7 +234,7 @@ class DecisionHandler:
         card = approval_card.build_approval_card(
             voted, requirement, *notes, build_approver_mention(requirement, voted.actor, self._policy())
         )
-        parts = (*notes, Text(f"It waits for {voted.approvers}."))
+        parts: tuple[Part, ...] = (*notes, Text(f"It waits for {voted.approvers}."))
         reply = Reply(f"Counted. {voted.summary} needs {missing_votes} more.", Tone.WAIT, parts, str(voted.place))
         messages = (await self._build_card_message(voted, card, responder), await responder.build_message(reply))
         with _detect_concurrent_decision():
