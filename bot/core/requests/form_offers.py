@@ -18,7 +18,7 @@ from bot.core.parsing.free_text.nearest import CommandIndex
 from bot.core.parsing.free_text.readers import LONGEST_SENTENCE
 from bot.core.parsing.free_text.results import MissingApp, Unsure
 from bot.core.parsing.free_text.word_classifier import KnownNames
-from bot.core.parsing.usage import get_summary
+from bot.core.parsing.usage import get_summary, list_parameters
 from bot.core.plan import Place
 from bot.core.reply import Bullets, Button, Buttons, Reply, Tone
 from bot.core.requests.suggestions import SuggestionCheck, is_dry_run
@@ -65,7 +65,9 @@ class FormOffers:
         ):
             return reply
         command, rest = self._parser.find_command(words)
-        answers = read_answers(self._parser, command, rest) if command and not isinstance(error, Unsure) else None
+        answers = None
+        if command and not isinstance(error, Unsure):
+            answers = read_answers(self._parser, command, _drop_empty_options(command, rest))
         if command and answers is not None and not isinstance(command, Query):
             return reply.plus(*_offer_own_form(command, answers, line))
         if command and any(word.quoted or word.text.startswith("-") for word in rest) and not isinstance(error, Unsure):
@@ -148,6 +150,21 @@ class FormOffers:
 
     def _find_command(self, choice: Choice) -> Command | None:
         return self._parser.find_command(self._parser.split_words(choice.line))[0]
+
+
+def _drop_empty_options(command: Command, words: Sequence[Token]) -> Sequence[Token]:
+    """Return the words of a change without the options that lack their value: its form asks for them."""
+    if isinstance(command, Query):
+        return words
+    options = {
+        name for parameter in list_parameters(command.args) if not parameter.flag for name in parameter.spellings
+    }
+    bare = ["" if word.quoted else word.text for word in words]
+    return [
+        word
+        for word, text, following in zip(words, bare, [*bare[1:], "--"], strict=False)
+        if not (text in options and following.startswith("--"))
+    ]
 
 
 def _offer_own_form(command: Command, answers: dict[str, str], line: FailedLine) -> tuple[Buttons, ...]:

@@ -43,6 +43,8 @@ async def test_form_keeps_what_was_typed(bot: Bot) -> None:
         ("scale nosuch 3", "scale", {"replicas": "3"}),
         ("secret set myapp-secrets", "secret set", {"name": "myapp-secrets"}),
         ("freeze", "freeze", {"where": "dev/shop"}),
+        ("freeze --until", "freeze", {}),
+        ("autoscale myapp --min --max 5", "autoscale", {"app": "myapp", "max_": "5"}),
         ("deploy myapp --dry-run", "deploy", {"app": "myapp", "where": "dev/shop", "dry_run": "yes"}),
     ):
         assert list_forms(await say_first(bot, line)) == {name: answers}
