@@ -101,7 +101,10 @@ class FormAssistant:
             refuse_typed_secret(self._parser, line)
             refuse_secret(line)
         except Refused as error:
-            raise UsageError(error.message, hint=error.hint) from None
+            kept = redact_line(line)
+            masked = (name for name, answer in answers.items() if any(word not in kept for word in answer.split()))
+            field = next(masked, "") if kept != line else ""
+            raise UsageError(error.message, hint=error.hint, field=field) from None
         try:
             self._parser.parse_as(command, self._parser.split_words(line)[len(command.name.split()) :])
         except UsageError as error:

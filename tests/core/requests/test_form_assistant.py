@@ -61,6 +61,7 @@ async def test_entered_word_is_never_taken_for_politeness_or_a_place(bot: Bot) -
         ("secret set", {"name": "db", "key": "API_KEY=canary-1234"}, "key"),
         ("secret set", {"name": "db", "key": "NAME canary-1234"}, ""),
         ("config set", {"app": "myapp", "values": "a=1\ndb.password=canary-1234"}, "values"),
+        ("env set", {"app": "myapp", "variables": "DB_PASSWORD\ncanary-1234"}, "variables"),
         ("scale", {"app": "myapp", "replicas": "2", "reason": "token=canary-1234"}, "reason"),
     ],
 )
