@@ -36,7 +36,7 @@ def find_expiring_certificates(index: ClusterIndex) -> Iterator[Problem]:
             sentence=f"The certificate for {hosts} "
             f"{'has expired' if expired else f'expires in {format_rounded_duration(remaining)}'}.",
             command=f"show certificate/{certificate.name}",
-            since=min(certificate.renews, certificate.expires) if certificate.renews else None,
+            since=certificate.expires if expired else certificate.renews,
             values=(("expires", f"{certificate.expires:%Y-%m-%d %H:%M} UTC"),),
         )
 
