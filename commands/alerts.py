@@ -32,7 +32,7 @@ from bot.core.digests.sections import find_new_problems
 from bot.core.errors import Choice, Forbidden, NotFound, Refused, Unavailable
 from bot.core.health.grouping import group_problems
 from bot.core.health.reading import SNAPSHOT_RIGHTS, read_snapshot
-from bot.core.health.tuning import TagIndex, assess_with_settings
+from bot.core.health.tuning import TagIndex, assess_with_settings, build_workload_tags
 from bot.core.listing import listing, pluralize
 from bot.core.objects.lookup import NOT_EVERYTHING
 from bot.core.plan import Place, Plan, Risk
@@ -101,7 +101,8 @@ async def alerts(ctx: Context, args: AlertsArgs) -> Reply:
     ]
     incidents.sort(key=lambda incident: (-incident.severity, incident.since, incident.id))
     acknowledgements = {incident.id: find_acknowledgement(incident, settings) for incident in incidents}
-    silences = [setting for setting in settings if isinstance(setting, Silence)]
+    related = await _drop_settings_of_others(ctx, settings, args.selection)
+    silences = [setting for setting in related if isinstance(setting, Silence)]
     rows = [
         _build_row(ctx, incident, places, args.selection, settings, names_cause=names_causes) for incident in incidents
     ]
@@ -112,7 +113,7 @@ async def alerts(ctx: Context, args: AlertsArgs) -> Reply:
         if _is_inside(silence.place, places) and (not args.app or silence.label in app_labels)
     ]
     ignored_rules = [
-        setting for setting in settings if isinstance(setting, IgnoredRule) and _applies_to(setting.place, places)
+        setting for setting in related if isinstance(setting, IgnoredRule) and _applies_to(setting.place, places)
     ]
     is_quiet = state.first_observed is not None and not incidents
     unalerted = await _list_unalerted_problems(ctx, settings, args.selection) if is_quiet else ()
@@ -342,6 +343,31 @@ def _is_inside(place: Place, places: Sequence[Place]) -> bool:
 def _applies_to(place: Place, places: Sequence[Place]) -> bool:
     """Tell whether a setting of a place has an effect in one of these."""
     return _is_inside(place, places) or any(_is_inside(scope, [place]) for scope in places)
+
+
+async def _drop_settings_of_others(
+    ctx: Context, settings: Sequence[Setting], selection: Selection
+) -> Sequence[Setting]:
+    """Leave out the silences and ignored rules that are known to concern only workloads outside a selection."""
+    if not selection or not any(isinstance(setting, Silence | IgnoredRule) for setting in settings):
+        return settings
+    try:
+        async with asyncio.timeout(_LOOK_TIMEOUT):
+            workloads = await ctx.reader.workloads.list(ctx.namespace)
+    except (Unavailable, Forbidden, TimeoutError):
+        return settings
+    tagged = [(workload, build_workload_tags(workload)) for workload in workloads]
+
+    def is_of_others(setting: Setting) -> bool:
+        concerned = [
+            tags
+            for workload, tags in tagged
+            if (isinstance(setting, Silence) and (setting.place, setting.label) == (workload.place, workload.label))
+            or (isinstance(setting, IgnoredRule) and setting.selection and setting.selection.matches(tags))
+        ]
+        return bool(concerned) and not any(map(selection.matches, concerned))
+
+    return [setting for setting in settings if not is_of_others(setting)]
 
 
 async def _list_unalerted_problems(ctx: Context, settings: Sequence[Setting], selection: Selection) -> tuple[str, ...]:

@@ -147,13 +147,13 @@ async def build_digest(ctx: Context, scope: DigestScope, since: datetime, zone: 
     async def summarize_place(place: Place) -> PlaceSummary:
         sources = ReportSources(get_reader_for(ctx, place), ctx.samples, ctx.ledger, ctx.locks, ctx.alerts, ctx.channel)
         report = await gather_report(sources, place, since, ctx.now, scope.app)
-        summary = summarize_report(report, parse_zone(zone or ctx.zone or _UTC), hint="Your roles do not give them.")
-        if place == ctx.place or ctx.permissions.permission_for(digest, to_policy_place(place)).allowed:
+        whole = ctx.permissions.permission_for(digest, to_policy_place(place)).allowed
+        hint = "Your roles do not give them."
+        summary = summarize_report(report, parse_zone(zone or ctx.zone or _UTC), hint, whole=whole)
+        if whole or place == ctx.place:
             return summary  # the pipeline marks a part of the request's own place
         note = Note(f"{NOT_EVERYTHING} Your roles cover only some namespaces of {place}.", Tone.WARN)
-        return replace(
-            summary, tone=Tone.PLAIN if summary.tone is Tone.GOOD else summary.tone, notes=(*summary.notes, note)
-        )
+        return replace(summary, notes=(*summary.notes, note))
 
     return render_digest(await asyncio.gather(*map(summarize_place, scope.places)))
 

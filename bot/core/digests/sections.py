@@ -88,8 +88,11 @@ class PlaceSummary:
         return DigestScope((self.place,), self.app).line
 
 
-def summarize_report(report: DigestReport, zone: ZoneInfo, hint: str = "") -> PlaceSummary:
-    """Put a report into words. `hint` says how the bot gets the rights that it misses."""
+def summarize_report(report: DigestReport, zone: ZoneInfo, hint: str = "", *, whole: bool = True) -> PlaceSummary:
+    """Put a report into words. `hint` says how the bot gets the rights that it misses.
+
+    It is not of the `whole` place if the reader's roles cover only some namespaces.
+    """
     if report.health is None:
         headline = f"I could not read {report.place.cluster}, so I do not know how it is."
         reason = f"{report.read_error} {hint}".strip() if report.denied else report.read_error
@@ -100,7 +103,7 @@ def summarize_report(report: DigestReport, zone: ZoneInfo, hint: str = "") -> Pl
     broken = [group for group in groups if not _is_upcoming(group)]
     new_problems = list(find_new_problems(health.assessment, groups))
     notes = tuple(_describe_gaps(report, health, hint))
-    tone, headline = _describe_state(report, health, broken, len(new_problems), upcoming, complete=not notes)
+    tone, headline = _describe_state(report, health, broken, len(new_problems), upcoming, complete=whole and not notes)
     weekly = is_weekly(report)
     history_lines = (
         {"Week over week": compare_weeks(report), "Failed deploys": describe_failed_deploys(report)}

@@ -114,3 +114,24 @@ async def test_a_further_place_needs_the_same_right(whole_bot: WholeBot) -> None
     answer = await whole_bot.bot.says("digest in data and shop", by="eve")
 
     assert "You may not see anything in dev/shop." in answer.text
+
+
+async def test_a_digest_of_some_namespaces_does_not_say_that_all_is_well() -> None:
+    policy = replace(build_demo_policy(), grants=(Grant(("carol",), "viewer", ("dev",), ("shop",)),))
+    async with run_small_world("myapp") as world, run_whole_bot(world, policy=policy) as made:
+        answer = await made.bot.says("digest on dev -A", by="carol")
+
+    assert answer.reply.headline.startswith("No problem in what I could check.")
+    assert "your roles cover only shop" in answer.text
+
+
+async def test_alerts_of_a_selection_leave_out_the_settings_of_other_apps(whole_bot: WholeBot) -> None:
+    for line in ('alerts ignore crash-loop 1d "known" for cart', "silence 2h for cart"):
+        await whole_bot.bot.says(line)
+
+    for line in ("alerts", "alerts for cart", "alerts -l app=cart"):
+        text = (await whole_bot.bot.says(line)).text
+        assert "is ignored until" in text, line
+        assert "is silent until" in text, line
+    for line in ("alerts for myapp", "alerts -l app=myapp"):
+        assert "cart" not in (await whole_bot.bot.says(line)).text, line
