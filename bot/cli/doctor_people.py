@@ -61,7 +61,7 @@ async def _match_address(directory: SlackDirectory, address: str, pinned_id: str
     if pinned_id not in ("", member_id):
         raise Refused(
             f"{address} is pinned to {pinned_id}, but now belongs to {member_id}, who is refused.",
-            hint="Replace the address in the policy by the right member id.",
+            hint="Replace the address in the policy by the right member id, and list that id under `people`.",
         )
     return member_id
 

@@ -305,6 +305,9 @@ def _check_person(shape: PolicyShape, name: str, path: Path) -> _PathErrors:
         yield path, f"people are named by their id here: `{name}` is {join_names(ids)}"
     elif owner := next((key for key, person in shape.people.items() if name in person.accounts), None):
         yield path, f"`{name}` is another account of `{owner}`: use that"
+    elif shape.email_domains and name.isupper():
+        entry = f"`{name}: {{name: NAME, user: KUBERNETES-USER}}`"
+        yield path, f"there is no person `{name}` in this policy. A member id needs an entry under `people`: {entry}"
     else:
         yield from _check_defined(name, shape.people, "person", path)
 

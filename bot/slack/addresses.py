@@ -1,5 +1,7 @@
 """E-mail addresses as Slack reports them. Only an exact, confirmed one identifies a person."""
 
+import re
+
 from bot.core.errors import Forbidden, RefusedBy, Unavailable
 from bot.core.json_values import Json, get_path
 from bot.core.people import Actor, NotAdmitted
@@ -35,9 +37,11 @@ async def fetch_address_owner(api: SlackApi, address: str) -> Json:
     return user_info
 
 
-def build_address_error(actor: Actor, reason: str, policy: Policy) -> NotAdmitted:
+def build_address_error(actor: Actor, address: str, reason: str, policy: Policy) -> NotAdmitted:
+    name = "-".join(re.findall("[a-z0-9]+", address.partition("@")[0]))
     return NotAdmitted(
         actor,
         f"I cannot accept commands from @{actor.name}, who {reason}.",
-        hint=f"{policy.owner_phrase} can replace that address in the policy by the member id {actor.id}.",
+        hint=f"{policy.owner_phrase} can replace that address everywhere in the policy by the member id {actor.id}. "
+        f"The id also needs an entry under `people`, such as `{actor.id}: {{name: {name}, user: {address}}}`.",
     )

@@ -190,18 +190,18 @@ class SlackDirectory:
         actor, ids = self._name_account(member_id, user_info), (member_id, user_info.get("id"))
         for pinned_address, pinned_id in self._people.pinned_ids.items():
             if pinned_id in ids and pinned_address != address:
-                raise build_address_error(actor, f"no longer has the address {pinned_address}", policy)
+                raise build_address_error(actor, pinned_address, f"no longer has the address {pinned_address}", policy)
         if address not in policy.admission.addresses:
             return
         if address not in self._people.pinned_ids:
             if not is_confirmed(user_info):
                 self._users.forget(member_id)  # they may confirm it now, and try again
-                raise build_address_error(actor, f"has not confirmed the address {address} in Slack", policy)
+                raise build_address_error(actor, address, f"has not confirmed the address {address} in Slack", policy)
             if (owner_id := await self.match_address(address)) not in ids:
-                raise build_address_error(actor, f"shares the address {address} with another account", policy)
+                raise build_address_error(actor, address, f"shares the address {address} with another account", policy)
             await self._people.pin_address(address, owner_id)
         if self._people.pinned_ids.get(address) not in ids and not self._find_listed_id(user_info):
-            raise build_address_error(actor, f"has the address {address}, which was another account's", policy)
+            raise build_address_error(actor, address, f"has the address {address}, which was another account's", policy)
 
     async def _read_groups(self, actor_id: str, max_age: timedelta | None) -> Mapping[str, frozenset[str]]:
         """Fill the policy's user groups. A person who is in none may have just joined one, so Slack is asked again."""

@@ -33,6 +33,7 @@ from bot.core.errors import Forbidden, Unavailable
 from bot.core.people import Actor
 from bot.core.policy.directory import PolicyDirectory
 from bot.core.policy.pins import Pins
+from bot.policyfile.problem import BadPolicy
 from bot.slack.api_client import SlackApi, open_slack_api
 from bot.slack.directory import Organisation, SlackDirectory
 from bot.store.engine import open_store
@@ -419,3 +420,15 @@ async def test_group_member_of_a_sibling_workspace_is_told_to_get_listed(slack: 
     assert "must be listed" in refusal.value.hint
     listed = start(BY_GROUP + f"people: {{{ALICE.id}: {{name: ali, user: ali}}}}")
     assert (await listed.get_person(ALICE.id)).name == "ali"
+
+
+async def test_cure_for_a_changed_address_admits_the_person(slack: SlackRig, start: Start) -> None:
+    await start(BY_ADDRESS).get_person(ALICE.id)
+    slack.installation.change(replace(ALICE, email="other@acme.example"))
+    with pytest.raises(Forbidden) as refused:
+        await start(BY_ADDRESS).get_person(ALICE.id)
+    entry, by_id = refused.value.hint.split("`")[-2], BY_ADDRESS.replace(ALICE.email, ALICE.id)
+
+    with pytest.raises(BadPolicy, match="A member id needs an entry under `people`"):
+        start(by_id)
+    assert await start(f"{by_id}people: {{{entry}}}").get_person(ALICE.id) == Actor(ALICE.id, "alice")
