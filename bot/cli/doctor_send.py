@@ -88,10 +88,10 @@ async def _post_introduction(api: SlackApi, channel: str) -> tuple[str, str]:
             "chat.postMessage", channel=channel, **render(_INTRODUCTION, Level.TEXT).to_payload()
         )
     except SlackRefusal as refusal:
-        raise UsageError(
-            f"I cannot post to {channel}: {refusal.code}.",
-            hint="Invite the bot there with `/invite`, and name the channel by its id (C…).",
-        ) from refusal
+        hint = "Invite the bot there with `/invite`, and name the channel by its id (C…)."
+        if refusal.code.startswith("restricted_action"):
+            hint = "Slack limits who may post there. Ask an admin to allow the bot, or name another channel."
+        raise UsageError(f"I cannot post to {channel}: {refusal.code}.", hint=hint) from refusal
     return str(posted["channel"]), str(posted["ts"])
 
 

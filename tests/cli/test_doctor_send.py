@@ -120,3 +120,11 @@ async def test_person_who_is_listed_by_address_gets_the_private_samples(slack: S
 
     assert code == 0, output
     assert f"Slack accepted a Home tab for {BOB.id}." in output
+
+
+async def test_channel_with_limited_posting_asks_for_an_admin(slack: SlackRig) -> None:
+    slack.fault("chat.postMessage", Fault(error="restricted_action"))
+
+    _, output = await send()
+
+    assert "restricted_action. Slack limits who may post there." in output
