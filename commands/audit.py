@@ -3,7 +3,7 @@
 import re
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 from typing import Annotated, Final, TypeAlias
 
@@ -19,10 +19,11 @@ from bot.core.plan import Place
 from bot.core.reply import Button, Buttons, Code, Note, Part, Reply, Tone
 from bot.core.text.csv_export import format_csv
 from bot.core.text.time_range import TIME_RANGE_EXAMPLES, TimeRange, parse_time_range
-from bot.core.text.tokenizer import shorten
+from bot.core.text.tokenizer import quote, shorten
 
 _DEFAULT_RANGE: Final = "24h"
 _MAX_RECORDS: Final = 10_000
+_MAX_PEOPLE: Final = 5
 _STARTED: Final = "STARTED"
 _APPROVED: Final = "APPROVED"
 _BREAK_GLASS: Final = "BREAK-GLASS"
@@ -176,10 +177,17 @@ async def audit(ctx: Context, args: AuditArgs) -> Reply:
         more = (Note(f"Only the newest {_MAX_RECORDS:,} records were read."), Buttons((older,)))
     limits = note_limited_clusters(ctx, audit) if not args.where else ()
     if not all_records and not await _is_person_known(ctx, audit_filter.person, args.words):
-        unknown = f"I know nobody called @{shorten(audit_filter.person)} in the policy or the records that you may see."
+        name = shorten(audit_filter.person)
+        if people := await _offer_people(ctx, args, audit_filter, audit_filter.person):
+            return Reply(f"Whom do you mean by @{name}?", Tone.WARN, people, place)
+        unknown = f"I know nobody called @{name} in the policy or the records that you may see."
         return Reply(unknown, Tone.WARN, (Note("Check the name, or type @ and pick the person from the list."),), place)
     if not trails:
         nothing = f"Nothing was changed or refused {filter_text}, as far as you may see."
+        if audit_filter.app and not audit_filter.person:
+            word = str(audit_filter.app)
+            if people := await _offer_people(ctx, args, replace(audit_filter, app=None), word):
+                more = (Note(f"I took `{word}` for an app. Do you mean a person?"), *people, *more)
         week = (
             Buttons(
                 (
@@ -226,6 +234,23 @@ async def _is_person_known(ctx: Context, person: str, words: Sequence[str]) -> b
     return bool(await ctx.ledger.list_records(AuditQuery(actor=person, limit=_MAX_RECORDS)))
 
 
+async def _offer_people(ctx: Context, args: AuditArgs, audit_filter: _AuditFilter, name: str) -> tuple[Part, ...]:
+    """Offer the same question about each person of the visible records who had this name, or one that begins so."""
+    records = await ctx.ledger.list_records(AuditQuery(limit=_MAX_RECORDS))
+    actors = [record.actor for record in records]
+    last_names = {actor.id: actor.name for actor in actors if actor.name != actor.id}
+    pattern = re.compile(rf"{re.escape(name.partition('@')[0])}($|[@.+_-])", re.IGNORECASE)
+    ids = dict.fromkeys(actor.id for actor in actors if actor.id in last_names and pattern.match(actor.name))
+    period = [word for word in args.words if not word.startswith("@") and _has_time_range(ctx, (word,))]
+    words = (*period, str(audit_filter.app or ""), "--csv" * args.csv, _format_place_options(ctx, args))
+    buttons = []
+    for person_id in list(ids)[:_MAX_PEOPLE]:
+        last_name = last_names[person_id]
+        person = quote(f"@{person_id if last_name.lower() == audit_filter.person else last_name}")
+        buttons.append(Button(f"@{last_name}", " ".join(filter(None, ("audit", person, *words)))))
+    return (Buttons(tuple(buttons)),) if buttons else ()
+
+
 async def _find_actions(ctx: Context, audit_filter: _AuditFilter, records: Sequence[AuditRecord]) -> set[str]:
     """Return the ids of the actions that name the app, or that changed a workload of it."""
     action_ids = {record.action for record in records if record.action and audit_filter.covers(record)}
@@ -268,7 +293,8 @@ def _parse_filter(ctx: Context, words: Sequence[str]) -> _AuditFilter:
     people: list[str] = []
     for word in words:
         if word.startswith("@"):
-            people.append(word[1:].lower())
+            person = word[1:].lower()
+            people.append(("@" in person and ctx.permissions.find_name_by_address(person).lower()) or person)
             continue
         try:
             periods.append(parse_time_range(word, ctx.now))

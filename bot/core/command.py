@@ -87,6 +87,10 @@ class Permissions(Protocol):
         """Return what the policy calls the chat's user group with this id, "" if it does not name it."""
         ...
 
+    def find_name_by_address(self, address: str) -> str:
+        """Return the name of the person who is listed by this e-mail address or acts as it, "" if there is none."""
+        ...
+
     def knows_person(self, name: str) -> bool:
         """Whether the policy lists or has admitted a person with this name or id, in any case."""
         ...

@@ -263,3 +263,12 @@ async def test_audit_of_an_app_works_without_a_reachable_cluster() -> None:
     )
 
     assert len(list_rows(answer)) == 1
+
+
+@pytest.mark.parametrize("line", ["audit dan", "audit 7d dan", "audit @dan", "audit @Dan myapp"])
+async def test_first_part_of_a_name_offers_the_person(line: str) -> None:
+    bot = await make_bot(make_denied_record("deploy myapp v2", by=Actor("U7", "dan.obrien+k8s")))
+
+    await bot.says(line)
+
+    assert (await bot.clicks("@dan.obrien+k8s")).reply.headline.startswith("1 refusal by @dan.obrien+k8s")

@@ -1,10 +1,16 @@
 """`audit` and `why` in the chat: whose actions a person may see, and edits made outside the bot."""
 
+from dataclasses import replace
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 from rigs.bots.chat import Bot
+from rigs.bots.whole_bot import make_policy_with_grants, run_small_world, run_whole_bot
 from rigs.oracle.kubectl import Kubectl, needs_kubectl
 
+from bot.core.ledger import AuditRecord
+from bot.core.people import Actor
+from bot.core.plan import Place
 from bot.core.reply import Code, Table
 from bot.demo.clusters import ADMIN, DemoClusters
 
@@ -111,3 +117,17 @@ async def test_audit_of_an_app_includes_its_workloads_and_the_other_way_round(bo
     assert "scale deploy/cart-web 3" in app.text
     assert worker.reply.headline.startswith("1 action")
     assert "deploy cart 1.4.1" in worker.text
+
+
+async def test_person_is_found_by_address() -> None:
+    policy = make_policy_with_grants()
+    policy = replace(policy, people=(*policy.people, replace(policy.people[0], id="U9", name="zed", user="z@a.io")))
+    async with run_small_world() as world, run_whole_bot(world, policy=policy) as whole_bot:
+        bot, place = whole_bot.bot, Place("dev", "shop")
+        at = datetime.now(UTC) - timedelta(minutes=1)
+        await whole_bot.ledger.append_record(AuditRecord(at, "DENIED", "", Actor("U9", "zed"), "", "undo x", place, ""))
+
+        for line in ("audit z@a.io", "audit 7d <mailto:z@a.io|z@a.io> in shop", "audit @Z@a.io"):
+            assert " by @zed since " in (await bot.says(line, by="bob")).text
+        assert "I know nobody called" in (await bot.says("audit nobody@a.io", by="bob")).text
+        assert "for myapp" in (await bot.says("audit myapp@dev", by="bob")).text

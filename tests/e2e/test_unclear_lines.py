@@ -74,3 +74,32 @@ async def test_last_change_of_a_place_is_what_its_author_did(bot: Bot) -> None:
 
 async def test_help_names_no_cluster_where_the_channel_has_no_place(bot: Bot) -> None:
     assert (await bot.says("help", channel="D0DIRECT")).reply.place == ""
+
+
+@pytest.mark.parametrize(
+    ("text", "labels"),
+    [
+        (
+            "apply ```apiVersion: apps/v1\nkind: Deployment\nmetadata:\n  name: search\nspec:\n  replicas: 4```",
+            ["apply"],
+        ),
+        ("apply to prod\nkind: ConfigMap\nmetadata:\n  name: m1", ["apply in prod"]),
+        ("apply ```replicas: 4```", ["apply"]),
+        ("logs search ```crashed\nrestart\nscale 4```", ["logs search"]),
+        ("please use this\nspec:\n  replicas: 4", []),
+        ("```spec:\n  replicas: 4```", []),
+    ],
+)
+async def test_pasted_text_is_not_read_as_commands(bot: Bot, text: str, labels: list[str]) -> None:
+    await bot.says("status myapp", by="bob")
+
+    answer = await bot.says(text, by="bob")
+
+    assert "I do not read pasted text" in answer.text
+    assert list_labels(answer) == labels
+
+
+async def test_change_among_several_lines_is_not_offered_for_the_last_app(bot: Bot) -> None:
+    await bot.says("status myapp", by="bob")
+
+    assert list_labels(await bot.says("logs search\nscale 4", by="bob")) == ["logs search"]

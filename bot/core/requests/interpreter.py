@@ -19,6 +19,7 @@ from bot.core.inbox import Request
 from bot.core.parsing.command_parser import CommandParser, Parsed
 from bot.core.parsing.free_text.interpretation import FreeTextInterpreter
 from bot.core.parsing.free_text.kubectl_options import is_mistyped_option, normalize_dry_run
+from bot.core.parsing.free_text.pasted_text import explain_pasted_text
 from bot.core.parsing.free_text.question_marks import drop_quotation_marks
 from bot.core.parsing.free_text.results import MissingApp, Refuse, Run, Suggest, Unknown
 from bot.core.parsing.free_text.word_classifier import KnownNames, is_change
@@ -204,7 +205,7 @@ class RequestInterpreter:
             return parsed, await self.build_context(parsed, actor, request.channel, now, thread)
         except UnknownPlace as error:
             reparsed, first_error = (
-                self.parser.parse_with_to_option(line, error.word),
+                self._parse_with_address(line, error.word) or self.parser.parse_with_to_option(line, error.word),
                 add_name_corrections(self.parser, parsed, error),
             )
         except UnknownApp as error:
@@ -220,6 +221,16 @@ class RequestInterpreter:
             return reparsed, await self.build_context(reparsed, actor, request.channel, now, thread)
         except (UnknownPlace, UnknownApp) as error:
             raise add_name_corrections(self.parser, reparsed, error) from None
+
+    def _parse_with_address(self, line: str, domain: str) -> Parsed | None:
+        """Read `audit bob@example.com` as about a person, if the unknown place is a domain of the policy's people."""
+        command, words = self.parser.find_command(self.parser.split_words(line))
+        policy, ending = self._policy(), f"@{domain.lower()}"
+        addresses = (*policy.admission.addresses, *(person.user for person in policy.people))
+        if command is None or command.name != "audit" or not any(address.endswith(ending) for address in addresses):
+            return None
+        marked = [Token(f"@{word.text.lstrip('@')}") if word.text.lower().endswith(ending) else word for word in words]
+        return self.parser.parse_as(command, marked)
 
     async def _parse_free_text(
         self,
@@ -253,6 +264,10 @@ class RequestInterpreter:
         literal: Parsed | None = None,
     ) -> Parsed | None:
         """Return the command that free text means, or None. Raises a question with buttons, or a refusal."""
+        if paste_error := explain_pasted_text(self.parser, line):
+            if literal is not None:
+                return None
+            raise paste_error
         names = await self.fetch_known_names(actor, request, topic)
         match self._free_text.interpret(self.parser.split_words(line), names, guess=guess, literal=literal):
             case Run(parsed):

@@ -47,6 +47,9 @@ class PolicyPermissions:
     def find_group_name(self, group_id: str) -> str:
         return next((group.name for group in self.policy.user_groups if group.id == group_id), "")
 
+    def find_name_by_address(self, address: str) -> str:
+        return next((person.name for person in self.policy.people if address in (person.id, person.user.lower())), "")
+
     def knows_person(self, name: str) -> bool:
         return any(name.lower() in (person.name.lower(), person.id.lower()) for person in self.policy.people)
 

@@ -99,7 +99,10 @@ class FreeTextInterpreter:
         if len(parts) <= 1 and not (parts := self._split_query_from_change(words, names)):
             return None
         choices = [
-            _make_choice(reading.parsed) for part in parts for reading in read_line(self._lexicon, part, names)[:1]
+            _make_choice(reading.parsed)
+            for part in parts
+            for reading in read_line(self._lexicon, part, names)[:1]
+            if not (is_change(reading.parsed) and reading.parsed.assumed)  # the text may be about another app
         ]
         return Suggest(Ambiguous("I take one command at a time.", choices=choices), ReaderName.SEVERAL_COMMANDS)
 
