@@ -35,6 +35,7 @@ from bot.core.rollouts.app_state import WorkloadHealth, assess_workload
 from bot.core.rollouts.status import compute_rollout_status
 from bot.core.text.durations import format_age, format_ago
 from bot.core.undo.recent_changes import write_change_undo_line
+from bot.core.unread import collect_unread
 from bot.core.workload import Workload
 
 _MAX_CHANGES: Final = 8
@@ -183,7 +184,9 @@ async def why(ctx: Context, args: WhyArgs) -> Reply:
 async def _find_other_problems(ctx: Context, examined: Sequence[RolloutSnapshot]) -> Sequence[Problem]:
     """Return what the health rules find. What has only just begun is no problem of a rollout that is under way."""
     rolling = {item.workload.label for item in examined if assess_workload(item.workload).is_ok}
-    problems = list_problems(await read_snapshot(ctx.reader, ctx.namespace), ctx.subject_labels, ctx.now)
+    with collect_unread():  # the app's own workloads were read, and other kinds do not matter
+        snapshot = await read_snapshot(ctx.reader, ctx.namespace)
+    problems = list_problems(snapshot, ctx.subject_labels, ctx.now)
     return [
         problem
         for problem in problems

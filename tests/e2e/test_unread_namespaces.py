@@ -1,5 +1,6 @@
 """Where RBAC is narrower than the policy, an answer about a whole cluster names what it left out, and is not green."""
 
+import re
 from collections.abc import AsyncIterator
 from dataclasses import replace
 
@@ -122,3 +123,28 @@ async def test_unread_namespaces_are_named_where_a_query_finds_nothing() -> None
     assert raised.value.hint == (
         "Not everything is shown. dev refuses to list pods in the namespace ops. `pods` lists them."
     )
+
+
+@pytest.mark.parametrize("resource", ["deployments", "statefulsets", "daemonsets"])
+async def test_an_unread_kind_of_workloads_takes_the_green_from_the_digest_of_one_namespace(resource: str) -> None:
+    async with run_small_world("web", replicas=1) as world, run_whole_bot(world) as whole_bot:
+        revoke_from_viewers(world.clusters["dev"].store, list_(f"{resource}.apps"))
+
+        answer = await whole_bot.bot.says("digest in shop", by="carol")
+
+    assert answer.reply.tone is not Tone.GOOD
+    assert f"dev refuses to list {resource} in the namespace shop." in answer.text
+
+
+async def test_a_refusal_in_other_words_than_those_of_rbac_is_a_gap_in_the_digest(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    async with run_small_world("web", replicas=1) as world, run_whole_bot(world) as whole_bot:
+        for resource in ("jobs.batch", "replicasets.apps"):
+            revoke_from_viewers(world.clusters["dev"].store, list_(resource))
+        monkeypatch.setattr("bot.kube.errors._NO_RIGHT", re.compile("words that no refusal has"))
+
+        answer = await whole_bot.bot.says("digest in shop", by="carol")
+
+    assert answer.reply.tone is not Tone.GOOD
+    assert "Not checked, for lack of rights: jobs." in answer.text

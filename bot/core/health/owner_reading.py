@@ -9,7 +9,7 @@ from functools import partial
 from typing import Final
 
 from bot.core.cluster import Reader, ServedKind
-from bot.core.errors import Forbidden, NotFound, SteersmanError, Unavailable
+from bot.core.errors import Forbidden, Invalid, NotFound, SteersmanError, Unavailable
 from bot.core.health.snapshots.jobs import JobSnapshot
 from bot.core.health.snapshots.owners import OwnerSnapshot, parse_owner_snapshot
 from bot.core.objects.revisions import TEMPLATE_HASH
@@ -61,7 +61,7 @@ async def _read_replica_sets(reader: Reader, namespace: str | None) -> Sequence[
     convert = partial(parse_owner_snapshot, "ReplicaSet")
     try:
         replica_sets = await reader.objects.map_objects(_REPLICA_SETS, namespace, convert, selector=f"!{TEMPLATE_HASH}")
-    except (Forbidden, NotFound):
+    except (Forbidden, Invalid, NotFound):
         return ()
     return [item for item in replica_sets if item.owner is None or item.owner.unique_kind != "Deployment"]
 

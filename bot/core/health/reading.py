@@ -7,7 +7,7 @@ from typing import Final, TypeVar
 
 from bot.core.cluster import Reader, Right, ServedKind
 from bot.core.command import list_
-from bot.core.errors import Forbidden, NotFound, RefusedBy, TimedOut, Unavailable
+from bot.core.errors import Forbidden, Invalid, NotFound, RefusedBy, TimedOut, Unavailable
 from bot.core.health.owner_reading import read_owners
 from bot.core.health.rules.daemon_sets import POD_DELETED_REASON, may_be_emptied
 from bot.core.health.snapshots.api_services import parse_api_service_snapshot
@@ -26,6 +26,7 @@ from bot.core.health.snapshots.storage import parse_claim_snapshot, parse_volume
 from bot.core.health.snapshots.workloads import build_workload_snapshot
 from bot.core.json_values import Json
 from bot.core.pod import Pod
+from bot.core.unread import report_unread
 from bot.core.workload import WorkloadKind
 
 T = TypeVar("T")
@@ -88,6 +89,7 @@ async def read_snapshot(
 
 async def _read_all_lists(reader: Reader, namespace: str | None, watched_pods: Sequence[Pod] | None) -> ClusterSnapshot:
     failed: list[Unavailable] = []
+    listed_kinds: list[WorkloadKind] = []
 
     async def read_or_none(lists: Awaitable[Sequence[T]]) -> Sequence[T] | None:
         """Return None for a list that could not be read, and an empty one where the cluster has no such kind."""
@@ -95,7 +97,7 @@ async def _read_all_lists(reader: Reader, namespace: str | None, watched_pods: S
             return await lists
         except NotFound:
             return ()
-        except Forbidden:
+        except (Forbidden, Invalid):  # a refusal in other words than those of RBAC is Invalid
             return None
         except Unavailable as error:
             failed.append(error)
@@ -111,7 +113,7 @@ async def _read_all_lists(reader: Reader, namespace: str | None, watched_pods: S
             served = ServedKind(version, kind, resource, kind.lower(), (), resource not in _CLUSTER_SCOPED, ("list",))
             return start_read(reader.objects.map_objects(served, namespace, convert))
 
-        workloads = start_read(reader.workloads.list(namespace))
+        workloads = start_read(reader.workloads.list(namespace, on_listed=listed_kinds.append))
         events = start_read(reader.events.list(namespace, skip_reasons=_ROUTINE_EVENT_REASONS))
         pod_task = start_read(reader.pods.list_compact(namespace)) if watched_pods is None else None
         jobs = start_list("jobs", parse_job_snapshot)
@@ -131,6 +133,9 @@ async def _read_all_lists(reader: Reader, namespace: str | None, watched_pods: S
     workload_list, pods = workloads.result(), pod_task.result() if pod_task else watched_pods
     if workload_list is None or pods is None:
         raise failed[0] if failed else _build_denied_error(reader.cluster, namespace)
+    if namespace:  # a list of all namespaces reports its own gaps
+        for kind in set(WorkloadKind).difference(listed_kinds):
+            report_unread(reader.cluster, kind.resource, (namespace,))
     workload_snapshots = [build_workload_snapshot(item) for item in workload_list]
     event_list = events.result()
     if event_list is not None:
