@@ -290,6 +290,9 @@ def _diagnose_crash(
             f"{'fails' if container.init and not container.sidecar else 'crashes'}"
         )
         sentence = f"{name} crashed {times}; its last exit code is {terminated.exit_code}{detail}."
+        if terminated.exit_code == 0 and container.restarts:
+            title = f"{describe_container_kind(container).lower()} exits with 0 and restarts"
+            sentence = f"{name} ended {times}; its last exit code is 0{detail}."
         hint = "Its last lines say why. Fix it, or undo."
         fields = ("image", "command", "args", "env", "envFrom", "volumeMounts", "volumes", "resources")
     return Fault(

@@ -17,6 +17,8 @@ def count_workloads(
 
     def is_complete(subject: Subject) -> bool:
         if item := index.find_workload(subject):
+            if not item.workload.status.observed_generation and subject in troubled:
+                return False  # a DaemonSet without a status seems to want no pod
             return item.workload.status.available >= item.workload.replicas
         desired, ready = index.count_replicas(subject)
         return ready >= desired if desired else subject not in troubled

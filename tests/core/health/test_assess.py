@@ -283,3 +283,9 @@ def test_a_name_in_a_registry_error_is_not_taken_for_its_answer(repository: str)
     sentence = get_first_sentence(make_pod("solo", "", make_waiting("ErrImagePull", message)))
 
     assert sentence == "The registry has no image `app:v1`."
+
+
+def test_a_container_that_keeps_ending_with_0_is_not_said_to_crash() -> None:
+    sentence = get_first_sentence(*make_restarted(150, make_end(0, 10, 3, "Completed"), 2))
+
+    assert "ended 150 times; its last exit code is 0" in sentence

@@ -7,7 +7,7 @@ from datetime import datetime, timedelta
 from typing import Final
 
 from bot.core.health.problem import Problem, Rule, Severity
-from bot.core.health.rules.cron_schedules import compute_next_run, count_runs
+from bot.core.health.rules.cron_schedules import compute_next_run, count_runs, estimate_next_run
 from bot.core.health.rules.jobs import build_job_problem
 from bot.core.health.snapshots.cluster import ClusterIndex
 from bot.core.health.snapshots.jobs import CronJobSnapshot, JobSnapshot
@@ -178,11 +178,15 @@ def _find_missed_run(index: ClusterIndex, history: _History) -> Problem | None:
         if cron_job.active:
             return None
         times += (history.good_until, *(job.ended for job in history.jobs))
-    due = compute_next_run(cron_job, max(times))
+    after = max(times)
+    events = index.list_events(cron_job.kind, cron_job.namespace, cron_job.name)
+    refusals = [event for event in events if event.reason == "UnknownTimeZone" and event.last >= after]
+    due = compute_next_run(cron_job, after) or estimate_next_run(cron_job, after, is_zone_refused=bool(refusals))
     if due is None or due + _START_DELAY > index.now:
         return None
-    events = index.list_events(cron_job.kind, cron_job.namespace, cron_job.name)
-    warnings = [event.message.rstrip(".") for event in events if event.is_warning and event.last >= due]
+    warnings = [
+        event.message.rstrip(".") for event in events if event in refusals or (event.is_warning and event.last >= due)
+    ]
     sentence = (
         f"CronJob {cron_job.name} did not run when its schedule `{cron_job.schedule}` was due"
         f"{f': {warnings[-1]}' if warnings else ''}."

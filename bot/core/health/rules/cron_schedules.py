@@ -2,6 +2,7 @@
 
 import re
 from collections.abc import Iterator
+from dataclasses import replace
 from datetime import UTC, datetime, timedelta, timezone, tzinfo
 from functools import lru_cache
 from typing import Final
@@ -46,6 +47,15 @@ def compute_next_run(cron_job: CronJobSnapshot, after: datetime) -> datetime | N
         return max(due, local_due + _CLOCK_CHANGE) if due and local_due else due
     except (CronSimError, LookupError, OSError, OverflowError, ValueError):
         return None
+
+
+def estimate_next_run(cron_job: CronJobSnapshot, after: datetime, *, is_zone_refused: bool) -> datetime | None:
+    """Return by when a CronJob with an unknown zone is due in any zone; in UTC if its controller refuses the zone."""
+    in_utc = replace(cron_job, schedule=_ZONE_PREFIX.sub("", cron_job.schedule), zone="UTC")
+    if is_zone_refused:
+        return compute_next_run(in_utc, after)
+    due = compute_next_run(in_utc, after + max(_OFFSETS))
+    return due - min(_OFFSETS) if due else None
 
 
 def count_runs(cron_job: CronJobSnapshot, after: datetime, until: datetime, limit: int) -> int:

@@ -2,18 +2,24 @@
 
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
-from datetime import timedelta
-from typing import Final
+from datetime import datetime, timedelta
+from typing import Final, TypeAlias
 
 from bot.core.health.problem import Problem, Rule, Severity, Subject
 from bot.core.health.snapshots.cluster import ClusterIndex
+from bot.core.health.snapshots.objects import find_condition
 from bot.core.health.snapshots.storage import ClaimSnapshot
+from bot.core.objects.quantity import parse_quantity
 from bot.core.pod import Pod
 
 _PENDING_FOR: Final = timedelta(minutes=5)
 _FILE_SYSTEM_PENDING_FOR: Final = timedelta(minutes=15)
+_RESIZING_FOR: Final = timedelta(hours=1)
 _ERRORS: Final = frozenset({"ControllerResizeError", "NodeResizeError", "ModifyVolumeError"})
 _RESIZE_PENDING: Final = "FileSystemResizePending"
+
+_Obstacle: TypeAlias = tuple[str, datetime | None, timedelta]
+"""Why a claim does not grow, since when, and how long that may last."""
 
 
 def find_unbound_claims(index: ClusterIndex) -> Iterator[Problem]:
@@ -52,25 +58,10 @@ def find_unfinished_resizes(index: ClusterIndex) -> Iterator[Problem]:
     """Yield the claims that were asked to grow and do not."""
     users = _index_pods_by_claim(index)
     for claim in index.claims:
-        resize_conditions = [
-            condition
-            for condition in claim.conditions
-            if condition.status == "True" and condition.type in (*_ERRORS, _RESIZE_PENDING)
-        ]
-        if not resize_conditions and not claim.infeasible:
+        obstacle = _find_reported_obstacle(claim) or _find_unreported_obstacle(index, claim)
+        if obstacle is None:
             continue
-        pending = (
-            bool(resize_conditions)
-            and all(condition.type == _RESIZE_PENDING for condition in resize_conditions)
-            and not claim.infeasible
-        )
-        reason = (
-            "it grows when its pod restarts"
-            if pending
-            else resize_conditions[0].message.rstrip(".")
-            if resize_conditions
-            else "refused"
-        )
+        reason, since, pending_for = obstacle
         yield Problem(
             rule=Rule.CLAIM_RESIZE,
             severity=Severity.WARNING,
@@ -78,10 +69,45 @@ def find_unfinished_resizes(index: ClusterIndex) -> Iterator[Problem]:
             title="volume does not grow",
             sentence=f"Volume claim {claim.name} has {claim.size} instead of {claim.requested_size}: {reason}.",
             command=f"show pvc/{claim.name}",
-            since=min((condition.since for condition in resize_conditions if condition.since), default=None),
-            pending_for=_FILE_SYSTEM_PENDING_FOR if pending else _PENDING_FOR,
+            since=since,
+            pending_for=pending_for,
             values=(("claim", claim.name), ("size", claim.size), ("wanted", claim.requested_size)),
         )
+
+
+def _find_reported_obstacle(claim: ClaimSnapshot) -> _Obstacle | None:
+    """Return what the status of a claim says against its growth."""
+    conditions = [
+        condition
+        for condition in claim.conditions
+        if condition.status == "True" and condition.type in (*_ERRORS, _RESIZE_PENDING)
+    ]
+    if not conditions:
+        return ("refused", None, _PENDING_FOR) if claim.infeasible else None
+    since = min((condition.since for condition in conditions if condition.since), default=None)
+    if not claim.infeasible and all(condition.type == _RESIZE_PENDING for condition in conditions):
+        return "it grows when its pod restarts", since, _FILE_SYSTEM_PENDING_FOR
+    return conditions[0].message.rstrip("."), since, _PENDING_FOR
+
+
+def _find_unreported_obstacle(index: ClusterIndex, claim: ClaimSnapshot) -> _Obstacle | None:
+    """Return a failure that only events tell of, as with many drivers, or a resize that does not end."""
+    if not _is_too_small(claim):
+        return None
+    events = index.list_events(claim.kind, claim.namespace, claim.name)
+    grown = max((event.last for event in events if event.reason.endswith("ResizeSuccessful")), default=claim.created)
+    if failures := [event for event in events if event.reason == "VolumeResizeFailed" and event.last >= grown]:
+        since = max(grown, min(event.first or event.last for event in failures))
+        return failures[-1].message.rstrip("."), since, _PENDING_FOR
+    resizing = find_condition(claim.conditions, "Resizing")
+    return ("its resize does not end", resizing.since, _RESIZING_FOR) if resizing else None
+
+
+def _is_too_small(claim: ClaimSnapshot) -> bool:
+    try:
+        return parse_quantity(claim.size) < parse_quantity(claim.requested_size)
+    except ValueError:  # without a volume it has no size
+        return False
 
 
 def find_failed_volumes(index: ClusterIndex) -> Iterator[Problem]:

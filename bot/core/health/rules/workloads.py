@@ -1,6 +1,7 @@
 """Workloads: rollouts that are stuck, replicas that are missing, pods that the API server refuses to make."""
 
 from collections.abc import Iterator
+from dataclasses import replace
 from datetime import datetime, timedelta
 from typing import Final
 
@@ -14,6 +15,7 @@ from bot.core.health.snapshots.objects import find_condition
 from bot.core.health.snapshots.workloads import WorkloadSnapshot
 from bot.core.listing import pluralize
 from bot.core.rollouts.app_state import WorkloadHealth, assess_workload
+from bot.core.workload import WorkloadKind
 
 _PENDING_FOR: Final = timedelta(minutes=10)
 _ORDERED_PENDING_FOR: Final = timedelta(
@@ -111,6 +113,9 @@ def find_refused_pods(index: ClusterIndex) -> Iterator[Problem]:
         workload, subject = item.workload, index.get_workload_subject(item)
         pod_count = sum(not (pod.deleting or pod.phase == "Failed") for pod in index.list_pods(subject))
         events = index.list_events(workload.kind.kind, workload.place.namespace, workload.name)
+        if workload.kind is WorkloadKind.DAEMON_SET and not workload.status.observed_generation:
+            # Older controllers write no status while a pod is refused, so it seems to want none.
+            workload = replace(workload, replicas=pod_count + 1)
         if fault := find_creation_fault(workload, f"{workload.name}-", pod_count, events, since=workload.created):
             failure = find_condition(workload.status.conditions, "ReplicaFailure")
             refusals = [event.first or event.last for event in events if event.reason == fault.reason]
@@ -128,6 +133,7 @@ def _build_refusal(
     index: ClusterIndex, subject: Subject, fault: Fault, since: datetime | None, command: str
 ) -> Problem:
     quota = parse_exceeded_quota(fault.evidence)
+    ready_count = workload_context.describe_ready_count(index, subject) if index.count_replicas(subject)[0] else ()
     return Problem(
         rule=Rule.PODS_REFUSED,
         severity=workload_context.rate_severity(index, subject),
@@ -137,7 +143,7 @@ def _build_refusal(
         command=command,
         since=since,
         pending_for=_REFUSED_PENDING_FOR,
-        values=(*workload_context.describe_ready_count(index, subject), ("refusal", fault.evidence)),
+        values=(*ready_count, ("refusal", fault.evidence)),
         shared_cause=index.build_subject("ResourceQuota", subject.place.namespace, quota) if quota else None,
     )
 

@@ -302,8 +302,27 @@ def test_a_run_is_due_when_the_controller_would_start_it(
     assert_problem_begins(objects, Rule.CRON_JOB_MISSED, due + 5 * MINUTE)
 
 
-@pytest.mark.parametrize("spec", [{"schedule": "0 0 31 2 *"}, {"schedule": "soon"}, {"timeZone": "Mars/Base"}])
+@pytest.mark.parametrize("spec", [{"schedule": "0 0 31 2 *"}, {"schedule": "soon"}])
 def test_a_schedule_that_is_never_due_misses_nothing(objects: Objects, spec: Json) -> None:
     objects["cronjobs"] = [make_cron_job(NIGHT, NIGHT + MINUTE, spec=spec)]
 
     assert not find_problems(objects, NIGHT + 9 * DAY)
+
+
+@pytest.mark.parametrize("spec", [{"timeZone": "Mars/Base"}, {"schedule": "TZ=Mars/Base 0 2 * * *"}])
+def test_a_run_in_an_unknown_zone_is_missed_once_it_was_due_in_every_zone(objects: Objects, spec: Json) -> None:
+    objects["cronjobs"] = [make_cron_job(NIGHT, NIGHT + MINUTE, spec=spec)]
+
+    assert_problem_begins(objects, Rule.CRON_JOB_MISSED, NIGHT + DAY + 12 * HOUR + 5 * MINUTE)
+
+
+def test_a_zone_that_the_controller_refuses_is_named_with_the_first_missed_run(objects: Objects) -> None:
+    cron_job = make_cron_job(NIGHT, NIGHT + MINUTE, spec={"timeZone": "Mars/Base"})
+    objects["cronjobs"] = [cron_job]
+    objects["events"] = [
+        make_event({**cron_job, "kind": "CronJob"}, "UnknownTimeZone", "unknown time zone", format_time(NIGHT + HOUR))
+    ]
+
+    problem = assert_problem_begins(objects, Rule.CRON_JOB_MISSED, NIGHT + DAY + 5 * MINUTE)
+
+    assert problem.sentence.endswith("was due: unknown time zone.")

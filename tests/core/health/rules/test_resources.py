@@ -98,6 +98,31 @@ def test_a_volume_that_does_not_grow_says_why(lab: VirtualCluster, kind: str, mi
     assert problem.sentence == f"Volume claim data has 10Gi instead of 20Gi: {end}"
 
 
+def copy_with_failed_resize(lab: VirtualCluster, size: str) -> Objects:
+    objects = copy_with_claim(lab, "Bound", capacity={"storage": size})
+    claim = objects["persistentvolumeclaims"][0]
+    objects["events"] = [make_event(claim, "VolumeResizeFailed", "no room", format_time(lab.now))]
+    return objects
+
+
+def test_a_failed_resize_is_found_by_its_events_alone(lab: VirtualCluster) -> None:
+    problem = assert_problem_begins(copy_with_failed_resize(lab, "10Gi"), Rule.CLAIM_RESIZE, lab.now + 5 * MINUTE)
+
+    assert problem.sentence == "Volume claim data has 10Gi instead of 20Gi: no room."
+
+
+@pytest.mark.parametrize("size", ["20Gi", "20480Mi", "1Ti", ""])
+def test_a_failed_resize_is_over_unless_the_claim_is_too_small(lab: VirtualCluster, size: str) -> None:
+    assert not find_problems(copy_with_failed_resize(lab, size), lab.now + HOUR)
+
+
+def test_a_resize_without_an_error_gets_an_hour(lab: VirtualCluster) -> None:
+    resizing = make_condition("Resizing", "True", format_time(lab.now))
+    objects = copy_with_claim(lab, "Bound", capacity={"storage": "10Gi"}, conditions=[resizing])
+
+    assert_problem_begins(objects, Rule.CLAIM_RESIZE, lab.now + HOUR)
+
+
 # -- autoscalers -------------------------------------------------------------------------------------------------------
 
 

@@ -165,3 +165,15 @@ def test_a_paused_rollout_and_a_workload_at_zero_are_no_problem(lab: VirtualClus
     lab.wait(60)
 
     assert not find_problems(copy_objects(lab.store), lab.now + HOUR)
+
+
+def test_a_daemon_set_without_a_status_is_refused_by_its_events(lab: VirtualCluster) -> None:
+    lab.create(DAEMONS, make_workload("myapp:v1"))
+    objects = copy_objects(lab.store)
+    daemon_set = objects["daemonsets"][0]
+    daemon_set["status"], objects["pods"] = {"desiredNumberScheduled": 0}, []
+    objects["events"] = [make_event(daemon_set, "FailedCreate", "pods is forbidden: no", format_time(lab.now))]
+
+    assert assert_problem_begins(objects, Rule.PODS_REFUSED, lab.now + 2 * MINUTE).subject.label == "ds/web"
+    daemon_set["status"]["observedGeneration"] = 1
+    assert not find_problems(objects, lab.now + HOUR)
