@@ -5,9 +5,11 @@ import io
 from collections.abc import Sequence
 from dataclasses import replace
 from datetime import timedelta
+from pathlib import Path
 
 import pytest
 from rigs.bots.chat import Answer, Bot, get_labels
+from rigs.databases.stores import open_test_store
 from rigs.fakes.planning import NOW
 from rigs.fakes.process_ledger import ProcessLedger
 from rigs.fakes.reading import FakeCluster, make_app_workload, make_reading_bot
@@ -272,3 +274,15 @@ async def test_first_part_of_a_name_offers_the_person(line: str) -> None:
     await bot.says(line)
 
     assert (await bot.clicks("@dan.obrien+k8s")).reply.headline.startswith("1 refusal by @dan.obrien+k8s")
+
+
+@pytest.mark.parametrize("new_name", ["zoe@acme.example", "zed"])
+async def test_former_name_offers_the_person(tmp_path: Path, new_name: str) -> None:
+    async with open_test_store(f"sqlite:///{tmp_path}/audit.db", outbox=False) as store:
+        for action, name, minutes in (("a1", "zoe", 20), ("a2", new_name, 10)):
+            record = make_started_record(action, "deploy myapp v2", by=Actor("U9", name), minutes=minutes)
+            await store.ledger.append_record(record)
+        bot = make_reading_bot(FakeCluster(), ledger=store.ledger)
+
+        assert (await bot.says("audit @zoe")).reply.headline == "Whom do you mean by @zoe?"
+        assert (await bot.clicks(f"@{new_name}")).reply.headline.startswith(f"2 actions by @{new_name} ")
