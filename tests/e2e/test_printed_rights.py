@@ -114,3 +114,24 @@ def test_a_403_is_unexpected_unless_the_test_names_its_right() -> None:
     assert find_unexpected(refusals, []) == [logs]
     assert find_unexpected(refusals, ["get pods", "list *"]) == [logs]
     assert find_unexpected(refusals, ["get pods/log"]) == []
+
+
+@pytest.mark.forbidden("list *", "get *")
+async def test_an_alert_stays_open_while_its_kind_of_workloads_may_not_be_listed(tmp_path: Path) -> None:
+    async with run_small_world() as world, watch_world(world, tmp_path) as watched_cluster:
+        await alert_on_crash(world, watched_cluster, declared=True)
+        store = world.clusters["dev"].store
+        role = store.get(ROLES, "", "steersman:observer")
+        rules = [
+            {**rule, "resources": [name for name in rule["resources"] if name != "deployments"]}
+            for rule in role["rules"]
+        ]
+        store.update(ROLES, {**role, "rules": [rule for rule in rules if rule["resources"]]})
+        store.delete("deployments.apps", "shop", "web")
+        await eventually(lambda: not store.list("pods", "shop"))
+
+        await watched_cluster.observe(timedelta(minutes=1))
+        await watched_cluster.observe(timedelta(minutes=20))
+
+        [incident] = (await watched_cluster.store.alerts.get_state("dev")).incidents
+        assert incident.resolved is None

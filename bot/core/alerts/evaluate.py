@@ -158,7 +158,8 @@ def _merge_into_open_incidents(
 def _is_assessed(incident: Incident, observation: Observation) -> bool:
     """Tell whether this look had the data to find what the incident is about."""
     rules = {finding.rule for finding in drop_remarks(incident.findings)}
-    return not observation.read_error and not rules & observation.unassessed_rules
+    is_unlisted = any(map(observation.is_unlisted, (incident.subject, *incident.affects)))
+    return not observation.read_error and not is_unlisted and not rules & observation.unassessed_rules
 
 
 def _keep_unassessed(group: FindingGroup, incident: Incident, observation: Observation) -> FindingGroup:

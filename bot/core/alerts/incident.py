@@ -90,7 +90,8 @@ class Observation:
     `read_error` is why the cluster cannot be read, since `unreadable_since`.
 
     `workloads` lists all workloads, or is None if unknown. `stopped` has those scaled to 0, with the tool that did it
-    ("" if unknown). `ignored` subjects have problems, but all of them are ignored.
+    ("" if unknown). `ignored` subjects have problems, but all of them are ignored. `unlisted` has the kinds of
+    workloads that the cluster refused to list (`deploy`), each with its namespace, or with "" for any.
     """
 
     cluster: str
@@ -103,6 +104,13 @@ class Observation:
     workloads: frozenset[AlertSubject] | None = None
     stopped: Mapping[AlertSubject, str] = field(default_factory=dict)
     ignored: frozenset[AlertSubject] = frozenset()
+    unlisted: frozenset[tuple[str, str]] = frozenset()
+
+    def is_unlisted(self, subject: AlertSubject) -> bool:
+        """Tell whether a workload may be missing only because its list was refused."""
+        kind = subject.label.partition("/")[0]
+        is_refused = not self.unlisted.isdisjoint({(kind, ""), (kind, subject.place.namespace)})
+        return is_refused and subject not in (self.workloads or ())
 
 
 class Resolution(StrEnum):

@@ -27,6 +27,8 @@ from bot.core.ledger import LedgerReader
 from bot.core.outbox import Outbox
 from bot.core.pod import Pod
 from bot.core.schedules.take_over import describe_lost_access
+from bot.core.unread import collect_unread
+from bot.core.workload import WorkloadKind
 
 _MIN_PAUSE: Final = 0.5  # seconds between two looks, at least
 _PAUSE_FACTOR: Final = 2  # minimum pause, as a multiple of the last check's duration
@@ -151,13 +153,20 @@ class AlertObserver:
         reader = self.clusters.get_reader(cluster, self.access.observer, NamespaceScope(("*",)))
         watched_pods = tuple(pods.pods.values()) if pods and pods.synced and not pods.error else None
         try:
-            snapshot = await read_snapshot(reader, None, watched_pods)
+            with collect_unread() as unread:
+                snapshot = await read_snapshot(reader, None, watched_pods)
         except (Unavailable, Forbidden) as error:
             since = self._unreadable_since.setdefault(cluster, self.clock.now())
             return Observation(cluster, read_error=error.message, unreadable_since=since)
         self._unreadable_since.pop(cluster, None)
         # With thousands of pods it takes longer than the people who type commands should wait.
-        return await asyncio.to_thread(observe, snapshot, self.clock.now(), self.timing.speedup, settings)
+        observation = await asyncio.to_thread(observe, snapshot, self.clock.now(), self.timing.speedup, settings)
+        unlisted = frozenset(
+            (kind.short, namespace)
+            for kind in WorkloadKind
+            for namespace in unread.refused.get((cluster, kind.resource), ())
+        )
+        return replace(observation, unlisted=unlisted)
 
     async def _attach_changes(self, stored_state: AlertState, state: AlertState) -> AlertState:
         """Add the preceding change to new incidents and causes, and who stopped the workload to stopped ones."""
