@@ -6,6 +6,7 @@ import pytest
 from rigs.bots.cli import join_lines, run_cli
 from rigs.samples.team_policy import TEAM_POLICY, load_text
 
+from bot.core.people import Actor
 from bot.policyfile.problem import BadPolicy
 
 BY_ADDRESS = TEAM_POLICY.replace("S0SUPPORT1", "[kim@example.com]") + "email-domains: [example.com]\n"
@@ -54,7 +55,9 @@ def test_addresses_with_one_mailbox_keep_their_domains() -> None:
 def test_owner_who_is_listed_is_named() -> None:
     policy = load_text(BY_ADDRESS.replace('"Dave in #platform"', "kim@example.com"))
 
-    assert policy.build_unknown_person_error("eve").hint == "The owner of the policy (@kim) can give you access."
+    error = policy.build_unknown_person_error(Actor("eve", "eve"))
+
+    assert error.hint == "The owner of the policy (@kim) can give you access."
 
 
 @pytest.fixture
